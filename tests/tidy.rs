@@ -57,6 +57,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("cmd-messaging", 5),
     ("cmd-store", 5),
     ("cmd-jetstream", 6),
+    ("cmd-migrate", 6),
     ("cmd-server", 6),
     ("nats-rs", 7),
     ("tests", 8),

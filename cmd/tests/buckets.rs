@@ -165,14 +165,6 @@ fn objects_are_stored_fetched_checked_and_deleted() {
     assert_eq!(js.json(&["object", "ls", "--names"]), json!(["O"]));
 }
 
-/// The Python that lies beside the reference server, where `tests/run` installs both; else that on the PATH.
-fn python() -> std::path::PathBuf {
-    let in_venv = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/.venv/bin/python");
-    let server = std::env::var_os("NATS_SERVER").map(std::path::PathBuf::from).unwrap_or_default();
-    let known = [server.with_file_name("python"), in_venv];
-    known.into_iter().find(|python| python.exists()).unwrap_or_else(|| "python3".into())
-}
-
 #[test]
 fn the_official_client_reads_what_is_written_and_the_other_way_round() {
     let js = JetStream::start();
@@ -182,7 +174,7 @@ fn the_official_client_reads_what_is_written_and_the_other_way_round() {
     js.json(&["kv", "del", "OURS", "b", "--yes"]);
     js.json(&["object", "add", "OBJECTS"]);
     assert_eq!(js.run_with_input(&["object", "put", "OBJECTS", "--name", "x y"], b"bytes").status, 0);
-    let python = python();
+    let python = run::python();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/buckets.py");
     let url = format!("nats://a:a@{}", js.server.address());
     let output = Command::new(python).args([script, &url]).output().expect("Python with nats-py");

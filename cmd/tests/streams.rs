@@ -1,5 +1,6 @@
 //! Messages, backups, checks and descriptions of streams against the reference server with JetStream.
 
+mod migration;
 #[allow(dead_code, reason = "each test program uses its part of it")]
 mod run;
 

@@ -111,6 +111,9 @@ pub(crate) enum Command {
     /// Back up and restore streams; inspect and convert backups
     #[command(subcommand)]
     Backup(backup::Command),
+    /// Move an account's streams to other servers while they are in use
+    #[command(subcommand)]
+    Migrate(cmd_migrate::Command),
     /// Show and steer the meta group of a JetStream cluster (system account)
     #[command(subcommand)]
     Meta(meta::Command),
@@ -186,6 +189,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Config(command) => config::run(command, invocation).await,
         Command::Store(command) => store::run(*command, invocation).await,
         Command::Backup(command) => backup::run(command, invocation).await,
+        Command::Migrate(command) => cmd_migrate::run(&command, invocation).await,
         Command::Meta(command) => meta::run(&command, invocation).await,
         Command::Raft(command) => raft::run(command, invocation).await,
         Command::Auth(command) => cmd_auth::run(&command, invocation).await,

@@ -155,7 +155,7 @@ fn connect_options(
     }))
 }
 
-fn parse_servers(context: &Context) -> Result<Vec<ServerAddr>, Error> {
+pub(crate) fn parse_servers(context: &Context) -> Result<Vec<ServerAddr>, Error> {
     let parse = |server: &str| {
         server
             .trim()

@@ -32,6 +32,7 @@ pub mod message_trace;
 mod object_store;
 mod ordered;
 mod paging;
+mod raw;
 mod report;
 mod second_stream;
 pub mod secret;
@@ -65,6 +66,7 @@ pub use jetstream::{JetStream, Listed};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use object_store::{NewObject, ObjectFault, ObjectStore, ObjectWatch};
 pub use ordered::{OrderedReader, ReadMessage, ReadOptions, ReadStart, SharedReader};
+pub use raw::{RawDialer, RawStream};
 pub use report::{
     AccountRow, ConnectionRow, GatewayRow, HealthRow, JetStreamRow, LeafRow, RouteRow, RowServer, ServerRow,
     account_connection_rows, account_rows, connection_rows, gateway_rows, health_rows, jetstream_rows, leaf_rows,

@@ -105,6 +105,11 @@ pub fn to_newer(path: &Path, target: &Path) -> Result<(), CommandError> {
     write_newer(target, &read(path)?).map(drop)
 }
 
+/// Writes a backup in the older form beside it.
+pub fn to_older(path: &Path, target: &Path) -> Result<(), CommandError> {
+    write_files(target, &read(path)?).map(drop)
+}
+
 fn write_newer(target: &Path, backup: &Backup) -> Result<Written, CommandError> {
     let consumers: Vec<(String, Value)> = backup.consumers().map_err(inspect_error)?.into_iter().collect();
     // The figures of the whole stream are none of what is left of it.

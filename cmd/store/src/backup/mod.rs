@@ -19,7 +19,7 @@ use store_backup::BackupDamage;
 use store_inspect::backup::Backup;
 use store_inspect::finding::messages_text;
 
-pub use self::convert::{ToBackupArgs, to_backup, to_newer};
+pub use self::convert::{ToBackupArgs, to_backup, to_newer, to_older};
 use crate::store::inspect_error;
 
 /// The file with a stream's content in the directory of a backup, in both forms.

@@ -1,0 +1,137 @@
+//! The operations that a server sends to a client or a leafnode, and the messages that these send.
+//!
+//! Source: NATS documentation, "Client Protocol" and "Leaf Node Protocol".
+
+use bytes::{Buf, Bytes, BytesMut};
+
+/// The longest line, and the longest message that a server can be configured to accept.
+const LINE_LEN_MAX: usize = 1 << 20;
+const MESSAGE_LEN_MAX: usize = 1 << 30;
+
+/// What a connection is to its server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Role {
+    Client,
+    Leaf,
+}
+
+/// A message as it was on the wire. Absent parts are empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Message {
+    pub(crate) subject: Bytes,
+    /// The subscription of a client.
+    pub(crate) sid: u64,
+    pub(crate) reply: Bytes,
+    pub(crate) headers: Bytes,
+    pub(crate) payload: Bytes,
+}
+
+/// One operation of a server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Operation {
+    Message(Message),
+    /// `LS+` (true) or `LS-`.
+    Interest(String, bool),
+    Ping,
+    Pong,
+    Error(String),
+    Other,
+}
+
+impl Message {
+    pub(crate) fn len(&self) -> usize {
+        self.subject.len() + self.reply.len() + self.headers.len() + self.payload.len()
+    }
+}
+
+/// Takes the operation at the front of `input`; `None` until it is complete.
+pub(crate) fn decode(input: &mut BytesMut, role: Role) -> Result<Option<Operation>, &'static str> {
+    const INVALID: &str = "the server sent an invalid message";
+    let Some(line_len) = input.iter().position(|byte| *byte == b'\n').map(|end| end + 1) else {
+        return if input.len() > LINE_LEN_MAX { Err("the server sent too long a line") } else { Ok(None) };
+    };
+    let line = &input[..line_len];
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let verb = words(line).next().unwrap_or_default();
+    let operation = match verb {
+        b"MSG" | b"LMSG" | b"HMSG" => {
+            let total = words(line).next_back().and_then(number).and_then(|total| usize::try_from(total).ok());
+            let total = total.filter(|total| *total <= MESSAGE_LEN_MAX).ok_or(INVALID)?;
+            if input.len() < line_len + total + 2 {
+                return Ok(None);
+            }
+            let frame = input.split_to(line_len + total + 2).freeze();
+            return message(&frame, line_len, role).map(|it| Some(Operation::Message(it))).ok_or(INVALID);
+        }
+        b"LS+" | b"LS-" => Operation::Interest(text(words(line).nth(1).unwrap_or_default()), verb == b"LS+"),
+        b"PING" => Operation::Ping,
+        b"PONG" => Operation::Pong,
+        b"-ERR" => Operation::Error(text(line.trim_ascii().get(4..).unwrap_or_default().trim_ascii())),
+        _ => Operation::Other,
+    };
+    input.advance(line_len);
+    Ok(Some(operation))
+}
+
+fn message(frame: &Bytes, line_len: usize, role: Role) -> Option<Message> {
+    let mut words = words(&frame[..line_len]);
+    let (verb, subject, _total) = (words.next()?, words.next()?, words.next_back()?);
+    let headers_len = if verb == b"HMSG" { usize::try_from(number(words.next_back()?)?).ok()? } else { 0 };
+    let sid = if role == Role::Client { number(words.next()?)? } else { 0 };
+    let (headers, payload) = frame.get(line_len..frame.len() - 2)?.split_at_checked(headers_len)?;
+    let part = |part| frame.slice_ref(part);
+    let reply = words.next().map(part).unwrap_or_default();
+    Some(Message { subject: part(subject), sid, reply, headers: part(headers), payload: part(payload) })
+}
+
+fn words(line: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
+    line.split(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n')).filter(|word| !word.is_empty())
+}
+
+fn number(word: &[u8]) -> Option<u64> {
+    std::str::from_utf8(word).ok()?.parse().ok()
+}
+
+/// Appends a message whose reply subject is made of these parts.
+pub(crate) fn encode(out: &mut Vec<u8>, role: Role, subject: &[u8], reply: &[&[u8]], headers: &[u8], payload: &[u8]) {
+    let total = headers.len() + payload.len();
+    let (verb, sizes) = match (role, headers.len()) {
+        (Role::Client, 0) => ("PUB ", format!(" {total}\r\n")),
+        (Role::Leaf, 0) => ("LMSG ", format!(" {total}\r\n")),
+        (Role::Client, len) => ("HPUB ", format!(" {len} {total}\r\n")),
+        (Role::Leaf, len) => ("HMSG ", format!(" {len} {total}\r\n")),
+    };
+    out.extend_from_slice(verb.as_bytes());
+    out.extend_from_slice(subject);
+    if !reply.is_empty() {
+        out.push(b' ');
+    }
+    for part in reply.iter().copied().chain([sizes.as_bytes(), headers, payload, b"\r\n"]) {
+        out.extend_from_slice(part);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_message_is_complete_at_its_last_byte_and_keeps_its_headers() {
+        let (mut sent, headers) = (Vec::new(), b"NATS/1.0\r\nb: 1\r\na:\xff\r\n\r\n");
+        encode(&mut sent, Role::Leaf, b"s", &[b"r.", b"1"], headers, b"x\r\n");
+        for cut in 0..sent.len() {
+            assert_eq!(decode(&mut BytesMut::from(&sent[..cut]), Role::Leaf), Ok(None), "at {cut}");
+        }
+        let Ok(Some(Operation::Message(got))) = decode(&mut BytesMut::from(&sent[..]), Role::Leaf) else { panic!() };
+        assert_eq!([&got.subject[..], &got.reply, &got.headers, &got.payload], [&b"s"[..], b"r.1", headers, b"x\r\n"]);
+    }
+
+    #[test]
+    fn malformed_messages_are_errors() {
+        for input in
+            ["MSG\r\n", "MSG 0\r\n\r\n", "MSG a x 0\r\n\r\n", "HMSG a 1 2 1\r\nx\r\n", "MSG a 1 99999999999\r\n"]
+        {
+            assert!(decode(&mut BytesMut::from(input), Role::Client).is_err(), "{input:?}");
+        }
+    }
+}

@@ -1,0 +1,267 @@
+//! [`Plan`]: how each stream moves, what is lost, and what forbids the migration.
+
+use std::collections::BTreeMap;
+
+use cmd_base::quantity::bytes;
+use jetstream_api::{
+    ConsumerInfo, DeliverPolicy, RetentionPolicy, StorageType, StreamConfig, StreamInfo, consumer_features,
+    first_release, stream_features, unsupported_level,
+};
+use serde::Serialize;
+use subject::overlap::filters_overlap;
+
+use super::state::{SavedStream, created_ns};
+use super::stream::{self, Method};
+use super::{Facts, consumer};
+
+/// What the estimate of the pause assumes, in milliseconds: for any cutover, and for each stream, consumer and copy.
+const PAUSE_MS: (u64, u64, u64, u64) = (100, 20, 5, 300);
+/// The bytes that it assumes to be copied in a millisecond.
+const COPIED_PER_MS: u64 = 20_000;
+
+/// What both sides have.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Survey<'a> {
+    pub(crate) source: &'a Facts,
+    pub(crate) target: &'a Facts,
+    pub(crate) streams: &'a [StreamInfo],
+    /// The consumers of all these streams.
+    pub(crate) consumers: &'a [ConsumerInfo],
+    /// The streams of the target that the migration must leave alone.
+    pub(crate) foreign: &'a [StreamInfo],
+    /// In a rollback, what the target had before.
+    pub(crate) earlier: Option<&'a BTreeMap<String, SavedStream>>,
+}
+
+/// What a migration would do.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct Plan {
+    /// What forbids the migration.
+    pub(crate) objections: Vec<String>,
+    pub(crate) losses: Vec<Loss>,
+    pub(crate) streams: Vec<PlannedStream>,
+    pub(crate) estimated_pause_ms: u64,
+}
+
+/// Something that does not arrive as it was.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Loss {
+    pub(crate) text: &'static str,
+    /// Streams or consumers; empty if it concerns all.
+    pub(crate) affected: Vec<String>,
+}
+
+/// One row of a plan.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct PlannedStream {
+    pub(crate) name: String,
+    pub(crate) method: Method,
+    pub(crate) messages: u64,
+    pub(crate) bytes: u64,
+    pub(crate) consumers: u64,
+}
+
+const GENERAL_LOSSES: [&str; 5] = [
+    "Publishes without a reply subject are lost for a moment at the fence, and while no command forwards them.",
+    "Consumers count deliveries from the start. With unacknowledged messages, they repeat all after their ack floor.",
+    "Creation times change. Streams of other accounts or domains that source from these may read them again.",
+    "Followed streams lose the headers Nats-Expected-* and Nats-Batch-* of stored messages.",
+    "The IDs of deleted messages no longer detect duplicates.",
+];
+
+impl Survey<'_> {
+    /// What the state file keeps of a stream.
+    pub(crate) fn saved(&self, info: &StreamInfo) -> SavedStream {
+        let earlier = self.earlier.and_then(|earlier| earlier.get(&info.config.name)).map(|it| &it.config);
+        let configs = self.consumers_of(info).filter_map(|it| Some((it.name.clone(), it.config.clone()?)));
+        SavedStream {
+            config: stream::portable(&info.config),
+            wanted: stream::wanted(&info.config, earlier, self.source, self.target),
+            created_ns: created_ns(info),
+            method: Method::of(info, self.streams, self.target),
+            consumers: configs.filter(|(_, config)| consumer::is_moved(config)).collect(),
+            final_seq: 0,
+        }
+    }
+
+    fn consumers_of(&self, info: &StreamInfo) -> impl Iterator<Item = &ConsumerInfo> {
+        self.consumers.iter().filter(|consumer| consumer.stream_name == info.config.name)
+    }
+
+    pub(crate) fn plan(&self) -> Plan {
+        let mut plan = Plan { estimated_pause_ms: PAUSE_MS.0, ..Plan::default() };
+        if self.target.max_payload < self.source.max_payload {
+            let (source, target) = (self.source.max_payload, self.target.max_payload);
+            plan.objections.push(format!("max_payload is {target} on the target; raise it to the source's {source}"));
+        }
+        for info in self.streams {
+            let (saved, name) = (self.saved(info), &info.config.name);
+            plan.objections.extend(self.objections(info, &saved).iter().map(|text| format!("stream {name}: {text}")));
+            self.add_losses(&mut plan, info, &saved);
+            let (method, consumers) = (saved.method, saved.consumers.len() as u64);
+            let copying = if method == Method::Copy { PAUSE_MS.3 + info.state.bytes / COPIED_PER_MS } else { 0 };
+            plan.estimated_pause_ms += PAUSE_MS.1 + PAUSE_MS.2 * consumers + copying;
+            let (messages, bytes) = (info.state.messages, info.state.bytes);
+            plan.streams.push(PlannedStream { name: name.clone(), method, messages, bytes, consumers });
+        }
+        plan.losses.extend(GENERAL_LOSSES.map(|text| Loss { text, affected: Vec::new() }));
+        plan
+    }
+
+    /// Why a stream cannot move.
+    pub(crate) fn objections(&self, info: &StreamInfo, saved: &SavedStream) -> Vec<String> {
+        let (config, mut found) = (&info.config, Vec::new());
+        let overlaps = |filter: &str| config.subjects.iter().any(|subject| filters_overlap(subject, filter));
+        for other in self.foreign.iter().map(|other| &other.config) {
+            if other.name == config.name {
+                found.push("the target already has a stream of this name".to_owned());
+            } else if other.subjects.iter().any(|subject| overlaps(subject)) {
+                found.push(format!("its subjects overlap with those of {} on the target", other.name));
+            }
+        }
+        if stream::is_parked(config) {
+            found.push("another migration has fenced it".to_owned());
+        } else if overlaps(stream::OWN_SUBJECTS) {
+            found.push(format!("its subjects overlap with {}, which the migration uses", stream::OWN_SUBJECTS));
+        }
+        if config.mirror.as_ref().and_then(|it| it.external.as_ref()).is_some_and(|it| it.api.starts_with("$MIGRATE."))
+        {
+            found.push("another migration is copying it".to_owned());
+        }
+        found.extend(unsupported_level(&config.metadata));
+        let features = stream_features(config).chain(saved.consumers.values().flat_map(consumer_features));
+        for feature in features.filter(|feature| feature.level > self.target.account.api.level) {
+            found.push(format!("{} needs nats-server {} on the target", feature.name, first_release(feature.level)));
+        }
+        if saved.method != Method::Follow && config.storage == StorageType::Memory && !self.target.restores_memory() {
+            found.push("it must be copied, and the target cannot restore streams in memory".to_owned());
+        }
+        // The origin would drop messages on the target before this stream has a consumer on it.
+        let keeps_by_interest =
+            |origin: &&str| stream::retention_of(origin, self.streams) == Some(RetentionPolicy::Interest);
+        if let Some(origin) = stream::origins(config).find(keeps_by_interest) {
+            found.push(format!(
+                "its origin {origin} has interest retention; give that limits retention until the cutover"
+            ));
+        }
+        found.dedup();
+        found
+    }
+
+    fn add_losses(&self, plan: &mut Plan, info: &StreamInfo, saved: &SavedStream) {
+        let (config, is_followed) = (&info.config, saved.method == Method::Follow);
+        let drops_messages = config.retention != RetentionPolicy::Limits || info.state.messages < info.state.last_seq;
+        let of_stream = [
+            (saved.wanted.num_replicas < config.num_replicas, "The target is a single server, so one replica remains."),
+            (saved.wanted.placement != config.placement, "The placement is adapted to the target."),
+            (
+                !config.sources.is_empty() && drops_messages,
+                "Sources get an opt_start_seq if the server reports their positions. \
+                 Messages that the stream has already removed may be sourced again.",
+            ),
+            (
+                stream::upstreams(config).any(|upstream| upstream.external.is_some()),
+                "Origins in other accounts or domains must be reachable from the target.",
+            ),
+            (
+                stream::origins(config)
+                    .any(|it| stream::retention_of(it, self.streams) == Some(RetentionPolicy::WorkQueue)),
+                "Jobs that these streams have taken from a work queue, but not acknowledged yet, stay in that queue.",
+            ),
+            (
+                saved.method == Method::CopyLater,
+                "These mirrors arrive after the pause, and skip messages that their origin removes until then.",
+            ),
+            (
+                is_followed && !self.target.mirrors_keep_ids(),
+                "The target detects duplicates of earlier messages only after its next restart.",
+            ),
+            (
+                stream::is_mqtt(config),
+                "MQTT clients get no acknowledgements from the fence until they connect to the target.",
+            ),
+            (
+                !saved.consumers.is_empty() && !self.source.pauses(),
+                "The source cannot pause consumers. Stop their clients before the cutover, or messages are processed twice.",
+            ),
+        ];
+        for (_, text) in of_stream.into_iter().filter(|(applies, _)| *applies) {
+            plan.add_loss(text, config.name.clone());
+        }
+        for info in self.consumers_of(info).filter(|it| !it.name.starts_with(consumer::READER_PREFIX)) {
+            let Some(own) = info.config.as_ref().filter(|own| !own.direct && !own.sourcing) else { continue };
+            let text = if !consumer::is_moved(own) {
+                "Ephemeral consumers do not move."
+            } else if !is_followed || consumer::keeps_config(config, own, self.target) {
+                continue;
+            } else if own.deliver_policy == DeliverPolicy::New {
+                "If messages wait for them, these consumers change from the deliver policy 'new' to a fixed start."
+            } else {
+                "The deliver policy of these consumers becomes by_start_sequence."
+            };
+            plan.add_loss(text, format!("{} > {}", config.name, info.name));
+        }
+    }
+
+    /// Which limits of the target's account the streams would exceed. An account cannot see the limits of the servers.
+    pub(crate) fn lack_of_space(&self) -> Vec<String> {
+        let account = &self.target.account;
+        let mut needs: BTreeMap<String, [u64; 3]> = BTreeMap::new();
+        for info in self.streams {
+            let StreamConfig { num_replicas, storage, max_bytes, .. } = self.saved(info).wanted;
+            let size = info.state.bytes.max(u64::try_from(max_bytes).unwrap_or(0));
+            // The limit of a tier counts one replica, that of a whole account all of them.
+            let (tier, replicas) = if account.tiers.is_empty() {
+                (String::new(), num_replicas.max(1))
+            } else {
+                (format!("R{num_replicas}"), 1)
+            };
+            let need = needs.entry(tier).or_default();
+            let place = usize::from(storage == StorageType::Memory);
+            need[place] = need[place].saturating_add(size.saturating_mul(replicas.unsigned_abs()));
+            need[2] += 1;
+        }
+        let mut found = Vec::new();
+        for (tier, need) in needs {
+            let (limits, used) = match account.tiers.get(&tier) {
+                Some(tier) => (tier.limits, [tier.storage, tier.memory, tier.streams]),
+                None if tier.is_empty() => (account.limits, [account.storage, account.memory, account.streams]),
+                None => {
+                    found.push(format!("the target's account has no tier {tier}"));
+                    continue;
+                }
+            };
+            let free = |limit: i64, place: usize| {
+                u64::try_from(limit)
+                    .ok()
+                    .map(|limit| limit.saturating_sub(used[place]))
+                    .filter(|free| *free < need[place])
+            };
+            for (place, (limit, what)) in
+                [(limits.max_storage, "disk"), (limits.max_memory, "memory")].into_iter().enumerate()
+            {
+                let text = |free| {
+                    format!(
+                        "the streams need {} of {what}; the target's account has {} free",
+                        bytes(need[place]),
+                        bytes(free)
+                    )
+                };
+                found.extend(free(limit, place).map(text));
+            }
+            let room = free(limits.max_streams, 2).filter(|_| limits.max_streams > 0);
+            found
+                .extend(room.map(|room| format!("{} streams move; the target's account has room for {room}", need[2])));
+        }
+        found
+    }
+}
+
+impl Plan {
+    fn add_loss(&mut self, text: &'static str, name: String) {
+        match self.losses.iter_mut().find(|loss| loss.text == text) {
+            Some(loss) => loss.affected.push(name),
+            None => self.losses.push(Loss { text, affected: vec![name] }),
+        }
+    }
+}

@@ -1,0 +1,179 @@
+//! Tests of the decisions.
+
+use std::collections::BTreeSet;
+
+use jetstream_api::{
+    ConsumerConfig, ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamConfig, StreamInfo, StreamSource,
+    StreamSourceInfo, StreamState,
+};
+
+use super::Facts;
+use super::consumer::{Placing, placing, resume_seq};
+use super::holdings::Holdings;
+use super::plan::Survey;
+use super::state::{Action, Phase, State, Verb};
+use super::stream;
+
+fn facts(level: u64) -> Facts {
+    let mut facts = Facts::default();
+    facts.account.api.level = level;
+    facts
+}
+
+fn info(name: &str, change: impl FnOnce(&mut StreamConfig)) -> StreamInfo {
+    let subjects = vec![name.to_lowercase()];
+    let mut config = StreamConfig { name: name.to_owned(), subjects, num_replicas: 1, ..StreamConfig::default() };
+    change(&mut config);
+    StreamInfo { config, ..StreamInfo::default() }
+}
+
+fn origin(name: &str) -> StreamSource {
+    StreamSource { name: name.to_owned(), ..StreamSource::default() }
+}
+
+fn survey<'a>(target: &'a Facts, streams: &'a [StreamInfo], foreign: &'a [StreamInfo]) -> Survey<'a> {
+    Survey { source: target, target, streams, consumers: &[], foreign, earlier: None }
+}
+
+fn state() -> State {
+    State::new(String::new(), String::new(), String::new())
+}
+
+#[test]
+fn no_command_returns_to_the_source_after_the_commit_or_forwards_before_it() {
+    for replaced in [None, Some(Default::default())] {
+        for verb in [Verb::Start, Verb::Cutover, Verb::Rollback, Verb::Finish] {
+            let action = |phase| State { phase, replaced: replaced.clone(), ..state() }.action(verb);
+            for phase in [Phase::Committed, Phase::Active, Phase::Finished] {
+                let undoes = matches!(action(phase), Ok(Action::Follow | Action::CutOver | Action::Abandon));
+                assert!(!undoes, "{verb:?} in {phase:?}");
+                assert!(replaced.is_none() || action(phase) != Ok(Action::Reverse), "a rollback turns once");
+            }
+            for phase in [Phase::Clearing, Phase::Copying, Phase::Fencing, Phase::Abandoned] {
+                let activates = matches!(action(phase), Ok(Action::Forward | Action::Finish | Action::Reverse));
+                assert!(!activates, "{verb:?} in {phase:?}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_difference_of_any_two_small_streams_is_exact() {
+    let seqs = |bits: u64| (1..=6_u64).filter(|seq| (bits >> (*seq - 1)) & 1 == 1).collect::<BTreeSet<u64>>();
+    let holdings = |seqs: &BTreeSet<u64>, last_seq: u64| {
+        let first_seq = seqs.first().copied().unwrap_or(last_seq + 1);
+        let deleted = (first_seq..=last_seq).filter(|seq| !seqs.contains(seq)).collect();
+        let state = StreamState { messages: seqs.len() as u64, first_seq, last_seq, deleted, ..StreamState::default() };
+        Holdings::of(state).expect("it is consistent")
+    };
+    for (target, source) in (0..32).flat_map(|target| (0..64).map(move |source| (target, source))) {
+        let (mut target, source) = (seqs(target), seqs(source));
+        let difference = holdings(&target, 5).difference(&holdings(&source, 6)).expect("it is behind");
+        let missing: Vec<u64> = source.difference(&target).copied().filter(|seq| *seq <= 5).collect();
+        assert_eq!(difference.missing.into_iter().flatten().collect::<Vec<_>>(), missing);
+        assert!(difference.purge_below.is_none_or(|seq| (2..=6).contains(&seq)));
+        let shared: BTreeSet<u64> = target.intersection(&source).copied().collect();
+        target.retain(|seq| *seq >= difference.purge_below.unwrap_or(0));
+        assert!(difference.surplus.into_iter().flatten().all(|seq| target.remove(&seq)));
+        assert_eq!(target, shared);
+    }
+    assert_eq!(Holdings::up_to(2).difference(&Holdings::up_to(1)), None);
+    assert_eq!(Holdings::of(StreamState { messages: 1, first_seq: 1, last_seq: 2, ..StreamState::default() }), None);
+}
+
+#[test]
+fn a_mirror_has_only_limits_that_drop_nothing_of_its_source() {
+    let per_subject = |limit, deny_delete| {
+        let wanted = info("S", |it| (it.max_msgs_per_subject, it.deny_delete, it.max_msgs) = (limit, deny_delete, 9));
+        let mirror = stream::mirror(&wanted.config, 1, "id", &facts(5));
+        assert!(mirror.msgs_max().is_none() && !mirror.deny_delete && !stream::is_writable(&mirror));
+        assert!(stream::mark(&mirror, "id").is_some() && stream::mark(&mirror, "i").is_none());
+        mirror.msgs_per_subject_max()
+    };
+    assert_eq!([per_subject(1, false), per_subject(5, true), per_subject(5, false)], [Some(1), Some(5), None]);
+}
+
+#[test]
+fn fenced_and_staged_streams_accept_no_publishes() {
+    let config = info("S", |it| (it.sources, it.allow_direct) = (vec![origin("O")], true)).config;
+    let fenced = stream::fenced(&config).expect("it has subjects");
+    assert!(stream::is_writable(&config) && !stream::is_writable(&fenced) && !fenced.allow_direct);
+    assert_eq!((fenced.sources.len(), stream::fenced(&fenced)), (1, None));
+    let staged = stream::staged(&StreamConfig { sealed: true, ..config }, "id");
+    assert!(stream::is_parked(&staged) && !staged.sealed && staged.sources.is_empty());
+}
+
+#[test]
+fn sources_keep_their_positions() {
+    let headers = b"NATS/1.0\r\nb: 1\r\nNats-Stream-Source: O 5 > > o Ident123\r\na: 2\r\n\r\n";
+    let changed = stream::without_origin_identity(headers);
+    assert_eq!(&changed[..], b"NATS/1.0\r\nb: 1\r\nNats-Stream-Source: O 5 > > o\r\na: 2\r\n\r\n");
+    assert_eq!(stream::without_origin_identity(&changed), changed);
+
+    let mut emptied = info("S", |it| it.sources = vec![origin("O")]);
+    emptied.state.last_seq = 3;
+    emptied.sources.push(StreamSourceInfo { name: "O".to_owned(), seq: 7, ..StreamSourceInfo::default() });
+    let mut wanted = emptied.config.clone();
+    stream::pin_sources(&mut wanted, &emptied);
+    assert_eq!(wanted.sources[0].opt_start_seq, 8);
+}
+
+#[test]
+fn no_consumer_skips_a_message() {
+    let mut consumer = ConsumerInfo::default();
+    (consumer.delivered.stream_seq, consumer.ack_floor.stream_seq) = (9, 4);
+    assert_eq!((resume_seq(&consumer, 20), resume_seq(&consumer, 7)), (10, 8));
+    consumer.num_ack_pending = 1;
+    assert_eq!(resume_seq(&consumer, 20), 5);
+
+    let config = |deliver_policy| ConsumerConfig { deliver_policy, ..ConsumerConfig::default() };
+    let place = |policy, has_backlog, level| {
+        placing(&StreamConfig::default(), config(policy), &consumer, (5, has_backlog), &facts(level))
+    };
+    let fixed =
+        Placing::Create(Box::new(ConsumerConfig { opt_start_seq: 5, ..config(DeliverPolicy::ByStartSequence) }));
+    assert_eq!(place(DeliverPolicy::All, true, 5), Placing::Reset(5));
+    assert_eq!(place(DeliverPolicy::All, true, 2), fixed);
+    assert_eq!(place(DeliverPolicy::New, true, 5), fixed);
+    assert_eq!(place(DeliverPolicy::Last, false, 5), fixed);
+    assert_eq!(place(DeliverPolicy::New, false, 5), Placing::Create(Box::new(config(DeliverPolicy::New))));
+}
+
+#[test]
+fn a_plan_names_all_that_forbids_a_migration() {
+    let streams = [
+        info("TAKEN", |_| {}),
+        info("COUNTER", |it| it.allow_msg_counter = true),
+        info("EVENTS", |it| it.retention = RetentionPolicy::Interest),
+        info("ALL", |it| it.sources = vec![origin("EVENTS")]),
+        info("WIDE", |it| it.subjects = vec!["*.*.*".to_owned()]),
+    ];
+    let objections = survey(&facts(1), &streams, &streams[..1]).plan().objections;
+    let expected =
+        ["TAKEN: the target already", "COUNTER: allow_msg_counter needs", "ALL: its origin", "WIDE: its subj"];
+    assert_eq!(objections.len(), expected.len(), "{objections:?}");
+    assert!(objections.iter().zip(expected).all(|(text, part)| text.contains(part)), "{objections:?}");
+
+    let (mut small, reserving) = (facts(5), [info("S", |it| it.max_bytes = 100)]);
+    (small.account.limits.max_storage, small.account.storage) = (150, 50);
+    assert!(survey(&small, &reserving, &[]).lack_of_space().is_empty());
+    small.account.storage = 51;
+    assert_eq!(survey(&small, &reserving, &[]).lack_of_space().len(), 1);
+}
+
+#[test]
+fn origins_come_before_the_streams_that_depend_on_them() {
+    let streams = [
+        info("A", |it| it.sources = vec![origin("B")]),
+        info("B", |it| it.mirror = Some(Box::new(origin("C")))),
+        info("C", |it| it.sources = vec![origin("GONE")]),
+        info("X", |it| it.sources = vec![origin("Y")]),
+        info("Y", |it| it.sources = vec![origin("X")]),
+    ];
+    let target = facts(5);
+    let saved = streams.iter().map(|it| (it.config.name.clone(), survey(&target, &streams, &[]).saved(it)));
+    let state = State { streams: saved.collect(), ..state() };
+    assert_eq!(state.waves(), [vec!["C"], vec!["B"], vec!["A"], vec!["X", "Y"]]);
+    let written = serde_json::to_vec(&state).expect("it has only texts and numbers");
+    assert_eq!(serde_json::from_slice::<State>(&written).expect("it was just written"), state);
+}

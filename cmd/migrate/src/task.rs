@@ -1,0 +1,73 @@
+//! Running things at the same time, and again after a failure that passes.
+
+use std::time::Duration;
+
+use cmd_base::error::{CommandError, CommandErrorKind};
+use futures_util::{StreamExt, stream};
+use tokio::task::JoinHandle;
+use tokio::time::Instant;
+
+/// How many streams, consumers or messages are worked on at once.
+const PARALLEL: usize = 32;
+/// How long a request is repeated: longer than an election or the restart of a server takes.
+const PERSIST_MAX: Duration = Duration::from_secs(60);
+const PERSIST_PAUSE: Duration = Duration::from_millis(50);
+
+/// A task on this thread that ends when this is dropped.
+pub(crate) struct Task<T>(JoinHandle<T>);
+
+impl<T: 'static> Task<T> {
+    pub(crate) fn spawn(future: impl Future<Output = T> + 'static) -> Self {
+        Self(tokio::task::spawn_local(future))
+    }
+
+    pub(crate) async fn join(&mut self) -> Option<T> {
+        (&mut self.0).await.ok()
+    }
+}
+
+impl<T> Drop for Task<T> {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// Runs `work` for all items, several at once. Returns the results in any order, or the first error once all have ended.
+pub(crate) async fn for_all<I, T>(
+    items: impl IntoIterator<Item = I>,
+    work: impl AsyncFn(I) -> Result<T, CommandError>,
+) -> Result<Vec<T>, CommandError> {
+    let results: Vec<_> = stream::iter(items).map(|item| work(item)).buffer_unordered(PARALLEL).collect().await;
+    results.into_iter().collect()
+}
+
+/// Repeats a request while it fails as requests do during an election. It must be harmless to repeat.
+pub(crate) async fn persist<T, E: Into<CommandError>>(
+    request: impl AsyncFn() -> Result<T, E>,
+) -> Result<T, CommandError> {
+    let deadline = Instant::now() + PERSIST_MAX;
+    loop {
+        match request().await.map_err(Into::into) {
+            Err(error) if is_passing(&error) && Instant::now() < deadline => tokio::time::sleep(PERSIST_PAUSE).await,
+            outcome => return outcome,
+        }
+    }
+}
+
+pub(crate) fn is_passing(error: &CommandError) -> bool {
+    use CommandErrorKind::{NoResponders, Timeout, Unavailable, Unreachable};
+    [NoResponders, Timeout, Unavailable, Unreachable].contains(&error.kind())
+}
+
+pub(crate) fn refused(text: impl Into<String>) -> CommandError {
+    CommandError::message(CommandErrorKind::Refused, text)
+}
+
+pub(crate) fn failed(text: impl Into<String>) -> CommandError {
+    CommandError::message(CommandErrorKind::Failed, text)
+}
+
+/// Puts the name of a stream in front of an error.
+pub(crate) fn of_stream(name: &str) -> impl Fn(CommandError) -> CommandError {
+    move |error| CommandError::message(error.kind(), format!("stream {name}: {}", error.summary()))
+}

@@ -1,0 +1,156 @@
+//! [`RawDialer`]: logged-in connections whose bytes the caller reads and writes.
+//!
+//! The client library reorders headers and cannot act as a leafnode. Tools that pass messages on unchanged need both.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_nats::ServerAddr;
+use data_encoding::BASE64URL_NOPAD;
+use rustls::pki_types::ServerName;
+use serde_json::{Value, json};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+
+use crate::connect::parse_servers;
+use crate::connection::ConnectionSettings;
+use crate::context::Context;
+use crate::error::Error;
+use crate::login::Login;
+use crate::secret::Lookup;
+use crate::tls::TlsFiles;
+
+/// The longest `INFO` line that is accepted.
+const INFO_LEN_MAX: usize = 1 << 20;
+/// A leafnode port need not start with TLS because the client port does. If it is silent for this long, it does.
+const LEAF_INFO_WAIT: Duration = Duration::from_secs(1);
+
+/// A connection, with or without TLS.
+pub trait RawStream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> RawStream for T {}
+
+/// Connects to the servers of a context, or to their leafnode ports.
+pub struct RawDialer {
+    named: Vec<ServerAddr>,
+    /// What the last server advertised, each with the name that its certificate must show.
+    advertised: Vec<(ServerAddr, String)>,
+    /// The address whose login is sent to those that have none.
+    with_login: Option<ServerAddr>,
+    login: Login,
+    tls: TlsConnector,
+    is_tls_first: bool,
+    is_leaf: bool,
+    name: String,
+    timeout: Duration,
+}
+
+impl RawDialer {
+    /// Prepares client connections, or leafnode connections to `leaf_urls`. A login in these URLs replaces that of the context.
+    ///
+    /// # Errors
+    /// [`Error::Secret`] and [`Error::File`] for credentials, [`Error::Setting`] for invalid and WebSocket addresses.
+    pub async fn new(
+        settings: &ConnectionSettings,
+        leaf_urls: Option<&str>,
+        lookup: &(dyn Lookup + Sync),
+    ) -> Result<Self, Error> {
+        let servers = parse_servers(&settings.context)?;
+        let leaf = leaf_urls.map(|urls| Context { url: urls.to_owned(), ..Context::default() });
+        let named = leaf.as_ref().map_or_else(|| Ok(servers.clone()), parse_servers)?;
+        if named.iter().any(ServerAddr::is_websocket) {
+            return Err(Error::setting("url", "this command does not support WebSocket addresses"));
+        }
+        let own_login = leaf.as_ref().filter(|_| named.iter().any(ServerAddr::has_user_pass));
+        Ok(Self {
+            login: Login::of(own_login.unwrap_or(&settings.context), lookup).await?,
+            with_login: named.iter().chain(&servers).find(|address| address.has_user_pass()).cloned(),
+            named,
+            advertised: Vec::new(),
+            tls: TlsConnector::from(Arc::new(TlsFiles::of(&settings.context.tls)?.client_config()?)),
+            is_tls_first: settings.context.tls_first,
+            is_leaf: leaf.is_some(),
+            name: settings.name.clone(),
+            timeout: settings.timeout,
+        })
+    }
+
+    /// Connects to the first server that responds, and sends `CONNECT`. A rejected login shows as `-ERR` in what follows.
+    ///
+    /// # Errors
+    /// Why the last address failed.
+    pub async fn dial(&mut self) -> io::Result<Box<dyn RawStream>> {
+        let named = self.named.iter().map(|address| (address.clone(), address.host().to_owned()));
+        let candidates: Vec<_> = named.chain(self.advertised.iter().cloned()).collect();
+        let mut failure = io::Error::other("no address is given");
+        for (address, name) in candidates {
+            let dialled = tokio::time::timeout(self.timeout, self.dial_one(&address, &name)).await;
+            match dialled.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
+                Ok(stream) => return Ok(stream),
+                Err(error) => failure = io::Error::other(format!("{}:{}: {error}", address.host(), address.port())),
+            }
+        }
+        Err(failure)
+    }
+
+    async fn dial_one(&mut self, address: &ServerAddr, name: &str) -> io::Result<Box<dyn RawStream>> {
+        let socket = TcpStream::connect((address.host(), address.port())).await?;
+        socket.set_nodelay(true)?;
+        let is_tls_first = self.is_tls_first
+            && (!self.is_leaf || tokio::time::timeout(LEAF_INFO_WAIT, socket.peek(&mut [0])).await.is_err());
+        let mut stream: Box<dyn RawStream> = Box::new(socket);
+        if is_tls_first {
+            stream = self.secure(stream, name).await?;
+        }
+        let info = read_info(&mut stream).await?;
+        let needs_tls = info["tls_required"] == true || address.tls_required();
+        if needs_tls && !is_tls_first {
+            stream = self.secure(stream, name).await?;
+        }
+        let with_login = self.with_login.as_ref().filter(|_| !address.has_user_pass()).unwrap_or(address);
+        let nonce = info["nonce"].as_str().unwrap_or_default();
+        let auth =
+            self.login.auth(nonce.as_bytes(), with_login).map_err(|error| io::Error::other(error.to_string()))?;
+        let mut connect = json!({
+            "verbose": false, "pedantic": false, "echo": false, "headers": true, "name": self.name,
+            "tls_required": needs_tls || is_tls_first, "version": protocol::EMULATED_VERSION,
+        });
+        let signature = auth.signature.map(|signature| BASE64URL_NOPAD.encode(&signature));
+        let login = [auth.username, auth.password, auth.token, auth.nkey, auth.jwt, signature];
+        for (key, value) in ["user", "pass", "auth_token", "nkey", "jwt", "sig"].into_iter().zip(login) {
+            if let Some(value) = value {
+                connect[key] = json!(value);
+            }
+        }
+        // Servers tell clients from leafnodes by `lang`.
+        if !self.is_leaf {
+            (connect["lang"], connect["no_responders"]) = (json!("rust"), json!(true));
+        }
+        stream.write_all(format!("CONNECT {connect}\r\n").as_bytes()).await?;
+        let urls = info[if self.is_leaf { "leafnode_urls" } else { "connect_urls" }].as_array().into_iter().flatten();
+        let scheme = if needs_tls { "tls" } else { "nats" };
+        let addresses = urls.filter_map(|url| format!("{scheme}://{}", url.as_str()?).parse::<ServerAddr>().ok());
+        // Clusters advertise IP addresses, which certificates seldom have.
+        let is_address = |other: &ServerAddr| other.host().parse::<std::net::IpAddr>().is_ok();
+        let name_of = |other: &ServerAddr| if is_address(other) { name.to_owned() } else { other.host().to_owned() };
+        self.advertised = addresses.map(|other| (other.clone(), name_of(&other))).collect();
+        Ok(stream)
+    }
+
+    async fn secure(&self, stream: Box<dyn RawStream>, name: &str) -> io::Result<Box<dyn RawStream>> {
+        let name = ServerName::try_from(name.to_owned()).map_err(io::Error::other)?;
+        Ok(Box::new(self.tls.connect(name, stream).await?))
+    }
+}
+
+/// Reads byte by byte, so that nothing after the line is taken from the stream.
+async fn read_info(stream: &mut Box<dyn RawStream>) -> io::Result<Value> {
+    let mut line = Vec::new();
+    while line.last() != Some(&b'\n') && line.len() < INFO_LEN_MAX {
+        line.push(stream.read_u8().await?);
+    }
+    let info = line.strip_prefix(b"INFO").and_then(|json| serde_json::from_slice(json).ok());
+    info.ok_or_else(|| io::Error::other("this is not a NATS server"))
+}
