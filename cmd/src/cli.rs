@@ -3,11 +3,12 @@
 use std::ffi::OsString;
 
 use clap::builder::PossibleValue;
+use clap::error::ErrorKind;
 use clap::{Arg, Args, Command, CommandFactory, FromArgMatches, Parser};
 use cmd_base::global::{GlobalArgs, hidden_options};
 use cmd_base::personality::Personality;
 
-use crate::{commands, numbers};
+use crate::{commands, help, numbers};
 
 /// The version of nats-server whose behaviour this program follows.
 const EMULATED_VERSION: &str = "2.15.1";
@@ -108,7 +109,12 @@ pub(crate) fn parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
 /// As [`parse`], with the result of [`definition`].
 pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<Cli, clap::Error> {
     let mut command = with_references(definition);
-    let matches = numbers::matches(&mut command, arguments)?;
+    let matches = numbers::matches(&mut command, arguments).map_err(|error| {
+        if ![ErrorKind::DisplayHelp, ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand].contains(&error.kind()) {
+            return error;
+        }
+        numbers::matches(&mut help::by_topic(self::command()), arguments).err().unwrap_or(error)
+    })?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
     cli.global.note_typed(&matches);
     cli.global.personality = personality(arguments);

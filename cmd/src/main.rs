@@ -11,6 +11,7 @@ mod completion;
 mod dialog;
 mod early_flags;
 mod generate;
+mod help;
 #[cfg(target_os = "linux")]
 mod hidden_arguments;
 mod names;
@@ -82,7 +83,7 @@ fn is_check(arguments: &[OsString]) -> bool {
 
 /// The command that was called without the verb that it needs.
 fn named_command(arguments: &[OsString]) -> Command {
-    let mut root = cli::command();
+    let mut root = help::by_topic(cli::command());
     root.build();
     let words = arguments.iter().skip(1);
     words.fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command)).clone()

@@ -4,6 +4,7 @@ mod application;
 mod catch_up;
 mod commands;
 mod conditions;
+mod diagnosis;
 mod failover;
 mod features;
 mod healing;

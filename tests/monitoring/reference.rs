@@ -173,9 +173,22 @@ fn the_metrics_reference_is_current() {
         assert!(page == current, "the metrics reference is not current; it lacks {missing:#?}. {MARKER}");
     }
 
-    let alerts = head.lines().filter_map(|line| line.trim_start().strip_prefix("expr: "));
-    for word in alerts.flat_map(|expr| expr.split(|letter: char| !letter.is_alphanumeric() && letter != '_')) {
+    let configs = concat!(env!("CARGO_MANIFEST_DIR"), "/../configs");
+    let [alerts, dashboard] = ["prometheus-alerts.yaml", "grafana-dashboard.json"]
+        .map(|name| fs::read_to_string(format!("{configs}/{name}")).unwrap());
+    serde_json::from_str::<serde_json::Value>(&dashboard).unwrap();
+    for word in (alerts + &dashboard).split(|letter: char| !letter.is_alphanumeric() && letter != '_') {
         let is_metric = ["natsrs_", "gnatsd_", "jetstream_"].iter().any(|start| word.starts_with(start));
-        assert!(!is_metric || metrics.contains_key(word), "an example alert uses the unknown metric {word}");
+        assert!(!is_metric || metrics.contains_key(word), "an alert or the dashboard uses the unknown metric {word}");
     }
+}
+
+#[test]
+fn a_flag_limits_the_series_and_the_log_says_so() {
+    let launch = Launch::new(Implementation::NatsRs).config("http: 127.0.0.1:@HTTP_PORT@");
+    let server = launch.argument("--max_metrics_series=1").start().unwrap();
+    let text = server.monitor("/metrics").unwrap().text();
+    let dropped = text.lines().find(|line| line.starts_with("natsrs_metrics_series_dropped{")).unwrap();
+    assert!(!dropped.ends_with(" 0"), "{dropped}");
+    server.wait_for_log("raise --max_metrics_series").unwrap();
 }

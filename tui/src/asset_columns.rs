@@ -52,6 +52,9 @@ const STREAM_ACCOUNT: Kind<StreamRow, StreamKey> =
 const STREAM_LAG: Kind<StreamRow, StreamKey> = number("LAG", 1, Some(StreamKey::Lag), |shown, row| {
     row.stream.lag.map_or_else(String::new, |lag| count(lag, shown.is_raw))
 });
+const STREAM_LEADER: Kind<StreamRow, StreamKey> = text("LEADER", 1, None, |_, row| {
+    row.stream.leader.as_deref().filter(|leader| !leader.is_empty()).unwrap_or("none").to_owned()
+});
 const STREAM_LOST: Kind<StreamRow, StreamKey> =
     number("LOST", 1, None, |shown, row| count(row.stream.lost(), shown.is_raw));
 
@@ -83,7 +86,7 @@ const CONSUMERS: [Kind<ConsumerRow, ConsumerKey>; 11] = [
     text("CONSUMER", 0, Some(ConsumerKey::Name), |_, row| row.consumer.id.name.clone()),
     text("MODE", 8, None, |_, row| row.consumer.mode().to_owned()),
     number("UNPROCESSED", 0, Some(ConsumerKey::Unprocessed), |shown, row| {
-        count(row.consumer.info.num_pending, shown.is_raw)
+        row.consumer.unprocessed().map_or_else(|| "-".to_owned(), |messages| count(messages, shown.is_raw))
     }),
     number("ACK_PENDING", 1, Some(ConsumerKey::AckPending), |shown, row| {
         count(row.consumer.info.num_ack_pending, shown.is_raw)
@@ -91,7 +94,9 @@ const CONSUMERS: [Kind<ConsumerRow, ConsumerKey>; 11] = [
     number("REDELIVERED", 5, Some(ConsumerKey::Redelivered), |shown, row| {
         count(row.consumer.info.num_redelivered, shown.is_raw)
     }),
-    number("WAITING", 7, Some(ConsumerKey::Waiting), |_, row| row.consumer.info.num_waiting.to_string()),
+    number("WAITING", 7, Some(ConsumerKey::Waiting), |_, row| {
+        if row.consumer.is_follower { "-".to_owned() } else { row.consumer.info.num_waiting.to_string() }
+    }),
     number("DELIVERED/S", 2, Some(ConsumerKey::Delivered), |shown, row| {
         rate(row.rates.map(|rates| rates.delivered), shown)
     }),
@@ -173,6 +178,7 @@ pub(crate) fn stream_columns(app: &App, rows: &[&StreamRow]) -> Vec<Column> {
     let mut kinds: Vec<&Kind<StreamRow, StreamKey>> = Vec::new();
     kinds.extend(all.iter().any(|row| Some(&row.stream.id.account) != first).then_some(&STREAM_ACCOUNT));
     kinds.extend(&STREAMS);
+    kinds.extend(all.iter().any(|row| row.stream.leader.is_some()).then_some(&STREAM_LEADER));
     kinds.extend(all.iter().any(|row| row.stream.lag.is_some()).then_some(&STREAM_LAG));
     kinds.extend(all.iter().any(|row| row.stream.lost() > 0).then_some(&STREAM_LOST));
     fill(app, &kinds, rows, |key| key == app.lists().stream_sort)

@@ -7,14 +7,15 @@
 use std::time::Duration;
 
 use clock::{Clock, Moment};
-use monitor_api::{Connz, Jsz, JszOptions, Varz};
+use monitor_api::{Connz, Jsz, JszOptions, ServerInfo, Varz};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout};
 
 use crate::error::Error;
+use crate::findings::Findings;
 use crate::http::HttpSource;
 use crate::options::Options;
-use crate::state::assets::Assets;
+use crate::state::assets::{Assets, sampling_interval_min};
 use crate::state::connection::{ConnectionState, Connections};
 use crate::state::server::Server;
 use crate::state::servers::{ServerReport, ServersSample};
@@ -24,8 +25,8 @@ use crate::system::SystemSource;
 /// Samples are never taken more often than this, nor less often.
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
 const INTERVAL_MAX: Duration = Duration::from_secs(24 * 3_600);
-/// Time between two looks at streams and consumers for warnings alone: the response is large if there are many.
-const WARNINGS_INTERVAL: Duration = Duration::from_secs(10);
+/// Time between two samples of all servers for the overview, which warns of those that stop responding.
+const SERVERS_INTERVAL: Duration = Duration::from_secs(10);
 /// Streams of so many accounts are shown, by name.
 const ACCOUNTS_MAX: i64 = 65_536;
 
@@ -39,8 +40,6 @@ pub enum AssetDepth {
     Streams,
     /// The streams with their consumers.
     Consumers,
-    /// The streams with their consumers, now and then, for warnings.
-    Warnings,
 }
 
 impl AssetDepth {
@@ -49,18 +48,10 @@ impl AssetDepth {
         let consumer = match self {
             Self::None => return None,
             Self::Streams => false,
-            Self::Consumers | Self::Warnings => true,
+            Self::Consumers => true,
         };
         let limit = ACCOUNTS_MAX;
         Some(JszOptions { accounts: true, streams: true, consumer, config: true, limit, ..JszOptions::default() })
-    }
-
-    /// The report that was requested. Without it, a screen that only needs it for warnings can still be shown.
-    pub(crate) fn needed<T>(self, report: Result<T, Error>) -> Result<Option<T>, Error> {
-        match report {
-            Err(_) if self == Self::Warnings => Ok(None),
-            report => report.map(Some),
-        }
     }
 }
 
@@ -71,6 +62,8 @@ pub struct Query {
     pub server: Option<String>,
     /// Whether the list of all servers is wanted instead of one server.
     pub is_for_all_servers: bool,
+    /// Whether that list is wanted now and then, in addition to one server.
+    pub watches_servers: bool,
     /// Whether their Raft groups are wanted, too.
     pub has_groups: bool,
     /// The most connections in the answer.
@@ -92,6 +85,7 @@ impl Query {
         Self {
             server: None,
             is_for_all_servers: false,
+            watches_servers: false,
             has_groups: false,
             limit: options.limit,
             sort: options.sort,
@@ -123,6 +117,8 @@ pub enum Update {
     Server(Box<Sample>, String),
     /// A sample of all servers.
     Servers(ServersSample),
+    /// A diagnosis.
+    Findings(Findings),
 }
 
 /// The answers that a sample is made of.
@@ -130,7 +126,21 @@ pub(crate) struct Readings {
     pub(crate) varz: Varz,
     pub(crate) connz: Connz,
     /// None when nothing was asked of JetStream.
-    pub(crate) jsz: Option<Jsz>,
+    pub(crate) jsz: Option<JetStreamReports>,
+}
+
+/// The reports of JetStream from one server, or from all servers of its cluster.
+pub(crate) struct JetStreamReports {
+    /// The name of that server.
+    pub(crate) own: String,
+    pub(crate) servers: Vec<(ServerInfo, Jsz)>,
+}
+
+impl JetStreamReports {
+    pub(crate) fn alone(varz: &Varz, jsz: Jsz) -> Self {
+        let own = varz.identity.server_name.clone();
+        Self { servers: vec![(ServerInfo { name: own.clone(), ..ServerInfo::default() }, jsz)], own }
+    }
 }
 
 /// One server, asked in one of two ways.
@@ -216,7 +226,7 @@ pub async fn collect(
 ) {
     let interval = interval.clamp(INTERVAL_MIN, INTERVAL_MAX);
     let mut due = Instant::now() + interval;
-    let mut warned_at: Option<Instant> = None;
+    let mut watched_at: Option<Instant> = None;
     loop {
         let wait = due.saturating_duration_since(Instant::now());
         // Running into the timeout is the normal case: nobody changed the query.
@@ -224,19 +234,21 @@ pub async fn collect(
             return;
         }
         due = Instant::now() + interval;
-        let mut query = queries.borrow_and_update().clone();
-        if query.assets != AssetDepth::Warnings {
-            warned_at = None;
-        } else if warned_at.is_some_and(|at| at.elapsed() < WARNINGS_INTERVAL) {
-            query.assets = AssetDepth::None;
-        } else {
-            warned_at = Some(Instant::now());
+        let query = queries.borrow_and_update().clone();
+        let is_watch_due = query.watches_servers && watched_at.is_none_or(|at| at.elapsed() >= SERVERS_INTERVAL);
+        if is_watch_due {
+            watched_at = Some(Instant::now());
         }
-        let is_for_warnings = query.assets == AssetDepth::Warnings;
-        if results.send(source.update(query, &clock).await).await.is_err() {
+        let update = source.update(query, &clock).await;
+        if let Ok(Update::Server(sample, _)) = &update
+            && let Some(assets) = &sample.assets
+        {
+            due = due.max(Instant::now() + sampling_interval_min(assets.streams.len() + assets.consumers.len()));
+        }
+        if results.send(update).await.is_err() {
             return;
         }
-        if is_for_warnings
+        if is_watch_due
             && matches!(source, Source::System(_))
             && let Ok(servers) = source.sample_servers(false, &clock).await
             && results.send(Ok(Update::Servers(servers))).await.is_err()

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use client::diagnosis::{Diagnosis, Finding, Rule, Severity};
 use clock::{Moment, Timestamp};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use jetstream_api::{ConsumerConfig, ConsumerInfo, SequenceInfo, StorageType, StreamConfig, StreamState};
 
 use crate::conn::Sample;
+use crate::findings::Findings;
 use crate::options::Options;
 use crate::state::app::App;
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals};
@@ -49,7 +51,6 @@ pub(crate) fn sample(second: u64) -> Sample {
                 ..Load::default()
             },
             traffic: traffic(second, 1_000),
-            certificate_end: None,
         },
         connections: Connections { total: 4, list: (5..9).map(|cid| connection(cid, second, now)).collect() },
         assets: Some(assets(second)),
@@ -139,11 +140,13 @@ pub(crate) fn assets(second: u64) -> Assets {
             ..StreamState::default()
         },
         lag: None,
+        leader: None,
         id,
     };
     let orders = id("A", "ORDERS");
     let consumer = |name: &str, step: u64, ack_pending: u64, pending: u64| Consumer {
         id: ConsumerId { stream: orders.clone(), name: name.to_owned() },
+        is_follower: false,
         info: ConsumerInfo {
             stream_name: "ORDERS".to_owned(),
             name: name.to_owned(),
@@ -186,7 +189,27 @@ pub(crate) fn app(options: &Options) -> App {
     app.handle_resize(24);
     app.handle_sample(sample(60));
     app.handle_sample(sample(62));
+    app.handle_findings(findings());
     app
+}
+
+/// A diagnosis of healthy servers.
+pub(crate) fn no_findings() -> Findings {
+    Findings { diagnosis: Ok(Diagnosis::default()), is_partial: false }
+}
+
+/// A diagnosis with the stalled consumer.
+fn findings() -> Findings {
+    let finding = Finding {
+        severity: Severity::Warning,
+        rule: Rule::Consumer,
+        summary: "consumer ORDERS > audit is stalled: 1000 unacknowledged messages (max ack pending reached)"
+            .to_owned(),
+        evidence: Vec::new(),
+        advice: String::new(),
+        command: String::new(),
+    };
+    Findings { diagnosis: Ok(Diagnosis { findings: vec![finding], ..Diagnosis::default() }), is_partial: false }
 }
 
 /// Presses the keys of `text`; `\n` is Enter, `\u{1b}` is Esc, `\u{8}` is Backspace.

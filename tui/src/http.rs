@@ -17,7 +17,7 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
-use crate::conn::{Query, Readings};
+use crate::conn::{JetStreamReports, Query, Readings};
 use crate::error::Error;
 
 /// Larger answers are refused; one connection takes about 1 KiB.
@@ -91,7 +91,7 @@ impl HttpSource {
         let varz: Varz = self.get("/varz").await?;
         let connz: Connz = self.get(&connz_path(query)).await?;
         let jsz = match query.assets.options() {
-            Some(options) => query.assets.needed(self.get::<Jsz>(&jsz_path(&options)).await)?,
+            Some(options) => Some(JetStreamReports::alone(&varz, self.get(&jsz_path(&options)).await?)),
             None => None,
         };
         Ok(Readings { varz, connz, jsz })
@@ -118,9 +118,21 @@ impl HttpSource {
     /// # Errors
     /// When there is no answer in time, or the answer is no success, too large, or not the expected JSON.
     pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
-        let body = timeout(self.timeout, self.exchange(path))
+        self.fetch(path, false).await
+    }
+
+    /// The same for an endpoint whose report comes with the status of a failure, too.
+    pub(crate) async fn get_whatever_status<T: DeserializeOwned>(&self, path: &str) -> Result<T, Error> {
+        self.fetch(path, true).await
+    }
+
+    async fn fetch<T: DeserializeOwned>(&self, path: &str, accepts_failure: bool) -> Result<T, Error> {
+        let (status, body) = timeout(self.timeout, self.exchange(path))
             .await
             .map_err(|_| Error::TimedOut { address: self.address.clone(), millis: self.timeout.as_millis() })??;
+        if status != StatusCode::OK && !accepts_failure {
+            return Err(self.refusal(path, status, &body));
+        }
         serde_json::from_slice(&body).map_err(|source| Error::Malformed {
             address: self.address.clone(),
             path: path.to_owned(),
@@ -128,7 +140,7 @@ impl HttpSource {
         })
     }
 
-    async fn exchange(&self, path: &str) -> Result<Bytes, Error> {
+    async fn exchange(&self, path: &str) -> Result<(StatusCode, Bytes), Error> {
         let socket = TcpStream::connect(&self.authority)
             .await
             .map_err(|source| Error::Unreachable { address: self.address.clone(), source })?;
@@ -140,7 +152,7 @@ impl HttpSource {
         self.request(stream, path).await
     }
 
-    async fn request<S>(&self, stream: S, path: &str) -> Result<Bytes, Error>
+    async fn request<S>(&self, stream: S, path: &str) -> Result<(StatusCode, Bytes), Error>
     where
         S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
@@ -159,7 +171,7 @@ impl HttpSource {
         let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await;
         driver.abort();
         let body = body.map_err(|error| self.body_error(error))?.to_bytes();
-        if status == StatusCode::OK { Ok(body) } else { Err(self.refusal(path, status, &body)) }
+        Ok((status, body))
     }
 
     fn body_error(&self, error: Box<dyn std::error::Error + Send + Sync>) -> Error {
@@ -211,7 +223,7 @@ fn connz_path(query: &Query) -> String {
 }
 
 /// The path that asks for the streams, and perhaps consumers, of all accounts.
-fn jsz_path(options: &JszOptions) -> String {
+pub(crate) fn jsz_path(options: &JszOptions) -> String {
     let consumers = if options.consumer { "&consumers=1" } else { "" };
     format!("/jsz?accounts=1&streams=1{consumers}&config=1&limit={}", options.limit)
 }

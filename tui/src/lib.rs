@@ -11,6 +11,7 @@ mod asset_columns;
 pub mod conn;
 mod dns;
 mod error;
+mod findings;
 #[cfg(test)]
 mod fixture;
 mod format;
@@ -29,6 +30,7 @@ mod warnings;
 
 pub use conn::{AssetDepth, Query, Sample, Source};
 pub use error::Error;
+pub use findings::Findings;
 pub use http::HttpSource;
 pub use input::{Action, Key};
 pub use options::{Options, StartView};

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use client::survey::led_streams;
 use clock::{Timestamp, parse_duration};
-use jetstream_api::{ConsumerInfo, StreamConfig, StreamSourceInfo};
-use monitor_api::{ConnectionInfo, Connz, Jsz, OrderedJson, ServerStats, StreamDetail, Varz};
-use serde::de::DeserializeOwned;
+use monitor_api::{ConnectionInfo, Connz, Jsz, ServerStats, Varz};
 
+use crate::conn::JetStreamReports;
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals};
 use crate::state::connection::{Client, Connection, Connections};
 use crate::state::server::{Identity, Load, Server};
@@ -25,7 +25,6 @@ impl From<&Varz> for Server {
                 in_bytes: messages.in_bytes,
                 out_bytes: messages.out_bytes,
             },
-            certificate_end: varz.statistics.tls_cert_not_after,
         }
     }
 }
@@ -123,21 +122,25 @@ fn connection(info: ConnectionInfo) -> Connection {
     }
 }
 
-impl TryFrom<&Jsz> for Assets {
+impl TryFrom<&JetStreamReports> for Assets {
     type Error = serde_json::Error;
 
-    fn try_from(jsz: &Jsz) -> Result<Self, serde_json::Error> {
-        let mut assets = Self { is_disabled: jsz.disabled, totals: totals(jsz), ..Self::default() };
-        for account in &jsz.account_details {
-            for detail in &account.streams {
-                let id = StreamId { account: account.name.clone(), name: detail.name.clone() };
-                for info in &detail.consumer_detail {
-                    let info: ConsumerInfo = typed(info)?;
-                    let id = ConsumerId { stream: id.clone(), name: info.name.clone() };
-                    assets.consumers.push(Consumer { id, info });
-                }
-                assets.streams.push(stream(id, detail)?);
-            }
+    fn try_from(reports: &JetStreamReports) -> Result<Self, serde_json::Error> {
+        let own = reports.servers.iter().find(|(server, _)| server.name == reports.own).map(|(_, jsz)| jsz);
+        let is_disabled = own.is_some_and(|jsz| jsz.disabled);
+        let mut assets = Self { is_disabled, totals: own.map(totals).unwrap_or_default(), ..Self::default() };
+        for stream in led_streams(&reports.servers) {
+            let stream = stream?;
+            let (id, info) =
+                (StreamId { account: stream.account_name, name: stream.info.config.name.clone() }, stream.info);
+            assets.consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {
+                id: ConsumerId { stream: id.clone(), name: consumer.info.name.clone() },
+                is_follower: !consumer.is_led,
+                info: consumer.info,
+            }));
+            let lag = info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).max();
+            let leader = stream.is_clustered.then_some(stream.leader);
+            assets.streams.push(Stream { id, config: info.config, state: info.state, lag, leader });
         }
         Ok(assets)
     }
@@ -154,18 +157,4 @@ fn totals(jsz: &Jsz) -> Totals {
         api_requests: jsz.stats.api.total,
         api_errors: jsz.stats.api.errors,
     }
-}
-
-fn stream(id: StreamId, detail: &StreamDetail) -> Result<Stream, serde_json::Error> {
-    let config = detail.config.as_ref().map(typed::<StreamConfig>).transpose()?.unwrap_or_default();
-    let mut lag = None;
-    for upstream in detail.mirror.iter().chain(&detail.sources) {
-        lag = lag.max(Some(typed::<StreamSourceInfo>(upstream)?.lag));
-    }
-    Ok(Stream { id, config, state: typed(&detail.state)?, lag })
-}
-
-/// What JetStream reports about its own, in JetStream's shapes.
-fn typed<T: DeserializeOwned>(json: &OrderedJson) -> Result<T, serde_json::Error> {
-    serde_json::from_value(serde_json::to_value(json)?)
 }

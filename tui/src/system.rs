@@ -1,15 +1,17 @@
 //! Asking a server over the system account: requests to `$SYS.REQ.SERVER.<id>.*`.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
+use client::diagnosis::RollCall;
 use client::survey::{RaftGroup, Survey};
 use client::{ServerAnswer, ServerSelection, ServerSource, ask_servers};
 use monitor_api::server_subject::ServerRequest;
-use monitor_api::{Connz, ConnzOptions, Jsz, NoOptions, ServerFilter, ServerStats, Varz};
+use monitor_api::{Connz, ConnzOptions, JszOptions, NoOptions, ServerFilter, ServerStats, Varz};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::conn::{Query, Readings};
+use crate::conn::{JetStreamReports, Query, Readings};
 use crate::error::Error;
 use crate::state::server::Server;
 use crate::state::servers::{ServerLinks, ServerReport};
@@ -47,6 +49,10 @@ impl SystemSource {
             ask_servers(&connection, ServerRequest::Statsz, &NoOptions {}, &servers, Some(1)).await?;
         let found = answers.into_iter().next().ok_or_else(|| Error::UnknownServer { name: wanted.to_owned() })?;
         Ok(Self { connection, wanted: Some(wanted.to_owned()), server_name: found.server.name })
+    }
+
+    pub(crate) const fn connection(&self) -> &client::Connection {
+        &self.connection
     }
 
     fn target(&self) -> String {
@@ -101,10 +107,30 @@ impl SystemSource {
         let varz: Varz = self.report(&target, ServerRequest::Varz, &NoOptions {}).await?;
         let connz: Connz = self.report(&target, ServerRequest::Connz, &options).await?;
         let jsz = match query.assets.options() {
-            Some(options) => query.assets.needed(self.report::<Jsz>(&target, ServerRequest::Jsz, &options).await)?,
+            Some(options) => Some(self.jetstream(&target, &varz, &options).await?),
             None => None,
         };
         Ok(Readings { varz, connz, jsz })
+    }
+
+    /// Queries the JetStream cluster that a server belongs to or leads to, or else the server alone.
+    async fn jetstream(&self, target: &str, varz: &Varz, options: &JszOptions) -> Result<JetStreamReports, Error> {
+        let jetstream = &varz.jetstream;
+        if jetstream.meta.is_some() || (jetstream.config.is_none() && varz.traffic.connections.routes > 0) {
+            // A server that hangs must not delay each sample.
+            let roll_call = RollCall::take(&self.connection, Duration::ZERO).await?;
+            let reports = roll_call.survey(&self.connection, options.consumer).await.into_iter();
+            let mut servers: Vec<_> = reports.filter_map(|server| Some((server.info, server.jsz?))).collect();
+            servers.retain(|(server, jsz)| {
+                let is_near = |config: &monitor_api::JetStreamConfig| config.domain == jsz.config.domain;
+                jsz.meta_cluster.is_some()
+                    && jetstream.config.as_ref().map_or(server.cluster == varz.cluster.name, is_near)
+            });
+            if !servers.is_empty() {
+                return Ok(JetStreamReports { own: varz.identity.server_name.clone(), servers });
+            }
+        }
+        Ok(JetStreamReports::alone(varz, self.report(target, ServerRequest::Jsz, options).await?))
     }
 
     async fn report<T: DeserializeOwned>(

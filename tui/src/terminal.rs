@@ -80,6 +80,7 @@ impl Drop for Screen {
 /// What runs beside the loop, and is ended with it.
 struct Background {
     collector: JoinHandle<()>,
+    diagnoser: JoinHandle<()>,
     resolver: JoinHandle<()>,
     is_done: Arc<AtomicBool>,
 }
@@ -88,6 +89,7 @@ impl Drop for Background {
     fn drop(&mut self) {
         self.is_done.store(true, Ordering::Relaxed);
         self.collector.abort();
+        self.diagnoser.abort();
         self.resolver.abort();
     }
 }
@@ -161,9 +163,10 @@ fn start(query: Query, source: Source, interval: Duration, clock: Clock) -> Resu
     let is_done = Arc::new(AtomicBool::new(false));
     let reader_done = Arc::clone(&is_done);
     std::thread::Builder::new().name("keys".to_owned()).spawn(move || read_keys(&event_sender, &reader_done))?;
+    let diagnoser = tokio::spawn(crate::findings::watch(source.clone(), result_sender.clone()));
     let collector = tokio::spawn(collect(source, clock, interval, query_receiver, result_sender));
     let resolver = tokio::spawn(dns::resolve(lookup_receiver, host_sender));
-    Ok((Inbox { events, results, hosts, queries, lookups }, Background { collector, resolver, is_done }))
+    Ok((Inbox { events, results, hosts, queries, lookups }, Background { collector, diagnoser, resolver, is_done }))
 }
 
 /// Hands over what the terminal reports, until told to end or the terminal is gone.

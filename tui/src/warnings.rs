@@ -1,15 +1,13 @@
-//! What deserves attention: rules over the newest state, worst first.
+//! What deserves attention, worst first: the findings of `doctor`, and what only a sequence of samples shows.
 
 use std::time::Duration;
 
+pub use client::diagnosis::Severity;
 use clock::Moment;
-use jetstream_api::DiscardPolicy;
 
 use crate::format::{bytes, clean, span};
 use crate::state::app::Link;
-use crate::state::assets::AssetBoard;
 use crate::state::board::Board;
-use crate::state::servers::ServerBoard;
 
 /// Warnings beyond this number are left out; the worst come first.
 const WARNINGS_MAX: usize = 50;
@@ -26,45 +24,6 @@ const PENDING_WARNING_PERCENT: u64 = 10;
 const PENDING_CRITICAL_PERCENT: u64 = 50;
 /// Assumed when the server doesn't say its limit: the default of 64 MiB.
 const PENDING_BYTES_MAX_DEFAULT: u64 = 64 * 1024 * 1024;
-/// Share of the connection limit, in percent.
-const CONNECTIONS_WARNING_PERCENT: u64 = 90;
-/// Share of the limit of a stream that refuses messages when full, in percent.
-const FULL_WARNING_PERCENT: u64 = 90;
-/// A certificate that ends within this time is mentioned.
-const CERTIFICATE_WARNING: Duration = Duration::from_secs(14 * 86_400);
-
-/// How bad a finding is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Severity {
-    /// Something is failing now.
-    Critical,
-    /// Something will fail, or has failed before.
-    Warning,
-    /// Worth knowing.
-    Notice,
-}
-
-impl Severity {
-    /// A sign that also works without colours.
-    #[must_use]
-    pub const fn symbol(self) -> &'static str {
-        match self {
-            Self::Critical => "!!",
-            Self::Warning => "! ",
-            Self::Notice => "i ",
-        }
-    }
-
-    /// The word for it in JSON.
-    #[must_use]
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Critical => "critical",
-            Self::Warning => "warning",
-            Self::Notice => "notice",
-        }
-    }
-}
 
 /// One finding.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,14 +46,11 @@ fn warning(text: String) -> Warning {
 pub(crate) fn find(board: &Board, link: &Link, interval: Duration, now: Moment) -> Vec<Warning> {
     let mut found = Vec::new();
     find_link(link, interval, now, &mut found);
+    find_diagnosed(board, &mut found);
     find_closed(board, &mut found);
     find_pending(board, &mut found);
-    find_limits(board, &mut found);
-    if let Some(assets) = &board.assets {
-        find_assets(assets, &mut found);
-    }
     if board.servers.taken.is_some_and(|taken| now.since(taken) < SERVERS_AGE_MAX) {
-        find_servers(&board.servers, &mut found);
+        find_silent(board, &mut found);
     }
     find_notices(board, now, &mut found);
     worst_first(found)
@@ -104,7 +60,14 @@ pub(crate) fn find(board: &Board, link: &Link, interval: Duration, now: Moment) 
 pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, now: Moment) -> Vec<Warning> {
     let mut found = Vec::new();
     find_link(link, interval, now, &mut found);
-    find_servers(&board.servers, &mut found);
+    find_diagnosed(board, &mut found);
+    find_silent(board, &mut found);
+    // The list of groups is newer than the diagnosis.
+    if !found.iter().any(|warning| warning.text.contains("no leader")) {
+        for group in board.servers.groups.iter().flatten().filter(|group| group.leader.is_empty()) {
+            found.push(critical(format!("the Raft group of {} has no leader", clean(&group.asset()))));
+        }
+    }
     if board.servers.is_local {
         let text = "to list all servers, use -s nats://HOST with a system account user".to_owned();
         found.push(Warning { severity: Severity::Notice, text });
@@ -132,17 +95,23 @@ fn find_link(link: &Link, interval: Duration, now: Moment, found: &mut Vec<Warni
     }
 }
 
-fn find_servers(servers: &ServerBoard, found: &mut Vec<Warning>) {
-    for group in servers.groups.iter().flatten().filter(|group| group.leader.is_empty()) {
-        found.push(critical(format!("the Raft group of {} has no leader", clean(&group.asset()))));
+fn find_diagnosed(board: &Board, found: &mut Vec<Warning>) {
+    match board.findings.as_ref().map(|findings| &findings.diagnosis) {
+        Some(Ok(diagnosis)) => {
+            let worst = diagnosis.findings.iter().take(WARNINGS_MAX);
+            found.extend(worst.map(|it| Warning { severity: it.severity, text: clean(&it.summary).into_owned() }));
+        }
+        Some(Err(reason)) => found.push(warning(format!("not checked for problems: {}", clean(reason)))),
+        None => {}
     }
-    for name in servers.silent_names() {
-        found.push(critical(format!("server {} does not respond", clean(name))));
-    }
-    for row in servers.responding() {
-        let missing = servers.missing_routes(row).join(", ");
-        if !missing.is_empty() {
-            found.push(warning(format!("server {} has no route to {}", clean(row.name()), clean(&missing))));
+}
+
+/// Finds servers that have responded before. Without JetStream, no other server remembers them.
+fn find_silent(board: &Board, found: &mut Vec<Warning>) {
+    for name in board.servers.silent_names() {
+        let start = format!("server {} ", clean(name));
+        if !found.iter().any(|warning| warning.text.starts_with(&start)) {
+            found.push(critical(start + "does not respond"));
         }
     }
 }
@@ -193,44 +162,11 @@ fn named(name: &str) -> String {
     if name.is_empty() { String::new() } else { format!(" ({})", clean(name)) }
 }
 
-fn find_limits(board: &Board, found: &mut Vec<Warning>) {
-    let load = &board.server.load;
-    if load.connections_max > 0 && percent_of(load.connections, load.connections_max) >= CONNECTIONS_WARNING_PERCENT {
-        found.push(warning(format!("{} of {} allowed connections are open", load.connections, load.connections_max)));
-    }
-    if let (Some(end), Some(now)) = (board.server.certificate_end, board.server.identity.now) {
-        if end <= now {
-            found.push(critical("the certificate of the client port has expired".to_owned()));
-        } else if end.since(now) < CERTIFICATE_WARNING {
-            found.push(warning(format!("the certificate of the client port expires in {}", span(end.since(now)))));
-        }
-    }
-}
-
-fn find_assets(assets: &AssetBoard, found: &mut Vec<Warning>) {
-    for row in &assets.streams {
-        let (stream, name) = (&row.stream, clean(&row.stream.id.name));
-        if stream.lost() > 0 {
-            found.push(critical(format!("stream {name} lost {} message(s) to disk damage", stream.lost())));
-        }
-        // Others drop their oldest messages when they are full, as they are meant to.
-        let refuses = stream.config.discard == DiscardPolicy::New;
-        if let Some(percent) = stream.full_percent().filter(|percent| refuses && *percent >= FULL_WARNING_PERCENT) {
-            found.push(warning(format!("stream {name} is {percent}% full and rejects messages at its limit")));
-        }
-    }
-    for row in assets.consumers.iter().filter(|row| row.consumer.is_ack_bound()) {
-        let id = &row.consumer.id;
-        found.push(warning(format!(
-            "consumer {} > {} is stalled: {} unacknowledged messages (max ack pending reached)",
-            clean(&id.stream.name),
-            clean(&id.name),
-            row.consumer.info.num_ack_pending
-        )));
-    }
-}
-
 fn find_notices(board: &Board, now: Moment, found: &mut Vec<Warning>) {
+    if board.findings.as_ref().is_some_and(|findings| findings.is_partial) {
+        let text = "this is one server of a cluster; the system account shows all (-s nats://HOST)".to_owned();
+        found.push(Warning { severity: Severity::Notice, text });
+    }
     if let Some(restarted) = board.restarted.filter(|restarted| now.since(*restarted) < RESTART_SHOWN) {
         let text = format!("the server restarted {} ago; its counters started at zero", span(now.since(restarted)));
         found.push(Warning { severity: Severity::Notice, text });

@@ -12,6 +12,7 @@ pub mod document;
 pub mod edit;
 mod editor;
 pub mod error;
+pub mod findings;
 pub mod global;
 pub mod graph;
 pub mod interrupt;
@@ -26,11 +27,9 @@ pub mod personality;
 pub mod plan;
 pub mod progress;
 pub mod prompt;
-pub mod quantity;
 pub mod question;
 pub mod record_line;
 pub mod settings;
-pub mod shell;
 pub mod stored_message;
 pub mod stream_move;
 pub mod system_account;
@@ -39,6 +38,8 @@ pub mod translate;
 pub mod wait;
 pub mod waiting;
 pub mod words;
+
+pub use client::{quantity, shell};
 
 /// Runs the one of several commands that was chosen: each variant is named with its function.
 ///

@@ -11,8 +11,7 @@ use crate::invocation::Invocation;
 use crate::output::{Block, escaped};
 use crate::question::Question;
 
-/// A list of names shows at most this many.
-const NAMES_MAX: usize = 10;
+pub use client::quantity::listed;
 
 /// The steps of a change and its risks.
 #[derive(Debug, Default)]
@@ -95,14 +94,4 @@ pub fn require_nats_rs(jetstream: &JetStream, action: &str) -> Result<(), Comman
         CommandErrorKind::Failed,
         format!("nats-server cannot {action}; only nats-rs servers can"),
     ))
-}
-
-/// Joins names; of a long list, only the first ones.
-pub fn listed<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
-    let mut names = names.into_iter();
-    let first: Vec<String> = names.by_ref().take(NAMES_MAX).map(|name| name.as_ref().to_owned()).collect();
-    match names.count() {
-        0 => first.join(", "),
-        more => format!("{} and {more} more", first.join(", ")),
-    }
 }

@@ -10,10 +10,16 @@ use crate::invocation::Invocation;
 /// What to do if the system account's services do not respond.
 const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";
 
+/// Whether the error of a request to `$SYS` means that the user is not one of the system account.
+#[must_use]
+pub const fn is_outside(error: &client::Error) -> bool {
+    matches!(error, client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. })
+}
+
 /// Adds the usual reason to the error of a request to `$SYS`.
 #[must_use]
 pub fn system_error(error: client::Error) -> CommandError {
-    let is_unheard = matches!(error, client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. });
+    let is_unheard = is_outside(&error);
     let made = CommandError::from(error);
     if is_unheard { made.hint(SYSTEM_HINT) } else { made }
 }

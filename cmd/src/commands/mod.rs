@@ -17,7 +17,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_jetstream::{account, apply, backup, consumer, counter, errors, kv, object, schema, stream};
 use cmd_messaging::{bench, events, latency, publish, reply, request, rtt, service, subscribe, trace, traffic, wait};
-use cmd_server::{audit, meta, raft, server};
+use cmd_server::{audit, doctor, meta, raft, server};
 use cmd_store::store;
 
 use crate::cli::ServeArgs;
@@ -97,6 +97,8 @@ pub(crate) enum Command {
     /// Show account usage and limits; back up and restore all streams
     #[command(subcommand, visible_alias = "a")]
     Account(account::Command),
+    /// Find what is wrong with servers, streams and consumers
+    Doctor(doctor::Args),
     /// Monitor a server in the terminal, like nats-top
     Top(Box<top::Args>),
     /// Manage saved connection settings
@@ -184,6 +186,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Diff(args) => apply::diff(&args, invocation).await,
         Command::ExportConfig(args) => apply::export(&args, invocation).await,
         Command::Account(command) => account::run(command, invocation).await,
+        Command::Doctor(args) => Box::pin(doctor::run(&args, invocation)).await,
         Command::Top(args) => top::run(&args, invocation).await,
         Command::Context(command) => context::run(command, invocation).await,
         Command::Config(command) => config::run(command, invocation).await,

@@ -24,6 +24,7 @@ Server:
   -P, --pid FILE                   Write the process ID to this file
   -m, --http_port PORT             Monitoring port, HTTP
   -ms, --https_port PORT           Monitoring port, HTTPS
+      --max_metrics_series COUNT   Limit of series in /metrics; 0: none (200000)
   -c, --config FILE                Configuration file
   -t                               Check the configuration and exit
   -sl, --signal COMMAND[=PID]      Signal a server: stop, quit, term, reopen, reload or ldm

@@ -27,7 +27,7 @@ const PORT: u16 = 8222;
 
 const LONG_ABOUT: &str = "Monitor a server in the terminal, like nats-top
 
-Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given.
+Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given. Only the system account shows the streams and consumers of a whole cluster.
 
 In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one; 6 shows the Raft groups. If standard output is not a terminal, the command prints one snapshot.";
 
@@ -245,11 +245,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let is_interrupted = tui::terminal::run(source, &options, ending).await.map_err(top_error)?;
         return if is_interrupted { Err(interrupt_all()) } else { Ok(()) };
     }
-    let app = snapshot::take(&source, &options).await.map_err(top_error)?;
+    let mut app = snapshot::take(&source, &options).await.map_err(top_error)?;
     let text = match (&args.delimiter, invocation.output.format()) {
         (Some(delimiter), _) => snapshot::to_delimited(&app, delimiter),
         (None, OutputFormat::Table) => snapshot::to_text(&app),
         (None, OutputFormat::Json | OutputFormat::Yaml | OutputFormat::Jsonl) => {
+            snapshot::add_findings(&source, &mut app).await;
             return Ok(invocation.output.show(&Told(Snapshot::of(&app)))?);
         }
     };

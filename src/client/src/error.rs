@@ -341,6 +341,14 @@ impl Error {
         matches!(self, Self::Api { error } if error.error_code() == Some(jetstream_api::ErrorCode::StreamNotFound))
     }
 
+    /// Whether JetStream has no leader for what was requested. nats-server does not always respond then.
+    #[must_use]
+    pub fn is_leaderless(&self) -> bool {
+        // Temporarily unavailable; the stream is offline; the consumer is offline.
+        matches!(self, Self::Api { error } if [10008, 10118, 10119].contains(&error.err_code))
+            || matches!(self, Self::RequestTimeout { .. })
+    }
+
     pub(crate) fn file(action: &'static str, path: impl Into<PathBuf>, source: io::Error) -> Self {
         Self::File { action, path: path.into(), source }
     }

@@ -2,7 +2,8 @@
 //!
 //! Owns the saved contexts ([`Context`], [`ContextFiles`]), the resolution of the secrets they name ([`secret`]) and the
 //! connection made with them ([`Connection`]), with JetStream of its account on top ([`JetStream`]), and
-//! conditions on what servers tell ([`Expression`]). It prints nothing, asks nothing, and does not know the command line.
+//! conditions on what servers tell ([`Expression`]). [`diagnosis`] has the rules that find problems in their reports.
+//! It prints nothing, asks nothing, and reads no command line.
 
 mod ack_window;
 mod archive;
@@ -15,6 +16,7 @@ mod consumer;
 mod context;
 mod context_files;
 mod deliveries;
+pub mod diagnosis;
 mod dialer;
 mod direct;
 mod dry_run;
@@ -32,11 +34,13 @@ pub mod message_trace;
 mod object_store;
 mod ordered;
 mod paging;
+pub mod quantity;
 mod raw;
 mod report;
 mod second_stream;
 pub mod secret;
 mod service;
+pub mod shell;
 mod stream;
 pub mod survey;
 mod system;

@@ -207,7 +207,7 @@ fn address(request: ServerRequest, servers: &ServerSelection) -> (String, Server
 }
 
 /// Options and filter in one object.
-fn payload(options: &impl Serialize, filter: &ServerFilter) -> Result<Bytes, Error> {
+pub(crate) fn payload(options: &impl Serialize, filter: &ServerFilter) -> Result<Bytes, Error> {
     let failed = |source| Error::Answer { subject: "the request itself".to_owned(), source };
     let mut object = Map::new();
     for part in [serde_json::to_value(options).map_err(failed)?, serde_json::to_value(filter).map_err(failed)?] {
@@ -241,7 +241,11 @@ async fn ask<T: DeserializeOwned>(
     answers.into_iter().map(|(message, rtt)| answer(subject, &message, rtt)).collect()
 }
 
-fn answer<T: DeserializeOwned>(subject: &str, message: &Message, rtt: Duration) -> Result<ServerAnswer<T>, Error> {
+pub(crate) fn answer<T: DeserializeOwned>(
+    subject: &str,
+    message: &Message,
+    rtt: Duration,
+) -> Result<ServerAnswer<T>, Error> {
     let envelope: Envelope<T> = read(subject, message)?;
     let nothing =
         || ServerApiError { description: "the response contains no report".to_owned(), ..ServerApiError::default() };

@@ -52,6 +52,24 @@ pub struct Jsz {
     /// All streams of the meta group, if they were requested. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub assignments: Option<Vec<StreamAssignment>>,
+    /// The disk of the store directory, if it was requested. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub disk: Option<StoreDisk>,
+}
+
+/// The file system of a store directory.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct StoreDisk {
+    /// Its size.
+    pub total_bytes: u64,
+    /// What the server may still write to it.
+    pub free_bytes: u64,
+    /// The size of the Raft log; 0 without a cluster.
+    pub raft_log_bytes: u64,
+    /// The duration of the last sync of the Raft log.
+    #[serde(with = "nanos")]
+    pub raft_log_sync: Duration,
 }
 
 /// A stream on a server's disk that the meta group does not know. It is offline and is never deleted.
@@ -422,6 +440,9 @@ pub struct JszOptions {
     /// Whether the streams of the meta group are listed. nats-server ignores this.
     #[serde(skip_serializing_if = "is_empty")]
     pub assignments: bool,
+    /// Whether the disk is described. nats-server ignores this.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub disk: bool,
 }
 
 impl JszOptions {
@@ -443,6 +464,7 @@ impl JszOptions {
             raft_groups: query.boolean("raft")?,
             stream_leader_only: query.boolean("stream-leader-only")?,
             assignments: query.boolean("assignments")?,
+            disk: query.boolean("disk")?,
         })
     }
 

@@ -31,6 +31,8 @@ pub struct FlagOverrides {
     pub recovery_wait: Option<Duration>,
     /// `--scrub_cpu`, in percent of one core.
     pub scrub_cpu: Option<u32>,
+    /// `--max_metrics_series`; 0 and less mean no limit.
+    pub metrics_series_max: Option<i64>,
 }
 
 /// Flags about name, listeners and files of the process. The inner `None` of a port is 0: the default, or off.
@@ -190,6 +192,10 @@ impl FlagOverrides {
         let scrub = &mut options.jetstream.scrub;
         scrub.interval = self.scrub_interval.unwrap_or(scrub.interval);
         scrub.cpu_percent = self.scrub_cpu.unwrap_or(scrub.cpu_percent);
+        if let Some(count) = self.metrics_series_max {
+            let limit = usize::try_from(count).ok().filter(|count| *count > 0);
+            options.monitoring.asset_series_max = Some(limit.unwrap_or(usize::MAX));
+        }
         self.cluster.apply(options)?;
         self.tls.apply(options)
     }

@@ -15,11 +15,13 @@ pub struct MonitoringOptions {
     pub https_port: Option<Port>,
     /// `http_base_path` without trailing slash; `/` for the root.
     pub base_path: String,
+    /// `--max_metrics_series`: the series of single assets in one response; `None` is the default.
+    pub asset_series_max: Option<usize>,
 }
 
 impl Default for MonitoringOptions {
     fn default() -> Self {
-        Self { host: None, http_port: None, https_port: None, base_path: "/".to_owned() }
+        Self { host: None, http_port: None, https_port: None, base_path: "/".to_owned(), asset_series_max: None }
     }
 }
 

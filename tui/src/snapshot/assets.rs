@@ -45,6 +45,8 @@ struct StreamSnapshot {
     lost: u64,
     lag: Option<u64>,
     full_percent: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leader: Option<String>,
     rates: Option<StreamRatesSnapshot>,
 }
 
@@ -62,7 +64,8 @@ struct ConsumerSnapshot {
     name: String,
     mode: &'static str,
     state: &'static str,
-    num_pending: u64,
+    /// Unknown on a follower.
+    num_pending: Option<u64>,
     num_ack_pending: u64,
     num_redelivered: u64,
     num_waiting: u64,
@@ -126,6 +129,7 @@ fn stream(row: &StreamRow) -> StreamSnapshot {
         lost: stream.lost(),
         lag: stream.lag,
         full_percent: stream.full_percent(),
+        leader: stream.leader.clone(),
         rates: row.rates.map(|rates| StreamRatesSnapshot {
             stored: rates.stored,
             removed: rates.removed,
@@ -142,7 +146,7 @@ fn consumer(row: &ConsumerRow) -> ConsumerSnapshot {
         name: consumer.id.name.clone(),
         mode: consumer.mode(),
         state: consumer.state(),
-        num_pending: info.num_pending,
+        num_pending: consumer.unprocessed(),
         num_ack_pending: info.num_ack_pending,
         num_redelivered: info.num_redelivered,
         num_waiting: info.num_waiting,

@@ -19,6 +19,7 @@ use crate::asset_columns::{consumer_columns, group_columns, server_columns, stre
 use crate::conn::Source;
 use crate::dns;
 use crate::error::Error;
+use crate::findings::Diagnoser;
 use crate::format::{bytes, clean, count, whole};
 use crate::options::Options;
 use crate::state::app::{App, Screen};
@@ -71,6 +72,11 @@ pub async fn take(source: &Source, options: &Options) -> Result<App, Error> {
     // Hosts whose names take longer keep their addresses.
     timeout(LOOKUP_WAIT, look_up(&mut app)).await.ok();
     Ok(app)
+}
+
+/// Adds the findings of one query of the servers to the warnings.
+pub async fn add_findings(source: &Source, app: &mut App) {
+    app.handle_findings(Diagnoser::new(source).diagnose(Duration::ZERO).await);
 }
 
 /// Fills in the names of hosts, when they are wanted.

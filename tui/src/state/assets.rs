@@ -3,11 +3,18 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use client::diagnosis::{full_percent, is_at_ack_limit};
 use jetstream_api::{ConsumerInfo, StorageType, StreamConfig, StreamState};
 
 use super::list::Keyed;
 
-/// What one reading of `jsz` says.
+/// Returns the shortest time between two samples of this many streams and consumers. Reading them is work for the servers and
+/// for the dashboard.
+pub(crate) fn sampling_interval_min(assets: usize) -> Duration {
+    Duration::from_secs((assets as u64 / 1000).min(60))
+}
+
+/// What one reading of `jsz` says, on one server or on all of a cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Assets {
     /// Whether JetStream is off.
@@ -70,6 +77,8 @@ pub struct Stream {
     pub state: StreamState,
     /// Messages by which a mirror or the slowest source is behind; none when it copies from nowhere.
     pub lag: Option<u64>,
+    /// Its leader, which is empty if it has none; none outside a cluster.
+    pub leader: Option<String>,
 }
 
 impl Stream {
@@ -91,11 +100,7 @@ impl Stream {
     /// How much of its limit of messages or bytes is used, in percent, whichever is more; none without a limit.
     #[must_use]
     pub fn full_percent(&self) -> Option<u64> {
-        let share = |used: u64, limit: i64| {
-            let limit = u64::try_from(limit).ok().filter(|limit| *limit > 0)?;
-            u64::try_from(u128::from(used) * 100 / u128::from(limit)).ok()
-        };
-        share(self.state.messages, self.config.max_msgs).max(share(self.state.bytes, self.config.max_bytes))
+        full_percent(&self.config, &self.state)
     }
 }
 
@@ -104,6 +109,8 @@ impl Stream {
 pub struct Consumer {
     /// Account, stream and name.
     pub id: ConsumerId,
+    /// Whether the report is that of a follower, which knows neither the backlog nor the clients.
+    pub is_follower: bool,
     /// Configuration and state.
     pub info: ConsumerInfo,
 }
@@ -119,9 +126,12 @@ impl Consumer {
     /// What keeps it from delivering, or that somebody listens.
     #[must_use]
     pub fn state(&self) -> &'static str {
-        if self.info.paused {
+        if self.is_follower {
+            let has_leader = self.info.cluster.as_ref().is_some_and(|cluster| !cluster.leader.is_empty());
+            if has_leader { "follower" } else { "no leader" }
+        } else if self.info.paused {
             "paused"
-        } else if self.is_ack_bound() {
+        } else if is_at_ack_limit(&self.info) {
             "ack limit"
         } else if self.info.push_bound {
             "bound"
@@ -134,11 +144,10 @@ impl Consumer {
         }
     }
 
-    /// Whether so many messages wait for their acks that no more are delivered.
+    /// The messages that it has not delivered yet, if that is known.
     #[must_use]
-    pub fn is_ack_bound(&self) -> bool {
-        let max = self.info.config.as_ref().and_then(|config| u64::try_from(config.max_ack_pending).ok());
-        max.is_some_and(|max| max > 0 && self.info.num_ack_pending >= max)
+    pub fn unprocessed(&self) -> Option<u64> {
+        (!self.is_follower).then_some(self.info.num_pending)
     }
 
     /// The subjects it wants; empty when all.
@@ -240,10 +249,11 @@ impl AssetBoard {
             StreamRow { stream, rates }
         });
         let streams = streams.collect();
-        let earlier: HashMap<&ConsumerId, &ConsumerInfo> =
-            before.consumers.iter().map(|row| (&row.consumer.id, &row.consumer.info)).collect();
+        let earlier: HashMap<&ConsumerId, &Consumer> =
+            before.consumers.iter().map(|row| (&row.consumer.id, &row.consumer)).collect();
         let consumers = assets.consumers.into_iter().map(|consumer| {
-            let rates = earlier.get(&consumer.id).and_then(|earlier| consumer_rates(&consumer.info, earlier, passed));
+            let rates = earlier.get(&consumer.id).filter(|earlier| earlier.is_follower == consumer.is_follower);
+            let rates = rates.and_then(|earlier| consumer_rates(&consumer.info, &earlier.info, passed));
             ConsumerRow { consumer, rates }
         });
         let consumers = consumers.collect();

@@ -13,6 +13,7 @@ use super::server::Server;
 use super::servers::ServerBoard;
 use super::traffic::{Rates, Traffic};
 use crate::conn::Sample;
+use crate::findings::Findings;
 use crate::format::whole;
 
 /// One connection with its rates, once it has been seen twice.
@@ -73,6 +74,8 @@ pub(crate) struct Board {
     pub(crate) assets: Option<AssetBoard>,
     /// All servers; they are sampled separately.
     pub(crate) servers: ServerBoard,
+    /// The newest diagnosis, which is made separately, too.
+    pub(crate) findings: Option<Findings>,
     /// When the newest sample arrived.
     pub(crate) taken: Option<Moment>,
     /// When a sample first came from another run of the server than the one before.
@@ -108,7 +111,12 @@ impl Board {
 
     /// Forgets what is known about the monitored server, and shows `server` until the next sample.
     pub(crate) fn start_over(&mut self, server: Server) {
-        *self = Self { server, servers: std::mem::take(&mut self.servers), ..Self::default() };
+        *self = Self {
+            server,
+            servers: std::mem::take(&mut self.servers),
+            findings: self.findings.take(),
+            ..Self::default()
+        };
     }
 
     fn remember_rates(&mut self) {

@@ -13,8 +13,6 @@ pub struct Server {
     pub load: Load,
     /// Its counters.
     pub traffic: Traffic,
-    /// When the certificate of its client port ends.
-    pub certificate_end: Option<Timestamp>,
 }
 
 /// Who a server is; a change of `id` or `start` is a restart.

@@ -130,13 +130,6 @@ impl ServerBoard {
         let unseen = peers.map(String::as_str).filter(|peer| !responding.contains(peer));
         self.rows.iter().filter(|row| row.is_silent).map(ServerRow::name).chain(unseen).collect()
     }
-
-    /// Names of the responding servers of its cluster that a server has no route to.
-    pub(crate) fn missing_routes(&self, row: &ServerRow) -> Vec<&str> {
-        let Some(links) = row.report.links.as_ref().filter(|_| !row.cluster().is_empty()) else { return Vec::new() };
-        let names = self.responding().filter(|other| other.cluster() == row.cluster()).map(ServerRow::name);
-        names.filter(|name| *name != row.name() && !links.peers.contains(*name)).collect()
-    }
 }
 
 /// A field that servers are ordered by: numbers largest first, texts from A to Z.
@@ -261,13 +254,11 @@ mod tests {
     }
 
     #[test]
-    fn routes_reveal_hung_servers_and_incomplete_clusters() {
+    fn routes_reveal_hung_servers() {
         let mut sample = servers(1);
         sample.reports[0].links = Some(ServerLinks { peers: ["east-3".to_owned()].into(), ..ServerLinks::default() });
         let mut board = ServerBoard::default();
         board.apply(sample);
         assert_eq!(board.silent_names(), ["east-3"].into());
-        let missing: Vec<_> = board.rows.iter().map(|row| board.missing_routes(row)).collect();
-        assert_eq!(missing, [vec!["east-2"], vec![], vec![]]);
     }
 }

@@ -83,7 +83,7 @@ pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<
         labelled(
             theme,
             &[
-                ("unprocessed ", count(info.num_pending, is_raw)),
+                ("unprocessed ", consumer.unprocessed().map_or_else(none, |messages| count(messages, is_raw))),
                 ("ack pending ", count(info.num_ack_pending, is_raw)),
                 ("redelivered ", count(info.num_redelivered, is_raw)),
                 ("waiting ", info.num_waiting.to_string()),

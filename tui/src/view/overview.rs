@@ -109,7 +109,11 @@ fn draw_problems(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let inside = block.inner(area);
     frame.render_widget(block, area);
     if app.warnings().is_empty() {
-        let note = if app.link().last_sample.is_some() { "none found" } else { "waiting for the first response" };
+        let note = match (app.link().last_sample, &app.board().findings) {
+            (None, _) => "waiting for the first response",
+            (Some(_), None) => "checking",
+            (Some(_), Some(_)) => "none found",
+        };
         frame.render_widget(Paragraph::new(note), inside);
     } else {
         draw_warnings(frame, inside, app, theme);

@@ -138,6 +138,7 @@ fn raft_groups_are_listed_sorted_and_opened() {
         ..RaftGroup::default()
     };
     let mut app = app(&Options::default());
+    app.handle_findings(crate::fixture::no_findings());
     press(&mut app, "6olag\ni");
     assert!(app.query().has_groups);
     let mut sample = servers(64);
@@ -157,6 +158,7 @@ fn raft_groups_are_listed_sorted_and_opened() {
 #[test]
 fn servers_are_listed_sorted_filtered_and_opened() {
     let mut app = app(&Options::default());
+    app.handle_findings(crate::fixture::no_findings());
     press(&mut app, "5");
     app.handle_servers(servers(64));
     app.handle_servers(servers(65));

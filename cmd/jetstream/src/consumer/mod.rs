@@ -19,6 +19,7 @@ mod rm;
 mod step_down;
 mod sub;
 mod unpin;
+mod why;
 
 use clap::Subcommand;
 use cmd_base::error::CommandError;
@@ -60,6 +61,8 @@ pub enum Command {
     Graph(graph::Args),
     /// Show consumer lag and estimated catch-up time
     Lag(lag::Args),
+    /// Explain why a consumer does not advance; exit status 4 if it is stuck
+    Why(why::Args),
     /// Pause a consumer
     Pause(pause::Args),
     /// Resume a consumer
@@ -79,6 +82,6 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
         Find => find::run, Info => info::run, Rm => rm::run, Next => next::run, Sub => sub::run, Graph => graph::run,
         Lag => lag::run, Pause => pause::run, Resume => resume::run, Unpin => unpin::run, Cluster => cluster::run,
-        Reset => reset::run,
+        Reset => reset::run, Why => why::run,
     })
 }

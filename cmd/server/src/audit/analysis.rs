@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
+use client::diagnosis::{Finding, Severity};
 use clock::Timestamp;
 use cmd_base::output::{Block, Fields, View};
 use serde::{Deserialize, Serialize};
@@ -25,6 +26,9 @@ pub(crate) struct Analysis {
     skipped_suites: Option<Vec<String>>,
     checks: Vec<CheckResult>,
     outcomes: BTreeMap<String, usize>,
+    /// What `doctor` finds beyond the checks. The official tool has no such field.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    findings: Vec<Finding>,
 }
 
 /// Where an archive comes from.
@@ -87,7 +91,9 @@ impl Analysis {
                 examples: Examples { examples: findings.examples, error, left_out },
             });
         }
+        let has_no_check = |finding: &&Finding| !checks::RULES.contains(&finding.rule);
         Self {
+            findings: found.findings().iter().filter(has_no_check).cloned().collect(),
             kind: ANALYSIS_TYPE.to_owned(),
             time: clock::Clock::real().wall().to_string(),
             metadata,
@@ -98,9 +104,10 @@ impl Analysis {
         }
     }
 
-    /// How many checks have failed.
+    /// How many checks have failed; each critical finding counts as one.
     pub(crate) fn failures(&self) -> usize {
-        self.outcomes.get(Outcome::Failure.word()).copied().unwrap_or_default()
+        let critical = self.findings.iter().filter(|finding| finding.severity == Severity::Critical).count();
+        self.outcomes.get(Outcome::Failure.word()).copied().unwrap_or_default().saturating_add(critical)
     }
 
     /// The report as a Markdown document.
@@ -121,6 +128,12 @@ impl Analysis {
             for line in examples.lines() {
                 let _ = writeln!(text, "- {}", line.replace(['\n', '\r'], " "));
             }
+        }
+        if !self.findings.is_empty() {
+            text += "\n## Further findings\n\n";
+        }
+        for finding in &self.findings {
+            let _ = writeln!(text, "- {}: {}", finding.severity.name(), finding.summary.replace(['\n', '\r'], " "));
         }
         text
     }
@@ -152,7 +165,8 @@ impl View for Analysis {
         for outcome in Outcome::ALL.map(Outcome::word) {
             summary = summary.row(outcome, self.outcomes.get(outcome).copied().unwrap_or_default());
         }
-        vec![Block::sentence(lines.trim_end()), Block::Fields(summary)]
+        let findings = cmd_base::findings::blocks(&self.findings, false);
+        [Block::sentence(lines.trim_end())].into_iter().chain(findings).chain([Block::Fields(summary)]).collect()
     }
 }
 

@@ -13,6 +13,7 @@ mod info;
 mod kick;
 mod ls;
 mod mappings;
+mod ok_to_stop;
 mod passwd;
 mod ping;
 mod report;
@@ -54,6 +55,8 @@ pub enum Command {
     /// Elect a meta leader, remove or evacuate a server, spread connections (system account)
     #[command(subcommand, visible_aliases = ["r", "raft"])]
     Cluster(cluster::Command),
+    /// Check that all groups keep their quorum without a server; exit status 4 if not (system account)
+    OkToStop(ok_to_stop::Args),
     /// Watch statistics live (system account)
     #[command(subcommand)]
     Watch(watch::Command),
@@ -93,6 +96,7 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Command::Account(command) => account::run(command, invocation).await,
         Command::Check(args) => check::run(args, invocation).await,
         Command::Cluster(command) => cluster::run(&command, invocation).await,
+        Command::OkToStop(args) => ok_to_stop::run(&args, invocation).await,
         Command::Watch(command) => watch::run(command, invocation).await,
         Command::Config(command) => config::run(command, invocation).await,
         Command::Graph(args) => graph::run(&args, invocation).await,

@@ -3,6 +3,7 @@
 //! Only a leader knows the state of the other members, so its view is used where there is one. A server that does not
 //! respond is offline, whatever the others report. All commands, checks and the dashboard judge by these rules.
 
+mod led_stream;
 mod levels;
 mod meta_group;
 mod placed_stream;
@@ -17,8 +18,10 @@ use monitor_api::server_subject::ServerRequest;
 use monitor_api::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
 use serde::Serialize;
 
+pub use self::led_stream::{LedConsumer, LedStream, led_streams};
 pub use self::levels::Levels;
 pub use self::meta_group::{MetaGroup, MetaPeer};
+pub(crate) use self::placed_stream::number;
 pub use self::placed_stream::{PlacedStream, ReplicaContent, StreamReplica};
 pub use self::raft_group::{RaftGroup, RaftMember};
 use crate::error::Error;
@@ -213,7 +216,7 @@ impl Survey {
 }
 
 /// Returns a member's name; nats-server reports a sentence for members that it has not seen since its start.
-fn member_name<'a>(name: &'a str, id: &'a str) -> &'a str {
+pub(crate) fn member_name<'a>(name: &'a str, id: &'a str) -> &'a str {
     if name.is_empty() || name.starts_with("Server name unknown") { id } else { name }
 }
 

@@ -162,7 +162,7 @@ fn count_lost(state: &OrderedJson) -> u64 {
     lost["msgs"].as_array().map_or(0, Vec::len) as u64
 }
 
-pub(super) fn number(object: &OrderedJson, name: &str) -> u64 {
+pub(crate) fn number(object: &OrderedJson, name: &str) -> u64 {
     serde_json::to_value(object.get(name)).ok().and_then(|value| value.as_u64()).unwrap_or(0)
 }
 

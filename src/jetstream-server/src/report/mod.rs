@@ -10,7 +10,7 @@ use clock::Timestamp;
 use jetstream_api::{API_LEVEL, ClusterInfo, ConsumerInfo, StorageType, StreamInfo, json};
 use monitor_api::{
     AccountDetail, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats, JetStreamVarz,
-    Jsz, JszOptions, OrderedJson, RaftGroupDetail, StreamDetail,
+    Jsz, JszOptions, OrderedJson, RaftGroupDetail, StoreDisk, StreamDetail,
 };
 use options::{JetStreamOptions, Options};
 use serde::Serialize;
@@ -259,6 +259,19 @@ impl JetStream {
             total: accounts.len() as u64,
             orphans: cluster.map(|cluster| cluster::orphans(cluster)).unwrap_or_default(),
             assignments: cluster.filter(|_| asked.assignments).map(|cluster| cluster::assignments(&cluster.metadata())),
+            disk: asked.disk.then(|| self.disk()).flatten(),
+        })
+    }
+
+    /// Returns `None` if the file system does not report its size.
+    fn disk(&self) -> Option<StoreDisk> {
+        let stat = rustix::fs::statvfs(&self.context().settings().store_dir).ok().filter(|stat| stat.f_blocks > 0)?;
+        let log = self.cluster().map(|cluster| cluster.node().log_status()).unwrap_or_default();
+        Some(StoreDisk {
+            total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
+            free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
+            raft_log_bytes: log.used_bytes,
+            raft_log_sync: log.sync_latency,
         })
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::sync::Arc;
 
 use super::prefix::MetricPrefix;
 
@@ -39,8 +40,8 @@ pub struct Exposition {
 struct Family {
     help: String,
     kind: MetricKind,
-    /// By the text of the labels.
-    series: BTreeMap<String, f64>,
+    /// By the text of the labels, which the series of one asset share.
+    series: BTreeMap<Arc<str>, f64>,
 }
 
 impl Exposition {
@@ -54,7 +55,7 @@ impl Exposition {
     pub fn add(&mut self, name: &str, help: &str, kind: MetricKind, labels: Labels<'_>, value: f64) {
         let key = label_text(labels);
         let family = self.family(name, help, kind);
-        family.series.entry(key).or_insert(value);
+        family.series.entry(key.into()).or_insert(value);
     }
 
     /// Adds a series of one connection, account, stream or the like; dropped, and counted, above the cap.
@@ -65,6 +66,20 @@ impl Exposition {
         }
         self.asset_series += 1;
         self.add(name, help, kind, labels, value);
+    }
+
+    /// Adds the gauges of one asset, each with the end of its name, its help and its value: all of them, or none above the cap.
+    pub fn add_whole_asset(&mut self, prefix: &str, labels: Labels<'_>, gauges: &[(&str, &str, f64)]) {
+        if self.dropped > 0 || self.asset_series.saturating_add(gauges.len()) > self.asset_series_max {
+            self.dropped = self.dropped.saturating_add(gauges.len() as u64);
+            return;
+        }
+        self.asset_series += gauges.len();
+        let key: Arc<str> = label_text(labels).into();
+        for (name, help, value) in gauges {
+            let family = self.family(&format!("{prefix}{name}"), help, MetricKind::Gauge);
+            family.series.entry(Arc::clone(&key)).or_insert(*value);
+        }
     }
 
     /// How many series were dropped so far.

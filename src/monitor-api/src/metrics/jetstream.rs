@@ -37,8 +37,28 @@ pub(super) fn add(metrics: &mut Exposition, varz: &Varz, jsz: &Jsz) {
     for (name, help, value) in figures {
         metrics.add(&format!("jetstream_server_{name}"), help, MetricKind::Gauge, &borrowed(&labels), value);
     }
+    if let Some(disk) = jsz.disk {
+        let labels = [("server_id", varz.identity.server_id.as_str())];
+        for (name, help, bytes) in [
+            ("natsrs_disk_free_bytes", "Free space on the disk of the store directory", disk.free_bytes),
+            ("natsrs_disk_total_bytes", "Size of the disk of the store directory", disk.total_bytes),
+        ] {
+            metrics.add(name, help, MetricKind::Gauge, &labels, float(bytes));
+        }
+    }
+    // Consumers come last, so that the cap drops them before any account or stream.
+    let mut streams = Vec::new();
     for account in &jsz.account_details {
-        add_account(metrics, server_name, &labels, account);
+        let labels = add_account(metrics, &labels, account);
+        streams.extend(account.streams.iter().map(|it| (it, add_stream(metrics, server_name, &labels, it))));
+    }
+    for (stream, labels) in streams {
+        let (ephemeral, lasting): (Vec<_>, Vec<_>) =
+            stream.consumer_detail.iter().partition(|consumer| is_ephemeral(consumer));
+        for consumer in lasting {
+            add_consumer(metrics, server_name, &labels, consumer);
+        }
+        add_ephemeral(metrics, &labels, &ephemeral);
     }
 }
 
@@ -66,13 +86,11 @@ fn extended<const N: usize>(labels: &OwnedLabels, more: [(&'static str, &str); N
 }
 
 fn add_all(metrics: &mut Exposition, labels: &OwnedLabels, kind: &str, figures: &[(&str, &str, f64)]) {
-    let labels = borrowed(labels);
-    for (name, help, value) in figures {
-        metrics.add_asset(&format!("jetstream_{kind}_{name}"), help, MetricKind::Gauge, &labels, *value);
-    }
+    metrics.add_whole_asset(&format!("jetstream_{kind}_"), &borrowed(labels), figures);
 }
 
-fn add_account(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels, account: &AccountDetail) {
+/// Returns the labels of the account.
+fn add_account(metrics: &mut Exposition, labels: &OwnedLabels, account: &AccountDetail) -> OwnedLabels {
     let (name, id) = (account.name.as_str(), account.id.as_str());
     let labels = extended(labels, [("account", name), ("account_name", name), ("account_id", id)]);
     let stats = &account.stats;
@@ -83,12 +101,11 @@ fn add_account(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels
         ("memory_used", "Total number of bytes used by JetStream memory", float(stats.memory_bytes)),
     ];
     add_all(metrics, &labels, "account", &figures);
-    for stream in &account.streams {
-        add_stream(metrics, server_name, &labels, stream);
-    }
+    labels
 }
 
-fn add_stream(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels, stream: &StreamDetail) {
+/// Returns the labels of the stream.
+fn add_stream(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels, stream: &StreamDetail) -> OwnedLabels {
     let (leader, is_leader) = leader(stream.cluster.as_ref(), server_name);
     let labels = extended(
         labels,
@@ -123,12 +140,7 @@ fn add_stream(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels,
     if let Some(mirror) = &stream.mirror {
         add_upstream(metrics, &labels, "mirror", ["mirror_name", "mirror_api", "mirror_deliver"], mirror);
     }
-    let (ephemeral, lasting): (Vec<_>, Vec<_>) =
-        stream.consumer_detail.iter().partition(|consumer| is_ephemeral(consumer));
-    for consumer in lasting {
-        add_consumer(metrics, server_name, &labels, consumer);
-    }
-    add_ephemeral(metrics, &labels, &ephemeral);
+    labels
 }
 
 /// Whether a consumer disappears when it is unused. Its name seldom comes again, and a series by that name neither.

@@ -26,8 +26,8 @@ use crate::routez::Routez;
 use crate::subsz::Subsz;
 use crate::varz::Varz;
 
-/// How many series of single assets an answer holds unless configured otherwise.
-pub const DEFAULT_ASSET_SERIES_MAX: usize = 10_000;
+/// How many series of single assets an answer holds unless configured otherwise: enough for 10,000 streams and 10,000 consumers.
+pub const DEFAULT_ASSET_SERIES_MAX: usize = 200_000;
 
 /// The reports that are turned into metrics. Those that are missing are left out.
 #[derive(Debug, Clone, Copy)]

@@ -132,3 +132,27 @@ fn too_many_assets_are_counted_instead_of_told() {
     assert!(!dropped.ends_with(" 0"));
     assert!(text.contains("gnatsd_varz_in_msgs") && !text.contains("jetstream_stream_total_messages"));
 }
+
+#[test]
+fn the_cap_drops_whole_consumers_before_streams() {
+    let count = |text: &str, start: &str| text.lines().filter(|line| line.starts_with(start)).count();
+    let mut jsz: Jsz = golden!("jsz_all_2");
+    let streams = &mut jsz.account_details.iter_mut().find(|it| !it.streams.is_empty()).expect("an account").streams;
+    streams.push(crate::StreamDetail { name: "LAST".to_owned(), ..streams[0].clone() });
+    let text = |max: usize| {
+        let mut metrics = super::exposition::Exposition::new(max);
+        super::jetstream::add(&mut metrics, &golden!("varz_cluster"), &jsz);
+        metrics.into_text()
+    };
+    let all = text(DEFAULT_ASSET_SERIES_MAX);
+    let [accounts, streams, consumers] =
+        ["jetstream_account_", "jetstream_stream_", "jetstream_consumer_"].map(|start| count(&all, start));
+    assert!(consumers > 0, "{all}");
+    for room in 0..consumers {
+        let text = text(accounts + streams + room);
+        assert_eq!(count(&text, "jetstream_stream_"), streams);
+        let [first, last] = ["jetstream_consumer_delivered_consumer_seq", "jetstream_consumer_num_pending"];
+        assert_eq!(count(&text, first), count(&text, last));
+        assert!(count(&text, "jetstream_consumer_") <= room);
+    }
+}

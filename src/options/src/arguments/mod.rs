@@ -341,6 +341,7 @@ const FLAGS: &[Flag] = &[
     Flag { names: &["scrub_interval"], set: Set::Duration(|d, span| d.serve.overrides.scrub_interval = Some(span)) },
     Flag { names: &["recovery_wait"], set: Set::Duration(|d, span| d.serve.overrides.recovery_wait = Some(span)) },
     Flag { names: &["scrub_cpu"], set: Set::Percent(|d, percent| d.serve.overrides.scrub_cpu = Some(percent)) },
+    integer_flag(&["max_metrics_series"], |d, count| d.serve.overrides.metrics_series_max = Some(count)),
 ];
 
 fn set_value(draft: &mut Draft, set: Set, name: &str, value: &str) -> Result<(), ArgumentError> {

@@ -1,6 +1,6 @@
 //! From a path and its options to an answer.
 
-use monitor_api::metrics::MetricPrefix;
+use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricPrefix};
 use monitor_api::{
     AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthzOptions,
     IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query, REFUSAL_CONTENT_TYPE,
@@ -85,7 +85,9 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
             Err(error) => Answer::refused(500, &error.to_string()),
         },
         Endpoint::Metrics => {
-            Answer::ok(BodyKind::Metrics, reports.metrics(MetricPrefix::from_query(query)?.as_ref()).into_bytes())
+            let series_max = reports.options().monitoring.asset_series_max.unwrap_or(DEFAULT_ASSET_SERIES_MAX);
+            let text = reports.metrics(MetricPrefix::from_query(query)?.as_ref(), series_max);
+            Answer::ok(BodyKind::Metrics, text.into_bytes())
         }
     })
 }

@@ -95,7 +95,7 @@ impl MonitorHttp {
     /// # Errors
     /// Both ports, HTTPS without a certificate, a port that can't be opened.
     pub(crate) fn open(options: &Options, tls: &MonitorTls) -> Result<Option<Self>, MonitorError> {
-        let MonitoringOptions { host, http_port, https_port, base_path } = &options.monitoring;
+        let MonitoringOptions { host, http_port, https_port, base_path, .. } = &options.monitoring;
         let (port, is_secure) = match (*http_port, *https_port) {
             (Some(http), Some(https)) => return Err(MonitorError::BothPorts { http, https }),
             (Some(port), None) => (port, false),

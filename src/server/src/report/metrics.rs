@@ -2,15 +2,15 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, Exposition, MetricKind, MetricPrefix, MetricsSource, exposition};
+use monitor_api::metrics::{Exposition, MetricKind, MetricPrefix, MetricsSource, exposition};
 use monitor_api::{AccstatzOptions, ConnzOptions, HealthzOptions, Jsz, JszOptions, OrderedJson, SubszOptions};
 
 use super::Reports;
 use jetstream_server::ScrubCounts;
 
 impl Reports {
-    /// The text for a scraper; series of single accounts are capped.
-    pub(crate) fn metrics(&self, prefix: Option<&MetricPrefix>) -> String {
+    /// The text for a scraper; series of single accounts, streams and consumers are capped.
+    pub(crate) fn metrics(&self, prefix: Option<&MetricPrefix>, series_max: usize) -> String {
         let varz = self.varz();
         // Sums over all connections, hence all of them on one page.
         let connz = self.connz(&ConnzOptions { limit: i64::MAX, ..ConnzOptions::default() }).ok();
@@ -22,6 +22,8 @@ impl Reports {
                 consumer: true,
                 config: true,
                 raft_groups: true,
+                disk: true,
+                limit: -1,
                 ..JszOptions::default()
             })
             .ok();
@@ -42,7 +44,13 @@ impl Reports {
             jsz: jsz.as_ref(),
             ..MetricsSource::new(&varz)
         };
-        let mut metrics = exposition(&source, DEFAULT_ASSET_SERIES_MAX);
+        let mut metrics = exposition(&source, series_max);
+        let dropped = metrics.dropped();
+        if !self.drops_series.swap(dropped > 0, Ordering::Relaxed) && dropped > 0 {
+            tracing::warn!(
+                "/metrics omits {dropped} series above its limit of {series_max}; raise --max_metrics_series"
+            );
+        }
         let labels = [("server_id", varz.identity.server_id.as_str())];
         #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
         let faults = threads::fault::reported() as f64;
@@ -95,7 +103,7 @@ fn add_losses(metrics: &mut Exposition, labels: &[(&str, &str)], counts: &ScrubC
         let mut labels = labels.to_vec();
         labels.extend([("account", account.name.as_str()), ("stream_name", stream.name.as_str())]);
         for ((kind, help), (value, sum)) in ["messages", "bytes"].iter().zip(help).zip(found.iter().zip(&mut sums)) {
-            metrics.add_asset(&format!("natsrs_stream_lost_{kind}"), help, MetricKind::Gauge, &labels, *value);
+            metrics.add(&format!("natsrs_stream_lost_{kind}"), help, MetricKind::Gauge, &labels, *value);
             *sum += value;
         }
     }

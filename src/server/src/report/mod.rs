@@ -18,6 +18,7 @@ mod varz;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 
 use arc_swap::ArcSwap;
 use clock::Timestamp;
@@ -83,6 +84,8 @@ pub(crate) struct Reports {
     jetstream: Arc<JetStreamSwitch>,
     process: ProcessStats,
     requests: Mutex<BTreeMap<&'static str, u64>>,
+    /// Whether the last response of `/metrics` was above its limit. Only the first one in a row is logged.
+    drops_series: AtomicBool,
 }
 
 impl Reports {
@@ -97,7 +100,13 @@ impl Reports {
     ) -> Self {
         let process = ProcessStats::new(shared.clock.mono());
         let configured = ArcSwap::from_pointee(Configured::new(digest, options, identity.start, &shared.tls));
-        Self { shared, identity, configured, readiness, jetstream, process, requests: Mutex::default() }
+        let (requests, drops_series) = (Mutex::default(), AtomicBool::new(false));
+        Self { shared, identity, configured, readiness, jetstream, process, requests, drops_series }
+    }
+
+    /// Returns the configuration in force.
+    pub(crate) fn options(&self) -> Arc<Options> {
+        Arc::clone(&self.configured.load().options)
     }
 
     /// Takes note of a configuration that was read again.

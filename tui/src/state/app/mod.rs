@@ -8,8 +8,10 @@ use std::time::Duration;
 use clock::Moment;
 
 use crate::conn::{AssetDepth, Query, Sample, Update};
+use crate::findings::Findings;
 use crate::input::{self, Action, Key};
 use crate::options::{LIMIT_MAX, Options};
+use crate::state::assets::sampling_interval_min;
 use crate::state::board::{Board, Row};
 use crate::state::connection::ConnectionState;
 use crate::state::prompt::{Prompt, PromptEvent, PromptKind};
@@ -55,8 +57,7 @@ impl Screen {
     /// What must be asked of JetStream to fill it.
     const fn depth(self) -> AssetDepth {
         match self {
-            Self::Overview => AssetDepth::Warnings,
-            Self::Connections | Self::Servers | Self::Raft => AssetDepth::None,
+            Self::Overview | Self::Connections | Self::Servers | Self::Raft => AssetDepth::None,
             Self::Streams => AssetDepth::Streams,
             Self::Consumers => AssetDepth::Consumers,
         }
@@ -136,6 +137,7 @@ impl App {
             query: Query {
                 assets: screen.depth(),
                 is_for_all_servers: screen.is_for_all_servers(),
+                watches_servers: screen == Screen::Overview,
                 has_groups: screen == Screen::Raft,
                 ..Query::from_options(options)
             },
@@ -161,6 +163,7 @@ impl App {
     /// Takes in what was collected, unless it is about a server that the user has left since.
     pub fn handle_update(&mut self, update: Update) {
         match update {
+            Update::Findings(findings) => self.handle_findings(findings),
             Update::Servers(sample) => self.handle_servers(sample),
             Update::Server(sample, source) => {
                 if self.query.server.as_ref().is_none_or(|name| *name == sample.server.identity.name) {
@@ -169,6 +172,11 @@ impl App {
                 }
             }
         }
+    }
+
+    /// Takes in a new diagnosis.
+    pub fn handle_findings(&mut self, findings: Findings) {
+        self.live.findings = Some(findings);
     }
 
     /// Takes in a new sample of all servers.
@@ -184,13 +192,7 @@ impl App {
         if !self.screen.is_for_all_servers() {
             self.count_refresh(sample.at);
         }
-        // The overview gets them only now and then.
-        let is_kept = sample.assets.is_none() && self.query.assets == AssetDepth::Warnings;
-        let kept = self.live.assets.take_if(|_| is_kept);
         self.live.apply(sample);
-        if kept.is_some() {
-            self.live.assets = kept;
-        }
         self.want_hosts();
     }
 
@@ -277,7 +279,7 @@ impl App {
     #[must_use]
     pub fn warnings(&self) -> Vec<Warning> {
         let find = if self.screen.is_for_all_servers() { warnings::find_for_servers } else { warnings::find };
-        find(self.board(), &self.link, self.settings.interval, self.now)
+        find(self.board(), &self.link, self.interval(), self.now)
     }
 
     pub(crate) fn board(&self) -> &Board {
@@ -289,7 +291,13 @@ impl App {
     }
 
     pub(crate) fn is_stale(&self) -> bool {
-        warnings::is_stale(&self.link, self.settings.interval, self.now)
+        warnings::is_stale(&self.link, self.interval(), self.now)
+    }
+
+    /// The time between two samples.
+    fn interval(&self) -> Duration {
+        let assets = self.live.assets.as_ref().map_or(0, |assets| assets.streams.len() + assets.consumers.len());
+        self.settings.interval.max(sampling_interval_min(assets))
     }
 
     /// Age of the newest sample.
@@ -404,6 +412,7 @@ impl App {
         self.screen = screen;
         self.query.assets = screen.depth();
         self.query.is_for_all_servers = screen.is_for_all_servers();
+        self.query.watches_servers = screen == Screen::Overview;
         self.query.has_groups = screen == Screen::Raft;
     }
 

@@ -145,27 +145,26 @@ fn each_list_keeps_its_own_filter_order_and_selection() {
 }
 
 #[test]
-fn jetstream_is_asked_only_for_what_is_shown_and_for_warnings() {
+fn jetstream_is_asked_only_for_what_is_shown() {
     let mut app = app(&Options::default());
     let mut asked = Vec::new();
     for key in ["3", "4", "1", "2"] {
         press(&mut app, key);
         asked.push(app.query().assets);
     }
-    assert_eq!(asked, [AssetDepth::Streams, AssetDepth::Consumers, AssetDepth::Warnings, AssetDepth::None]);
+    assert_eq!(asked, [AssetDepth::Streams, AssetDepth::Consumers, AssetDepth::None, AssetDepth::None]);
 }
 
 #[test]
-fn the_overview_keeps_warnings_about_streams_and_consumers_between_two_looks_at_them() {
+fn findings_stay_on_all_screens_until_the_next_diagnosis() {
     let mut app = app(&Options::default());
-    let stalled = |app: &App| app.warnings().iter().any(|warning| warning.text.contains("is stalled"));
-    assert!(stalled(&app));
-    let mut without = sample(64);
-    without.assets = None;
-    app.handle_sample(without.clone());
-    assert!(stalled(&app));
-    press(&mut app, "2");
-    without.at = moment(65);
-    app.handle_sample(without);
-    assert!(!stalled(&app), "a list of connections without updates of the other lists");
+    let warns = |app: &App, text: &str| app.warnings().iter().any(|warning| warning.text.contains(text));
+    for (key, second) in [("1", 64), ("2", 65), ("5", 66)] {
+        press(&mut app, key);
+        app.handle_sample(crate::conn::Sample { assets: None, ..sample(second) });
+        assert!(warns(&app, "is stalled"), "{key}");
+    }
+    press(&mut app, "1");
+    app.handle_findings(crate::Findings { diagnosis: Err("no server responded".to_owned()), is_partial: true });
+    assert!(!warns(&app, "is stalled") && warns(&app, "not checked") && warns(&app, "one server"));
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use client::diagnosis::Rule;
 use cmd_base::quantity;
 use monitor_api::{RemoteGateway, ServerInfo};
 
@@ -89,29 +90,13 @@ pub(super) fn leafnode_names(found: &Deployment, _: AssetChecks, findings: &mut 
 }
 
 pub(super) fn offline(found: &Deployment, _: AssetChecks, findings: &mut Findings) -> Result<Outcome, String> {
-    for (server, jetstream) in found.jetstream.as_ref()? {
-        let members = jetstream.meta_cluster.iter().flat_map(|meta| &meta.replicas);
-        for member in members.filter(|member| member.offline) {
-            findings.add(format!("{} is offline according to {}", member.name, server.name));
-        }
-    }
+    found.jetstream.as_ref()?;
+    findings.add_rule(found, Rule::ServerOffline);
     Ok(findings.outcome(Outcome::Failure))
 }
 
 pub(super) fn leader(found: &Deployment, _: AssetChecks, findings: &mut Findings) -> Result<Outcome, String> {
-    for (cluster, servers) in by_cluster(found.jetstream.as_ref()?) {
-        let mut followers: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (server, jetstream) in servers {
-            let meta = jetstream.meta_cluster.as_ref().filter(|_| !jetstream.disabled);
-            meta.into_iter().for_each(|meta| followers.entry(&meta.leader).or_default().push(server));
-        }
-        if let Some(servers) = followers.get("") {
-            findings.add(format!("cluster {cluster}: {} know no leader", servers.join(", ")));
-        } else if followers.len() > 1 {
-            for (leader, servers) in followers {
-                findings.add(format!("cluster {cluster}: {} follow {leader}", servers.join(", ")));
-            }
-        }
-    }
+    found.jetstream.as_ref()?;
+    findings.add_rule(found, Rule::MetaLeader);
     Ok(findings.outcome(Outcome::Failure))
 }

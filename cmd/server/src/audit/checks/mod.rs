@@ -7,6 +7,7 @@ mod server;
 
 use std::collections::BTreeMap;
 
+use client::diagnosis::{Rule, Severity};
 use cmd_base::output::{Block, Table};
 use serde::{Deserialize, Serialize};
 
@@ -104,6 +105,18 @@ impl Findings {
         }
     }
 
+    /// Adds what a rule of `doctor` finds, and returns the worst severity.
+    fn add_rule(&mut self, found: &Deployment, rule: Rule) -> Option<Severity> {
+        let findings = found.findings().iter().filter(|finding| finding.rule == rule);
+        for finding in findings.clone() {
+            self.add(match finding.evidence.as_slice() {
+                [] => finding.summary.clone(),
+                facts => format!("{} ({})", finding.summary, facts.join("; ")),
+            });
+        }
+        findings.map(|finding| finding.severity).min()
+    }
+
     /// How many examples were not kept.
     pub(crate) fn left_out(&self) -> usize {
         self.count - self.examples.len()
@@ -118,6 +131,10 @@ impl Findings {
 const fn percent(key: &'static str, description: &'static str, value: f64) -> Threshold {
     Threshold { key, description, value, unit: "%" }
 }
+
+/// The rules of `doctor` whose findings a check reports.
+pub(crate) const RULES: [Rule; 6] =
+    [Rule::ServerOffline, Rule::MetaLeader, Rule::MixedBuilds, Rule::Cpu, Rule::StorageLimit, Rule::Certificate];
 
 /// Every check, in the order of reports.
 pub(crate) const ALL: [AuditCheck; 21] = [

@@ -32,6 +32,8 @@ fn healthy() -> Deployment {
         leafnodes: Ok(both().map(|server| (server, Leafz::default())).into()),
         accounts: Ok(Vec::new()),
         streams: Ok(both().iter().map(replica).collect()),
+        statistics: Ok(Vec::new()),
+        findings: std::cell::OnceCell::new(),
     }
 }
 

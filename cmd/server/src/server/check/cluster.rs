@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use client::diagnosis::{LAG_ENTRIES_MAX, MemberTrouble, member_trouble};
 use client::survey::{MetaGroup, MetaPeer, PeerState, PlacedStream, RaftGroup, Survey};
 use client::{Check, CheckStatus, Metric};
 use cmd_base::argument;
@@ -49,7 +50,7 @@ pub(crate) struct ReplicaArgs {
 #[derive(Clone, Copy, Debug, clap::Args)]
 struct LagFlag {
     /// Critical if a member lacks more entries; 0: never
-    #[arg(long, value_name = "ENTRIES", default_value_t = 1000)]
+    #[arg(long, value_name = "ENTRIES", default_value_t = LAG_ENTRIES_MAX)]
     lag_critical: u64,
 }
 
@@ -243,7 +244,7 @@ fn judge_losses(streams: &[PlacedStream], accepted: u64, check: &mut Check) {
     }
 }
 
-/// Judges members by name, state, lag and condition. A small lag is normal while clients write.
+/// Judges members by name, state, lag and condition.
 fn judge_members<'a>(
     members: impl Iterator<Item = (String, PeerState, u64, &'a str)>,
     limit: LagFlag,
@@ -252,14 +253,11 @@ fn judge_members<'a>(
 ) {
     let (mut offline, mut lagged, mut recovering) = (Vec::new(), Vec::new(), Vec::new());
     for (name, state, lag, condition) in members {
-        match state {
-            PeerState::Offline => offline.push(name),
-            PeerState::Joining => recovering.push(format!("{name} (joining)")),
-            PeerState::Lagging if limit.is_exceeded(lag) => lagged.push(name),
-            PeerState::Lagging | PeerState::Current | PeerState::Leader if !condition.is_empty() => {
-                recovering.push(format!("{name} ({condition})"));
-            }
-            PeerState::Lagging | PeerState::Current | PeerState::Leader | PeerState::Unknown => {}
+        match member_trouble(state, lag, condition, limit.lag_critical) {
+            Some(MemberTrouble::Offline) => offline.push(name),
+            Some(MemberTrouble::Lagging) => lagged.push(name),
+            Some(MemberTrouble::Recovering(reason)) => recovering.push(format!("{name} ({reason})")),
+            None => {}
         }
     }
     count(
@@ -295,6 +293,6 @@ fn count(
 }
 
 #[expect(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
-fn gauge(check: &mut Check, (name, help): (&'static str, &'static str), value: usize) {
+pub(super) fn gauge(check: &mut Check, (name, help): (&'static str, &'static str), value: usize) {
     check.metric(Metric { help, name, value: value as f64, ..Metric::default() });
 }

@@ -3,6 +3,7 @@
 //! Exit statuses are those of Nagios plugins (0 OK, 1 warning, 2 critical, 3 unknown), except for Prometheus, whose
 //! collectors expect 0. A check that could not be made is critical: what it watches is out of reach.
 
+mod all;
 mod certs;
 mod cluster;
 mod connection;
@@ -52,6 +53,8 @@ pub struct Args {
 /// The checks.
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Everything that 'doctor' checks (system account)
+    All(crate::doctor::Examination),
     /// Connect time, server round trip, and publish-to-self round trip
     #[command(visible_alias = "conn")]
     Connection(connection::Args),
@@ -128,6 +131,7 @@ pub(crate) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), C
 /// Makes one check. What fails on the way is a finding, except for wrong arguments.
 async fn make(check: &Command, invocation: &Invocation) -> Result<Check, CommandError> {
     Ok(match check {
+        Command::All(args) => all::check(args, invocation).await,
         Command::Connection(args) => connection::check(args, invocation).await,
         Command::Server(args) => server::check(args, invocation).await,
         Command::Certs(args) => certs::check(args, invocation).await,

@@ -8,6 +8,7 @@ mod health;
 mod jetstream;
 mod leafnodes;
 mod routes;
+mod storage;
 mod usage;
 
 use std::cmp::Reverse;
@@ -43,6 +44,8 @@ pub enum Command {
     /// JetStream usage per server
     #[command(visible_aliases = ["js", "jsz"])]
     Jetstream(jetstream::Args),
+    /// Stored bytes and their growth by server, account and stream, with free space
+    Storage(storage::Args),
     /// Streams and consumers that need a newer server than the given API level
     Downgrade(downgrade::Args),
     /// Connections between servers of a cluster
@@ -132,6 +135,7 @@ impl Command {
             Self::Cpu(args) | Self::Mem(args) => &args.common,
             Self::Health(args) => &args.common,
             Self::Jetstream(args) => &args.common,
+            Self::Storage(args) => &args.common,
             Self::Downgrade(args) => &args.common,
             Self::Routes(args) => &args.common,
             Self::Gateways(args) => &args.common,
@@ -161,6 +165,7 @@ async fn once(command: &Command, source: &ServerSource, invocation: &mut Invocat
         Command::Mem(args) => usage::run(args, usage::Resource::Memory, source, invocation).await,
         Command::Health(args) => health::run(args, source, invocation).await,
         Command::Jetstream(args) => jetstream::run(args, source, invocation).await,
+        Command::Storage(args) => storage::run(args, source, invocation).await,
         Command::Downgrade(args) => downgrade::run(args, source, invocation).await,
         Command::Routes(args) => routes::run(args, source, invocation).await,
         Command::Gateways(args) => gateways::run(args, source, invocation).await,

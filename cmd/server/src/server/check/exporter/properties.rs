@@ -156,6 +156,7 @@ const REQUEST: [Property; 7] = [
 /// The properties of a kind of check; `None` if that is not supported.
 pub(super) fn of_kind(kind: &str) -> Option<&'static [Property]> {
     Some(match kind {
+        "all" => &[],
         "connection" => &CONNECTION,
         "stream" => &STREAM,
         "consumer" => &CONSUMER,

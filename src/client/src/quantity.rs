@@ -5,6 +5,8 @@
 use std::time::Duration;
 
 const KIBIBYTE: f64 = 1024.0;
+/// A list of names shows at most this many.
+const NAMES_MAX: usize = 10;
 
 /// Bytes with a binary unit, two digits: `512 B`, `1.5 KiB`, `14 MiB`.
 #[allow(clippy::cast_precision_loss, reason = "two digits are shown")]
@@ -55,6 +57,16 @@ pub fn count(value: u64) -> String {
 /// A count with its noun: `1 server`, `2 servers`.
 pub fn counted(value: u64, noun: &str) -> String {
     format!("{} {noun}{}", count(value), if value == 1 { "" } else { "s" })
+}
+
+/// Joins names; of a long list, only the first ones.
+pub fn listed<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
+    let mut names = names.into_iter();
+    let first: Vec<String> = names.by_ref().take(NAMES_MAX).map(|name| name.as_ref().to_owned()).collect();
+    match names.count() {
+        0 => first.join(", "),
+        more => format!("{} and {more} more", first.join(", ")),
+    }
 }
 
 /// A span that was measured, with two units at most: `350µs`, `12.35ms`, `1.50s`, `3m5s`, `2d4h`. Settings are written by

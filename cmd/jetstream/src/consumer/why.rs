@@ -1,0 +1,178 @@
+//! `nats-rs consumer why`.
+
+use std::time::Duration;
+
+use client::JetStream;
+use client::diagnosis::{Cause, Reason, RollCall, reasons};
+use client::survey::PeerState;
+use clock::Clock;
+use cmd_base::argument;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::findings::wrapped;
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Fields, View};
+use cmd_base::quantity::{self, listed};
+use cmd_base::system_account::{no_answer, system_error};
+use jetstream_api::request::MsgGetRequest;
+use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamInfo};
+use serde::Serialize;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// Name of the stream
+    stream: String,
+    /// Name of the consumer
+    name: String,
+    /// Look in this account, through the system account
+    #[arg(long, value_name = "NAME")]
+    account: Option<String>,
+    /// Time to watch for progress
+    #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "1s")]
+    interval: Duration,
+}
+
+#[derive(Debug, Serialize)]
+struct Explanation<'a> {
+    stream: &'a str,
+    consumer: &'a str,
+    /// Whether something keeps it from advancing.
+    stuck: bool,
+    /// The main one first.
+    reasons: Vec<Reason>,
+    info: Option<ConsumerInfo>,
+}
+
+/// What a query has found.
+enum State {
+    Led(Box<(StreamInfo, ConsumerInfo)>),
+    /// With what is known of the cause.
+    Leaderless(String),
+}
+
+/// Prints why a consumer does not advance.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    let earlier = query(args, &jetstream).await?;
+    tokio::time::sleep(args.interval).await;
+    let (reasons, info) = match query(args, &jetstream).await? {
+        State::Leaderless(detail) => (vec![Reason::no_quorum(&detail)], None),
+        State::Led(found) => {
+            let (stream, info) = *found;
+            let earlier = if let State::Led(earlier) = &earlier { Some(&earlier.1) } else { None };
+            let mut reasons = reasons(&stream, &info, earlier, info.ts.unwrap_or_else(|| Clock::real().wall()));
+            if args.account.is_none() && reasons.iter().all(|reason| reason.cause == Cause::CaughtUp) {
+                reasons = unmatched(&jetstream, &stream, &info).await?.map_or(reasons, |reason| vec![reason]);
+            }
+            (reasons, Some(info))
+        }
+    };
+    let stuck = reasons.iter().any(|reason| reason.cause.is_obstacle());
+    invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info })?;
+    if stuck {
+        return Err(CommandError::message(CommandErrorKind::Findings, "the consumer does not advance").of_ours());
+    }
+    Ok(())
+}
+
+async fn query(args: &Args, jetstream: &JetStream) -> Result<State, CommandError> {
+    if let Some(account) = &args.account {
+        return query_servers(args, account, jetstream).await;
+    }
+    let found =
+        async { Ok((jetstream.stream(&args.stream).await?, jetstream.consumer(&args.stream, &args.name).await?)) };
+    let found: Result<(StreamInfo, ConsumerInfo), client::Error> = found.await;
+    match found {
+        Ok((_, info)) if info.cluster.as_ref().is_some_and(|cluster| cluster.leader.is_empty()) => {
+            Ok(State::Leaderless("only a follower responded".to_owned()))
+        }
+        Ok(found) => Ok(State::Led(Box::new(found))),
+        Err(error) if error.is_leaderless() => Ok(State::Leaderless(CommandError::from(error).summary())),
+        Err(error) => Err(error.into()),
+    }
+}
+
+async fn query_servers(args: &Args, account: &str, jetstream: &JetStream) -> Result<State, CommandError> {
+    let connection = jetstream.connection();
+    let roll_call = RollCall::take(connection, RollCall::PATIENCE).await.map_err(system_error)?;
+    if roll_call.servers().next().is_none() {
+        return Err(no_answer());
+    }
+    let observation = roll_call.observe_jetstream(connection).await;
+    let mut streams = observation.streams().iter().filter(|it| it.account == account || it.account_name == account);
+    let stream = streams.find(|stream| stream.info.config.name == args.stream);
+    let id = stream.map_or(account, |stream| &stream.account);
+    let placed = observation.placed().iter().find(|it| it.account == id && it.name == args.stream);
+    let offline = placed.iter().flat_map(|it| &it.replicas).filter(|replica| replica.state == PeerState::Offline);
+    let leaderless = match listed(offline.map(|replica| &replica.server)) {
+        names if names.is_empty() => State::Leaderless("all its servers respond".to_owned()),
+        names => State::Leaderless(format!("offline: {names}")),
+    };
+    match stream.and_then(|stream| Some((stream, stream.consumer(&args.name)?))) {
+        Some((stream, consumer)) if consumer.is_led => {
+            Ok(State::Led(Box::new((stream.info.clone(), consumer.info.clone()))))
+        }
+        Some(_) => Ok(leaderless),
+        None if placed.is_some_and(|placed| placed.leader.is_empty()) => Ok(leaderless),
+        None => {
+            let text = format!("no server that responded has the consumer {account} > {} > {}", args.stream, args.name);
+            Err(CommandError::message(CommandErrorKind::NotFound, text))
+        }
+    }
+}
+
+/// Finds filters that fit the stream's subjects, and yet match none of its messages.
+async fn unmatched(
+    jetstream: &JetStream,
+    stream: &StreamInfo,
+    info: &ConsumerInfo,
+) -> Result<Option<Reason>, CommandError> {
+    let Some(config) = info.config.as_ref().filter(|config| !config.filters().is_empty()) else { return Ok(None) };
+    // Other streams delete what was consumed.
+    let has_consumed = info.delivered.consumer_seq > 0 && stream.config.retention != RetentionPolicy::Limits;
+    if stream.state.messages == 0 || has_consumed {
+        return Ok(None);
+    }
+    let message = async |seq: u64, filter: &str| {
+        let request = MsgGetRequest { seq, next_by_subj: filter.to_owned(), ..MsgGetRequest::default() };
+        jetstream.message(&stream.config.name, &request).await
+    };
+    for filter in config.filters() {
+        if message(1, filter).await?.is_some() {
+            return Ok(None);
+        }
+    }
+    let example = message(1, ">").await?.map(|message| format!("messages such as one on {}", message.subject));
+    Ok(example.map(|example| Reason::no_match(config, &[example])))
+}
+
+impl View for Explanation<'_> {
+    fn view(&self) -> Vec<Block> {
+        let mut blocks = Vec::new();
+        for (index, reason) in self.reasons.iter().enumerate() {
+            let subject = if index == 0 {
+                format!("The consumer {} > {}", self.stream, self.consumer)
+            } else {
+                "It also".to_owned()
+            };
+            let advice = if reason.advice.is_empty() { String::new() } else { wrapped("  ", reason.advice) };
+            blocks.push(Block::Text(wrapped("", &format!("{subject} {}.", reason.text)) + &advice));
+        }
+        if let Some(info) = &self.info {
+            let ago = |time: Option<clock::Timestamp>| match (time, info.ts) {
+                (Some(time), Some(now)) => format!("{} ago", quantity::span(now.since(time))),
+                (time, _) => quantity::moment(time),
+            };
+            let fields = Fields::titled("State")
+                .row("Unprocessed", quantity::count(info.num_pending))
+                .row("Waiting for Ack", quantity::count(info.num_ack_pending))
+                .row("Redelivered", quantity::count(info.num_redelivered))
+                .row("Waiting Pulls", quantity::count(info.num_waiting))
+                .row("Last Delivery", ago(info.delivered.last_active))
+                .row("Last Ack", ago(info.ack_floor.last_active))
+                .row_if("Leader", info.cluster.as_ref().map_or("", |cluster| &cluster.leader));
+            blocks.push(Block::Fields(fields));
+        }
+        blocks
+    }
+}

@@ -1,0 +1,112 @@
+//! `nats-rs doctor`.
+
+use std::time::Duration;
+
+use client::diagnosis::{Diagnosis, Examiner, Severity, diagnose, observe_account};
+use cmd_base::argument;
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::findings::{self, wrapped};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, View};
+use cmd_base::quantity::{counted, listed};
+use cmd_base::system_account::{is_outside, no_answer, system_error};
+use serde::Serialize;
+
+const LONG_ABOUT: &str = "Find what is wrong with servers, streams and consumers
+
+Queries all servers twice through the system account, and lists the problems, worst first, each with its evidence and the next command. It changes nothing. For any other user, it checks only the streams and consumers of that user's account, and reports the rest as not checked.
+
+Exit status 4 means that there is a critical finding or a warning, or that something could not be read.";
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+#[command(long_about = LONG_ABOUT)]
+pub struct Args {
+    #[command(flatten)]
+    examination: Examination,
+    /// List all findings, also if many are of one kind
+    #[arg(short, long)]
+    all: bool,
+}
+
+/// Flags of all commands that make a diagnosis.
+#[derive(Debug, clap::Args)]
+pub(crate) struct Examination {
+    /// Number of servers that must respond
+    #[arg(long, value_name = "SERVERS")]
+    expect: Option<usize>,
+    /// Time between the two queries; a longer one gives better rates; 0: one query, which also reports passing states
+    #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "500ms")]
+    interval: Duration,
+}
+
+impl Examination {
+    /// Diagnoses all that the user can see.
+    pub(crate) async fn diagnose(&self, invocation: &Invocation) -> Result<Diagnosis, CommandError> {
+        let jetstream = invocation.jetstream().await?;
+        let mut diagnosis = match Examiner::new(jetstream.connection().clone()).examine(self.interval).await {
+            Ok(diagnosis) => diagnosis.ok_or_else(no_answer)?,
+            Err(error) if is_outside(&error) => {
+                let earlier = observe_account(&jetstream).await.map_err(|failure| {
+                    // Without a quorum, the account's own error is the more useful one.
+                    if failure.is_leaderless() { failure.into() } else { system_error(error) }
+                })?;
+                tokio::time::sleep(self.interval).await;
+                return Ok(diagnose(&observe_account(&jetstream).await?, Some(&earlier)));
+            }
+            Err(error) => return Err(error.into()),
+        };
+        diagnosis.expect_servers(self.expect.unwrap_or(0));
+        Ok(diagnosis)
+    }
+}
+
+/// Returns what a diagnosis covers, such as `3 servers, 1 stream and 2 consumers`.
+pub(crate) fn coverage(diagnosis: &Diagnosis) -> String {
+    let servers = counted(diagnosis.servers.len() as u64, "server");
+    let (streams, consumers) = (counted(diagnosis.streams as u64, "stream"), diagnosis.consumers as u64);
+    format!("{servers}, {streams} and {}", counted(consumers, "consumer"))
+}
+
+#[derive(Serialize)]
+struct Report {
+    healthy: bool,
+    #[serde(flatten)]
+    diagnosis: Diagnosis,
+    #[serde(skip)]
+    is_complete: bool,
+}
+
+impl View for Report {
+    fn view(&self) -> Vec<Block> {
+        let diagnosis = &self.diagnosis;
+        let mut text = wrapped("", &format!("Checked {}.", coverage(diagnosis)));
+        for (label, names) in [("Servers: ", &diagnosis.servers), ("Meta leader: ", &diagnosis.meta_leaders)] {
+            if !names.is_empty() {
+                text += &wrapped(label, &listed(names));
+            }
+        }
+        if self.healthy {
+            text += "No problems found.\n";
+        }
+        let mut blocks = findings::blocks(&diagnosis.findings, self.is_complete);
+        blocks.push(Block::Text(text));
+        blocks
+    }
+}
+
+/// Prints the diagnosis.
+///
+/// # Errors
+/// No server can be queried; there are problems.
+pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let diagnosis = args.examination.diagnose(invocation).await?;
+    let (critical, warnings) = (diagnosis.count(Severity::Critical), diagnosis.count(Severity::Warning));
+    let healthy = critical + warnings == 0;
+    invocation.output.show(&Report { healthy, diagnosis, is_complete: args.all })?;
+    if healthy {
+        return Ok(());
+    }
+    let text = format!("{} found, {critical} critical", counted((critical + warnings) as u64, "problem"));
+    Err(CommandError::message(CommandErrorKind::Findings, text).of_ours())
+}

@@ -1,0 +1,78 @@
+# Alert rules for /metrics of nats-rs. Add this file to rule_files in prometheus.yml.
+# The durations and thresholds are starting points. 'nats-rs doctor' names the cause of most alerts, and the label
+# 'runbook' a section of docs/runbooks.md.
+groups:
+  - name: nats-rs
+    rules:
+      - alert: NatsUnhealthy
+        expr: gnatsd_healthz_status > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} fails its health check"}
+      - alert: NatsNoMetaLeader
+        expr: natsrs_meta_has_leader == 0
+        for: 1m
+        labels: {severity: critical, runbook: no-leader}
+        annotations: {summary: "{{ $labels.instance }} knows no meta leader; streams cannot be created or changed"}
+      - alert: NatsServerOffline
+        expr: natsrs_meta_servers_offline > 0
+        for: 10m
+        labels: {severity: critical, runbook: no-leader}
+        annotations: {summary: "{{ $labels.instance }} does not reach {{ $value }} servers"}
+      - alert: NatsStreamWithoutLeader
+        expr: natsrs_replicas_leaderless > 0
+        for: 1m
+        labels: {severity: critical, runbook: no-leader}
+        annotations: {summary: "{{ $value }} streams on {{ $labels.instance }} have no leader"}
+      - alert: NatsReplicaNotCurrent
+        expr: natsrs_replicas_not_current > 0
+        for: 15m
+        labels: {severity: warning, runbook: a-replica-lags}
+        annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} are not current"}
+      - alert: NatsOrphans
+        expr: natsrs_orphans > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} has streams on disk that the cluster does not know"}
+      - alert: NatsSlowDisk
+        expr: natsrs_raft_log_sync_seconds > 0.5
+        for: 1m
+        labels: {severity: warning, runbook: a-server-is-slow}
+        annotations: {summary: "A sync on {{ $labels.instance }} takes {{ $value }} s"}
+      - alert: NatsMessagesLost
+        expr: natsrs_lost_messages > 0
+        labels: {severity: warning, runbook: a-log-or-store-is-damaged}
+        annotations: {summary: "{{ $labels.instance }} has lost {{ $value }} messages to disk damage"}
+      - alert: NatsStorageNearlyFull
+        expr: gnatsd_varz_jetstream_stats_storage / gnatsd_varz_jetstream_config_max_storage > 0.9
+        for: 10m
+        labels: {severity: warning, runbook: a-disk-fills}
+        annotations: {summary: "{{ $labels.instance }} uses more than 90% of its max_file_store"}
+      - alert: NatsDiskFillsSoon
+        expr: predict_linear(natsrs_disk_free_bytes[1h], 6 * 3600) < 0 and natsrs_disk_free_bytes < natsrs_disk_total_bytes / 2
+        for: 15m
+        labels: {severity: warning, runbook: a-disk-fills}
+        annotations: {summary: "The disk of {{ $labels.instance }} will be full within 6 hours"}
+      - alert: NatsConsumerStuck
+        # Only the leader knows the backlog. The maxima drop the labels that change with it.
+        expr: |
+          max by (account, stream_name, consumer_name) (jetstream_consumer_num_pending{is_consumer_leader="true"}) > 0
+          and
+          max by (account, stream_name, consumer_name) (changes(jetstream_consumer_ack_floor_stream_seq[10m])) == 0
+        for: 10m
+        labels: {severity: warning, runbook: a-consumer-is-stuck}
+        annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} has a backlog and does not advance"}
+      - alert: NatsMirrorBroken
+        expr: |
+          jetstream_stream_mirror_active_duration_ns{is_stream_leader="true"} < 0
+          or jetstream_stream_mirror_active_duration_ns{is_stream_leader="true"} > 30e9
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.stream_name }} receives nothing from {{ $labels.mirror_name }}"}
+      - alert: NatsMetricsIncomplete
+        expr: natsrs_metrics_series_dropped > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} omits consumers from /metrics; raise --max_metrics_series"}
+      - alert: NatsInternalFault
+        expr: increase(natsrs_faults[10m]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} had an internal fault; please report it, with the log"}

@@ -1,0 +1,244 @@
+//! Why a consumer does not advance, and when that is a problem.
+
+use std::time::Duration;
+
+use clock::{Timestamp, plain_duration};
+use jetstream_api::{ConsumerConfig, ConsumerInfo, PriorityPolicy, ReplayPolicy, StreamInfo};
+use serde::Serialize;
+
+use super::{Finding, Observation, Rule, Severity};
+use crate::quantity::{count, counted, date, listed, span};
+use crate::survey::{LedConsumer, LedStream};
+
+/// A consumer that was active within this time is between two batches.
+const PAUSE_MAX: Duration = Duration::from_secs(2);
+/// A consumer that was inactive for longer is a warning, and before that a notice.
+const IDLE_MAX: Duration = Duration::from_secs(30);
+
+/// The state of a consumer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cause {
+    /// It has no leader.
+    NoQuorum,
+    /// It is paused.
+    Paused,
+    /// Its filter matches nothing.
+    FilterMatchesNothing,
+    /// It starts after the last message of the stream.
+    StartsLater,
+    /// It has reached `max_ack_pending`.
+    MaxAckPending,
+    /// No client has a pull request open.
+    NoPullRequests,
+    /// No client subscribes to its deliver subject.
+    NoSubscriber,
+    /// Messages wait for their next delivery.
+    Backoff,
+    /// Messages are delivered again and again.
+    Redelivering,
+    /// Delivered messages are not acknowledged yet.
+    AwaitingAcks,
+    /// Clients wait, and a setting holds messages back.
+    HeldBack,
+    /// It delivers messages, and clients acknowledge them.
+    Advancing,
+    /// It has nothing to deliver.
+    CaughtUp,
+}
+
+impl Cause {
+    /// Whether the consumer needs something to change before it advances.
+    #[must_use]
+    pub const fn is_obstacle(self) -> bool {
+        !matches!(self, Self::Advancing | Self::CaughtUp)
+    }
+}
+
+/// One reason for the state of a consumer.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Reason {
+    /// Its kind.
+    pub cause: Cause,
+    /// The facts, as the end of a sentence about the consumer.
+    pub text: String,
+    /// What to do about it.
+    pub advice: &'static str,
+}
+
+impl Reason {
+    const fn new(cause: Cause, text: String, advice: &'static str) -> Self {
+        Self { cause, text, advice }
+    }
+
+    /// Returns the reason for a consumer without a leader.
+    #[must_use]
+    pub fn no_quorum(detail: &str) -> Self {
+        let advice = "Start the offline servers; 'nats-rs doctor' names them.";
+        Self::new(Cause::NoQuorum, format!("has no quorum or no leader: {detail}"), advice)
+    }
+
+    /// Returns the reason for a consumer whose filters match no stored message.
+    #[must_use]
+    pub fn no_match(config: &ConsumerConfig, subjects: &[String]) -> Self {
+        let (filters, subjects) = (listed(config.filters()), listed(subjects));
+        let text = format!("has a filter that matches nothing: {filters}, while the stream has {subjects}");
+        Self::new(Cause::FilterMatchesNothing, text, "Correct the filter with 'nats-rs consumer edit --filter'.")
+    }
+}
+
+/// Whether so many messages wait for their acknowledgements that no others are delivered.
+#[must_use]
+pub fn is_at_ack_limit(info: &ConsumerInfo) -> bool {
+    let limit = info.config.as_ref().and_then(ConsumerConfig::ack_pending_max);
+    limit.is_some_and(|limit| info.num_ack_pending >= limit as u64)
+}
+
+/// Returns why a consumer is where it is, the main reason first. `info` must be its leader's report.
+#[must_use]
+pub fn reasons(
+    stream: &StreamInfo,
+    info: &ConsumerInfo,
+    earlier: Option<&ConsumerInfo>,
+    now: Timestamp,
+) -> Vec<Reason> {
+    let Some(config) = &info.config else { return Vec::new() };
+    let mut reasons = Vec::new();
+    let waiting = format!("{} to deliver", counted(info.num_pending, "message"));
+    if info.paused {
+        let text = format!("is paused until {}, with {waiting}", date(config.pause_until));
+        reasons.push(Reason::new(Cause::Paused, text, "Resume it with 'nats-rs consumer resume'."));
+    } else if earlier.is_some_and(|earlier| has_advanced(info, earlier)) {
+        return vec![Reason::new(Cause::Advancing, format!("is advancing, with {waiting}"), "")];
+    }
+    if info.num_pending == 0 && info.num_ack_pending == 0 {
+        reasons.extend(without_messages(stream, config, now));
+        if reasons.is_empty() {
+            reasons.push(Reason::new(Cause::CaughtUp, "is caught up: it has nothing to deliver".to_owned(), ""));
+        }
+        return reasons;
+    }
+    let unacknowledged = counted(info.num_ack_pending, "unacknowledged message");
+    if is_at_ack_limit(info) {
+        let text = format!("is stalled: {unacknowledged} (max ack pending reached)");
+        let advice =
+            "Check that its clients acknowledge messages, or raise --max-pending with 'nats-rs consumer edit'.";
+        reasons.push(Reason::new(Cause::MaxAckPending, text, advice));
+    }
+    let work = if info.num_pending > 0 { &waiting } else { &unacknowledged };
+    if config.is_pull() && info.num_waiting == 0 {
+        let text = format!("has {work}, but no client pulls");
+        reasons.push(Reason::new(Cause::NoPullRequests, text, "Start its clients, or delete it if it is unused."));
+    } else if !config.is_pull() && !info.push_bound {
+        let text = format!("has {work}, but no client subscribes to {}", config.deliver_subject);
+        reasons.push(Reason::new(Cause::NoSubscriber, text, "Start its clients, or delete it if it is unused."));
+    }
+    let advice = "Find out why its clients fail on these messages; --max-deliver limits the attempts.";
+    if info.num_ack_pending > 0 && !config.backoff.is_empty() {
+        let delays = listed(config.backoff.iter().map(|delay| plain_duration(delay.to_duration())));
+        let text = format!("has {unacknowledged} in backoff, with delays of {delays}");
+        reasons.push(Reason::new(Cause::Backoff, text, advice));
+    } else if info.num_ack_pending > 0 && info.num_redelivered > 0 {
+        let (again, floor) = (counted(info.num_redelivered, "message"), count(info.ack_floor.stream_seq));
+        let text = format!("redelivers {again}, and its ack floor stays at sequence {floor}");
+        reasons.push(Reason::new(Cause::Redelivering, text, advice));
+    } else if info.num_ack_pending > 0 && !is_at_ack_limit(info) {
+        let ack_wait = plain_duration(config.ack_wait.to_duration());
+        let text = format!("has {unacknowledged}, for redelivery after {ack_wait} or the delay of a NAK");
+        reasons.push(Reason::new(Cause::AwaitingAcks, text, "Check that its clients acknowledge messages."));
+    }
+    if reasons.is_empty() {
+        reasons.push(held_back(config, &waiting));
+    }
+    reasons
+}
+
+/// Redeliveries are no progress.
+fn has_advanced(info: &ConsumerInfo, earlier: &ConsumerInfo) -> bool {
+    info.ack_floor.stream_seq > earlier.ack_floor.stream_seq
+        || info.ack_floor.last_active > earlier.ack_floor.last_active
+        || (info.delivered.stream_seq > earlier.delivered.stream_seq && !is_at_ack_limit(info))
+}
+
+fn without_messages(stream: &StreamInfo, config: &ConsumerConfig, now: Timestamp) -> Option<Reason> {
+    let source = &stream.config;
+    let stores_own_subjects =
+        source.mirror.is_none() && source.sources.is_empty() && source.subject_transform.is_none();
+    let overlaps = |filter: &String| source.subjects.iter().any(|it| subject::overlap::filters_overlap(it, filter));
+    let filters = config.filters();
+    if stores_own_subjects && !source.subjects.is_empty() && !filters.is_empty() && !filters.iter().any(overlaps) {
+        return Some(Reason::no_match(config, &source.subjects));
+    }
+    let last = stream.state.last_seq;
+    let start = match config.opt_start_time.filter(|time| *time > now) {
+        Some(time) => date(Some(time)),
+        None if config.opt_start_seq > last.saturating_add(1) => format!("sequence {}", config.opt_start_seq),
+        None => return None,
+    };
+    let text = format!("starts at {start}, after the stream's last message {last}");
+    Some(Reason::new(Cause::StartsLater, text, "Create it again with an earlier start, if that is not intended."))
+}
+
+fn held_back(config: &ConsumerConfig, waiting: &str) -> Reason {
+    let (what, advice) = if config.priority_policy == PriorityPolicy::PinnedClient {
+        ("only its pinned client gets messages", "Check that client, or use 'nats-rs consumer unpin'.")
+    } else if config.priority_policy == PriorityPolicy::Overflow {
+        ("its pull requests may wait for a larger backlog", "Start a client without min_pending and min_ack_pending.")
+    } else if config.replay_policy == ReplayPolicy::Original {
+        ("it replays them at their original pace", "Wait, or create it again with instant replay.")
+    } else if config.rate_limit_bps > 0 {
+        ("it has a rate limit", "Raise the limit with 'nats-rs consumer edit'.")
+    } else if config.flow_control {
+        ("flow control may wait for its client", "Check that the client reads its messages.")
+    } else {
+        ("its report shows no cause", "Look again. If this lasts, read the log of its leader.")
+    };
+    Reason::new(Cause::HeldBack, format!("has {waiting} and a client that waits, but {what}"), advice)
+}
+
+pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    // The consumers of MQTT sessions wait for as long as their devices are offline.
+    for stream in now.streams.iter().filter(|stream| !stream.info.config.name.starts_with("$MQTT_")) {
+        let before = earlier.and_then(|earlier| earlier.stream(stream));
+        for consumer in stream.consumers.iter().filter(|consumer| consumer.is_led) {
+            let before = before.and_then(|before| before.consumer(&consumer.info.name));
+            found.extend(stuck(stream, consumer, before));
+        }
+    }
+}
+
+fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer>) -> Option<Finding> {
+    let (info, config) = (&consumer.info, consumer.info.config.as_ref().filter(|config| !config.sourcing)?);
+    let reasons = reasons(&stream.info, info, before.map(|before| &before.info), stream.now);
+    let delivered = info.delivered.last_active.filter(|_| info.num_redelivered == 0);
+    let active = [info.created, info.ack_floor.last_active, delivered].into_iter().flatten().max();
+    let idle = active.map_or(Duration::MAX, |active| stream.now.since(active));
+    let by_idle_time = (idle > PAUSE_MAX).then_some(if idle > IDLE_MAX { Severity::Warning } else { Severity::Notice });
+    let has_failed = info.ack_floor.consumer_seq == 0 || info.num_redelivered > 0;
+    // A client may work on what it has received for as long as the consumer waits for the acknowledgement.
+    let may_be_working = info.num_ack_pending > 0 && idle <= config.ack_wait.to_duration();
+    let severity = |reason: &Reason| match reason.cause {
+        Cause::NoQuorum | Cause::FilterMatchesNothing => Some(Severity::Warning),
+        Cause::Paused if info.num_pending > 0 => Some(Severity::Warning),
+        Cause::Paused => Some(Severity::Notice),
+        Cause::MaxAckPending if info.num_pending == 0 && may_be_working => None,
+        Cause::MaxAckPending if has_failed => by_idle_time.map(|_| Severity::Warning),
+        // An ephemeral consumer without clients is deleted soon.
+        Cause::NoPullRequests | Cause::NoSubscriber if may_be_working || !config.is_durable() => None,
+        Cause::Backoff if info.num_redelivered == 0 && may_be_working => None,
+        Cause::MaxAckPending | Cause::NoPullRequests | Cause::NoSubscriber | Cause::Backoff | Cause::Redelivering => {
+            by_idle_time
+        }
+        // A backlog that has just arrived cannot be told from one that is held back.
+        Cause::HeldBack | Cause::StartsLater | Cause::AwaitingAcks | Cause::Advancing | Cause::CaughtUp => None,
+    };
+    let (severity, main) = reasons.iter().filter_map(|it| Some((severity(it)?, it))).min_by_key(|(it, _)| *it)?;
+    let summary = format!("consumer {} > {} {}", stream.title(), info.name, main.text);
+    let others = reasons.iter().filter(|reason| reason.cause != main.cause).map(|reason| format!("it {}", reason.text));
+    let mut words = vec!["consumer", "why", stream.info.config.name.as_str(), info.name.as_str()];
+    words.extend(["--account", stream.account_name.as_str()].into_iter().filter(|_| !stream.account_name.is_empty()));
+    let finding = Finding::new(severity, Rule::Consumer, summary)
+        .because(others)
+        .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
+    Some(finding.advise(main.advice).run(words))
+}

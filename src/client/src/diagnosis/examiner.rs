@@ -1,0 +1,350 @@
+//! Queries servers for an [`Observation`].
+//!
+//! A roll call finds the servers that respond. Each of them is then queried by its ID, so a server that is offline
+//! delays nothing, and a report that is missing has a name.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use async_nats::StatusCode;
+use bytes::Bytes;
+use clock::Clock;
+use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{
+    AccountInfo, Accountz, AccountzOptions, HealthzOptions, Jsz, JszOptions, NoOptions, OrderedJson, ServerInfo,
+    ServerStats, StreamDetail,
+};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::{Diagnosis, Observation, Scope, ServerReports, diagnose};
+use crate::connection::Connection;
+use crate::error::Error;
+use crate::jetstream::JetStream;
+use crate::quantity::{counted, listed};
+use crate::survey::{LedConsumer, LedStream, Survey};
+use crate::system::{ServerAnswer, answer, payload};
+
+/// The pause that ends a roll call if all known servers have responded.
+const QUIET_IF_COMPLETE: Duration = Duration::from_millis(100);
+/// The same if some have not. Servers count others for a while after those were killed.
+const QUIET: Duration = Duration::from_millis(300);
+/// A roll call takes no more responses.
+const SERVERS_MAX: usize = 10_000;
+/// Requests that wait for their responses at one time.
+const REQUESTS_MAX: usize = 32;
+/// The accounts whose JWTs are read.
+const JWTS_MAX: usize = 2000;
+/// The time between two round trips to one server.
+pub(super) const PROBE_PAUSE: Duration = Duration::from_millis(20);
+
+/// The servers that respond.
+#[derive(Clone, Debug)]
+pub struct RollCall {
+    servers: Vec<ServerReports>,
+}
+
+/// Diagnoses an installation, once or repeatedly.
+pub struct Examiner {
+    connection: Connection,
+    earlier: Option<Observation>,
+}
+
+/// Returns the options for a report of JetStream with everything that the rules read, except consumers.
+#[must_use]
+pub fn report_options() -> JszOptions {
+    JszOptions { disk: true, ..Survey::stream_options() }
+}
+
+impl RollCall {
+    /// The time that a server gets to respond while another one has a connection to it.
+    pub const PATIENCE: Duration = Duration::from_millis(1500);
+
+    /// Asks all servers for their statistics. It waits up to `patience` for those that others are connected to.
+    ///
+    /// # Errors
+    /// [`Error::NoResponders`] or [`Error::PermissionDenied`] for a user outside the system account;
+    /// [`Error::Answer`]. No response at all is an empty roll call.
+    pub async fn take(connection: &Connection, patience: Duration) -> Result<Self, Error> {
+        let (subject, inbox) = (ServerRequest::Statsz.ping_subject(), connection.client().new_inbox());
+        let mut responses = connection.subscribe(&inbox, None).await?;
+        let (clock, start) = (Clock::real(), Instant::now());
+        let (own_id, sent) = (connection.client().server_info().server_id, clock.wall().nanos());
+        connection.publish(&subject, Some(&inbox), None, Bytes::new()).await?;
+        let (mut servers, mut known) = (Vec::new(), 0_u64);
+        // Servers and clusters, by name.
+        let (mut connected, mut heard) = (BTreeSet::new(), BTreeSet::new());
+        while servers.len() < SERVERS_MAX {
+            let wait = match servers.len() as u64 {
+                0 => connection.timeout(),
+                _ if !connected.is_subset(&heard) => patience.saturating_sub(start.elapsed()).max(QUIET),
+                count if count < known => QUIET,
+                _ => QUIET_IF_COMPLETE,
+            };
+            let next = tokio::time::timeout(wait, responses.next());
+            let Ok(Some(message)) = connection.unless_denied(&subject, next).await? else { break };
+            connection.show_answer(&message);
+            if message.status == Some(StatusCode::NO_RESPONDERS) {
+                return Err(Error::NoResponders { subject });
+            }
+            let ServerAnswer { server: info, report, .. } = answer::<ServerStats>(&subject, &message, start.elapsed())?;
+            let topology = report.ok().map(|stats| stats.topology);
+            heard.extend([info.name.clone(), info.cluster.clone()]);
+            if let Some(topology) = &topology {
+                known = known.max(topology.active_servers);
+                connected.extend(topology.routes.iter().map(|route| route.name.clone()).filter(|it| !it.is_empty()));
+                connected.extend(topology.gateways.iter().map(|gateway| gateway.name.clone()));
+            }
+            let time = info.time.nanos();
+            let clock_offset = Some(time.saturating_sub(clock.wall().nanos())..=time.saturating_sub(sent));
+            let is_connected = info.id == own_id;
+            servers.push(ServerReports { info, is_connected, topology, clock_offset, ..ServerReports::default() });
+        }
+        if servers.is_empty() {
+            connection.denied(&subject)?;
+        }
+        servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
+        Ok(Self { servers })
+    }
+
+    /// Returns the servers that responded, by name.
+    pub fn servers(&self) -> impl Iterator<Item = &ServerInfo> {
+        self.servers.iter().map(|server| &server.info)
+    }
+
+    /// Returns the names of the servers that did not respond, although others have a route or a meta group with them.
+    #[must_use]
+    pub fn missing(&self) -> BTreeSet<&str> {
+        let mut names: BTreeSet<&str> = BTreeSet::new();
+        for topology in self.servers.iter().filter_map(|server| server.topology.as_ref()) {
+            let members = topology.jetstream.iter().flat_map(|it| &it.meta).flat_map(|meta| &meta.replicas);
+            names.extend(members.map(|peer| crate::survey::member_name(&peer.name, &peer.peer)));
+            names.extend(topology.routes.iter().map(|route| route.name.as_str()));
+        }
+        names.retain(|name| !name.is_empty() && self.servers().all(|server| server.name != *name));
+        names
+    }
+
+    /// Queries only JetStream, with or without consumers.
+    pub async fn survey(&self, connection: &Connection, has_consumers: bool) -> Vec<ServerReports> {
+        let mut servers = self.servers.clone();
+        let surveys = servers.iter_mut().map(|server| survey(connection, server, has_consumers)).collect::<Vec<_>>();
+        stream::iter(surveys).buffer_unordered(REQUESTS_MAX).count().await;
+        servers
+    }
+
+    /// Observes only JetStream, with consumers.
+    pub async fn observe_jetstream(&self, connection: &Connection) -> Observation {
+        Observation::new(Scope::AllServers, self.survey(connection, true).await, Vec::new())
+    }
+
+    /// Queries everything that the rules read.
+    pub async fn observe(&self, connection: &Connection) -> Observation {
+        let mut servers = self.servers.clone();
+        let queries = servers.iter_mut().map(|server| query(connection, server)).collect::<Vec<_>>();
+        stream::iter(queries).buffer_unordered(REQUESTS_MAX).count().await;
+        let mut unread = Vec::new();
+        let accounts = accounts(connection, &servers, &mut unread).await;
+        let mut observation = Observation::new(Scope::AllServers, servers, accounts);
+        observation.unread.extend(unread);
+        observation
+    }
+
+    /// Measures round trips to all servers for `span`. Nothing else may be requested meanwhile, since a server responds to
+    /// one request at a time.
+    async fn probe(&mut self, connection: &Connection, span: Duration) {
+        let start = Instant::now();
+        join_all(self.servers.iter_mut().map(|server| probe(connection, server, start, span))).await;
+    }
+}
+
+impl Examiner {
+    /// The time between the first two observations, in which round trips are measured.
+    pub const INTERVAL: Duration = Duration::from_millis(500);
+
+    /// Takes a connection of the system account.
+    #[must_use]
+    pub const fn new(connection: Connection) -> Self {
+        Self { connection, earlier: None }
+    }
+
+    /// Measures round trips for `interval`, observes the servers, and compares that with the observation before. The first
+    /// call makes that one, too, unless `interval` is zero. Returns `None` if no server responds.
+    ///
+    /// # Errors
+    /// As of [`RollCall::take`].
+    pub async fn examine(&mut self, interval: Duration) -> Result<Option<Diagnosis>, Error> {
+        let connection = &self.connection;
+        let mut roll_call = RollCall::take(connection, RollCall::PATIENCE).await?;
+        if roll_call.servers.is_empty() {
+            return Ok(None);
+        }
+        if self.earlier.is_none() && !interval.is_zero() {
+            self.earlier = Some(roll_call.observe(connection).await);
+        }
+        roll_call.probe(connection, interval).await;
+        let now = roll_call.observe(connection).await;
+        let diagnosis = diagnose(&now, self.earlier.as_ref());
+        self.earlier = Some(now);
+        Ok(Some(diagnosis))
+    }
+}
+
+async fn probe(connection: &Connection, server: &mut ServerReports, start: Instant, span: Duration) {
+    let subject = ServerRequest::Idz.subject(&server.info.id);
+    let mut is_repeating = false;
+    while start.elapsed() < span || is_repeating {
+        let sent = Instant::now();
+        let outcome = connection.request_within(&subject, Bytes::new(), RollCall::PATIENCE).await;
+        server.round_trips.push(sent.elapsed());
+        if outcome.is_err() {
+            return;
+        }
+        // A server that was paused is running now, so the next round trip shows the time of the network alone.
+        is_repeating = !is_repeating && sent.elapsed() > PROBE_PAUSE;
+        if !is_repeating {
+            tokio::time::sleep(PROBE_PAUSE).await;
+        }
+    }
+}
+
+/// Returns a report of one server, or why there is none.
+async fn report<T: DeserializeOwned>(
+    connection: &Connection,
+    server: &ServerInfo,
+    request: ServerRequest,
+    options: &impl Serialize,
+) -> Result<T, String> {
+    let subject = request.subject(&server.id);
+    let asked = async {
+        let message = connection.request(&subject, None, payload(options, &Default::default())?).await?;
+        answer::<T>(&subject, &message, Duration::ZERO)
+    };
+    let report = asked.await.map_err(|error| error.to_string().replace(&server.id, &server.name));
+    let report = report.and_then(|answer| answer.report.map_err(|error| error.description));
+    report.map_err(|reason| format!("{}: {reason}", request.token()))
+}
+
+async fn query(connection: &Connection, server: &mut ServerReports) {
+    let (info, details) = (server.info.clone(), HealthzOptions { details: true, ..HealthzOptions::default() });
+    let (varz, health, leafz, ()) = tokio::join!(
+        report(connection, &info, ServerRequest::Varz, &NoOptions {}),
+        report(connection, &info, ServerRequest::Healthz, &details),
+        report(connection, &info, ServerRequest::Leafz, &NoOptions {}),
+        survey(connection, server, true),
+    );
+    server.varz = varz.map_err(|reason| server.unread.push(reason)).ok();
+    server.health = health.map_err(|reason| server.unread.push(reason)).ok();
+    server.leafz = leafz.map_err(|reason| server.unread.push(reason)).ok();
+}
+
+async fn survey(connection: &Connection, server: &mut ServerReports, has_consumers: bool) {
+    if server.info.jetstream {
+        let jsz = jetstream(connection, server, has_consumers).await;
+        server.jsz = jsz.map_err(|reason| server.unread.push(reason)).ok();
+    }
+}
+
+/// Consumers make up most of a report. On nats-rs, the leader of a stream leads its consumers, so followers need not
+/// list them.
+async fn jetstream(connection: &Connection, server: &ServerReports, has_consumers: bool) -> Result<Jsz, String> {
+    let has_shared_leaders = server.topology.as_ref().is_some_and(|topology| {
+        let counts = topology.jetstream.as_ref();
+        !topology.implementation.is_empty() && counts.is_some_and(|jetstream| jetstream.meta.is_some())
+    });
+    let options = JszOptions { consumer: has_consumers && !has_shared_leaders, ..report_options() };
+    let mut jsz: Jsz = report(connection, &server.info, ServerRequest::Jsz, &options).await?;
+    if !has_consumers || options.consumer || jsz.assets.consumers == 0 {
+        return Ok(jsz);
+    }
+    // Without a leader, only followers can list the consumers.
+    let has_leader = |stream: &StreamDetail| stream.cluster.as_ref().is_some_and(|it| it.get("leader").is_some());
+    let stream_leader_only = jsz.account_details.iter().flat_map(|account| &account.streams).all(has_leader);
+    let options = JszOptions { consumer: true, stream_leader_only, assignments: false, raft_groups: false, ..options };
+    let led: Jsz = report(connection, &server.info, ServerRequest::Jsz, &options).await?;
+    let mut consumers: BTreeMap<(String, String), Vec<OrderedJson>> = BTreeMap::new();
+    for account in led.account_details {
+        consumers.extend(account.streams.into_iter().map(|it| ((account.id.clone(), it.name), it.consumer_detail)));
+    }
+    for account in &mut jsz.account_details {
+        for stream in &mut account.streams {
+            stream.consumer_detail = consumers.remove(&(account.id.clone(), stream.name.clone())).unwrap_or_default();
+        }
+    }
+    Ok(jsz)
+}
+
+/// Returns the accounts that servers with an operator have loaded.
+async fn accounts(connection: &Connection, servers: &[ServerReports], unread: &mut Vec<String>) -> Vec<AccountInfo> {
+    let has_operator =
+        |it: &&ServerReports| it.varz.as_ref().is_some_and(|varz| !varz.configuration.trusted_operators_jwt.is_empty());
+    let mut holders: BTreeMap<String, &ServerInfo> = BTreeMap::new();
+    let servers: Vec<_> = servers.iter().filter(has_operator).collect();
+    for server in servers {
+        match report::<Accountz>(connection, &server.info, ServerRequest::Accountz, &NoOptions {}).await {
+            Ok(list) => holders.extend(list.accounts.into_iter().map(|account| (account, &server.info))),
+            Err(reason) => unread.push(format!("the accounts of {}: {reason}", server.info.name)),
+        }
+    }
+    if holders.len() > JWTS_MAX {
+        unread.push(format!("the JWTs of {}", counted((holders.len() - JWTS_MAX) as u64, "account")));
+    }
+    let queries: Vec<_> = holders.into_iter().take(JWTS_MAX).map(|(name, at)| account(connection, at, name)).collect();
+    let details: Vec<_> = stream::iter(queries).buffered(REQUESTS_MAX).collect().await;
+    let failures: Vec<&String> = details.iter().filter_map(|detail| detail.as_ref().err()).collect();
+    if !failures.is_empty() {
+        unread.push(format!("the JWTs of the accounts {}", listed(failures)));
+    }
+    details.into_iter().flatten().collect()
+}
+
+/// Returns the details of an account, or else its name.
+async fn account(connection: &Connection, server: &ServerInfo, account: String) -> Result<AccountInfo, String> {
+    let options = AccountzOptions { account };
+    let found = report::<Accountz>(connection, server, ServerRequest::Accountz, &options).await;
+    found.ok().and_then(|found| found.account_detail).map(|detail| *detail).ok_or(options.account)
+}
+
+/// Observes the streams and consumers of the connection's account, for a user outside the system account.
+///
+/// # Errors
+/// The streams cannot be listed.
+pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error> {
+    let list = jetstream.streams("").await?;
+    let mut unread = Vec::new();
+    let mut note_absent = |prefix: &str, missing: Vec<String>, offline: BTreeMap<String, String>| {
+        unread.extend(offline.iter().map(|(name, reason)| format!("{prefix}{name}, which is offline: {reason}")));
+        let silent = missing.iter().filter(|name| !offline.contains_key(*name));
+        unread.extend(silent.map(|name| format!("{prefix}{name}, for which no leader responded")));
+    };
+    note_absent("the stream ", list.missing, list.offline);
+    let (mut streams, mut failures) = (Vec::new(), Vec::new());
+    for info in list.items {
+        let (name, mut consumers) = (&info.config.name, Vec::new());
+        if info.state.consumer_count > 0 {
+            match jetstream.consumers(name).await {
+                Ok(list) => {
+                    note_absent(&format!("the consumer {name} > "), list.missing, list.offline);
+                    consumers.extend(list.items.into_iter().map(|info| LedConsumer { is_led: true, info }));
+                }
+                Err(error) if error.is_unknown_stream() => continue,
+                Err(error) => failures.push(format!("the consumers of {name}: {error}")),
+            }
+        }
+        consumers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
+        let leader = info.cluster.as_ref().map(|cluster| cluster.leader.clone());
+        streams.push(LedStream {
+            is_led: leader.as_ref().is_none_or(|leader| !leader.is_empty()),
+            is_clustered: leader.is_some(),
+            leader: leader.unwrap_or_default(),
+            now: info.ts.unwrap_or_else(|| Clock::real().wall()),
+            info,
+            consumers,
+            ..LedStream::default()
+        });
+    }
+    unread.extend(failures);
+    Ok(Observation::of_account(streams, unread))
+}

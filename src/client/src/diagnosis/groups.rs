@@ -1,0 +1,326 @@
+//! Rules about Raft groups: offline members, leaders, and replicas that lag or differ.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Finding, LAG_ENTRIES_MAX, Observation, Rule, Scope, Severity};
+use crate::quantity::{count, counted, listed};
+use crate::survey::{MetaGroup, PeerState, PlacedStream, StreamReplica, member_name};
+
+/// What is wrong with a member of a group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MemberTrouble<'a> {
+    /// Its server does not respond.
+    Offline,
+    /// It lacks too many entries.
+    Lagging,
+    /// It joins, catches up or is repaired, for this reason.
+    Recovering(&'a str),
+}
+
+/// Judges a member. A lag of up to `lag_max` entries is normal while clients write; 0 allows any.
+#[must_use]
+pub fn member_trouble(state: PeerState, lag: u64, condition: &str, lag_max: u64) -> Option<MemberTrouble<'_>> {
+    match state {
+        PeerState::Offline => Some(MemberTrouble::Offline),
+        PeerState::Joining => Some(MemberTrouble::Recovering("joining")),
+        PeerState::Lagging if lag_max > 0 && lag > lag_max => Some(MemberTrouble::Lagging),
+        PeerState::Lagging | PeerState::Current | PeerState::Leader if !condition.is_empty() => {
+            Some(MemberTrouble::Recovering(condition))
+        }
+        PeerState::Lagging | PeerState::Current | PeerState::Leader | PeerState::Unknown => None,
+    }
+}
+
+pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    offline_servers(now, earlier, found);
+    meta_leaders(now, earlier, found);
+    for meta in &now.metas {
+        meta_members(meta, earlier, found);
+    }
+    leaderless_streams(now, earlier, found);
+    leaderless_by_own_view(now, earlier, found);
+    replicas(now, earlier, found);
+    placements(now, earlier, found);
+}
+
+/// Returns the servers that others report as offline, each with those others.
+fn reported_offline(now: &Observation) -> BTreeMap<&str, Vec<&str>> {
+    let mut reported: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for (server, jsz) in now.survey.servers() {
+        for peer in jsz.meta_cluster.iter().flat_map(|meta| &meta.replicas).filter(|peer| peer.offline) {
+            let mut members = now.metas.iter().flat_map(|meta| &meta.peers);
+            let known = members.find(|member| !peer.peer.is_empty() && member.peer == peer.peer);
+            let name = known.map_or_else(|| member_name(&peer.name, &peer.peer), |member| &member.name);
+            reported.entry(name).or_default().push(&server.name);
+        }
+    }
+    reported
+}
+
+fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let (reported, reported_before) = (reported_offline(now), earlier.map(reported_offline));
+    let mut routed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    for server in &now.servers {
+        for route in server.topology.iter().flat_map(|it| &it.routes).filter(|route| !route.name.is_empty()) {
+            routed.entry(&route.name).or_default().insert(&server.info.name);
+        }
+    }
+    let mut names: BTreeSet<&str> = now.metas.iter().flat_map(|meta| meta.names(true)).collect();
+    names.retain(|name| !now.unsurveyed.contains(*name));
+    names.extend(routed.keys().copied().filter(|name| now.server(name).is_none()));
+    let lasts = |name: &&str| {
+        now.server(name).is_none() || reported_before.as_ref().is_none_or(|before| before.contains_key(name))
+    };
+    names.extend(reported.keys().copied().filter(lasts));
+    for name in names {
+        let (what, advice) = match (now.server(name), routed.get(name)) {
+            (Some(server), _) if !server.info.jetstream && now.jsz(name).is_none() => {
+                ("runs without JetStream, but belongs to the meta group", "Enable JetStream on it, or remove it.")
+            }
+            (Some(_), _) => ("responds, but is offline for JetStream", "Read its log, and check its routes."),
+            (None, Some(_)) => (
+                "does not respond, although its routes are open",
+                "Check whether its process is paused, or its machine is overloaded or cut off.",
+            ),
+            (None, None) => {
+                ("is offline", "Start it. If it is lost for good, remove it with 'nats-rs meta peer-remove'.")
+            }
+        };
+        let streams = now.placed.iter().filter(|stream| stream.replica(name).is_some());
+        let streams: Vec<String> = streams.map(|stream| now.title(&stream.account, &stream.name)).collect();
+        let replicas = format!("it has replicas of {}: {}", counted(streams.len() as u64, "stream"), listed(&streams));
+        let finding = Finding::new(Severity::Critical, Rule::ServerOffline, format!("server {name} {what}"))
+            .because(reported.get(name).map(|servers| format!("offline according to {}", listed(servers))))
+            .because((!streams.is_empty()).then_some(replicas))
+            .advise(advice);
+        found.push(if now.metas.is_empty() { finding.run(["server", "ls"]) } else { finding.run(["meta", "info"]) });
+    }
+}
+
+/// Returns the servers of each domain by the meta leader that they name.
+fn followers(now: &Observation) -> BTreeMap<&str, BTreeMap<&str, Vec<&str>>> {
+    let mut domains: BTreeMap<&str, BTreeMap<&str, Vec<&str>>> = BTreeMap::new();
+    for (server, jsz) in now.survey.servers() {
+        if let Some(meta) = &jsz.meta_cluster {
+            domains.entry(&jsz.config.domain).or_default().entry(&meta.leader).or_default().push(&server.name);
+        }
+    }
+    domains
+}
+
+fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let before = earlier.map(followers);
+    for (domain, leaders) in followers(now) {
+        let group = if domain.is_empty() { "the meta group".to_owned() } else { format!("the meta group of {domain}") };
+        let views = leaders.iter().map(|(leader, servers)| match *leader {
+            "" => format!("no leader according to {}", listed(servers)),
+            leader => format!("{leader} leads according to {}", listed(servers)),
+        });
+        let meta = now.metas.iter().find(|meta| meta.domain == domain);
+        let is_leader_unread = leaders.keys().any(|leader| now.unsurveyed.contains(*leader));
+        let has_none = meta.map_or(leaders.contains_key(""), |meta| meta.leader.is_empty() && !is_leader_unread);
+        let is_split = |leaders: &BTreeMap<&str, Vec<&str>>| leaders.len() > 1;
+        let was_split = before.as_ref().and_then(|before| before.get(domain)).is_none_or(is_split);
+        let critical = |summary: String| Finding::new(Severity::Critical, Rule::MetaLeader, summary);
+        if let Some(meta) = meta.filter(|meta| has_none && !meta.waiting_for.is_empty()) {
+            let finding =
+                critical(format!("the cluster is not bootstrapped: it waits for {}", listed(&meta.waiting_for)));
+            let advice = "Start these servers, correct the routes, or bootstrap without them.";
+            found.push(finding.advise(advice).run(["meta", "bootstrap", "--dry-run"]));
+        } else if let Some(meta) = meta.filter(|meta| has_none && (meta.names(false).len() as u64) < meta.quorum_needed)
+        {
+            let (online, needed) = (meta.names(false).len(), meta.quorum_needed);
+            let finding = critical(format!("{group} has lost its quorum and has no leader"))
+                .because([format!("{online} of {} servers respond, and {needed} are needed", meta.size)])
+                .because(["no stream can be created, changed or deleted".to_owned()]);
+            let advice = "Start the offline servers. Only if they are lost for good, rescue the meta group.";
+            found.push(finding.advise(advice).run(["meta", "rescue", "--dry-run"]));
+        } else if has_none {
+            let advice =
+                "An election takes a few seconds. If this lasts, check that most servers run and reach each other.";
+            found.push(critical(format!("{group} has no leader")).because(views).advise(advice).run(["meta", "info"]));
+        } else if is_split(&leaders) && was_split {
+            let finding = critical(format!("the servers of {group} disagree about its leader")).because(views);
+            found.push(finding.advise("Check the routes between them.").run(["server", "report", "routes"]));
+        }
+    }
+}
+
+fn meta_members(meta: &MetaGroup, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let is_behind = |state| matches!(state, PeerState::Lagging | PeerState::Joining);
+    let before = earlier.and_then(|earlier| earlier.metas.iter().find(|it| it.domain == meta.domain));
+    for peer in meta.peers.iter().filter(|peer| is_behind(peer.state)) {
+        if before.and_then(|before| before.peer(&peer.name)).is_none_or(|before| is_behind(before.state)) {
+            let summary = format!("server {} is not current in the meta group", peer.name);
+            let finding = Finding::new(Severity::Critical, Rule::Replica, summary).because([format!(
+                "it is {}, and lacks {} of the entries",
+                peer.state,
+                count(peer.lag)
+            )]);
+            found.push(
+                finding.advise("It catches up after a start. If this lasts, read its log.").run(["meta", "info"]),
+            );
+        }
+    }
+    if let Some(level) = meta.upgrade_to {
+        let summary = format!("all servers support format level {level}, which the cluster does not use yet");
+        let finding = Finding::new(Severity::Notice, Rule::Upgrade, summary);
+        let advice = "Raise the level when you no longer want to go back to the older build.";
+        found.push(finding.advise(advice).run(["meta", "upgrade", "--dry-run"]));
+    }
+}
+
+/// Returns `stream A > S` for one stream, and `2 streams` for several, with the list of these as evidence.
+fn subject(titles: &[String]) -> (String, Option<String>) {
+    match titles {
+        [title] => (format!("stream {title}"), None),
+        titles => (counted(titles.len() as u64, "stream"), Some(listed(titles))),
+    }
+}
+
+fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    // By the offline servers that they wait for, and whether those have all their replicas.
+    let mut causes: BTreeMap<(Vec<&str>, bool), Vec<&PlacedStream>> = BTreeMap::new();
+    for stream in now.placed.iter().filter(|stream| stream.leader.is_empty()) {
+        if stream.replicas.iter().any(|replica| now.unsurveyed.contains(&replica.server)) {
+            continue;
+        }
+        let offline = stream.replicas.iter().filter(|replica| replica.state == PeerState::Offline);
+        let offline: Vec<&str> = offline.map(|replica| replica.server.as_str()).collect();
+        if !offline.is_empty() && offline.len() * 2 >= stream.replicas.len() {
+            let has_all = offline.len() == stream.replicas.len();
+            causes.entry((offline, has_all)).or_default().push(stream);
+        } else if earlier.is_none_or(|it| it.placed_stream(stream).is_some_and(|before| before.leader.is_empty())) {
+            causes.entry((Vec::new(), false)).or_default().push(stream);
+        }
+    }
+    for ((offline, has_all), streams) in causes {
+        let Some(first) = streams.first() else { continue };
+        let (subject, list) = subject(&streams.iter().map(|it| now.title(&it.account, &it.name)).collect::<Vec<_>>());
+        let (verb, servers) = (if streams.len() == 1 { "has" } else { "have" }, listed(&offline));
+        let (what, advice) = match (offline.is_empty(), has_all) {
+            (true, _) => (
+                "no leader".to_owned(),
+                "An election takes a few seconds. If this lasts, read the logs of the replicas.".to_owned(),
+            ),
+            (false, true) => (format!("no replica online without {servers}"), format!("Start {servers}.")),
+            (false, false) => (
+                format!("no quorum and no leader without {servers}"),
+                format!("Start {servers}. Only if that is impossible, use 'nats-rs stream cluster rescue'."),
+            ),
+        };
+        let conditions = first.replicas.iter().filter(|replica| offline.is_empty() && !replica.condition.is_empty());
+        let finding = Finding::new(Severity::Critical, Rule::NoLeader, format!("{subject} {verb} {what}"))
+            .because(list)
+            .because(conditions.map(|it| format!("{} on {}: {}", first.name, it.server, it.condition)));
+        found.push(finding.advise(advice).run(["meta", "assignments"]));
+    }
+}
+
+/// Covers consumers with groups of their own, and streams of which only one server's view is known.
+fn leaderless_by_own_view(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let has_none = |consumer: &crate::survey::LedConsumer| {
+        !consumer.is_led && consumer.info.cluster.as_ref().is_some_and(|cluster| cluster.leader.is_empty())
+    };
+    let (mut streams, mut consumers) = (Vec::new(), Vec::new());
+    for stream in now.streams.iter().filter(|stream| stream.is_clustered) {
+        let before = earlier.map(|earlier| earlier.stream(stream));
+        if stream.leader.is_empty() {
+            if now.scope != Scope::AllServers && before.is_none_or(|it| it.is_some_and(|it| it.leader.is_empty())) {
+                streams.push(stream.title());
+            }
+            continue;
+        }
+        for name in stream.consumers.iter().filter(|it| has_none(it)).map(|it| &it.info.name) {
+            if before.is_none_or(|before| before.and_then(|it| it.consumer(name)).is_some_and(has_none)) {
+                consumers.push(format!("{} > {name}", stream.title()));
+            }
+        }
+    }
+    for (noun, titles) in [("stream", streams), ("consumer", consumers)] {
+        if !titles.is_empty() {
+            let summary = format!("no leader for {}: {}", counted(titles.len() as u64, noun), listed(&titles));
+            let finding = Finding::new(Severity::Critical, Rule::NoLeader, summary);
+            found.push(finding.advise("Check that most of the replicas are online.").run(["raft", "ls"]));
+        }
+    }
+}
+
+fn trouble(replica: &StreamReplica) -> Option<MemberTrouble<'_>> {
+    member_trouble(replica.state, replica.lag, &replica.condition, LAG_ENTRIES_MAX)
+}
+
+fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let mut troubled: BTreeMap<(&str, Severity), Vec<String>> = BTreeMap::new();
+    for stream in now.placed.iter().filter(|stream| !stream.leader.is_empty()) {
+        let before = earlier.map(|earlier| earlier.placed_stream(stream));
+        for replica in &stream.replicas {
+            let before = before.map(|before| before.and_then(|it| it.replica(&replica.server)));
+            if before.is_some_and(|before| before.and_then(trouble).is_none()) {
+                continue;
+            }
+            let (severity, mut fact) = match trouble(replica) {
+                None | Some(MemberTrouble::Offline) => continue,
+                Some(MemberTrouble::Lagging) => (Severity::Critical, format!("lacks {} entries", count(replica.lag))),
+                Some(MemberTrouble::Recovering(reason)) => (Severity::Warning, reason.to_owned()),
+            };
+            let last = |replica: Option<&StreamReplica>| Some(replica?.content?.last_seq);
+            if let (Some(own), Some(newest)) = (last(Some(replica)), last(stream.replica(&stream.leader)))
+                && own < newest
+            {
+                fact += &format!(", {} behind {}", counted(newest - own, "message"), stream.leader);
+            }
+            let fact = format!("{}: {fact}", now.title(&stream.account, &stream.name));
+            troubled.entry((&replica.server, severity)).or_default().push(fact);
+        }
+    }
+    for ((server, severity), facts) in troubled {
+        let what = if severity == Severity::Critical { "lagging" } else { "not current" };
+        let verb = if facts.len() == 1 { "is" } else { "are" };
+        let summary = format!("{} on {server} {verb} {what}", counted(facts.len() as u64, "replica"));
+        let advice = format!(
+            "Stop no other server meanwhile. If the lag does not shrink, check the disk and network of {server}."
+        );
+        found.push(Finding::new(severity, Rule::Replica, summary).because(facts).advise(advice).run(["raft", "ls"]));
+    }
+}
+
+fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    for stream in &now.placed {
+        let (title, before) =
+            (|| now.title(&stream.account, &stream.name), earlier.and_then(|it| it.placed_stream(stream)));
+        let is_short = |stream: &PlacedStream| (stream.replicas.len() as u64) < stream.num_replicas;
+        if !stream.desired.is_empty() {
+            let summary = format!("stream {} is moving to {}", title(), listed(&stream.desired));
+            let finding = Finding::new(Severity::Warning, Rule::Replica, summary)
+                .because(Some(stream.progress.clone()).filter(|progress| !progress.is_empty()));
+            found.push(finding.advise("Wait until the new replicas are current.").run(["meta", "assignments"]));
+        } else if is_short(stream) && !stream.leader.is_empty() && (earlier.is_none() || before.is_some_and(is_short)) {
+            let summary =
+                format!("stream {} has {} of {} replicas", title(), stream.replicas.len(), stream.num_replicas);
+            let advice = "Add a server that fits its placement, or reduce its replicas.";
+            found.push(
+                Finding::new(Severity::Critical, Rule::Replica, summary).advise(advice).run(["meta", "assignments"]),
+            );
+        }
+        let diverged = before.map(|before| stream.diverged(before)).unwrap_or_default();
+        if !diverged.is_empty() {
+            let contents = stream.replicas.iter().filter_map(|it| {
+                let content = it.content?;
+                let messages = counted(content.messages, "message");
+                Some(format!("{}: {messages}, sequences {} to {}", it.server, content.first_seq, content.last_seq))
+            });
+            let summary = format!("stream {} differs from its leader on {}", title(), listed(diverged));
+            let finding = Finding::new(Severity::Critical, Rule::Diverged, summary).because(contents);
+            let advice = "Compare the replicas, as a user of its account.";
+            found.push(finding.advise(advice).run(["stream", "check", &stream.name, "--hash"]));
+        }
+    }
+    for (server, jsz) in now.survey.servers().iter().filter(|(_, jsz)| !jsz.orphans.is_empty()) {
+        let summary = format!("server {} has {}", server.name, counted(jsz.orphans.len() as u64, "orphan"));
+        let facts = jsz.orphans.iter().map(|it| format!("{}: {}", now.title(&it.account, &it.name), it.reason));
+        let advice = "These streams are on its disk, but unknown to the cluster. Adopt or remove them.";
+        let finding = Finding::new(Severity::Warning, Rule::Orphan, summary).because(facts);
+        found.push(finding.advise(advice).run(["meta", "assignments"]));
+    }
+}

@@ -1,0 +1,219 @@
+//! The rules that find problems in the reports of servers. `doctor`, `top`, `server check` and `audit analyze` share them.
+//!
+//! [`Examiner`] queries the servers, and is the only part with a connection or a clock. [`diagnose`] judges an
+//! [`Observation`]. With an earlier one, it also knows rates, and omits states that pass by themselves under load: an
+//! election, a follower that lacks the latest entries, a consumer between two batches.
+//!
+//! **Invariant:** a report that could not be read is a finding, so no findings means that everything was read.
+
+mod consumers;
+mod examiner;
+mod groups;
+mod links;
+mod observation;
+mod servers;
+mod stopping;
+mod storage;
+mod streams;
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::consumers::{Cause, Reason, is_at_ack_limit, reasons};
+pub use self::examiner::{Examiner, RollCall, observe_account, report_options};
+pub use self::groups::{MemberTrouble, member_trouble};
+pub use self::observation::{Observation, Scope, ServerReports};
+pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
+pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
+pub use self::streams::full_percent;
+use crate::shell;
+
+/// A member that lacks more entries of its group's log is critical.
+pub const LAG_ENTRIES_MAX: u64 = 1000;
+/// The share of a limit, in percent, above which it is nearly reached.
+pub const LIMIT_PERCENT: u64 = 90;
+/// A certificate or JWT that expires within this time is a warning.
+pub const EXPIRY_WARNING: Duration = Duration::from_secs(30 * 86_400);
+/// A certificate or JWT that expires within this time is critical.
+pub const EXPIRY_CRITICAL: Duration = Duration::from_secs(7 * 86_400);
+
+/// How bad a finding is; the worst is the least.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    /// Something is failing now.
+    Critical,
+    /// Something will fail, or has failed before.
+    Warning,
+    /// Worth knowing.
+    Notice,
+}
+
+impl Severity {
+    /// A sign that also works without colours.
+    #[must_use]
+    pub const fn symbol(self) -> &'static str {
+        match self {
+            Self::Critical => "!!",
+            Self::Warning => "! ",
+            Self::Notice => "i ",
+        }
+    }
+
+    /// The word for it in JSON.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Critical => "critical",
+            Self::Warning => "warning",
+            Self::Notice => "notice",
+        }
+    }
+}
+
+/// What a finding is about. Among findings of one severity, causes come before their effects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Rule {
+    /// A server is offline, hangs, or is cut off from others.
+    ServerOffline,
+    /// The meta group has no leader, or its members name different ones.
+    MetaLeader,
+    /// A stream or consumer has no leader.
+    NoLeader,
+    /// A disk is nearly full, or will be soon.
+    Disk,
+    /// A server is near its limit of storage or memory.
+    StorageLimit,
+    /// A server responds slowly, or its disk does.
+    SlowServer,
+    /// A server is short of CPU.
+    Cpu,
+    /// A server's own health check fails or warns.
+    Health,
+    /// A route, gateway or leafnode connection is missing.
+    Link,
+    /// The clock of a server differs from the others.
+    Clock,
+    /// A TLS certificate expires.
+    Certificate,
+    /// The JWT of an operator or account expires.
+    Jwt,
+    /// A replica lags, recovers or moves, or is missing.
+    Replica,
+    /// Replicas store different messages.
+    Diverged,
+    /// Disk damage has taken messages.
+    LostMessages,
+    /// A stream on a disk is unknown to the meta group.
+    Orphan,
+    /// An account, a stream or the connections of a server are near their limit.
+    Limit,
+    /// A mirror or source does not receive messages.
+    Upstream,
+    /// A consumer does not advance.
+    Consumer,
+    /// Servers run different builds.
+    MixedBuilds,
+    /// The servers of a cluster have different settings.
+    Configuration,
+    /// The cluster can be raised to a higher format level.
+    Upgrade,
+    /// Something could not be read, so it was not checked.
+    Unread,
+}
+
+/// One problem.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    /// How bad it is.
+    pub severity: Severity,
+    /// The rule that has found it.
+    pub rule: Rule,
+    /// What is wrong, in one line.
+    pub summary: String,
+    /// The facts that show it.
+    pub evidence: Vec<String>,
+    /// What to do about it.
+    pub advice: String,
+    /// The command to run next; empty if there is none.
+    pub command: String,
+}
+
+impl Finding {
+    fn new(severity: Severity, rule: Rule, summary: String) -> Self {
+        Self { severity, rule, summary, evidence: Vec::new(), advice: String::new(), command: String::new() }
+    }
+
+    fn because(mut self, facts: impl IntoIterator<Item = String>) -> Self {
+        self.evidence.extend(facts);
+        self
+    }
+
+    fn advise(self, advice: impl Into<String>) -> Self {
+        Self { advice: advice.into(), ..self }
+    }
+
+    fn run<'a>(self, words: impl IntoIterator<Item = &'a str>) -> Self {
+        Self { command: shell::command(words), ..self }
+    }
+}
+
+/// What was checked, and what was found.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Diagnosis {
+    /// The names of the servers that responded.
+    pub servers: Vec<String>,
+    /// The leaders of the meta groups.
+    pub meta_leaders: Vec<String>,
+    /// The number of streams that were checked.
+    pub streams: usize,
+    /// The number of consumers that were checked.
+    pub consumers: usize,
+    /// The problems, worst first.
+    pub findings: Vec<Finding>,
+}
+
+impl Diagnosis {
+    /// Returns the number of findings that have this severity.
+    #[must_use]
+    pub fn count(&self, severity: Severity) -> usize {
+        self.findings.iter().filter(|finding| finding.severity == severity).count()
+    }
+
+    /// Adds a finding unless this many servers have responded. Nothing else shows that a leafnode or a whole cluster is gone.
+    pub fn expect_servers(&mut self, expected: usize) {
+        if self.servers.len() < expected {
+            let summary = format!("only {} of {expected} expected servers responded", self.servers.len());
+            let finding = Finding::new(Severity::Critical, Rule::ServerOffline, summary);
+            self.findings.insert(0, finding.advise("Start the missing servers.").run(["server", "ls"]));
+        }
+    }
+}
+
+/// Applies all rules.
+#[must_use]
+pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
+    let mut findings = Vec::new();
+    for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, servers::find] {
+        rules(now, earlier, &mut findings);
+    }
+    findings.sort_by_key(|finding| (finding.severity, finding.rule));
+    let leaders = now.metas.iter().map(|meta| meta.leader.clone());
+    Diagnosis {
+        servers: now.servers.iter().map(|server| server.info.name.clone()).collect(),
+        meta_leaders: leaders.filter(|leader| !leader.is_empty()).collect(),
+        streams: now.streams.len(),
+        consumers: now.streams.iter().map(|stream| stream.consumers.len()).sum(),
+        findings,
+    }
+}
+
+/// Returns the used share of a limit; `None` without a limit.
+fn percent(used: u64, limit: i64) -> Option<u64> {
+    let limit = u128::try_from(limit).ok().filter(|limit| *limit > 0)?;
+    u64::try_from(u128::from(used) * 100 / limit).ok()
+}

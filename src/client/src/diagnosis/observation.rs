@@ -1,0 +1,181 @@
+//! [`Observation`]: what servers reported at one time, joined once for all rules.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::time::Duration;
+
+use monitor_api::{AccountInfo, Healthz, Jsz, Leafz, ServerInfo, ServerTopology, Varz};
+
+use crate::quantity::counted;
+use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams};
+use crate::system::ServerAnswer;
+
+/// Whose reports an observation can have.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Scope {
+    /// Those of all servers, so a server without one is offline.
+    #[default]
+    AllServers,
+    /// Those of one server, from its monitoring port.
+    OneServer,
+    /// Those that the JetStream API gives to one account.
+    OneAccount,
+}
+
+/// The reports of one server.
+#[derive(Clone, Debug, Default)]
+pub struct ServerReports {
+    /// Its identity.
+    pub info: ServerInfo,
+    /// Whether the requests to all servers pass it.
+    pub is_connected: bool,
+    /// Its routes and gateways.
+    pub topology: Option<ServerTopology>,
+    /// Its settings and load.
+    pub varz: Option<Varz>,
+    /// Its own health check.
+    pub health: Option<Healthz>,
+    /// Its leafnode connections.
+    pub leafz: Option<Leafz>,
+    /// Its JetStream. [`Observation::new`] takes it out.
+    pub jsz: Option<Jsz>,
+    /// By how many nanoseconds its clock is ahead of this machine's; the round trip leaves a range.
+    pub clock_offset: Option<RangeInclusive<i64>>,
+    /// The round trips of small requests, one after the other.
+    pub round_trips: Vec<Duration>,
+    /// The reports that it did not give, each with the reason.
+    pub unread: Vec<String>,
+}
+
+/// What servers reported at one time.
+#[derive(Clone, Debug, Default)]
+pub struct Observation {
+    pub(super) scope: Scope,
+    /// By name.
+    pub(super) servers: Vec<ServerReports>,
+    pub(super) survey: Survey,
+    /// Empty unless all servers were queried, like `placed`.
+    pub(super) metas: Vec<MetaGroup>,
+    /// By domain, account and name.
+    pub(super) placed: Vec<PlacedStream>,
+    /// By place, account and name.
+    pub(super) streams: Vec<LedStream>,
+    /// The accounts that have JWTs.
+    pub(super) accounts: Vec<AccountInfo>,
+    /// The servers that responded, but did not report their JetStream. They are not offline.
+    pub(super) unsurveyed: BTreeSet<String>,
+    /// What was not read, other than the reports of single servers.
+    pub(super) unread: Vec<String>,
+    /// The readable names of accounts, by ID.
+    account_names: BTreeMap<String, String>,
+}
+
+impl Observation {
+    /// Joins the reports of servers.
+    #[must_use]
+    pub fn new(scope: Scope, mut servers: Vec<ServerReports>, accounts: Vec<AccountInfo>) -> Self {
+        servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
+        let (mut answers, mut unsurveyed) = (Vec::new(), BTreeSet::new());
+        for server in &mut servers {
+            match server.jsz.take() {
+                Some(jsz) => {
+                    if jsz.assets.streams > 0 && jsz.account_details.iter().all(|it| it.streams.is_empty()) {
+                        server.unread.push("its streams: its report does not list them".to_owned());
+                        unsurveyed.insert(server.info.name.clone());
+                    }
+                    answers.push(ServerAnswer { server: server.info.clone(), rtt: Duration::ZERO, report: Ok(jsz) });
+                }
+                None if server.info.jetstream => {
+                    if server.unread.is_empty() {
+                        server.unread.push("its JetStream".to_owned());
+                    }
+                    unsurveyed.insert(server.info.name.clone());
+                }
+                None => {}
+            }
+        }
+        let survey = Survey::new(answers);
+        let (streams, errors): (Vec<_>, Vec<_>) = led_streams(survey.servers()).into_iter().partition(Result::is_ok);
+        let count = counted(errors.len() as u64, "stream");
+        let unread = errors.into_iter().find_map(Result::err).map(|error| format!("{count}: {error}"));
+        let details = survey.servers().iter().flat_map(|(_, jsz)| &jsz.account_details);
+        let is_whole = scope == Scope::AllServers;
+        Self {
+            scope,
+            servers,
+            metas: if is_whole { survey.meta_groups() } else { Vec::new() },
+            placed: if is_whole { survey.streams() } else { Vec::new() },
+            streams: streams.into_iter().flatten().collect(),
+            accounts,
+            unsurveyed,
+            unread: unread.into_iter().collect(),
+            account_names: details
+                .filter(|it| !it.name.is_empty())
+                .map(|it| (it.id.clone(), it.name.clone()))
+                .collect(),
+            survey,
+        }
+    }
+
+    /// Takes the streams of one account, and what could not be read of it.
+    pub(super) fn of_account(mut streams: Vec<LedStream>, unread: Vec<String>) -> Self {
+        streams.sort_by(|a, b| a.info.config.name.cmp(&b.info.config.name));
+        Self { scope: Scope::OneAccount, streams, unread, ..Self::default() }
+    }
+
+    /// Returns each stream with the figures of its leader.
+    #[must_use]
+    pub fn streams(&self) -> &[LedStream] {
+        &self.streams
+    }
+
+    /// Returns the streams of clusters with their replicas.
+    #[must_use]
+    pub fn placed(&self) -> &[PlacedStream] {
+        &self.placed
+    }
+
+    /// Whether a server of this name responded, or is a member of a meta group.
+    #[must_use]
+    pub fn knows(&self, server: &str) -> bool {
+        self.server(server).is_some() || self.metas.iter().any(|meta| meta.peer(server).is_some())
+    }
+
+    /// Returns its report of a stream from another observation.
+    #[must_use]
+    pub fn stream(&self, other: &LedStream) -> Option<&LedStream> {
+        fn key(stream: &LedStream) -> [&str; 3] {
+            [&stream.place, &stream.account, &stream.info.config.name]
+        }
+        self.streams.get(self.streams.binary_search_by(|stream| key(stream).cmp(&key(other))).ok()?)
+    }
+
+    pub(super) fn placed_stream(&self, other: &PlacedStream) -> Option<&PlacedStream> {
+        fn key(stream: &PlacedStream) -> [&str; 3] {
+            [&stream.domain, &stream.account, &stream.name]
+        }
+        self.placed.get(self.placed.binary_search_by(|stream| key(stream).cmp(&key(other))).ok()?)
+    }
+
+    pub(super) fn server(&self, name: &str) -> Option<&ServerReports> {
+        self.servers.iter().find(|server| server.info.name == name)
+    }
+
+    pub(super) fn jsz(&self, name: &str) -> Option<&Jsz> {
+        self.survey.servers().iter().find(|(server, _)| server.name == name).map(|(_, jsz)| jsz)
+    }
+
+    /// Returns the name of a stream with the readable name of its account.
+    pub(super) fn title(&self, account: &str, stream: &str) -> String {
+        format!("{} > {stream}", self.account_names.get(account).map_or(account, String::as_str))
+    }
+
+    /// Returns the servers by the name of their cluster, without those that have none.
+    pub(super) fn clusters(&self) -> BTreeMap<&str, Vec<&ServerReports>> {
+        let mut clusters: BTreeMap<&str, Vec<&ServerReports>> = BTreeMap::new();
+        for server in self.servers.iter().filter(|server| !server.info.cluster.is_empty()) {
+            clusters.entry(&server.info.cluster).or_default().push(server);
+        }
+        clusters
+    }
+}

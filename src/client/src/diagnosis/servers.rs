@@ -1,0 +1,300 @@
+//! Rules about single servers, and about what all servers should have in common.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use clock::{Timestamp, plain_duration};
+use monitor_api::{HealthFinding, OrderedJson, Varz};
+
+use super::examiner::PROBE_PAUSE;
+use super::{
+    EXPIRY_CRITICAL, EXPIRY_WARNING, Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent,
+};
+use crate::quantity::{date, listed, span};
+use crate::survey::PlacedStream;
+
+/// A round trip that takes this much longer than the shortest one was delayed by its server.
+const DELAY_MIN: Duration = Duration::from_millis(40);
+/// A server that delays requests for a larger share of the time is slow.
+const DELAYED_PERCENT_MAX: u128 = 60;
+/// The network alone may make one server of a cluster respond this much later than another.
+const DISTANCE_MAX: Duration = Duration::from_millis(100);
+/// A sync of the Raft log that takes longer is slow.
+const SYNC_MAX: Duration = Duration::from_millis(500);
+/// Clocks that differ by more make ages and expiries differ between servers.
+const CLOCK_WARNING: Duration = Duration::from_secs(2);
+/// From here on, a server gives up its leaderships.
+const CLOCK_CRITICAL: Duration = Duration::from_secs(10);
+
+/// Parts of the texts of health checks, with the rule that reports the same in more detail.
+const EXPLAINED: [(&str, Rule); 9] = [
+    ("is offline", Rule::ServerOffline),
+    ("meta leader", Rule::MetaLeader),
+    ("waits for", Rule::MetaLeader),
+    ("lost its quorum", Rule::NoLeader),
+    ("leader", Rule::NoLeader),
+    ("is an orphan", Rule::Orphan),
+    ("MiB free", Rule::Disk),
+    ("the clock differs", Rule::Clock),
+    ("lost", Rule::LostMessages),
+];
+
+/// Runs after the other rules, because health checks repeat much of what those find.
+pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    for server in &now.servers {
+        let before = earlier.and_then(|earlier| earlier.server(&server.info.name));
+        if let Some(varz) = &server.varz {
+            load(&server.info.name, varz, before.and_then(|before| before.varz.as_ref()), found);
+            certificates(&server.info.name, varz, found);
+        }
+        slowness(now, earlier, server, found);
+    }
+    clocks(now, found);
+    jwts(now, found);
+    builds(now, found);
+    for (cluster, servers) in now.clusters() {
+        settings(cluster, &servers, found);
+    }
+    for server in &now.servers {
+        health(now, server, earlier.and_then(|earlier| earlier.server(&server.info.name)), found);
+    }
+    unread(now, found);
+}
+
+#[expect(clippy::cast_precision_loss, reason = "a percentage")]
+fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>) {
+    let cpu = |varz: &Varz| varz.process.cpu_percent / f64::from(varz.process.cores.max(1));
+    let is_busy = |varz: &Varz| cpu(varz) > LIMIT_PERCENT as f64;
+    if is_busy(varz) && before.is_none_or(is_busy) {
+        let summary = format!("server {name} uses {:.1}% of its {} cores", cpu(varz), varz.process.cores);
+        let advice = "Spread its leaders and clients, or give it more cores.";
+        found.push(Finding::new(Severity::Warning, Rule::Cpu, summary).advise(advice).run(["server", "report", "cpu"]));
+    }
+    let (open, limit) = (varz.traffic.connections.connections, varz.limits.max_connections);
+    if percent(open, limit).is_some_and(|percent| percent >= LIMIT_PERCENT) {
+        let summary = format!("server {name} has {open} of {limit} allowed connections");
+        let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
+        found.push(finding.advise("Raise max_connections, or spread the clients.").run([
+            "server",
+            "report",
+            "connections",
+        ]));
+    }
+}
+
+/// Returns how bad an expiry is, and the words for it.
+fn expiry(end: Timestamp, now: Timestamp) -> Option<(Severity, String)> {
+    match end.since(now) {
+        Duration::ZERO => Some((Severity::Critical, format!("has expired ({})", date(Some(end))))),
+        left if left > EXPIRY_WARNING => None,
+        left => {
+            let severity = if left <= EXPIRY_CRITICAL { Severity::Critical } else { Severity::Warning };
+            Some((severity, format!("expires in {} ({})", span(left), date(Some(end)))))
+        }
+    }
+}
+
+fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {
+    for (listener, end) in varz.certificate_ends() {
+        if let Some((severity, what)) = expiry(end, varz.process.now) {
+            let port = if listener == "server" { "client" } else { listener };
+            let finding = Finding::new(severity, Rule::Certificate, format!("the {port} certificate of {name} {what}"));
+            found.push(finding.advise("Replace its files, then reload.").run(["server", "config", "reload", "--all"]));
+        }
+    }
+}
+
+fn jwts(now: &Observation, found: &mut Vec<Finding>) {
+    let reports = || now.servers.iter().filter_map(|server| server.varz.as_ref());
+    let Some(time) = reports().map(|varz| varz.process.now).max() else { return };
+    let operators = reports().flat_map(|varz| &varz.configuration.trusted_operators_claim).map(|it| ("operator", it));
+    let accounts = now.accounts.iter().filter_map(|account| Some(("account", account.claims.decoded_jwt.as_ref()?)));
+    let mut ends = BTreeSet::new();
+    for (kind, claims) in operators.chain(accounts) {
+        let name = ["name", "sub"].into_iter().find_map(|key| claims.get(key).and_then(OrderedJson::as_str));
+        let seconds = i64::try_from(crate::survey::number(claims, "exp")).unwrap_or(i64::MAX);
+        if seconds > 0 {
+            ends.insert((Timestamp::from_nanos(seconds.saturating_mul(1_000_000_000)), kind, name.unwrap_or_default()));
+        }
+    }
+    for (end, kind, name) in ends {
+        if let Some((severity, what)) = expiry(end, time) {
+            let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the {kind} {name} {what}"));
+            let advice = "Issue it again with a later expiry, and give it to the servers.";
+            found.push(finding.advise(advice).run(["auth", kind, "edit", "--help"]));
+        }
+    }
+}
+
+/// Returns the share of the measured time, in percent, in which a server delayed its responses.
+fn delayed_percent(now: &Observation, server: &ServerReports) -> Option<u128> {
+    let cluster = now.servers.iter().filter(|other| other.info.cluster == server.info.cluster);
+    let nearest = *cluster.flat_map(|other| &other.round_trips).min()?;
+    let own = *server.round_trips.iter().min()?;
+    let usual = if server.info.cluster.is_empty() { own } else { own.min(nearest + DISTANCE_MAX) };
+    let delays = server.round_trips.iter().map(|trip| trip.saturating_sub(usual));
+    let delayed: Duration = delays.filter(|delay| *delay >= DELAY_MIN).sum();
+    let measured: Duration = server.round_trips.iter().map(|trip| PROBE_PAUSE.max(*trip)).sum();
+    Some(delayed.as_micros() * 100 / measured.as_micros().max(1))
+}
+
+fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerReports, found: &mut Vec<Finding>) {
+    let name = &server.info.name;
+    let is_slow =
+        |server: &ServerReports| delayed_percent(now, server).filter(|percent| *percent > DELAYED_PERCENT_MAX);
+    // All responses pass the connected server, so its delays say nothing about the others.
+    let is_relay_slow = now.servers.iter().any(|it| it.is_connected && it.info.name != *name && is_slow(it).is_some());
+    // A large report for another client delays the responses once.
+    let before = earlier.and_then(|earlier| delayed_percent(earlier, earlier.server(name)?));
+    let lasts = before.is_none_or(|percent| percent > DELAYED_PERCENT_MAX);
+    if let Some(percent) = is_slow(server).filter(|_| lasts && !is_relay_slow) {
+        let longest = span(server.round_trips.iter().max().copied().unwrap_or_default());
+        let led = now.placed.iter().filter(|stream| stream.leader == *name).count();
+        let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("server {name} is slow"))
+            .because([format!("it delayed requests {percent}% of the time, one of them for {longest}")])
+            .because((led > 0).then(|| format!("it leads {led} of the streams")))
+            .because(
+                server.is_connected.then(|| "this tool is connected to it; its network may be the cause".to_owned()),
+            );
+        let advice = "Check its machine for CPU limits, swapping and other load. Move its leaders away meanwhile.";
+        found.push(finding.advise(advice).run(["server", "ping"]));
+    }
+    let sync = |at: &Observation| Some(at.jsz(name)?.disk?.raft_log_sync).filter(|sync| *sync > SYNC_MAX);
+    if let Some(took) = sync(now).filter(|_| earlier.is_none_or(|earlier| sync(earlier).is_some())) {
+        let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the disk of {name} is slow"))
+            .because([format!("the last sync of its Raft log took {}", span(took))]);
+        found.push(finding.advise("Reduce the load on the disk, or replace it.").run(["server", "report", "storage"]));
+    }
+}
+
+fn clocks(now: &Observation, found: &mut Vec<Finding>) {
+    let mut offsets: Vec<_> = now.servers.iter().filter_map(|server| server.clock_offset.clone()).collect();
+    // This machine decides a tie.
+    if offsets.len().is_multiple_of(2) {
+        offsets.push(0..=0);
+    }
+    offsets.sort_by_key(|offset| *offset.end());
+    let Some(usual) = offsets.get(offsets.len() / 2) else { return };
+    for server in &now.servers {
+        let Some(own) = &server.clock_offset else { continue };
+        let (ahead, behind) = (own.start().saturating_sub(*usual.end()), usual.start().saturating_sub(*own.end()));
+        let distance = Duration::from_nanos(u64::try_from(ahead.max(behind)).unwrap_or(0));
+        if distance > CLOCK_WARNING {
+            let severity = if distance > CLOCK_CRITICAL { Severity::Critical } else { Severity::Warning };
+            let direction = if ahead > behind { "ahead of" } else { "behind" };
+            let summary = format!("the clock of {} is {} {direction} the others", server.info.name, span(distance));
+            found.push(Finding::new(severity, Rule::Clock, summary).advise("Synchronize it, for example with NTP."));
+        }
+    }
+}
+
+/// Returns a line for each value with its servers, unless all have the same.
+fn differences<'a>(values: impl Iterator<Item = (String, &'a str)>) -> Vec<String> {
+    let mut servers: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for (value, server) in values {
+        servers.entry(value).or_default().push(server);
+    }
+    let differ = servers.len() > 1;
+    servers.into_iter().filter(|_| differ).map(|(value, names)| format!("{value} on {}", listed(names))).collect()
+}
+
+fn builds(now: &Observation, found: &mut Vec<Finding>) {
+    let build = |varz: &Varz| match (&varz.implementation, varz.identity.git_commit.as_str()) {
+        (program, _) if program.implementation.is_empty() => format!("nats-server {}", varz.identity.version),
+        (program, commit) => {
+            let commit = commit.get(..8).unwrap_or(commit);
+            format!("{} {} {commit}", program.implementation, program.implementation_version).trim_end().to_owned()
+        }
+    };
+    let builds = now.servers.iter().filter_map(|it| Some((build(it.varz.as_ref()?), it.info.name.as_str())));
+    let facts = differences(builds);
+    if !facts.is_empty() {
+        let finding = Finding::new(Severity::Warning, Rule::MixedBuilds, "the servers run different builds".to_owned());
+        found.push(finding.because(facts).advise("Finish the upgrade, one server at a time.").run(["server", "ls"]));
+    }
+}
+
+/// Returns the value of a setting, if the server has it.
+type Setting = fn(&Varz) -> Option<String>;
+
+/// Settings that make a client's experience depend on the server that it reaches. Limits whose default depends on the
+/// machine are not among them.
+const SETTINGS: [(&str, Setting); 12] = [
+    ("max_payload", |varz| Some(varz.limits.payload_bytes_max.to_string())),
+    ("max_pending", |varz| Some(varz.limits.pending_bytes_max.to_string())),
+    ("max_control_line", |varz| Some(varz.limits.control_line_bytes_max.to_string())),
+    ("max_connections", |varz| Some(varz.limits.max_connections.to_string())),
+    ("max_subscriptions", |varz| Some(varz.limits.max_subscriptions.to_string())),
+    ("write_deadline", |varz| Some(plain_duration(varz.process.write_deadline))),
+    ("authentication", |varz| Some(if varz.listener.auth_required { "required" } else { "not required" }.to_owned())),
+    ("tls", |varz| Some(if varz.listener.tls_required { "required" } else { "not required" }.to_owned())),
+    ("system_account", |varz| Some(format!("{:?}", varz.configuration.system_account))),
+    ("jetstream.domain", |varz| Some(format!("{:?}", varz.jetstream.config.as_ref()?.domain))),
+    ("jetstream.unique_tag", |varz| Some(format!("{:?}", varz.jetstream.config.as_ref()?.unique_tag))),
+    ("jetstream.sync_interval", |varz| {
+        let config = varz.jetstream.config.as_ref()?;
+        Some(if config.sync_always { "always".to_owned() } else { plain_duration(config.sync_interval) })
+    }),
+];
+
+fn settings(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
+    for (setting, value) in SETTINGS {
+        let facts =
+            differences(servers.iter().filter_map(|it| Some((value(it.varz.as_ref()?)?, it.info.name.as_str()))));
+        if !facts.is_empty() {
+            let summary = format!("the configurations in cluster {cluster} differ in {setting}");
+            let finding = Finding::new(Severity::Warning, Rule::Configuration, summary).because(facts);
+            let advice = "Give all servers the same value, then reload or restart them.";
+            found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
+        }
+    }
+}
+
+fn health(now: &Observation, server: &ServerReports, before: Option<&ServerReports>, found: &mut Vec<Finding>) {
+    let (name, Some(health)) = (&server.info.name, &server.health) else { return };
+    fn asset(finding: &HealthFinding) -> [&str; 3] {
+        [&finding.account, &finding.stream, &finding.consumer]
+    }
+    let rules: BTreeSet<Rule> = found.iter().map(|finding| finding.rule).collect();
+    // The rules about groups read the same conditions, and know the lag and the missing servers, too.
+    let is_judged = |stream: &&PlacedStream| {
+        stream.leader.is_empty() || stream.replica(name).is_some_and(|replica| !replica.condition.is_empty())
+    };
+    let judged: BTreeSet<[&str; 2]> =
+        now.placed.iter().filter(is_judged).map(|it| [it.account.as_str(), it.name.as_str()]).collect();
+    let is_new = |it: &&HealthFinding| {
+        let is_judged =
+            it.error.contains("is not current") && judged.contains(&[it.account.as_str(), it.stream.as_str()]);
+        !is_judged && !EXPLAINED.iter().any(|(part, rule)| rules.contains(rule) && it.error.contains(part))
+    };
+    let failed_before: Option<BTreeSet<_>> =
+        before.and_then(|before| before.health.as_ref()).map(|before| before.errors.iter().map(asset).collect());
+    let lasts = |it: &&HealthFinding| failed_before.as_ref().is_none_or(|before| before.contains(&asset(it)));
+    let mut errors: Vec<String> = health.errors.iter().filter(is_new).filter(lasts).map(ToString::to_string).collect();
+    if health.errors.is_empty() && !matches!(health.status.as_str(), "ok" | "") {
+        errors.push(if health.error.is_empty() { &health.status } else { &health.error }.clone());
+    }
+    let warnings: Vec<String> = health.warnings.iter().filter(is_new).map(ToString::to_string).collect();
+    for (severity, what, facts) in
+        [(Severity::Critical, "is unhealthy", errors), (Severity::Warning, "warns", warnings)]
+    {
+        if let Some((first, others)) = facts.split_first() {
+            let finding = Finding::new(severity, Rule::Health, format!("server {name} {what}: {first}"));
+            found.push(finding.because(others.to_vec()).advise("Read its log.").run(["server", "report", "health"]));
+        }
+    }
+}
+
+fn unread(now: &Observation, found: &mut Vec<Finding>) {
+    let warning = |summary: String| Finding::new(Severity::Warning, Rule::Unread, summary);
+    for server in now.servers.iter().filter(|server| !server.unread.is_empty()) {
+        let finding = warning(format!("server {} was not checked completely", server.info.name));
+        let facts = server.unread.iter().map(|what| format!("not read: {what}"));
+        found.push(finding.because(facts).advise("Try again, with a longer --timeout."));
+    }
+    found.extend(now.unread.iter().map(|what| warning(format!("not checked: {what}"))));
+    if now.scope == Scope::OneAccount {
+        let finding = warning("not checked: servers, replicas, disks and other accounts".to_owned());
+        found.push(finding.advise("Log in as a user of the system account (--user, --creds or --context)."));
+    }
+}

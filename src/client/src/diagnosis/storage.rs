@@ -1,0 +1,318 @@
+//! What servers, accounts and streams store, how fast that grows, and when a server will be full.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use monitor_api::{Jsz, OrderedJson, StoreDisk, StreamDetail};
+use serde::Serialize;
+
+use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
+use crate::quantity::{bytes, span};
+use crate::survey::{Survey, number};
+
+const MIB: u64 = 1 << 20;
+/// A server that is full within this time is reported. A short sample says little about more.
+const SOON: Duration = Duration::from_secs(600);
+/// The same for a server that is half full already.
+const SOON_IF_HALF_FULL: Duration = Duration::from_secs(6 * 3600);
+/// Streams that a finding names.
+const EXAMPLES_MAX: usize = 3;
+
+/// What is stored, and where. Growth is unknown without an earlier survey.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct Storage {
+    /// The servers, by name.
+    pub servers: Vec<ServerStorage>,
+    /// The accounts, largest first.
+    pub accounts: Vec<AccountStorage>,
+    /// The streams, largest first.
+    pub streams: Vec<StreamStorage>,
+}
+
+/// What a server stores.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct ServerStorage {
+    /// Its name.
+    pub server: String,
+    /// The bytes of streams in files.
+    pub file_bytes: u64,
+    /// Its `max_file_store`; negative without one.
+    pub file_bytes_max: i64,
+    /// The bytes of streams in memory.
+    pub memory_bytes: u64,
+    /// Its `max_memory_store`; negative without one.
+    pub memory_bytes_max: i64,
+    /// Its disk, which nats-server does not report.
+    pub disk: Option<StoreDisk>,
+    /// By how much its streams in files grow.
+    pub bytes_per_second: Option<f64>,
+    /// When it reaches its limit or the end of its disk at that rate; never if its streams reach their own limits before.
+    pub full_in_seconds: Option<f64>,
+}
+
+/// What an account stores on all servers.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct AccountStorage {
+    /// Its readable name.
+    pub account: String,
+    /// The number of its streams.
+    pub streams: u64,
+    /// The bytes of all replicas in files.
+    pub file_bytes: u64,
+    /// The bytes of all replicas in memory.
+    pub memory_bytes: u64,
+    /// By how much all replicas grow.
+    pub bytes_per_second: Option<f64>,
+}
+
+/// What a stream stores.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct StreamStorage {
+    /// The readable name of its account.
+    pub account: String,
+    /// Its name.
+    pub stream: String,
+    /// Whether it is in memory.
+    pub is_in_memory: bool,
+    /// The bytes of its largest replica.
+    pub bytes: u64,
+    /// Its `max_bytes`, if it has one.
+    pub bytes_max: Option<u64>,
+    /// By how much that replica grows.
+    pub bytes_per_second: Option<f64>,
+    /// The servers that reported a replica.
+    pub servers: Vec<String>,
+}
+
+/// One replica on one server.
+struct Replica<'a> {
+    account_id: &'a str,
+    account: &'a str,
+    detail: &'a StreamDetail,
+    is_in_memory: bool,
+    bytes: u64,
+    rate: Option<f64>,
+}
+
+impl Storage {
+    /// Sums up a survey that lists streams with their configurations.
+    #[must_use]
+    pub fn new(now: &Survey, earlier: Option<&Survey>) -> Self {
+        let (mut servers, mut accounts, mut streams) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+        for (server, jsz) in now.servers() {
+            let before = earlier.and_then(|earlier| earlier.servers().iter().find(|(it, _)| it.name == server.name));
+            let replicas = replicas(jsz, before.map(|(_, jsz)| jsz));
+            servers.push(ServerStorage::new(&server.name, jsz, &replicas, before.is_some()));
+            let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+            for replica in replicas {
+                let account: &mut AccountStorage = accounts.entry(replica.account_id).or_default();
+                let key = (place, replica.account_id, &replica.detail.name);
+                let stream: &mut StreamStorage = streams.entry(key).or_default();
+                replica.account.clone_into(&mut account.account);
+                account.streams += u64::from(stream.servers.is_empty());
+                let sum = if replica.is_in_memory { &mut account.memory_bytes } else { &mut account.file_bytes };
+                *sum = sum.saturating_add(replica.bytes);
+                account.bytes_per_second =
+                    account.bytes_per_second.into_iter().chain(replica.rate).reduce(|a, b| a + b);
+                if replica.bytes >= stream.bytes {
+                    *stream = StreamStorage {
+                        account: replica.account.to_owned(),
+                        stream: replica.detail.name.clone(),
+                        is_in_memory: replica.is_in_memory,
+                        bytes: replica.bytes,
+                        bytes_max: replica.limit("max_bytes"),
+                        bytes_per_second: replica.rate,
+                        servers: std::mem::take(&mut stream.servers),
+                    };
+                }
+                stream.servers.push(server.name.clone());
+            }
+        }
+        let mut accounts: Vec<AccountStorage> = accounts.into_values().collect();
+        let mut streams: Vec<StreamStorage> = streams.into_values().collect();
+        accounts.sort_by_key(|it| std::cmp::Reverse(it.file_bytes.saturating_add(it.memory_bytes)));
+        streams.sort_by_key(|it| std::cmp::Reverse(it.bytes));
+        Self { servers, accounts, streams }
+    }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "rates and forecasts are estimates")]
+const fn float(number: u64) -> f64 {
+    number as f64
+}
+
+fn replicas<'a>(jsz: &'a Jsz, before: Option<&Jsz>) -> Vec<Replica<'a>> {
+    let seconds = before.map(|before| jsz.now.since(before.now).as_secs_f64()).filter(|seconds| *seconds > 0.0);
+    let mut sizes = BTreeMap::new();
+    for account in before.iter().flat_map(|before| &before.account_details) {
+        sizes.extend(account.streams.iter().map(|it| ((&account.id, &it.name), number(&it.state, "bytes"))));
+    }
+    let mut replicas = Vec::new();
+    for account in &jsz.account_details {
+        for detail in &account.streams {
+            let (bytes, earlier) = (number(&detail.state, "bytes"), sizes.get(&(&account.id, &detail.name)));
+            let storage = detail.config.as_ref().and_then(|config| config.get("storage")).and_then(OrderedJson::as_str);
+            replicas.push(Replica {
+                account_id: &account.id,
+                account: if account.name.is_empty() { &account.id } else { &account.name },
+                detail,
+                is_in_memory: storage == Some("memory"),
+                bytes,
+                rate: seconds.zip(earlier).map(|(seconds, earlier)| (float(bytes) - float(*earlier)) / seconds),
+            });
+        }
+    }
+    replicas
+}
+
+impl Replica<'_> {
+    fn limit(&self, name: &str) -> Option<u64> {
+        Some(number(self.detail.config.as_ref()?, name)).filter(|limit| *limit > 0)
+    }
+
+    /// Returns the bytes by which it can grow at `rate` until one of its limits is reached.
+    fn headroom(&self, rate: f64) -> f64 {
+        let average = float(self.bytes) / float(number(&self.detail.state, "messages").max(1));
+        let sizes = [
+            self.limit("max_bytes").map(float),
+            self.limit("max_msgs").map(|messages| float(messages) * average),
+            self.limit("max_age").map(|nanos| Duration::from_nanos(nanos).as_secs_f64() * rate),
+        ];
+        (sizes.into_iter().flatten().fold(f64::INFINITY, f64::min) - float(self.bytes)).max(0.0)
+    }
+}
+
+impl ServerStorage {
+    fn new(name: &str, jsz: &Jsz, replicas: &[Replica<'_>], has_rates: bool) -> Self {
+        let in_files = || replicas.iter().filter(|replica| !replica.is_in_memory);
+        let mut storage = Self {
+            server: name.to_owned(),
+            file_bytes: jsz.stats.storage_bytes,
+            file_bytes_max: jsz.config.storage_bytes_max,
+            memory_bytes: jsz.stats.memory_bytes,
+            memory_bytes_max: jsz.config.memory_bytes_max,
+            disk: jsz.disk,
+            bytes_per_second: has_rates.then(|| in_files().filter_map(|it| it.rate).fold(0.0, |a, b| a + b)),
+            full_in_seconds: None,
+        };
+        // Each growing replica with its rate, by the time at which it stops growing.
+        // One that catches up grows only until it is current.
+        let rates = in_files()
+            .filter(|replica| replica.detail.condition.is_empty())
+            .filter_map(|replica| Some((replica, replica.rate.filter(|rate| *rate > 0.0)?)));
+        let mut growing: Vec<(f64, f64)> = rates.map(|(replica, rate)| (replica.headroom(rate) / rate, rate)).collect();
+        growing.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let Some(mut room) = storage.room().map(float) else { return storage };
+        let mut total: f64 = growing.iter().map(|(_, rate)| rate).sum();
+        for (end, rate) in growing {
+            if total * end >= room && end > 0.0 {
+                storage.full_in_seconds = Some(room / total);
+                break;
+            }
+            (room, total) = (room - rate * end, total - rate);
+        }
+        storage
+    }
+
+    /// Returns the bytes that it can still store in files, if it has a limit or reports its disk.
+    fn room(&self) -> Option<u64> {
+        let limit = u64::try_from(self.file_bytes_max).ok().filter(|limit| *limit > 0);
+        let on_disk = self.disk.map(|disk| disk.free_bytes.saturating_sub(reserve(disk)));
+        limit.map(|limit| limit.saturating_sub(self.file_bytes)).into_iter().chain(on_disk).min()
+    }
+}
+
+/// Returns the free space below which a server of a cluster accepts no messages.
+fn reserve(disk: StoreDisk) -> u64 {
+    (disk.total_bytes / 20).clamp(4 * MIB, 1024 * MIB)
+}
+
+/// Returns bytes per second with their sign, such as `+1.5 MiB/s`.
+#[must_use]
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
+pub fn growth_text(rate: f64) -> String {
+    match rate.abs() as u64 {
+        0 => "0".to_owned(),
+        size => format!("{}{}/s", if rate < 0.0 { '-' } else { '+' }, bytes(size)),
+    }
+}
+
+pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let storage = Storage::new(&now.survey, earlier.map(|earlier| &earlier.survey));
+    for server in &storage.servers {
+        let name = &server.server;
+        let examples = |is_in_memory: bool| -> Vec<String> {
+            let streams =
+                storage.streams.iter().filter(|it| it.is_in_memory == is_in_memory && it.servers.contains(name));
+            let mut streams: Vec<&StreamStorage> = streams.filter(|stream| stream.bytes > 0).collect();
+            let rate = |stream: &StreamStorage| stream.bytes_per_second.filter(|rate| *rate >= 1.0);
+            // What will be largest soon comes first.
+            let size = |it: &StreamStorage| float(it.bytes) + rate(it).unwrap_or(0.0) * SOON.as_secs_f64();
+            streams.sort_by(|a, b| size(b).total_cmp(&size(a)));
+            let fact = |it: &StreamStorage| {
+                let growth = rate(it).map(|rate| format!(", {}", growth_text(rate))).unwrap_or_default();
+                format!("stream {} > {}: {}{growth}", it.account, it.stream, bytes(it.bytes))
+            };
+            streams.into_iter().take(EXAMPLES_MAX).map(fact).collect()
+        };
+        let mut add = |severity, rule, summary: String, is_in_memory: bool| {
+            let advice = "Purge streams or give them limits, or add space.";
+            let finding = Finding::new(severity, rule, summary).because(examples(is_in_memory));
+            found.push(finding.advise(advice).run(["server", "report", "storage"]));
+        };
+        let full_in = server.full_in_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+        let is_half_full = server.room().is_some_and(|room| room <= server.file_bytes);
+        let horizon = if is_half_full { SOON_IF_HALF_FULL } else { SOON };
+        if let Some(left) = full_in.filter(|left| !left.is_zero() && *left < horizon) {
+            let summary = format!("the storage of {name} will be full in {} at the current rate", span(left));
+            add(Severity::Warning, Rule::Disk, summary, false);
+        }
+        if let Some(disk) = server.disk.filter(|it| it.free_bytes < (it.total_bytes / 10).min(4 * reserve(*it))) {
+            let is_full = disk.free_bytes < reserve(disk);
+            let (severity, what) =
+                if is_full { (Severity::Critical, "full") } else { (Severity::Warning, "nearly full") };
+            let (free, total) = (bytes(disk.free_bytes), bytes(disk.total_bytes));
+            add(severity, Rule::Disk, format!("the disk of {name} is {what}: {free} of {total} are free"), false);
+        }
+        for (setting, used, limit, is_in_memory) in [
+            ("max_file_store", server.file_bytes, server.file_bytes_max, false),
+            ("max_memory_store", server.memory_bytes, server.memory_bytes_max, true),
+        ] {
+            if let Some((severity, share)) = nearly_full(used, limit) {
+                add(severity, Rule::StorageLimit, format!("server {name} uses {share} of its {setting}"), is_in_memory);
+            }
+        }
+    }
+    account_limits(now, found);
+}
+
+/// Returns how bad the use of a limit is, and the words for it. The last message that fits leaves a little room.
+fn nearly_full(used: u64, limit: i64) -> Option<(Severity, String)> {
+    let percent = percent(used, limit).filter(|percent| *percent >= LIMIT_PERCENT)?;
+    let severity = if percent >= 99 { Severity::Critical } else { Severity::Warning };
+    Some((severity, format!("{percent}% ({} of {})", bytes(used), bytes(limit.unsigned_abs()))))
+}
+
+fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
+    // Each server reports the use of the whole account, and its limits as what it has reserved.
+    let mut fullest: BTreeMap<(&str, &str), (u64, i64)> = BTreeMap::new();
+    for account in now.survey.servers().iter().flat_map(|(_, jsz)| &jsz.account_details) {
+        let (name, stats) = (if account.name.is_empty() { &account.id } else { &account.name }, &account.stats);
+        for (what, used, limit) in [
+            ("file storage", stats.storage_bytes, stats.reserved_storage_bytes.cast_signed()),
+            ("memory", stats.memory_bytes, stats.reserved_memory_bytes.cast_signed()),
+        ] {
+            let known = fullest.entry((name, what)).or_default();
+            if percent(used, limit) > percent(known.0, known.1) {
+                *known = (used, limit);
+            }
+        }
+    }
+    for ((account, what), (used, limit)) in fullest {
+        if let Some((severity, share)) = nearly_full(used, limit) {
+            let finding = Finding::new(severity, Rule::Limit, format!("account {account} uses {share} of its {what}"));
+            let advice = "Purge its streams or give them limits, or raise the limit of the account.";
+            found.push(finding.advise(advice).run(["server", "report", "storage"]));
+        }
+    }
+}

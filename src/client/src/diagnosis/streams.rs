@@ -1,0 +1,67 @@
+//! Rules about the contents of streams: losses, limits, mirrors and sources.
+
+use std::time::Duration;
+
+use jetstream_api::{DiscardPolicy, StreamConfig, StreamSourceInfo, StreamState};
+
+use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
+use crate::quantity::{counted, span};
+use crate::survey::LedStream;
+
+/// An upstream sends heartbeats, so one that is silent for longer is not connected.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+/// A new stream, or a new leader, needs a moment to reach its upstreams.
+const CONNECTING_MAX: Duration = Duration::from_secs(2);
+
+/// Returns how much of its limit of messages or bytes a stream uses, whichever is more; `None` without a limit.
+#[must_use]
+pub fn full_percent(config: &StreamConfig, state: &StreamState) -> Option<u64> {
+    percent(state.messages, config.max_msgs).max(percent(state.bytes, config.max_bytes))
+}
+
+pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    for stream in &now.streams {
+        let (config, state) = (&stream.info.config, &stream.info.state);
+        let next = ["stream", "info", &config.name];
+        let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
+        if lost > 0 {
+            let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
+            let advice = "Check the disk. Only a backup or the publishers can bring the messages back.";
+            found.push(Finding::new(Severity::Warning, Rule::LostMessages, summary).advise(advice).run(next));
+        }
+        // Other streams drop their oldest messages when they are full, as they are meant to.
+        let rejects = config.discard == DiscardPolicy::New && !config.sealed;
+        if let Some(percent) = full_percent(config, state).filter(|percent| rejects && *percent >= LIMIT_PERCENT) {
+            let summary = format!("stream {} is {percent}% full and rejects messages at its limit", stream.title());
+            let advice = "Consume or purge its messages, or raise its limits.";
+            found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice).run(next));
+        }
+        let before = earlier.map(|earlier| earlier.stream(stream));
+        for (kind, upstream) in upstreams(stream).filter(|_| stream.is_led) {
+            let was_broken = |before: &LedStream| {
+                upstreams(before).any(|(_, it)| it.name == upstream.name && fault(before, it).is_some())
+            };
+            if let Some(fault) = fault(stream, upstream).filter(|_| before.is_none_or(|it| it.is_some_and(was_broken)))
+            {
+                let summary = format!("stream {} receives nothing from its {kind} {}", stream.title(), upstream.name);
+                let advice = "Check that the other stream exists, has a leader, and can be reached from this account.";
+                let finding = Finding::new(Severity::Critical, Rule::Upstream, summary).because([fault]);
+                found.push(finding.advise(advice).run(next));
+            }
+        }
+    }
+}
+
+fn upstreams(stream: &LedStream) -> impl Iterator<Item = (&'static str, &StreamSourceInfo)> {
+    let mirror = stream.info.mirror.iter().map(|mirror| ("origin", mirror));
+    mirror.chain(stream.info.sources.iter().map(|source| ("source", source)))
+}
+
+fn fault(stream: &LedStream, upstream: &StreamSourceInfo) -> Option<String> {
+    let is_new = stream.info.created.is_some_and(|created| stream.now.since(created) < CONNECTING_MAX);
+    match (&upstream.error, upstream.active.to_duration()) {
+        (Some(error), _) => Some(error.description.clone()),
+        (None, _) if upstream.active.is_negative() => (!is_new).then(|| "it has not responded yet".to_owned()),
+        (None, silence) => (silence > SILENCE_MAX).then(|| format!("its last response was {} ago", span(silence))),
+    }
+}

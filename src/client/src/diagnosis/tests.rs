@@ -1,0 +1,252 @@
+//! Each rule on the reports of a made-up cluster with one fault.
+
+use std::time::Duration;
+
+use clock::Timestamp;
+use monitor_api::ServerInfo;
+use serde_json::{Value, json};
+
+use super::{
+    Cause, Observation, ObstacleKind, Rule, Scope, ServerReports, Severity, diagnose, obstacles_to_stopping, reasons,
+};
+
+const NAMES: [&str; 3] = ["a", "b", "c"];
+const START: &str = "2026-01-01T00:00:00Z";
+const NOW: &str = "2026-01-01T01:00:00Z";
+const STREAM: &str = "/jsz/account_details/0/stream_detail/0";
+
+/// The reports of one of three servers. `a` leads the meta group, the stream `S` and its consumer `c`, which is caught up.
+fn reports(name: &str) -> Value {
+    let others = || NAMES.into_iter().filter(|other| *other != name);
+    let peers: Vec<Value> =
+        others().map(|it| json!({"name": it, "peer": it.to_uppercase(), "current": true})).collect();
+    let group = json!({"leader": "a", "replicas": peers});
+    let config =
+        json!({"durable_name": "c", "ack_policy": "explicit", "ack_wait": 30_000_000_000_u64, "max_ack_pending": 5});
+    let stream = json!({
+        "name": "S", "created": START, "cluster": group,
+        "config": {"name": "S", "subjects": ["s.*"], "num_replicas": 3, "storage": "file"},
+        "state": {"messages": 10, "bytes": 1000, "first_seq": 1, "last_seq": 10},
+        "consumer_detail": [{"name": "c", "created": START, "config": config, "cluster": group}],
+    });
+    json!({
+        "topology": {"routes": others().map(|it| json!({"name": it})).collect::<Vec<_>>(), "implementation": "nats-rs"},
+        "varz": {"now": NOW, "cores": 2, "max_connections": 100, "cluster": {"cluster_port": 1, "urls": ["a:1", "b:1", "c:1"]}},
+        "health": {"status": "ok"},
+        "jsz": {
+            "now": NOW, "storage": 1000, "config": {"max_storage": 1_000_000},
+            "disk": {"total_bytes": 1_u64 << 40, "free_bytes": 1_u64 << 39},
+            "meta_cluster": {"leader": "a", "peer": "A", "replicas": peers, "cluster_size": 3, "quorum_needed": 2},
+            "account_details": [{"id": "A", "name": "A", "stream_detail": [stream]}],
+        },
+    })
+}
+
+/// Sets members of the object at a path in the reports of some servers. `$` is the stream, `$c` its consumer.
+type Change = (&'static str, &'static str, Value);
+
+fn servers(online: &str, changes: &[Change]) -> Vec<ServerReports> {
+    fn typed<T: serde::de::DeserializeOwned>(value: &Value) -> Option<T> {
+        serde_json::from_str(&value.to_string()).expect("a report")
+    }
+    let server = |name: &str| {
+        let mut all = reports(name);
+        all["topology"]["routes"].as_array_mut().unwrap().retain(|it| online.contains(it["name"].as_str().unwrap()));
+        for (_, path, members) in changes.iter().filter(|(servers, ..)| servers.contains(name)) {
+            let path = path.replace("$c", "$/consumer_detail/0").replace('$', STREAM);
+            all.pointer_mut(&path).expect(&path).as_object_mut().unwrap().extend(members.as_object().unwrap().clone());
+        }
+        ServerReports {
+            info: ServerInfo {
+                name: name.to_owned(),
+                cluster: "C".to_owned(),
+                jetstream: true,
+                ..ServerInfo::default()
+            },
+            topology: typed(&all["topology"]),
+            varz: typed(&all["varz"]),
+            health: typed(&all["health"]),
+            leafz: Some(monitor_api::Leafz::default()),
+            jsz: typed(&all["jsz"]),
+            ..ServerReports::default()
+        }
+    };
+    NAMES.into_iter().filter(|name| online.contains(name)).map(server).collect()
+}
+
+fn joined(servers: Vec<ServerReports>) -> Observation {
+    Observation::new(Scope::AllServers, servers, Vec::new())
+}
+
+fn observed(online: &str, changes: &[Change]) -> Observation {
+    joined(servers(online, changes))
+}
+
+fn found(now: &Observation, earlier: &Observation) -> Vec<(Rule, String)> {
+    diagnose(now, Some(earlier)).findings.into_iter().map(|finding| (finding.rule, finding.summary)).collect()
+}
+
+fn assert_only(now: &Observation, earlier: &Observation, rule: Rule, text: &str) {
+    let found = found(now, earlier);
+    assert!(matches!(&found[..], [(it, summary)] if *it == rule && summary.contains(text)), "{text}: {found:?}");
+}
+
+#[test]
+fn each_fault_gives_one_finding() {
+    let healthy = observed("abc", &[]);
+    assert_eq!(found(&healthy, &healthy), []);
+    let soon = "2026-01-03T00:00:00Z";
+    let cases: Vec<(Change, Rule, &str)> = vec![
+        (("b", "/varz", json!({"git_commit": "x", "implementation": "nats-rs"})), Rule::MixedBuilds, "builds"),
+        (("b", "/varz", json!({"max_payload": 5})), Rule::Configuration, "max_payload"),
+        (("b", "/varz", json!({"cpu": 199.0})), Rule::Cpu, "server b"),
+        (("b", "/varz", json!({"connections": 95})), Rule::Limit, "95 of 100"),
+        (("b", "/varz/cluster", json!({"tls_cert_not_after": soon})), Rule::Certificate, "expires in 1d23h"),
+        (("b", "/varz", json!({"trusted_operators_claim": [{"name": "O", "exp": 5}]})), Rule::Jwt, "O has expired"),
+        (
+            ("b", "/varz", json!({"gateway": {"name": "C", "gateways": [{"name": "C"}, {"name": "D"}]}})),
+            Rule::Link,
+            "cluster D",
+        ),
+        (("b", "/varz", json!({"leaf": {"remotes": [{"local_account": "A"}]}})), Rule::Link, "leafnode"),
+        (("b", "/varz/cluster", json!({"urls": ["a:2", "c:3", "d:4"]})), Rule::Link, "3 of the 4"),
+        (("b", "/topology", json!({"routes": [{"name": "a"}]})), Rule::Link, "b has no route to c"),
+        (
+            ("b", "/topology", json!({"routes": [{"name": "a"}, {"name": "c"}, {"name": "d"}]})),
+            Rule::ServerOffline,
+            "d does not",
+        ),
+        (
+            ("b", "/health", json!({"status": "error", "errors": [{"type": "JETSTREAM", "error": "log failed"}]})),
+            Rule::Health,
+            "log failed",
+        ),
+        (("b", "/jsz/meta_cluster", json!({"leader": "b"})), Rule::MetaLeader, "disagree"),
+        (("b", "/jsz/disk", json!({"free_bytes": 5})), Rule::Disk, "b is full"),
+        (("b", "/jsz/disk", json!({"raft_log_sync": 900_000_000})), Rule::SlowServer, "disk of b"),
+        (("b", "/jsz", json!({"storage": 950_000})), Rule::StorageLimit, "95%"),
+        (("b", "/jsz", json!({"orphans": [{"account": "A", "name": "O"}]})), Rule::Orphan, "1 orphan"),
+        (("b", "/jsz/account_details/0", json!({"storage": 95, "reserved_storage": 100})), Rule::Limit, "account A"),
+        (("a", "", json!({"jsz": null})), Rule::Unread, "server a"),
+        (("b", "$", json!({"condition": "catching up"})), Rule::Replica, "on b is not current"),
+        (("a", "$/cluster/replicas/0", json!({"current": false, "lag": 5000})), Rule::Replica, "on b is lagging"),
+        (("b", "$/state", json!({"messages": 9})), Rule::Diverged, "on b"),
+        (("abc", "$/cluster", json!({"leader": ""})), Rule::NoLeader, "A > S has no leader"),
+        (("a", "$/state", json!({"lost": {"msgs": [4]}})), Rule::LostMessages, "1 message"),
+        (("a", "$/config", json!({"discard": "new", "max_msgs": 10})), Rule::Limit, "100% full"),
+        (("a", "$", json!({"mirror": {"name": "M", "active": -1}})), Rule::Upstream, "M"),
+        (("a", "$c", json!({"num_pending": 3})), Rule::Consumer, "no client pulls"),
+        (("a", "$c", json!({"num_pending": 3, "num_ack_pending": 5})), Rule::Consumer, "max ack pending"),
+        (("a", "$c", json!({"num_pending": 3, "paused": true})), Rule::Consumer, "paused"),
+        (("a", "$c/config", json!({"filter_subject": "t.x"})), Rule::Consumer, "matches nothing"),
+    ];
+    for (change, rule, text) in cases {
+        let faulty = observed("abc", &[change]);
+        assert_only(&faulty, &faulty, rule, text);
+    }
+}
+
+#[test]
+fn states_that_pass_under_load_are_no_findings() {
+    let healthy = observed("abc", &[]);
+    for change in [
+        ("b", "$", json!({"condition": "catching up"})),
+        ("b", "$/state", json!({"messages": 9})),
+        (
+            "b",
+            "/health",
+            json!({"status": "error", "errors": [{"type": "STREAM", "stream": "S", "error": "is not current"}]}),
+        ),
+        ("abc", "$/cluster", json!({"leader": ""})),
+        ("a", "/jsz/meta_cluster/replicas/0", json!({"current": false})),
+        ("a", "$c", json!({"num_pending": 3, "num_ack_pending": 5, "ack_floor": {"stream_seq": 1}})),
+    ] {
+        assert_eq!(found(&observed("abc", std::slice::from_ref(&change)), &healthy), [], "{change:?}");
+    }
+}
+
+#[test]
+fn a_lost_quorum_is_reported_after_its_cause() {
+    let alone = observed("b", &[]);
+    let found = found(&alone, &alone);
+    let rules: Vec<Rule> = found.iter().map(|(rule, _)| *rule).collect();
+    assert_eq!(rules, [Rule::ServerOffline, Rule::ServerOffline, Rule::MetaLeader, Rule::NoLeader]);
+    assert!(found[2].1.contains("quorum") && found[3].1.contains("without a, c"), "{found:?}");
+}
+
+#[test]
+fn growth_fills_a_server_unless_the_stream_has_a_limit() {
+    let earlier = observed("abc", &[]);
+    let later = |limits: Value| {
+        let grown = ("a", "$/state", json!({"bytes": 11_000}));
+        observed("abc", &[("a", "/jsz", json!({"now": "2026-01-01T01:00:01Z"})), grown, ("a", "$/config", limits)])
+    };
+    assert_only(&later(json!({})), &earlier, Rule::Disk, "a will be full in 1m39s");
+    for limits in [json!({"max_bytes": 500_000}), json!({"max_msgs": 100}), json!({"max_age": 10_000_000_000_u64})] {
+        assert_eq!(found(&later(limits), &earlier), []);
+    }
+}
+
+#[test]
+fn slow_servers_and_wrong_clocks_stand_out_from_the_others() {
+    let with = |change: fn(&mut [ServerReports])| {
+        let mut servers = servers("abc", &[]);
+        for server in &mut servers {
+            (server.round_trips, server.clock_offset) = (vec![Duration::from_millis(80); 5], Some(-5..=5));
+        }
+        servers[0].is_connected = true;
+        change(&mut servers);
+        joined(servers)
+    };
+    let healthy = with(|servers| servers[1].clock_offset = Some(0..=9_000_000_000));
+    assert_eq!(found(&healthy, &healthy), []);
+    let paused = with(|servers| servers[1].round_trips = vec![Duration::from_millis(900)]);
+    assert_eq!(found(&paused, &healthy), []);
+    assert_only(&paused, &paused, Rule::SlowServer, "b is slow");
+    let relayed = with(|servers| servers.iter_mut().for_each(|it| it.round_trips.push(Duration::from_secs(2))));
+    assert_only(&relayed, &relayed, Rule::SlowServer, "a is slow");
+    let late = with(|servers| servers[2].clock_offset = Some(-60_000_000_000..=-59_000_000_000));
+    assert_only(&late, &healthy, Rule::Clock, "behind");
+    assert_eq!(diagnose(&late, None).count(Severity::Critical), 1);
+}
+
+#[test]
+fn a_server_can_stop_only_if_a_quorum_of_current_members_remains() {
+    let obstacles = |now: Observation, stopped: &[&str]| -> Vec<(ObstacleKind, bool)> {
+        obstacles_to_stopping(&now, stopped).into_iter().map(|it| (it.kind, it.may_pass)).collect()
+    };
+    let lost = [(ObstacleKind::Quorum, false); 2];
+    assert_eq!(obstacles(observed("abc", &[]), &["a"]), []);
+    assert_eq!(obstacles(observed("abc", &[]), &["a", "b"]), lost);
+    assert_eq!(obstacles(observed("ab", &[]), &["b"]), lost);
+    assert_eq!(obstacles(observed("ab", &[]), &["c"]), []);
+    let lagging = || observed("abc", &[("a", "$/cluster/replicas/0", json!({"current": false}))]);
+    assert_eq!(obstacles(lagging(), &["c"]), [(ObstacleKind::Quorum, true)]);
+    assert_eq!(obstacles(lagging(), &["b"]), []);
+    let single = observed("abc", &[("a", "$/cluster", json!({"replicas": []}))]);
+    assert_eq!(obstacles(single, &["a"]), [(ObstacleKind::OnlyReplica, false)]);
+    let unread = observed("abc", &[("c", "", json!({"jsz": null}))]);
+    assert_eq!(obstacles(unread, &["c"]), [(ObstacleKind::Unread, false)]);
+    let own_group = ("a", "$c/cluster", json!({"replicas": []}));
+    let theirs = observed("abc", &[("abc", "/topology", json!({"implementation": ""})), own_group]);
+    assert_eq!(obstacles(theirs, &["a"]), [(ObstacleKind::OnlyReplica, false)]);
+}
+
+#[test]
+fn a_consumer_has_a_reason_for_each_state() {
+    for (state, config, expected) in [
+        (json!({}), json!({}), &[Cause::CaughtUp][..]),
+        (json!({}), json!({"opt_start_seq": 99}), &[Cause::StartsLater]),
+        (json!({"num_pending": 1}), json!({"deliver_subject": "d"}), &[Cause::NoSubscriber]),
+        (json!({"num_ack_pending": 5}), json!({}), &[Cause::MaxAckPending, Cause::NoPullRequests]),
+        (json!({"num_ack_pending": 1, "num_waiting": 1}), json!({}), &[Cause::AwaitingAcks]),
+        (json!({"num_ack_pending": 1, "num_waiting": 1}), json!({"backoff": [5]}), &[Cause::Backoff]),
+        (json!({"num_ack_pending": 1, "num_waiting": 1, "num_redelivered": 1}), json!({}), &[Cause::Redelivering]),
+        (json!({"num_pending": 1, "num_waiting": 1}), json!({"priority_policy": "overflow"}), &[Cause::HeldBack]),
+    ] {
+        let now = observed("abc", &[("a", "$c", state), ("a", "$c/config", config)]);
+        let (stream, info) = (&now.streams()[0].info, &now.streams()[0].consumers[0].info);
+        let causes: Vec<_> = reasons(stream, info, Some(info), Timestamp::EPOCH).iter().map(|it| it.cause).collect();
+        assert_eq!(causes, expected);
+    }
+}

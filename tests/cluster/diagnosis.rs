@@ -1,0 +1,58 @@
+//! `doctor` and the commands that share its rules, on both servers.
+
+use serde_json::{Value, json};
+use support::{Cluster, Implementation};
+
+use crate::commands::until;
+
+fn has_finding(report: &Value, rule: &str, text: &str) -> bool {
+    let mut findings = report["findings"].as_array().into_iter().flatten();
+    findings.any(|finding| finding["rule"] == rule && finding["summary"].as_str().unwrap_or_default().contains(text))
+}
+
+fn names_the_causes(implementation: Implementation) {
+    let mut cluster = Cluster::launch(implementation, 3).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3})).unwrap();
+    let config = json!({"durable_name": "c", "ack_policy": "explicit", "pause_until": "2200-01-01T00:00:00Z"});
+    cluster.api("CONSUMER.CREATE.S.c", &json!({"stream_name": "S", "config": config})).unwrap();
+    until(&cluster, "app", "pub -J s hello -H Nats-Msg-Id:1", 0, |_| true);
+
+    until(&cluster, "sys", "doctor --interval 1ms", 4, |report| {
+        report["servers"] == json!(["N1", "N2", "N3"]) && has_finding(report, "consumer", "APP > S > c is paused")
+    });
+    until(&cluster, "app", "doctor --interval 1ms", 4, |report| {
+        has_finding(report, "consumer", "S > c is paused") && has_finding(report, "unread", "servers")
+    });
+    for (user, account) in [("app", ""), ("sys", " --account APP")] {
+        let line = format!("consumer why S c --interval 1ms{account}");
+        until(&cluster, user, &line, 4, |why| why["reasons"][0]["cause"] == "paused");
+    }
+    let follower = Cluster::name(cluster.other_than(cluster.stream_leader("S").unwrap()));
+    until(&cluster, "sys", &format!("top {follower} --view consumers"), 0, |top| {
+        top["jetstream"]["consumers"][0]["num_pending"] == 1
+    });
+    until(&cluster, "sys", "server report storage --interval 1ms", 0, |storage| {
+        let has_disk = storage["servers"][0]["disk"]["total_bytes"].is_u64();
+        storage["streams"][0]["servers"] == json!(["N1", "N2", "N3"])
+            && has_disk == (implementation == Implementation::NatsRs)
+    });
+    until(&cluster, "sys", "server config reload --all -f", 0, |change| change["servers"][2]["reloaded"] == true);
+    until(&cluster, "sys", "server ok-to-stop N3", 0, |verdict| verdict["ok"] == true);
+    until(&cluster, "sys", "server ok-to-stop N9", 3, |_| true);
+
+    cluster.kill(2).unwrap();
+    until(&cluster, "sys", "server ok-to-stop N2", 4, |verdict| verdict["obstacles"][0]["kind"] == "quorum");
+    cluster.kill(1).unwrap();
+    until(&cluster, "sys", "doctor --interval 0s", 4, |report| has_finding(report, "no_leader", "APP > S"));
+    until(&cluster, "sys", "server check all --interval 0s", 2, |check| check.to_string().contains("is offline"));
+}
+
+#[test]
+fn faults_of_nats_server_are_named() {
+    names_the_causes(Implementation::NatsServer);
+}
+
+#[test]
+fn faults_of_our_servers_are_named() {
+    names_the_causes(Implementation::NatsRs);
+}

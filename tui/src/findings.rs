@@ -1,0 +1,93 @@
+//! The findings of `doctor`, renewed in the background.
+
+use std::time::Duration;
+
+use client::diagnosis::{Diagnosis, Examiner, Observation, Scope, ServerReports, diagnose};
+use monitor_api::{Healthz, Jsz, Leafz, ServerInfo, Varz};
+use tokio::sync::mpsc;
+
+use crate::conn::{AssetDepth, Source, Update};
+use crate::error::Error;
+use crate::http::{HttpSource, jsz_path};
+use crate::state::assets::sampling_interval_min;
+
+/// The shortest time between two diagnoses.
+const INTERVAL_MIN: Duration = Duration::from_secs(5);
+/// With many streams and consumers, a diagnosis is this much rarer than a sample of them.
+const SAMPLES_PER_DIAGNOSIS: u32 = 3;
+
+/// The result of a diagnosis.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Findings {
+    /// What was found, or why nothing could be checked.
+    pub diagnosis: Result<Diagnosis, String>,
+    /// Whether it covers only one server of a cluster.
+    pub is_partial: bool,
+}
+
+/// Diagnoses the servers of a source, each time in comparison with the time before.
+pub(crate) enum Diagnoser {
+    Http(HttpSource, Option<Box<Observation>>),
+    System(Box<Examiner>),
+}
+
+impl Diagnoser {
+    pub(crate) fn new(source: &Source) -> Self {
+        match source {
+            Source::Http(source) => Self::Http(source.clone(), None),
+            Source::System(source) => Self::System(Box::new(Examiner::new(source.connection().clone()))),
+        }
+    }
+
+    /// Measures round trips for `interval` if the source allows that.
+    pub(crate) async fn diagnose(&mut self, interval: Duration) -> Findings {
+        match self {
+            Self::System(examiner) => {
+                let examined = examiner.examine(interval).await.map_err(|error| error.to_string());
+                let diagnosis = examined.and_then(|found| found.ok_or_else(|| "no server responded".to_owned()));
+                Findings { diagnosis, is_partial: false }
+            }
+            Self::Http(source, earlier) => match reports(source).await {
+                Ok(reports) => {
+                    let is_partial = reports.varz.as_ref().is_some_and(|varz| varz.cluster.port != 0);
+                    let now = Observation::new(Scope::OneServer, vec![reports], Vec::new());
+                    let diagnosis = diagnose(&now, earlier.as_deref());
+                    *earlier = Some(Box::new(now));
+                    Findings { diagnosis: Ok(diagnosis), is_partial }
+                }
+                Err(error) => Findings { diagnosis: Err(error.to_string()), is_partial: false },
+            },
+        }
+    }
+}
+
+async fn reports(source: &HttpSource) -> Result<ServerReports, Error> {
+    let varz: Varz = source.get("/varz").await?;
+    let path = format!("{}&disk=1", jsz_path(&AssetDepth::Consumers.options().unwrap_or_default()));
+    let jsz = source.get::<Jsz>(&path).await;
+    let health = source.get_whatever_status::<Healthz>("/healthz?details=1").await;
+    let leafz = source.get::<Leafz>("/leafz").await;
+    let errors = [jsz.as_ref().err(), health.as_ref().err(), leafz.as_ref().err()];
+    Ok(ServerReports {
+        info: ServerInfo { name: varz.identity.server_name.clone(), ..ServerInfo::default() },
+        unread: errors.into_iter().flatten().map(ToString::to_string).collect(),
+        varz: Some(varz),
+        health: health.ok(),
+        leafz: leafz.ok(),
+        jsz: jsz.ok(),
+        ..ServerReports::default()
+    })
+}
+
+/// Diagnoses until the receiver is gone.
+pub(crate) async fn watch(source: Source, results: mpsc::Sender<Result<Update, Error>>) {
+    let mut diagnoser = Diagnoser::new(&source);
+    loop {
+        let findings = diagnoser.diagnose(Examiner::INTERVAL).await;
+        let assets = findings.diagnosis.as_ref().map_or(0, |found| found.streams + found.consumers);
+        if results.send(Ok(Update::Findings(findings))).await.is_err() {
+            return;
+        }
+        tokio::time::sleep(INTERVAL_MIN.max(sampling_interval_min(assets) * SAMPLES_PER_DIAGNOSIS)).await;
+    }
+}
