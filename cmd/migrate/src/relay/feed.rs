@@ -79,6 +79,8 @@ pub(crate) struct Feeds {
     wire: Wire,
     source: JetStream,
     pub(crate) inboxes: Rc<Inboxes>,
+    /// Whether a new mirror may be told to begin after its first sequence.
+    mirrors_skip: bool,
     deliver_prefix: String,
     /// What the subjects start with on which mirrors confirm batches to this process.
     confirm_prefix: String,
@@ -104,6 +106,7 @@ impl Feeds {
             wire,
             source: source.jetstream.clone(),
             inboxes,
+            mirrors_skip: target.facts.mirrors_skip(),
             deliver_prefix: format!("{}.", deliver_prefix(id)),
             confirm_prefix: format!("$MIGRATE.F.{}.", Rng::from_system().alphanumeric(8)),
             feeds: RefCell::default(),
@@ -243,10 +246,9 @@ impl Session {
     async fn serve(&self, request: &Request) -> Result<(), CommandError> {
         let (feeds, deliver_subject) = (&self.feeds, &request.config.deliver_subject);
         let info = persist(async || feeds.source.stream(&self.stream).await).await?;
-        // A new mirror skips to the first message in one step. At least one sequence remains, because the leader of a replicated
-        // mirror of nats-server skips alone, and its followers only with the next message.
+        // A new mirror skips to the first message in one step. In an empty stream, a placeholder takes the last sequence.
         let start = match request.config.opt_start_seq {
-            0 | 1 => info.state.first_seq.min(info.state.last_seq),
+            0 | 1 if feeds.mirrors_skip => info.state.first_seq.min(info.state.last_seq),
             start => start,
         };
         let reader = Reader::new(&feeds.inboxes, &info, start.saturating_sub(1));

@@ -43,6 +43,13 @@ impl Facts {
         self.account.api.level >= 4 && (self.is_nats_rs || self.cluster.is_none())
     }
 
+    /// Whether a new mirror can skip sequences by the response for its consumer. Otherwise it skips them as a gap.
+    ///
+    /// Observed: in a cluster of nats-server 2.15.1 only the leader skips, and its followers stop at the next gap.
+    pub(crate) fn mirrors_skip(&self) -> bool {
+        self.is_nats_rs || self.cluster.is_none()
+    }
+
     /// Whether streams in memory can be restored: since nats-server 2.15.
     pub(crate) fn restores_memory(&self) -> bool {
         self.account.api.level >= 5
