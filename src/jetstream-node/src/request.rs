@@ -19,7 +19,7 @@ use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb};
 use jetstream_api::{ApiError, ErrorCode, Placement, StreamConfig, changes_consumer_limits, check_consumer_limits};
 use jetstream_meta::{Attempt, ClusterMetadata, Done, Request, StreamRecord};
 use jetstream_replica::can_replicate;
-use raft_group::{Refusal, ServerId};
+use raft_group::{Refusal, ServerId, StreamId};
 use serde::{Deserialize, Serialize};
 use store::StoreDirectory;
 
@@ -153,6 +153,15 @@ impl RequestState {
         if !matches!(self.stage, Stage::Deleted { .. }) {
             self.stage = Stage::Overdue;
         }
+    }
+
+    /// Returns the stream that the request has deleted. The server [retires](crate::retires) it before it responds.
+    ///
+    /// A server that lags behind the meta group responds when the request cannot wait any longer. It would otherwise confirm the
+    /// deletion, and still acknowledge messages for the stream.
+    #[must_use]
+    pub fn deleted_stream(&self) -> Option<StreamId> {
+        if let Stage::Deleted { stream, .. } = self.stage { Some(StreamId(stream)) } else { None }
     }
 
     /// Decides the next step of an update from `old` to `new`.
@@ -364,7 +373,7 @@ mod tests {
             assert!((HOLD_TIMEOUT..HOLD_TIMEOUT + pause_after(HOLD_TIMEOUT)).contains(&waited), "{waited:?}");
             assert_eq!(state.count_hop(), Some(1));
             state.give_up();
-            assert_eq!(state.stage(), last);
+            assert_eq!((state.stage(), state.deleted_stream()), (last, (stage == deleted).then_some(StreamId(1))));
         }
         assert!(!RequestState::at(Stage::Overdue).is_repeated_after(&not_leading()));
     }

@@ -274,6 +274,9 @@ impl World {
                 self.schedule_input(slot, delay, Input::Uploaded(record, backup.clone()));
             }
             (_, Stage::Deleted { stream, .. }) => {
+                if let Some(id) = call.state.deleted_stream().and_then(|stream| view.0.entered(stream)) {
+                    self.owner(slot, id).is_retired = true;
+                }
                 let serves = self.servers[slot].owner(StreamId(stream)).is_some_and(|owner| owner.has_interest());
                 assert!(!serves, "a server confirms a deletion, and still takes messages for the stream");
                 self.count("confirmed deletions");

@@ -130,7 +130,8 @@ pub(super) fn updated(call: &mut Call<'_>, account: &JsAccount, name: &str) -> O
 
 /// `STREAM.DELETE`.
 pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
-    if matches!(call.stage(), Stage::Deleted { .. }) {
+    if let Some(stream) = call.envelope.state.deleted_stream() {
+        cluster.owner(stream).into_iter().for_each(|owner| owner.retire());
         call.api.announce_stream(call.batch, call.state(), name, Action::Delete);
         return Some(Answer::of(Ok(StreamDeleted::DONE.into())));
     }
