@@ -277,7 +277,8 @@ impl StoreDirectory {
         Ok(location)
     }
 
-    /// Creates a consumer as [`FileConsumerStore::create`] does, but through the journal if there is one.
+    /// Creates a consumer as [`FileConsumerStore::create`] does, but through the journal if there is one. The caller knows
+    /// that no consumer has this name, not even an offline one.
     ///
     /// # Errors
     /// As there.
@@ -287,6 +288,11 @@ impl StoreDirectory {
         config: ConsumerStoreConfig,
         meta: &[u8],
     ) -> Result<FileConsumerStore> {
+        // A deletion that has failed leaves its files. The new consumer would take their position, and after a power failure the
+        // journal would keep their metadata, which is valid.
+        if self.disk.exists(&location.dir)? {
+            FileConsumerStore::remove(&location)?;
+        }
         FileConsumerStore::create_with(location, config, meta, self.journal.as_deref())
     }
 

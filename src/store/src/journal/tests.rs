@@ -150,6 +150,28 @@ fn a_failed_operation_loses_nothing_that_was_acknowledged() {
 }
 
 #[test]
+fn a_consumer_inherits_nothing_from_one_whose_deletion_has_failed() {
+    let disk = new_disk();
+    let (journal, directory) = open(&disk, false);
+    directory.create_stream("A", "S", FIRST).expect("there is space");
+    let mut old = create_consumer(&directory, "S", "C").expect("there is space");
+    old.set_starting(7).expect("there is space");
+    old.stop().expect("the disk works");
+    journal.flush().expect("the disk works");
+    let (operation, path_part) = (Operation::Rename, String::new());
+    disk.add_fault(Fault { operation, path_part, skip: 0, times: 1, kind: FaultKind::Device });
+    let location = directory.consumer_location("A", "S", "C");
+    assert!(FileConsumerStore::remove(&location).is_err());
+
+    directory.create_consumer(location, ConsumerStoreConfig::new(AckPolicy::Explicit), SECOND).expect("there is space");
+    journal.commit().expect("the disk works");
+    let model = Model { acknowledged: ["S:1", "S/C:2"].map(str::to_owned).into(), ..Model::default() };
+    for outcome in [CrashOutcome::Lost, CrashOutcome::Kept] {
+        model.check(&disk.after_crash(outcome), false, &format!("{outcome:?}"));
+    }
+}
+
+#[test]
 fn creations_continue_without_a_journal_that_can_be_written() {
     let (disk, mut model) = (new_disk(), Model::default());
     let path_part = "creations".to_owned();
