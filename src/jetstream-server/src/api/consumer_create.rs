@@ -188,6 +188,11 @@ impl Adding<'_> {
         core: &mut Stream,
         turn: &mut StreamContext<'_>,
     ) -> Result<Added, ApiError> {
+        // A consumer that is deleted in steps keeps no messages and is about to vanish, so it cannot stand for the new one.
+        let name = &request.config.name;
+        if core.consumer(name).is_some_and(Consumer::is_leaving) {
+            core.delete_consumer(name, turn).map_err(|error| ErrorCode::StreamGeneral.because(error))?;
+        }
         match self.plan(request, core, turn.rng)? {
             Planned::New(config) => Ok(Added::New(config)),
             Planned::Change(config) => {

@@ -147,7 +147,9 @@ impl Consumer {
         (self.activity.leaving_at, self.activity.check_at) = (NonZeroU64::new(seq.max(1)), Some(now));
     }
 
-    pub(super) fn is_leaving(&self) -> bool {
+    /// Whether its deletion has begun.
+    #[must_use]
+    pub fn is_leaving(&self) -> bool {
         self.activity.leaving_at.is_some()
     }
 

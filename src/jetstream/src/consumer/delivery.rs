@@ -68,7 +68,9 @@ impl Consumer {
         }
         if self.settings.is_pull {
             let is_due = self.waiting.deadline().is_some_and(|at| at <= now);
-            if is_due || (step == Step::Blocked && self.waiting.has_no_wait()) {
+            // A request that came during a count was not checked, and `max_ack_pending` may hide the end of the stream.
+            let is_drained = || self.cursor.num_pending() == 0 && self.redelivery.len() == 0;
+            if is_due || (self.waiting.has_no_wait() && (step == Step::Blocked || is_drained())) {
                 self.check_waiting(true, now, context);
             }
         }

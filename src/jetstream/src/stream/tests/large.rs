@@ -98,6 +98,33 @@ fn pending_messages_are_counted_exactly_while_the_stream_changes() {
 }
 
 #[test]
+fn a_request_that_does_not_wait_ends_after_a_count_although_too_much_is_unacknowledged() {
+    let mut bench = shops(RetentionPolicy::Limits);
+    let pull = |shop: &str, stream: &mut Stream, context: &mut StreamContext<'_>| {
+        let subject = format!("$JS.API.CONSUMER.MSG.NEXT.S.{shop}");
+        let (subject, reply, payload) = (subject.as_bytes(), shop.as_bytes(), br#"{"batch":1,"no_wait":true}"#);
+        stream.handle(&Input { kind: InputKind::Pull, subject, reply, headers: b"", payload }, context);
+    };
+    turn(&mut bench, |stream, context| {
+        stream.with_consumer("10", context, |consumer, upstream, context| {
+            let config = jetstream_api::ConsumerConfig { max_ack_pending: 1, ..consumer.config().clone() };
+            consumer.update(config, b"{}", upstream, context).expect("memory doesn't fail");
+        });
+        let (kind, subject) = (InputKind::Publish, b"s.0.10");
+        stream.handle(&Input { kind, subject, reply: b"", headers: b"", payload: b"" }, context);
+    });
+    for is_delivery in [true, false] {
+        let (_, first) = turn(&mut bench, |stream, context| {
+            purge(stream, if is_delivery { "s.1.1" } else { "s.2.2" }, context);
+            ["9", "10"].iter().for_each(|shop| pull(shop, stream, context));
+        });
+        let mut sent = first.into_iter().chain((0..100).flat_map(|_| turn(&mut bench, |_, _| {}).1));
+        let (_, ack) = sent.find(|(shop, _)| shop == "10").expect("the request has a response");
+        assert_eq!(!ack.is_empty(), is_delivery);
+    }
+}
+
+#[test]
 fn purges_in_every_turn_do_not_keep_a_consumer_from_its_count() {
     let mut bench = shops(RetentionPolicy::Limits);
     let mut counted = std::collections::BTreeSet::new();
