@@ -75,6 +75,7 @@ pub(super) struct Discovery {
     rescued_until: Moment,
     /// The leader of another cluster that has a member of this server's name.
     claimant: Option<ServerId>,
+    claimed_until: Moment,
     started: Wait,
     /// Runs while no server has the metadata of the cluster that this one joins.
     abandoned: Wait,
@@ -163,6 +164,11 @@ impl Discovery {
         self.claimant = Some(leader);
     }
 
+    /// Whether repeated claims may still arrive from the cluster that this server now joins. They are no refusals.
+    pub(super) fn is_just_claimed(&self, now: Moment) -> bool {
+        now < self.claimed_until
+    }
+
     /// Follows the cluster of a peer if this server should, or none. Returns whether that is a change.
     pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, holdings: Holdings) -> bool {
         let (Holdings { is_alone, is_provisional, has_streams }, now) = (holdings, context.now.mono);
@@ -199,6 +205,7 @@ impl Discovery {
         if rescued.is_some() {
             self.record_rescue(now);
         } else if claimed.is_some() {
+            self.claimed_until = now + ROUND;
             tracing::warn!(
                 "JetStream cluster {id} has a member of this server's name; this server leaves the cluster that it has \
                  begun alone, and brings its streams along"

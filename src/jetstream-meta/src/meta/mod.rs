@@ -328,6 +328,7 @@ impl Meta {
             }
             MetaMessage::Agreed { round } => self.discovery.handle_agreed(from, round),
             MetaMessage::Refused(_) if is_foreign => self.discovery.handle_claim(from),
+            MetaMessage::Refused(_) if self.discovery.is_just_claimed(turn.now.mono) => {}
             _ if is_foreign => {}
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
             MetaMessage::Refused(reason) if !self.replica.is_member() => {
