@@ -112,6 +112,14 @@ class Side:
         assert may_fail or "error" not in response, (self.name, path, response)
         return response
 
+    async def listed(self, path, key):
+        """A list that lacks nothing because of an election."""
+        async def attempt():
+            response = await self.api(path)
+            return not response.get("missing") and response
+
+        return (await until(f"a complete response to {path}", attempt))[key]
+
     async def state(self, stream):
         return (await self.api(f"STREAM.INFO.{stream}"))["state"]
 
@@ -266,11 +274,11 @@ async def populate(side, release):
 async def picture(side, quiet):
     """All that must be the same on the side that serves."""
     found = {name: (await side.messages(name), (await side.state(name))["last_seq"]) for name in quiet}
-    for info in (await side.api("STREAM.LIST"))["streams"]:
+    for info in await side.listed("STREAM.LIST", "streams"):
         config = {key: value for key, value in info["config"].items() if value and key not in ("num_replicas", "metadata")}
         assert all(key.startswith("_nats.") for key in info["config"].get("metadata", {})), info
         found[f"the configuration of {config['name']}"] = config
-    for info in (await side.api("CONSUMER.LIST.GAPS"))["consumers"]:
+    for info in await side.listed("CONSUMER.LIST.GAPS", "consumers"):
         if info["config"].get("durable_name"):
             found[f"the consumer {info['name']}"] = (info["num_pending"], info.get("paused", False))
     return found
