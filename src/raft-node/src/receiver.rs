@@ -59,6 +59,11 @@ impl FrameReceiver for Receiver {
         // The one copy of received entries: they outlive the buffer of the read.
         let items = decode_content(&Bytes::copy_from_slice(frame.content)).map_err(|error| error.to_string())?;
         for item in items {
+            if !self.link.carries(&item) {
+                // A server that joins the sender's cluster sends its hello first and opens the link next, under this lock. The
+                // response may arrive in between, and has the only complete list of the sender's leaderships.
+                drop(self.node.servers.lock());
+            }
             if !self.link.is_open() || !self.link.carries(&item) {
                 continue;
             }
