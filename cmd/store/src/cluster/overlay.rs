@@ -186,6 +186,7 @@ impl Disk for Overlay {
     fn rename(&self, from: &Path, to: &Path) -> Result<()> {
         let mut names = self.names.lock();
         names.metadata(from)?;
+        to.parent().map(|parent| names.metadata(parent)).transpose()?;
         let tree = names.take_tree(from);
         names.put_tree(to, tree);
         if self.placeholders.is_some() && from.parent() == self.placeholders.as_deref() && RealDisk.exists(from)? {
