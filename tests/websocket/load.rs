@@ -185,8 +185,9 @@ fn without_pings(bytes: &[u8]) -> String {
 
 #[test]
 fn pings_of_a_client_that_does_not_read_take_no_memory() -> Result<()> {
-    let server = Running::start(OURS, "", "")?;
-    let mut socket = Socket::upgrade(Peer::open_narrow(server.address())?, "")?;
+    let server = Running::start(OURS, "", "write_deadline: 10m")?;
+    // Not a narrow socket: Linux drops small segments that exceed a fixed receive buffer, and then sending can stall too.
+    let mut socket = Socket::open(&server, "")?;
     let pings = [&[0x89, 0xfd, 0, 0, 0, 0][..], &[0; 125]].concat().repeat(8000);
     costs_little(&server, || {
         (0..60).try_for_each(|_| socket.peer.send(&pings))?;
