@@ -164,34 +164,49 @@ impl Search<'_> {
 
     /// Returns the fault of a stream or replica.
     fn stream(&mut self, account: &JsAccount, owner: &StreamOwner) -> Option<String> {
+        enum Found {
+            /// With the number of its damaged messages, and why it is not current.
+            Replica(u64, Option<String>),
+            /// With the reason why it cannot write.
+            Standalone(Option<String>),
+        }
         let Self { asked, batch, warnings, has_consumer, .. } = self;
         let mut warn_of = |lost: &store::Lost| {
             if lost.bytes > 0 || !lost.seqs.is_empty() {
                 warnings.push(stream_fault(account.name(), owner.name(), &jetstream_node::describe_loss(lost)));
             }
         };
-        if let Some(status) = owner.replica_status(batch) {
-            owner.with_applied(batch, |applied| {
+        let mut missing = account.missing_consumers(owner.name());
+        // Both under one claim: the stream may change its role between two.
+        let found = owner.command(batch, |runner, shell| {
+            let Some(status) = runner.replica_status(shell) else {
+                return runner.read(shell, |stream| {
+                    missing.retain(|name| stream.consumer(name).is_none());
+                    *has_consumer |= stream.consumer(&asked.consumer).is_some();
+                    warn_of(stream.lost());
+                    Found::Standalone(stream.failure().or_else(|| stream.obstacle()))
+                });
+            };
+            if let Some(applied) = runner.applied() {
                 *has_consumer |= applied.consumers().any(|(_, consumer)| consumer.name == asked.consumer);
                 warn_of(applied.store().lost());
-            });
-            if status.sync.damaged_msgs > 0 {
-                let what =
-                    format!("has {} damaged messages, which it fetches from other replicas", status.sync.damaged_msgs);
-                warnings.push(stream_fault(account.name(), owner.name(), &what));
             }
-            return condition(&status).map(|condition| format!("is not current: {condition}"));
-        }
-        let mut missing = account.missing_consumers(owner.name());
-        let found = owner.with_stream(batch, |stream, _| {
-            missing.retain(|name| stream.consumer(name).is_none());
-            *has_consumer |= stream.consumer(&asked.consumer).is_some();
-            warn_of(stream.lost());
-            stream.failure().or_else(|| stream.obstacle())
+            Some(Found::Replica(status.sync.damaged_msgs, condition(&status)))
         });
-        let Some(failure) = found else { return Some("could not be recovered".to_owned()) };
-        warnings.extend(missing.iter().map(|name| consumer_loss(account.name(), owner.name(), name)));
-        failure.map(|reason| format!("write error: {reason}"))
+        match found.flatten() {
+            Some(Found::Replica(damaged, condition)) => {
+                if damaged > 0 {
+                    let what = format!("has {damaged} damaged messages, which it fetches from other replicas");
+                    warnings.push(stream_fault(account.name(), owner.name(), &what));
+                }
+                condition.map(|condition| format!("is not current: {condition}"))
+            }
+            Some(Found::Standalone(failure)) => {
+                warnings.extend(missing.iter().map(|name| consumer_loss(account.name(), owner.name(), name)));
+                failure.map(|reason| format!("write error: {reason}"))
+            }
+            None => Some("could not be recovered".to_owned()),
+        }
     }
 
     /// Finds the streams that are assigned to this server and do not run.
