@@ -27,14 +27,16 @@ pub use host::{Availability, Effect, Event, Host, SyncTarget};
 pub use losses::describe_loss;
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
-    Action, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound, Reconciler, Reconciliation, RoundEnd,
-    RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of, retires,
+    Action, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound, Reconciler, Reconciliation,
+    RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of, retires,
 };
 pub use request::{
     HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, successors,
     unavailable,
 };
-pub use response::{ChangeKind, Receipt, Settling, creation_failure, no_consumer_store, no_stream_store};
+pub use response::{
+    ChangeKind, Receipt, Settling, confirms_restore, creation_failure, no_consumer_store, no_stream_store,
+};
 pub use route::{ClusterView, Responder, Routing, Stage, visible};
 pub use runner::{Ending, Fate, Progress, RunnerInput, StreamRunner, Tenure, not_leading};
 pub use standalone::{MaintenanceJob, MaintenanceStep};

@@ -2,14 +2,31 @@
 //!
 //! 1. Before the request is handled, the messages that came before it: [`Settling`].
 //! 2. The commit of the journal, if the request may create files: [`creation_failure`].
-//! 3. Its change: [`Receipt`].
+//! 3. Its change: [`Receipt`], or for a restore in a cluster, [`confirms_restore`].
 
 use jetstream::Purged;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb};
 use jetstream_api::{ApiError, ErrorCode};
+use jetstream_meta::{Phase, StreamRecord};
 use store::Position;
 
-use crate::Tenure;
+use crate::{Availability, Tenure};
+
+/// Whether the server that has received a backup confirms the restore. `shown` and `is_subscribed` describe its own stream, and
+/// `is_published` is [`Meta::has_finished_restore`](jetstream_meta::Meta::has_finished_restore).
+///
+/// The client may delete its backup after the response, so a quorum must have the messages: a group is `Running` only after it
+/// has committed an entry that follows them. The client may also publish at once, so a stream that leads here must have subscribed.
+#[must_use]
+pub fn confirms_restore(
+    record: &StreamRecord,
+    (shown, is_subscribed): (Availability, bool),
+    is_published: impl FnOnce() -> bool,
+) -> bool {
+    record.phase == Phase::Running
+        && (is_subscribed || matches!(shown, Availability::Current | Availability::Behind))
+        && is_published()
+}
 
 /// The streams whose messages a response depends on.
 ///

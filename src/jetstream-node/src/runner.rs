@@ -625,8 +625,10 @@ impl StreamRunner {
         host.perform(Effect::MaintainAt(at));
     }
 
-    /// Ends the stream, after a round. A stop waits for the syncs and snapshots under way, unless it `is_overdue`.
+    /// Runs a last round and ends the stream. A stop waits for the syncs and snapshots under way, unless it `is_overdue`.
     pub fn end(&mut self, fate: Fate, is_overdue: bool, host: &mut impl Host) -> Progress<Ending> {
+        // A replica with inputs that no step has followed could take no snapshot.
+        let _ = self.advance(host);
         let must_wait = fate == Fate::Stop
             && !is_overdue
             && match &mut self.role {

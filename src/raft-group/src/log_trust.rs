@@ -16,11 +16,12 @@ use std::sync::Arc;
 use clock::{Rng, Timestamp};
 use disk::Disk;
 
+use crate::assignment::Assignment;
 use crate::bugs::Bug;
 use crate::codec::{Decoded, Reader, checked, decode_all, put, with_checksum};
 use crate::error::{Error, Result, WireError};
 use crate::ids::{GroupId, Incarnation, PeerId, ServerId, StreamId};
-use crate::log::{LogIdentity, RaftLog};
+use crate::log::{LogIdentity, LogState, RaftLog};
 use crate::message::ServerHeartbeat;
 
 const FILE: &str = "doubt";
@@ -225,6 +226,13 @@ impl LogTrust {
     #[must_use]
     pub fn has_created(&self, log: &LogIdentity) -> bool {
         log.incarnation >= self.record.first_incarnation
+    }
+
+    /// Whether this server has [created](Self::has_created) one of `logs`, in a group that `assignment`
+    /// [supersedes](Assignment::supersedes_log).
+    #[must_use]
+    pub fn has_taken_part(&self, assignment: &Assignment, logs: &[LogState]) -> bool {
+        logs.iter().any(|log| assignment.supersedes_log(log) && self.has_created(&log.identity))
     }
 
     /// Returns the last group of `stream` that this server has closed; 0 if there is none.

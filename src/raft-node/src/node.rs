@@ -351,10 +351,10 @@ impl Node {
         self.logs.found.lock().contains_key(&stream)
     }
 
-    /// Whether one of these logs was created under the server's present ID, in a group that `assignment` knows.
+    /// Whether these logs show that this server [has taken part](raft_group::LogTrust::has_taken_part) in the stream.
     pub fn has_own_logs(&self, assignment: &raft_group::Assignment) -> bool {
         let states = self.logs.found.lock().get(&assignment.stream).cloned().unwrap_or_default();
-        states.iter().any(|state| assignment.supersedes_log(state) && self.log_trust().has_created(&state.identity))
+        self.log_trust().has_taken_part(assignment, &states)
     }
 
     /// The streams whose logs have not been taken.

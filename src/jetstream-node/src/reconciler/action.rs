@@ -101,7 +101,7 @@ pub trait LocalState {
     /// Returns all streams with such logs.
     fn logged_streams(&self) -> Vec<StreamId>;
 
-    /// Whether one of those logs was created under this server's present ID, and satisfies [`Assignment::supersedes_log`].
+    /// Whether those logs show that this server [has taken part](raft_group::LogTrust::has_taken_part) in the stream.
     fn has_own_logs(&self, assignment: &Assignment) -> bool;
 
     /// Whether the Raft log of this server can no longer be written.

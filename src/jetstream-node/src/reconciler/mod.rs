@@ -49,6 +49,9 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a server that was away waits for the latest metadata.
 const CATCH_UP_WAIT_MAX: Duration = Duration::from_secs(5);
 
+/// How long the files of new replicas may wait for their sync. Their log rebuilds them after a crash.
+pub const COMMIT_DELAY: Duration = Duration::from_millis(50);
+
 /// An account and a stream.
 pub type StreamName = (Arc<str>, String);
 

@@ -7,6 +7,7 @@ use clock::Timestamp;
 use disk::SimDisk;
 use jetstream::store_config;
 use jetstream_api::{StreamConfig, json};
+use jetstream_node::confirms_restore;
 use jetstream_replica::stream_meta;
 use raft_group::StreamId;
 use store::{Durability, Label, StoreDirectory};
@@ -16,6 +17,7 @@ use crate::history::History;
 use crate::manager::NAMES;
 use crate::operator::ACCOUNT;
 use crate::owner::OwnerId;
+use crate::server::{Input, Process};
 use crate::world::{Event, MS, World};
 
 pub(crate) struct Backup {
@@ -30,6 +32,16 @@ pub(crate) struct Brought {
     backup: Arc<Backup>,
     /// `None` until the server starts.
     created: Option<Timestamp>,
+}
+
+/// A restore that waits for its response.
+#[derive(Debug)]
+pub(crate) struct Placed {
+    owner: OwnerId,
+    last_seq: u64,
+    voters: usize,
+    /// The run of each server at that time.
+    runs: Vec<u64>,
 }
 
 impl std::fmt::Debug for Backup {
@@ -76,6 +88,35 @@ impl World {
         self.backups.insert(NAMES.into_iter().find(|name| *name == record.name())?, Arc::new(backup));
         self.count("backups");
         Some(())
+    }
+
+    pub(crate) fn await_restore(&mut self, slot: usize, owner: OwnerId) {
+        let last_seq = self.owner(slot, owner).runner.standalone().expect("it was just opened").last_seq();
+        let voters = self.owner(slot, owner).record.assignment.voters.len();
+        let runs = self.servers.iter().map(|server| server.run).collect();
+        self.confirm_restore(slot, Placed { owner, last_seq, voters, runs });
+    }
+
+    /// Checks that a quorum has the messages when the client gets its response. A server that has restarted may not show them yet.
+    pub(crate) fn confirm_restore(&mut self, slot: usize, placed: Placed) {
+        let Process { owners, metadata, meta, .. } = &*self.process(slot);
+        let owner = &owners[placed.owner.0];
+        let record = metadata.as_ref().and_then(|it| it.stream(owner.record.id)).filter(|_| owner.is_entered).cloned();
+        let Some(record) = record else { return };
+        let is_published = || meta.as_ref().is_some_and(|meta| meta.has_finished_restore(record.id));
+        if !confirms_restore(&record, (owner.availability(), owner.is_subscribed), is_published) {
+            return self.schedule_input(slot, 5 * MS, Input::Restored(placed));
+        }
+        self.count("confirmed restores");
+        let may_have = self.servers.iter_mut().zip(placed.runs).filter_map(|(server, run)| {
+            let owners = server.process.as_mut().filter(|_| server.run == run).map(|process| &mut process.owners);
+            let Some(owners) = owners else { return Some(()) };
+            let runner = &mut owners.iter_mut().rfind(|owner| owner.record.id == record.id)?.runner;
+            let is_copy = runner.applied().is_some_and(|applied| applied.store().state().last_seq >= placed.last_seq);
+            (is_copy || runner.replica().is_none()).then_some(())
+        });
+        let quorum = placed.voters.min(record.assignment.voters.len()) / 2 + 1;
+        assert!(placed.last_seq == 0 || may_have.count() >= quorum, "a restore is confirmed before a quorum has it");
     }
 
     /// Restarts a server with a stream in its directory that the cluster does not know. Returns whether it can.

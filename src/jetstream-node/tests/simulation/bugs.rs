@@ -27,7 +27,7 @@ const BUGS: [(Bug, u64, &[&str]); 28] = [
     (Bug::TailNotApplied, 26, &["is lost", "assigned twice"]),
     (Bug::ServesWithoutQuorum, 25, &["without a quorum"]),
     (Bug::DeletesBeforeReport, 4, &["without evidence"]),
-    (Bug::OlderMetadataFollowed, 1, &["older table"]),
+    (Bug::OlderMetadataFollowed, 1, &["older metadata"]),
     (Bug::CompactsBeforeSnapshotIsDurable, 10, &["doubt without a cause"]),
     (Bug::IdsNotInSnapshot, 55, &["stored twice"]),
     (Bug::ConsumersNotInSnapshot, 0, &["replicas differ", "consumer is lost"]),

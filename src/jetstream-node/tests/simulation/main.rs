@@ -38,13 +38,14 @@ const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 33] = [
+const PATHS: [&str; 34] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
     "closings",
     "confirmed acknowledgements",
     "confirmed deletions",
+    "confirmed restores",
     "consumers checked in an earlier tenure",
     "consumers created again",
     "consumers deleted",
@@ -59,7 +60,6 @@ const PATHS: [&str; 33] = [
     "joint changes",
     "late effects",
     "linearizable reads",
-    "marks installed",
     "move",
     "new leaders with consumers of memory streams",
     "orphans",
@@ -68,6 +68,7 @@ const PATHS: [&str; 33] = [
     "relayed requests",
     "replicas deleted",
     "restores",
+    "snapshots installed",
     "standalone streams opened",
     "stopped replicas",
     "successors",
@@ -85,10 +86,10 @@ const TRIAL_PATHS: [&str; 19] = [
     "meta log flipped on a majority",
     "meta log old on a majority",
     "meta log truncated on a majority",
-    "meta mark deleted on a majority",
-    "meta mark flipped on a majority",
-    "meta mark old on a majority",
-    "meta mark truncated on a majority",
+    "meta snapshot deleted on a majority",
+    "meta snapshot flipped on a majority",
+    "meta snapshot old on a majority",
+    "meta snapshot truncated on a majority",
     "new leaders with AckAll",
     "new leaders with MaxDeliver",
     "new leaders with interest retention",

@@ -121,7 +121,7 @@ impl World {
     pub(crate) fn check_metadata(&mut self, slot: usize, metadata: &Arc<ClusterMetadata>, changed: &[StreamId]) {
         let (revision, oracle) = (metadata.revision(), &mut self.oracle);
         let before = oracle.revisions.insert(self.servers[slot].id, revision);
-        assert!(before <= Some(revision), "a server follows an older table than before");
+        assert!(before <= Some(revision), "a server follows older metadata than before");
         let first = oracle.metadata_versions.entry(revision).or_insert_with(|| metadata.clone());
         assert!(
             first.streams().eq(metadata.streams()) && first.servers().eq(metadata.servers()),
@@ -168,7 +168,7 @@ impl World {
         }
         for record in metadata.streams().filter(|record| changed.contains(&record.id)) {
             self.log_line(format_args!(
-                "table {revision} {} {:?} solo {} {:?}",
+                "metadata {revision} {} {:?} standalone {} {:?}",
                 record.name(),
                 record.phase,
                 record.is_standalone,

@@ -146,7 +146,6 @@ impl World {
     /// Tries to end a stream. The caller repeats that while it waits.
     pub(crate) fn end(&mut self, slot: usize, id: OwnerId, fate: Fate, is_overdue: bool) -> Progress<Ending> {
         self.owner(slot, id).is_retired = true;
-        self.command(slot, id, |_, _| ());
         let progress = self.command(slot, id, |runner, shell| runner.end(fate, is_overdue, shell));
         self.owner(slot, id).has_ended = matches!(progress, Progress::Done(_));
         progress

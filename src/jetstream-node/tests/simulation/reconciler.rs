@@ -11,8 +11,8 @@ use jetstream_api::{ErrorCode, StorageType, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Request, StoredStream, StreamRecord, StreamReport};
 use jetstream_node::{
-    Action, Availability, Fate, LocalState, Progress, Reconciler, Reconciliation, RunningStream, StaleLogs, StreamName,
-    StreamRunner, TakeOver, creation_report, name_of,
+    Action, Availability, COMMIT_DELAY, Fate, LocalState, Progress, Reconciler, Reconciliation, RunningStream,
+    StaleLogs, StreamName, StreamRunner, TakeOver, creation_report, name_of,
 };
 use raft_group::{Assignment, HostEffect, Incarnation, LogChange, RaftLog, ServerId, StreamId, TrustRecord};
 use store_backup::Prepared;
@@ -31,6 +31,8 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 pub(crate) struct Driver {
     pub(crate) core: Reconciler,
     take_over: RefCell<TakeOver>,
+    /// The names of a round that has not begun. Newer metadata or a restore may come first.
+    planned: Option<Vec<StreamName>>,
     pass: Option<Pass>,
     /// A restore that waits for the end of the pass.
     restore: Option<Restore>,
@@ -63,7 +65,11 @@ struct Local<'a> {
 impl Driver {
     /// Whether it has nothing to do, and waits for no response.
     pub(crate) fn is_settled(&self) -> bool {
-        self.pass.is_none() && self.restore.is_none() && self.core.has_settled() && !self.core.has_work()
+        self.planned.is_none()
+            && self.pass.is_none()
+            && self.restore.is_none()
+            && self.core.has_settled()
+            && !self.core.has_work()
     }
 }
 
@@ -111,8 +117,8 @@ impl LocalState for Local<'_> {
     }
 
     fn has_own_logs(&self, assignment: &Assignment) -> bool {
-        let mut states = self.process.found_logs.get(&assignment.stream).into_iter().flatten();
-        states.any(|state| assignment.supersedes_log(state) && self.process.log_trust.has_created(&state.identity))
+        let logs = self.process.found_logs.get(&assignment.stream);
+        logs.is_some_and(|logs| self.process.log_trust.has_taken_part(assignment, logs))
     }
 
     fn has_log_failed(&self) -> bool {
@@ -180,6 +186,9 @@ impl World {
             }
         }
         let process = self.process(slot);
+        if let Some(names) = process.reconciler.planned.take() {
+            return Some(pass(names.into(), None, None));
+        }
         let found =
             if process.reconciler.core.has_started() { Vec::new() } else { storage(&process.settings).stream_names() };
         let Process { reconciler: Driver { core, .. }, owners, revisions, liveness, .. } = self.process(slot);
@@ -206,7 +215,14 @@ impl World {
             self.count("reservations given back");
             self.report(slot, stream, report);
         }
-        Some(pass(round.names.into(), None, None))
+        if round.names.is_empty() {
+            return Some(pass(VecDeque::new(), None, None));
+        }
+        let delay = self.thread_delay();
+        self.process(slot).reconciler.planned = Some(round.names);
+        self.process(slot).reconciler.busy_until = self.now + delay;
+        self.set_timer(slot, Task::Reconciler, delay);
+        None
     }
 
     /// Performs the next action if there is one, and lets the core decide the one after it.
@@ -254,7 +270,7 @@ impl World {
                 .iter()
                 .for_each(|record| self.report(slot, record.id, creation_report(record, is_committed)));
         } else if self.process(slot).journal.has_uncommitted() {
-            self.schedule_input(slot, 50 * MS, Input::Commit);
+            self.schedule_input(slot, self.servers[slot].delay(COMMIT_DELAY), Input::Commit);
         }
         if pass.is_round {
             let end = self.process(slot).reconciler.core.finish_round(false);
@@ -411,6 +427,7 @@ impl World {
         let id = self.open_standalone(slot, record, ((*record.config).clone(), record.created))?;
         self.command(slot, id, |_, _| ());
         self.enter(slot, id, record);
+        self.await_restore(slot, id);
         Ok(())
     }
 }

@@ -209,7 +209,7 @@ impl World {
         self.expect("a meta leader", 2 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
         // A request that was rejected as unavailable may take effect only now, under the new meta leader.
         let mut scaled = BTreeSet::new();
-        self.expect("groups for solo streams", 10 * SECOND, |world| {
+        self.expect("groups for standalone streams", 10 * SECOND, |world| {
             // No request finds a stream that is still being restored.
             let is_standalone = |record: &&Arc<StreamRecord>| record.is_standalone && record.phase != Phase::Restoring;
             for record in world.records().iter().filter(is_standalone).filter(|record| scaled.insert(record.id)) {

@@ -24,7 +24,7 @@ use raft_group::{
 use store::{CreationJournal, StoreDirectory};
 
 use crate::api::{Call, Requester};
-use crate::backups::{Backup, Brought};
+use crate::backups::{Backup, Brought, Placed};
 use crate::clients::ClientMessage;
 use crate::owner::{Alarm, Owner, OwnerId};
 use crate::reconciler::Driver;
@@ -139,6 +139,7 @@ pub(crate) enum Input {
     /// The journal is committed, and the response with this promise continues.
     CommitCreation(OwnerId, usize, Receipt),
     Uploaded(Arc<StreamRecord>, Arc<Backup>),
+    Restored(Placed),
     Submit(RequestId, Request),
     /// New streams become durable.
     Commit,
@@ -392,6 +393,7 @@ impl World {
                 }
             }
             Input::Uploaded(record, backup) => self.prepare_restore(slot, record, backup),
+            Input::Restored(placed) => self.confirm_restore(slot, placed),
             Input::Submit(id, request) => {
                 if self.with_meta(slot, |meta, context| meta.submit(context, id, request)).is_none() {
                     self.take_response(slot, id, Err(jetstream_node::not_leading()));
@@ -657,7 +659,7 @@ impl World {
         match effect {
             HostEffect::Send(to, message) => {
                 if matches!(&message, Message::Raft(it) if matches!(it.body, raft_group::Body::Install(_))) {
-                    self.count("marks installed");
+                    self.count("snapshots installed");
                     self.slot_of(to).into_iter().for_each(|receiver| self.plan_ambush(receiver));
                 }
                 self.send(slot, to, Item::Message(stream, message));

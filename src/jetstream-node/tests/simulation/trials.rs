@@ -252,19 +252,19 @@ impl World {
         match (self.below(if has_copies { 11 } else { 5 }), log) {
             (0, _) => {
                 disk.flip(path, offset, 1 << self.below(8));
-                "meta mark flipped on a majority"
+                "meta snapshot flipped on a majority"
             }
             (1, _) => {
                 disk.insert(path, &bytes[..offset]);
-                "meta mark truncated on a majority"
+                "meta snapshot truncated on a majority"
             }
             (2, _) => {
                 disk.remove_file(path).expect("the disk works");
-                "meta mark deleted on a majority"
+                "meta snapshot deleted on a majority"
             }
             (3, _) | (4, None) => {
                 disk.insert(path, &image.disk.contents(path).expect("a mark"));
-                "meta mark old on a majority"
+                "meta snapshot old on a majority"
             }
             (4, Some(state)) => {
                 let index = self.between(state.start.index + 1, state.last);

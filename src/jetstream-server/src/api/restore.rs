@@ -16,7 +16,7 @@ use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
 use jetstream_api::response::{RestoreStarted, StreamCreated};
 use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata};
 use jetstream_meta::{Phase, Request, StreamRecord, StreamReport};
-use jetstream_node::Availability;
+use jetstream_node::confirms_restore;
 use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalReceiver};
 
@@ -344,11 +344,8 @@ impl Restoring {
             self.refresh(batch);
             let metadata = cluster.metadata();
             let record = metadata.stream(reserved.id)?;
-            if record.phase == Phase::Running
-                && cluster.has_finished_restore(record.id)
-                && (owner.subjects().is_subscribed()
-                    || matches!(owner.availability(), Availability::Current | Availability::Behind))
-            {
+            let own = (owner.availability(), owner.subjects().is_subscribed());
+            if confirms_restore(record, own, || cluster.has_finished_restore(record.id)) {
                 return Some(cluster_info(cluster, record, owner.replica_status(batch).as_ref()));
             }
             std::thread::sleep(PLACEMENT_POLL);

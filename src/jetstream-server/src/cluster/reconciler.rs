@@ -11,7 +11,9 @@ use std::time::Duration;
 use clock::{Moment, Rng};
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::StreamRecord;
-use jetstream_node::{QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, creation_report, name_of};
+use jetstream_node::{
+    COMMIT_DELAY, QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, creation_report, name_of,
+};
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use server_core::Batch;
 use threads::fault::{self, Fault};
@@ -36,9 +38,6 @@ const IN_PLACE_MAX: usize = 4;
 
 /// At most this many names share a sync, so that the first ones do not wait for all.
 const ROUND_MAX: usize = 256;
-
-/// How long the files of new replicas may wait for their sync. Their log rebuilds them after a crash.
-const COMMIT_DELAY: Duration = Duration::from_millis(50);
 
 /// How long a resolver may take to load the accounts of the streams that a server finds at its start.
 const LOADING_MAX: Duration = Duration::from_secs(3);

@@ -492,11 +492,7 @@ impl StreamOwner {
         self.retire();
         let (_changing, clock) = (self.lock_changes(), &self.context.clock);
         let until = clock.mono() + SYNC_WAIT_MAX;
-        let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| {
-            // A replica with inputs that no step has followed could take no snapshot.
-            let _ = runner.advance(shell);
-            runner.end(fate, clock.mono() >= until, shell)
-        };
+        let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(fate, clock.mono() >= until, shell);
         // After a panic, the runner has ended, and only its files are left.
         let ending = self.repeat(batch, end).or_else(|| self.repeat(batch, end));
         self.query(batch, |_, shell| shell.release_buffers());
