@@ -83,6 +83,17 @@ pub struct MaintenanceStep {
     stage: Stage,
 }
 
+/// How far one run of maintenance is. Each stage but `First` has the result of a job.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `First` | consumers have states to write: `Job::WriteStates` | `StatesWritten` |
+/// | `First`, `StatesWritten` | otherwise, the store needs a sync: `Job::Sync` | `Synced` |
+/// | `First`, `StatesWritten` | no job is needed | the end |
+/// | `Synced` | always | the end |
+///
+/// The last step maintains the consumers, and the store unless it is `Synced`, and schedules the next run. A stream
+/// that drains only takes the result of its job: it starts no other, and schedules nothing.
 #[derive(Debug)]
 enum Stage {
     First,

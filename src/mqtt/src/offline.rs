@@ -103,6 +103,13 @@ impl Claims {
 }
 
 /// The check before a will that its client has not connected to another server, which this one may have missed.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `Due` | the will is due, and earlier requests have ended | `Running` |
+/// | `Running` | the check ends | `Running`; the will is published unless another server has the session |
+///
+/// `None` never changes: the will is published without a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HolderCheck {
     None,
@@ -111,6 +118,16 @@ pub(crate) enum HolderCheck {
 }
 
 /// What happens to the stored session when its requests have ended.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `None` | a login saves its record | `Close` |
+/// | `Close` | the login starts over, or another server has the session | `None` |
+/// | `Close`, `Expire`, `Restore` | an offline session performs it | `None` |
+/// | `SurveyWills` | no will is left to load | `Survey` |
+/// | `Survey` | no record is left to load | `None` |
+///
+/// `Expire`, `Restore` and `SurveyWills` are the first duties of sessions that start without a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Duty {
     None,

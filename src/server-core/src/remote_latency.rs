@@ -26,6 +26,15 @@ const HALF_WAIT: Duration = Duration::from_secs(2);
 /// Requests that an account follows at the same time; further ones are measured on one server only.
 const WAITING_MAX: usize = 65_536;
 
+/// The part of a measurement that an account keeps under one reply subject.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | none | a measured request of another server arrives | `Request` |
+/// | `Request` | a client responds, or 2 minutes pass | none |
+/// | none | one half of a measurement arrives | `OwnHalf` or `OtherHalf` |
+/// | `OwnHalf`, `OtherHalf` | the matching half arrives | none; the joined measurement is published |
+/// | `OwnHalf`, `OtherHalf` | 2 s pass | none; only `OwnHalf` is published |
 #[derive(Debug)]
 enum Waiting {
     /// A request of another server has arrived at this time.

@@ -62,6 +62,13 @@ impl InventoryMessage {
 #[derive(Debug, Default)]
 pub struct Fetches(BTreeMap<ServerId, Fetch>);
 
+/// How far the inventory of one server has arrived.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | none | the server is connected | `Running` |
+/// | `Running` | the last part or an empty one arrives, or the inventory is too long | `Complete` |
+/// | `Complete` | `take_complete` returns the bytes | `Taken` |
 #[derive(Debug)]
 enum Fetch {
     Running { bytes: Vec<u8>, due: Moment, progress_at: Moment },

@@ -48,6 +48,14 @@ pub(super) struct Receiver {
     refuses_until: Moment,
 }
 
+/// The state of the blocks that a transfer has staged.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `New` | a review finds no transfer | `KeptUntil` |
+/// | `KeptUntil` | the time has come | `Discarding` |
+/// | `Discarding` | the job that removes the blocks ends | `Discarded` |
+/// | any | an offer is accepted, or the replica is in no group | `New` |
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Leftovers {
     New,

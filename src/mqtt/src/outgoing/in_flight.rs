@@ -51,6 +51,18 @@ struct Release {
 }
 
 /// How far the delivery of a message is.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `New`, `Parked` | the PUBLISH is sent with QoS 1 or 2 | `Sent` |
+/// | `New`, `Parked`, `Sent` | its stored PUBREL comes back from the consumer | `Released` |
+/// | `Sent`, `Parked` | PUBACK, or a PUBREC with an error | `New` |
+/// | `Sent`, `Parked` | the message cannot be sent again, or its consumer will not repeat it | `New` |
+/// | `Released` | PUBCOMP | `New` |
+/// | `Sent` | the connection ends | `Parked`; `New` if it is shared and has QoS 1 |
+/// | `Released` | the connection ends | `Parked`; `New` if the PUBREL was sent |
+///
+/// `New` means that the message has no packet ID, so a finished delivery is `New` again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
     /// The client does not have it.

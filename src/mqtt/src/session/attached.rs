@@ -38,6 +38,23 @@ const SHARED_WAIT_MAX: Duration = Duration::from_secs(1);
 const RELOADS_MAX: u8 = 8;
 
 /// What the session is in the middle of. Without a deadline of its own, a task continues when the requests have ended.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `Starting` | the client ID is free, is held, or was just taken over | `Loading`, `Claiming`, `Flapping` |
+/// | `Flapping` | the pause ends, and the other client has left | as from `Starting` |
+/// | `Claiming` | the last holder has ended | `Loading` |
+/// | `Loading` | the record is loaded | `Saving` |
+/// | `Saving` | the record is stored | `Resuming` |
+/// | `Saving` | another server has changed the record, at most 8 times | `Loading` |
+/// | `Resuming` | the consumers are resumed; CONNACK is sent | `Reclaiming` with claimed deliveries, or `Serving` |
+/// | `Serving` | SUBSCRIBE, UNSUBSCRIBE, PUBREL | `Subscribing`, `Unsubscribing`, `Releasing` |
+/// | `Serving` | a packet could overtake earlier messages | `Draining` |
+/// | `Serving` | the stream of a packet has no leader | `Electing`, then `Draining` |
+/// | `Serving` | deliveries were lost or dropped | `Restarting` |
+/// | any other after CONNACK | its requests have ended | `Serving` |
+///
+/// The connection ends if `Claiming` times out, or if the other client is still connected after `Flapping`.
 #[derive(Debug)]
 pub(super) enum Task {
     Starting,

@@ -23,6 +23,17 @@ const CHECK_PAUSE: Duration = Duration::from_millis(500);
 /// For how long an acknowledgement is repeated if it can be lost.
 const CONFIRM_WAIT: Duration = Duration::from_secs(15);
 
+/// How far a PUBREL is on its way to the client.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | none | the first PUBREC for a message arrives | `Storing` |
+/// | none, `Storing` | the consumer delivers the PUBREL | `Confirming` |
+/// | `Confirming` | the acknowledgement of the message is confirmed, or the wait for that ends | `Ready` |
+/// | `Ready` | all earlier PUBRELs have left the queue | none; the session sends it |
+/// | `Storing` | storing fails, or the PUBREL does not come back in time | none; the connection ends |
+///
+/// A PUBREL skips `Confirming` if its session is clean or it has no message to acknowledge, as for a retained one.
 #[derive(Debug)]
 enum Stage {
     /// It has not come back. The request is kept until its response, if it can be lost.

@@ -43,6 +43,13 @@ pub(super) struct CatchUpThrottle {
 }
 
 /// Whether new messages are accepted.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `Open` | publishers have used up their share | `ClosedUntil` |
+/// | `ClosedUntil` | the time has come, and they still have no share | `OpenUntil` |
+/// | `OpenUntil` | the time has come, and they still have no share | `ClosedUntil` |
+/// | any | they have a share again, or the member has stalled or cannot make progress | `Open` |
 #[derive(Clone, Copy, Debug, Default)]
 enum Gate {
     #[default]

@@ -68,6 +68,15 @@ pub enum LogLine {
 }
 
 /// Where a connection is in its life.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `AwaitingConnect` | CONNECT is accepted, or another operation logs in as the `no_auth_user` | `Active` |
+/// | `AwaitingConnect` | CONNECT needs a password check, an account lookup or a callout | `CheckingPassword` |
+/// | `Active` | a further CONNECT needs one of them, or a reload needs a password check | `CheckingPassword` |
+/// | `CheckingPassword` | the decision admits the client | `Active` |
+/// | `CheckingPassword` | the decision on a CONNECT needs another check | `CheckingPassword` |
+/// | any | the client is denied, or the connection ends for another reason | `Closed` |
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Phase {
     /// CONNECT has not come. Without authentication, other operations are taken too.

@@ -50,6 +50,19 @@ const REACH_CHECK: Duration = Duration::from_secs(1);
 const CONTROL: &[u8] = b"NATS/1.0 100 ";
 
 /// How the conversation stands.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `Resting` | the pause ends, and the request is sent | `Asking` |
+/// | `Asking` | the other server rejects the request as too new, and a simpler one exists | `Asking` |
+/// | `Asking` | the response names a usable consumer | `Following` |
+/// | `Asking` | any other error response, no response in time, or a mirror cannot continue there | `Resting` |
+/// | `Following` | 10 s of silence, a lost message, or one that cannot be stored | `Resting` |
+/// | `Following` | a delivery shows that the origin of a mirror was replaced | `Resting` |
+/// | any | the store fails, or an update changes the durable consumer | `Resting` |
+/// | `Asking`, `Resting` | the last request reached no server, and one is reachable now | `Resting`, due at once |
+///
+/// An upstream starts in `Resting`.
 #[derive(Debug)]
 enum State {
     /// A request is due. Where a durable consumer didn't answer, a sound from it cuts the pause short.
