@@ -73,6 +73,15 @@ fn check_reported(disk: &SimDisk, what: &str) {
 }
 
 #[test]
+fn an_empty_block_of_a_killed_process_keeps_later_messages_in_a_power_failure() {
+    let disk = SimDisk::new(1);
+    drop(open(&disk));
+    disk.open(&block(1), disk::OpenMode::CreateNew).expect("the disk works");
+    append(&mut open(&disk), 1..=1);
+    assert_eq!(live(&mut open(&disk.after_crash(CrashOutcome::Lost))), [1]);
+}
+
+#[test]
 fn a_tail_cut_at_any_byte_after_a_kill_is_reported_whole() {
     let disk = killed();
     let last = block(4);

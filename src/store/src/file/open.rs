@@ -78,18 +78,20 @@ pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<Fil
 
 /// Syncs the blocks after the last sequence that is known to be durable. A killed server may have only written them, and from now
 /// on their messages are delivered, and acknowledged as duplicates.
+///
+/// The directory is synced even if the last block is empty. Appends sync only the names of blocks that they create, so a power
+/// failure could otherwise take that block away with acknowledged messages in it.
 fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     /// More blocks than one sync ever waits for.
     const BLOCKS_MAX: usize = 16;
-    let (backing, mut has_synced) = (store.backing(), false);
+    let backing = store.backing();
     for number in store.catalog().last_blocks_after(durable_seq).take(BLOCKS_MAX) {
         match backing.disk().open(&backing.block_path(number), OpenMode::Read) {
             Err(error) if error.is_not_found() => continue,
             file => file?.sync_data()?,
         }
-        has_synced = true;
     }
-    if has_synced { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
+    if backing.is_begun() { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
 }
 
 /// Reports a missing end if consumer states, expiries or schedules prove a later sequence than blocks and high-water
