@@ -339,13 +339,18 @@ impl Standalone {
         host.perform(Effect::MaintainAt(created + MAINTENANCE_DELAY));
         let (stream, context) = (self.changing(), &mut host.context());
         stream.add_consumer(ConsumerParts { config, created, store }, context)?;
-        // Its start position must survive a crash.
-        stream.with_consumer(&name, context, |consumer, upstream, context| {
+        // Its start position must survive a crash. Without it, the policy would choose a later one, and skip messages.
+        let failure = stream.with_consumer(&name, context, |consumer, upstream, context| {
             if let Some(request) = consumer.start_sync(upstream, context) {
                 consumer.handle_synced(request.run(), upstream, context);
             }
+            consumer.take_failure()
         });
-        Ok(())
+        let Some(error) = failure.flatten() else { return Ok(()) };
+        if let Err(error) = stream.delete_consumer(&name, context) {
+            tracing::warn!("Cannot remove the files of the consumer '{name}', whose creation has failed: {error}");
+        }
+        Err(ErrorCode::ConsumerStoreFailed.because(error))
     }
 
     /// Removes the files of a consumer that cannot run, durably. Returns whether there was one.
