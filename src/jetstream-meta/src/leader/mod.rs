@@ -195,14 +195,17 @@ impl MetaLeader {
 
     /// Takes a stream that `from` brings along. It repeats the offer until it has a response.
     pub(crate) fn handle_offer(&mut self, context: Context<'_>, from: ServerId, request: RequestId, offer: &Offer) {
-        if self.draft.metadata.server(from).is_none_or(|server| server.is_leaving) {
-            return;
-        }
+        let Some(is_leaving) = self.draft.metadata.server(from).map(|server| server.is_leaving) else { return };
         let Some(incarnation) = context.peers.hello(from).map(|hello| hello.incarnation) else { return };
         let check = |planner: &mut Planner<'_>, subjects: &Sublist<u64>| planner.check_offer(from, offer, subjects);
         let checked = self.draft.try_out(context, Some(&offer.account), check).0;
         let checked = self.refusals.settle((from, incarnation, request), checked, context.turn.now.mono);
         if checked == Ok(false) {
+            // A server that leaves brings nothing along. It still gets refusals: its files may block another stream of the name,
+            // which it has to hand over.
+            if is_leaving {
+                return;
+            }
             let best = self.offers.add(from, offer, context.turn.now.mono);
             let Some(bootstrap_server) = best.and_then(|best| context.peers.bootstrap_server(best, context.turn))
             else {
