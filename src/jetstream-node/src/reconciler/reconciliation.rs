@@ -246,6 +246,9 @@ impl Reconciliation {
             }
             FileAction::Offer => self.offer_files(&stored, local)?,
             FileAction::Orphan(reason) => self.keep_as_orphan(reason),
+            // No stream is to run yet. The restore clears the name itself, and its end changes the metadata in any case.
+            FileAction::Offline(_)
+                if !self.is_for_restore() && self.record().is_some_and(|record| record.phase == Phase::Restoring) => {}
             FileAction::Offline(problem) => return Err(problem.into()),
         }
         Ok(())
