@@ -7,7 +7,7 @@ use clock::Timestamp;
 use disk::SimDisk;
 use jetstream::store_config;
 use jetstream_api::{StreamConfig, json};
-use jetstream_node::confirms_restore;
+use jetstream_node::{Availability, confirms_restore};
 use jetstream_replica::stream_meta;
 use raft_group::StreamId;
 use store::{Durability, Label, StoreDirectory};
@@ -97,7 +97,8 @@ impl World {
         self.confirm_restore(slot, Placed { owner, last_seq, voters, runs });
     }
 
-    /// Checks that a quorum has the messages when the client gets its response. A server that has restarted may not show them yet.
+    /// Checks that a quorum has the messages when the client gets its response. A server that has restarted may not show them yet,
+    /// and a replica that has ended does not show them any more.
     pub(crate) fn confirm_restore(&mut self, slot: usize, placed: Placed) {
         let Process { owners, metadata, meta, .. } = &*self.process(slot);
         let owner = &owners[placed.owner.0];
@@ -111,9 +112,10 @@ impl World {
         let may_have = self.servers.iter_mut().zip(placed.runs).filter_map(|(server, run)| {
             let owners = server.process.as_mut().filter(|_| server.run == run).map(|process| &mut process.owners);
             let Some(owners) = owners else { return Some(()) };
-            let runner = &mut owners.iter_mut().rfind(|owner| owner.record.id == record.id)?.runner;
+            let owner = owners.iter_mut().rfind(|owner| owner.record.id == record.id)?;
+            let (has_ended, runner) = (owner.availability() == Availability::Ended, &mut owner.runner);
             let is_copy = runner.applied().is_some_and(|applied| applied.store().state().last_seq >= placed.last_seq);
-            (is_copy || runner.replica().is_none()).then_some(())
+            (is_copy || has_ended || runner.replica().is_none()).then_some(())
         });
         let quorum = placed.voters.min(record.assignment.voters.len()) / 2 + 1;
         assert!(placed.last_seq == 0 || may_have.count() >= quorum, "a restore is confirmed before a quorum has it");

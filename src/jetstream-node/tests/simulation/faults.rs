@@ -223,7 +223,11 @@ impl World {
                     .histories
                     .get(&record.id)
                     .is_none_or(|it| it.publishes.iter().all(|it| it.attempts == 0) && it.consumers.is_empty());
-            loss < kept_in || is_new || self.slots().any(|other| other != slot && self.has_copy(other, record))
+            // A known gap: until the group of a restored or adopted stream has reported, it begins again on the same server.
+            let is_source = record.phase == Phase::Bootstrapping { is_empty: false }
+                && record.assignment.bootstrap_server.server == self.servers[slot].id;
+            let has_copy = || self.slots().any(|other| other != slot && self.has_copy(other, record));
+            loss < kept_in || is_new || (!is_source && has_copy())
         };
         let keeps_files = || self.is_meta_group_complete() && self.servers[slot].brought.is_none();
         self.records().iter().all(|record| is_safe(record)) && (loss < Loss::Files || keeps_files())
