@@ -8,6 +8,7 @@ use raft_group::Role;
 use store::DirectoryKeys;
 use store_format::cipher::{Cipher, ServerKey};
 
+use crate::moves::named;
 use crate::network::{ACCOUNT, Network, code, config};
 use crate::server::Process;
 
@@ -264,6 +265,16 @@ fn streams_that_servers_bring_along_are_entered_unless_their_name_is_taken_or_de
     network.request(Request::Delete { account: ACCOUNT.into(), stream: "S".into(), attempt: None }).unwrap();
     let again = network.submit_at(2, offer("S", 1, &[], 0));
     assert_eq!(code(network.response(again)), 10059);
+}
+
+#[test]
+fn a_server_that_leaves_learns_that_the_name_of_its_files_is_taken() {
+    let mut network = Network::running(3, 12);
+    network.create(config("S", 1)).unwrap();
+    let leaving = network.reported("S")[0];
+    network.request(Request::RemoveServer(named(leaving))).unwrap();
+    let request = network.submit_at(leaving, offer("S", 2, &[], 0));
+    assert_eq!(code(network.response(request)), 10058);
 }
 
 #[test]

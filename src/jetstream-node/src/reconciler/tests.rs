@@ -328,6 +328,11 @@ fn a_restore_gets_its_name_cleared_and_nothing_started() {
     let metadata = Arc::new(ClusterMetadata::of(vec![reserved], vec![dropped(5, None)]));
     assert_eq!(Server::with_replica(5).reconcile(&metadata), "Delete");
     assert_eq!(Server::with_replica(6).reconcile(&metadata), "");
+    let mut unreadable = Server::with_files(5, false);
+    unreadable.files.iter_mut().for_each(|files| files.meta = Err("meta.inf is missing".to_owned()));
+    // Its first attempt would set the files aside.
+    unreadable.lacks_account = true;
+    assert_eq!((unreadable.reconcile(&metadata).as_str(), unreadable.idle()), ("", None));
     let restore = |mut server: Server, stream, metadata: &Arc<ClusterMetadata>, is_free| {
         assert!(server.is_due_after(0, metadata));
         let reconciliation = server.reconciler.begin_restore(StreamId(stream), Arc::clone(metadata), is_free).ok()?;
