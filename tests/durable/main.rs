@@ -54,6 +54,25 @@ fn what_was_acknowledged_is_there_after_a_kill() {
     }
 }
 
+#[test]
+fn the_reset_of_a_consumer_holds_after_a_kill() {
+    let mut server = start(Implementation::NatsRs, "store_dir: \"@DIR@/js\"");
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.K", &json!({ "name": "K", "subjects": ["k.>"] }));
+    let config = json!({ "durable_name": "C", "ack_policy": "explicit" });
+    client.api("CONSUMER.DURABLE.CREATE.K.C", &json!({ "stream_name": "K", "config": config }));
+    let last = client.publish_until("k.a", 0, 10);
+    // The first connection still gets acknowledgements.
+    client = Client::connect(&server);
+    assert_eq!(client.api("CONSUMER.RESET.K.C", &json!({ "seq": last }))["reset_seq"], json!(last));
+    server.kill().expect("it runs");
+    server.restart().expect("it starts again");
+    assert_eq!(
+        Client::connect(&server).api("CONSUMER.INFO.K.C", &json!({}))["delivered"]["stream_seq"],
+        json!(last - 1)
+    );
+}
+
 /// What is compared of a stream.
 fn facts(state: &Value) -> Value {
     let keys = ["messages", "bytes", "first_seq", "last_seq", "num_subjects", "num_deleted", "consumer_count"];

@@ -327,6 +327,7 @@ impl Standalone {
         if let Some(creation) = ConsumerCreation::of(&new, self.stream.config(), host) {
             creation.run(&mut new)?;
         }
+        let has_files = new.files.is_some();
         let (created, store): (_, Box<dyn ConsumerStore>) = match new.files.take() {
             Some((created, files)) => (created, Box::new(files)),
             None => {
@@ -337,9 +338,22 @@ impl Standalone {
         let (name, config) = (new.config.name.clone(), new.config);
         // It may deliver everything at once, and nothing may follow.
         host.perform(Effect::MaintainAt(created + MAINTENANCE_DELAY));
-        let (stream, context) = (self.changing(), &mut host.context());
-        stream.add_consumer(ConsumerParts { config, created, store }, context)?;
-        // Its start position must survive a crash. Without it, the policy would choose a later one, and skip messages.
+        let added = self.start_consumer(ConsumerParts { config, created, store }, host);
+        if added.is_err() && has_files {
+            let (account, stream) = host.names();
+            let location = host.storage().directory.consumer_location(account, stream, &name);
+            if let Err(error) = FileConsumerStore::remove(&location) {
+                tracing::warn!("Cannot remove the rejected consumer '{account} > {stream} > {name}': {error}");
+            }
+        }
+        added
+    }
+
+    /// Adds a consumer and syncs its start position. Without that, its policy would choose a later one after a crash, and it
+    /// would skip messages.
+    fn start_consumer(&mut self, parts: ConsumerParts, host: &mut impl Host) -> Result<(), ApiError> {
+        let (name, stream, context) = (parts.config.name.clone(), self.changing(), &mut host.context());
+        stream.add_consumer(parts, context)?;
         let failure = stream.with_consumer(&name, context, |consumer, upstream, context| {
             if let Some(request) = consumer.start_sync(upstream, context) {
                 consumer.handle_synced(request.run(), upstream, context);
@@ -347,9 +361,8 @@ impl Standalone {
             consumer.take_failure()
         });
         let Some(error) = failure.flatten() else { return Ok(()) };
-        if let Err(error) = stream.delete_consumer(&name, context) {
-            tracing::warn!("Cannot remove the files of the consumer '{name}', whose creation has failed: {error}");
-        }
+        // It stops running in any case, and the caller removes what is left of its files.
+        drop(stream.delete_consumer(&name, context));
         Err(ErrorCode::ConsumerStoreFailed.because(error))
     }
 

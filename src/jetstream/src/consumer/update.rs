@@ -71,6 +71,8 @@ impl Consumer {
         self.push.reset();
         (self.activity.last_delivered, self.activity.last_ack) = (None, None);
         self.place_cursor(start, upstream).map_err(|error| refusal(&error))?;
+        // The response waits only for the stream's store, and no acknowledgement may follow that would sync this one.
+        self.store.stop().map_err(|error| refusal(&error))?;
         Ok(start)
     }
 

@@ -154,3 +154,27 @@ fn a_log_that_a_killed_process_has_begun_survives_a_power_cut_after_the_next_syn
     let (store, _) = FileConsumerStore::open(location(&after, None), config).expect("it is whole");
     assert_eq!(store.state().delivered.stream_seq, 2);
 }
+
+#[test]
+fn a_new_log_does_not_rely_on_a_state_file_whose_name_a_killed_process_has_not_synced() {
+    let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
+    let deliver = |store: &mut FileConsumerStore, seq| {
+        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
+        store.update_delivered(delivery).expect("there is space");
+    };
+    let mut killed = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");
+    deliver(&mut killed, 1);
+    killed.stop().expect("there is space");
+    deliver(&mut killed, 2);
+    let write = killed.start_state_write(None).expect("there is space").expect("the state has changed");
+    killed.handle_state_written(StateWrite::run_all(&[write]) == [true]).expect("there is space");
+    drop(killed);
+    // Another configuration begins a new log.
+    let config = ConsumerStoreConfig::new(AckPolicy::All);
+    let (mut store, _) = FileConsumerStore::open(location(&disk, None), config).expect("it is whole");
+    deliver(&mut store, 3);
+    sync(&mut store).expect("the disk works");
+    let after = disk.after_crash(CrashOutcome::Lost);
+    let (store, _) = FileConsumerStore::open(location(&after, None), config).expect("it is whole");
+    assert_eq!(store.state().delivered.stream_seq, 3);
+}

@@ -122,6 +122,8 @@ pub struct FileConsumerStore {
     has_state_file: bool,
     /// Whether a power cut may leave the `o.dat` before.
     is_name_unsynced: bool,
+    /// The same if the process that has written `o.dat` was killed. It matters only once a new log names that file alone.
+    is_name_inherited: bool,
     /// When `o.dat` is to be written; `None` before maintenance has seen that it is behind.
     fold_pace: Option<FoldPace>,
     /// The state that is being written aside. The log names it.
@@ -246,7 +248,7 @@ impl FileConsumerStore {
         create_dir_durably(&*location.disk, &location.own_dir)?;
         let is_sealing = location.keys.is_some() && meta.is_plain;
         let mut store = Self::with_state(location, config, meta.key.clone(), found.state);
-        store.has_state_file = found.has_state_file;
+        (store.has_state_file, store.is_name_inherited) = (found.has_state_file, found.has_state_file);
         store.is_state_file_old = found.is_state_file_old;
         let is_same_config =
             found.config.is_none_or(|before| before == ConsumerStoreConfig { durability: before.durability, ..config });
@@ -292,6 +294,7 @@ impl FileConsumerStore {
             is_state_file_old: false,
             has_state_file: false,
             is_name_unsynced: false,
+            is_name_inherited: false,
             fold_pace: None,
             writing: None,
             log_rests_until: Timestamp::EPOCH,
@@ -383,6 +386,7 @@ impl FileConsumerStore {
     fn new_log(&mut self) -> Result<(Vec<u8>, Tail)> {
         // It only knows the `o.dat` that is there, which has to stay then.
         self.writing = None;
+        self.is_name_unsynced |= std::mem::take(&mut self.is_name_inherited);
         self.sync_name()?;
         let state_file = self.location.read(&self.location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
         let head = Head {
@@ -419,7 +423,7 @@ impl FileConsumerStore {
     /// Writes `o.dat`, then a log that begins with it. Everything is durable on return.
     fn fold(&mut self) -> Result<()> {
         self.disk().replace(&self.location.dir.join(STATE), &self.state_file()?)?;
-        self.is_name_unsynced = false;
+        (self.is_name_unsynced, self.is_name_inherited) = (false, false);
         self.log = Log::default();
         (self.is_state_file_old, self.has_state_file) = (false, true);
         self.fold_pace = None;

@@ -269,6 +269,9 @@ impl StoreDirectory {
             return Err(Error::AlreadyThere { name: stream.to_owned() });
         }
         self.clear_own(account, stream)?;
+        // Also for a stream that is not synced: the next one of the account takes these directories as durable.
+        create_dir_durably(&*self.disk, &self.streams_dir(account))?;
+        create_dir_durably(&*self.disk, &self.root.join(OWN).join(account).join(STREAMS))?;
         if let Err(error) = self.stream_meta(account, stream).create(meta, &[MSGS], self.journal.as_deref()) {
             // What is half there would take the name.
             let _ = self.delete_stream(account, stream);

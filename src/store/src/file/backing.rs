@@ -550,10 +550,18 @@ impl Backing for FileBacking {
         if let Some(key) = &key {
             key.apply_keystream(&mut encrypted, 0);
         }
-        self.disk().replace(&new.join(format!("{number}.blk")), &encrypted)?;
-        // From here on a crash finishes the purge; see `prepare_dirs`.
-        self.disk().remove_tree(&old)?;
-        self.disk().rename(&self.msgs_dir(), &old)?;
+        let make_way = || {
+            self.disk().replace(&new.join(format!("{number}.blk")), &encrypted)?;
+            // From here on a crash finishes the purge; see `prepare_dirs`.
+            self.disk().remove_tree(&old)?;
+            self.disk().rename(&self.msgs_dir(), &old)
+        };
+        if let Err(error) = make_way() {
+            // On a full disk the store continues in the old directory. The next start must not replace that, with later messages.
+            self.disk().remove_tree(&new)?;
+            self.disk().sync_dir(dir)?;
+            return Err(error.into());
+        }
         self.disk().rename(&new, &self.msgs_dir())?;
         self.disk().sync_dir(dir)?;
         self.disk().remove_tree(&old)?;

@@ -86,6 +86,8 @@ impl FileBacking {
                 key.inspect(|key| key.apply_keystream(&mut bytes, 0));
                 self.is_readable(&bytes, number)
             };
+            // The killed process may not have synced the names of the block and its key.
+            self.disk().sync_dir(&self.msgs_dir())?;
             if fits(self.block_key(number)?.as_ref()) {
                 self.disk().remove_file(&path)?;
             } else if keys.open(&self.key_context(number), &file).is_some_and(|key| fits(Some(&key))) {

@@ -1,6 +1,6 @@
 //! Purges by subject on a disk without a byte left.
 
-use disk::{CrashOutcome, SimDisk};
+use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 
 use super::*;
 use crate::stream_store::StreamStore;
@@ -78,4 +78,17 @@ fn a_purge_that_a_full_disk_has_no_room_for_changes_nothing() {
         disk.set_capacity(None);
         assert_eq!(purge(&mut store, &what).expect("there is space again").msgs, gone);
     }
+}
+
+#[test]
+fn a_purge_that_cannot_rename_on_a_full_disk_does_not_take_later_messages() {
+    let (disk, mut store) = filled(&["s.a"]);
+    disk.set_capacity(None);
+    let path_part = "S/msgs".to_owned();
+    disk.add_fault(Fault { operation: Operation::Rename, path_part, skip: 0, times: 2, kind: FaultKind::Full });
+    purge(&mut store, &Purge::All).expect("it removes the blocks one by one");
+    let message = NewMessage { subject: b"s.a", headers: b"", payload: b"later" };
+    let seq = store.append(message, Timestamp::from_nanos(100)).expect("there is space").seq;
+    store.sync_now().expect("there is space");
+    assert!(open(&disk.after_crash(CrashOutcome::Kept)).load_seq(seq).expect("readable").is_some());
 }

@@ -214,3 +214,13 @@ fn metadata_that_another_server_has_changed_stays() {
     other.update_stream("A", "S", SECOND).expect("there is space");
     Model { acknowledged: Content::from(["S:2".to_owned()]), ..Model::default() }.check(&killed, false, "changed");
 }
+
+#[test]
+fn a_synced_stream_survives_in_an_account_whose_first_stream_is_not_synced() {
+    let disk = SimDisk::new(1);
+    let directory = StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), None);
+    directory.with_durability(crate::Durability::Written).create_stream("A", "R", b"{}").expect("the disk works");
+    directory.create_stream("A", "S", b"{}").expect("the disk works");
+    let after = disk.after_crash(CrashOutcome::Lost);
+    assert!(after.contents(Path::new("/data/jetstream/A/streams/S/meta.inf")).is_some());
+}
