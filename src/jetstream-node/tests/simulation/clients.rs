@@ -86,6 +86,14 @@ impl World {
         }
     }
 
+    /// Lets a stream take a message without the delay of the network.
+    pub(crate) fn publish_now(&mut self, slot: usize, id: OwnerId, record: &StreamRecord) {
+        let message = self.publish(record);
+        self.history(record.id).publishes.last_mut().expect("it was just added").attempts += 1;
+        self.enqueue(slot, id, vec![message]);
+        self.command(slot, id, |_, _| ());
+    }
+
     pub(crate) fn publish(&mut self, record: &StreamRecord) -> ClientMessage {
         let (key, kind) = (self.rng.below(KEYS), self.below(8));
         let history = self.history(record.id);

@@ -310,6 +310,15 @@ impl World {
             Action::Update(record, spec) => {
                 let id = running.expect("only a stream that runs is updated");
                 self.enter(slot, id, record);
+                // A message arrives just before a standalone stream gets a group, and its sync is under way.
+                let is_scaled_up = !spec.is_standalone && self.owner(slot, id).runner.standalone().is_some();
+                if is_scaled_up
+                    && self.chaos.contains(&self.now)
+                    && self.leaders_of(record.id) == [slot]
+                    && self.one_in(2)
+                {
+                    self.publish_now(slot, id, record);
+                }
                 if let Some(write) = self.call(slot, id, |runner, shell| runner.start_following(spec, shell)) {
                     let written = write.run().map_err(|error| error.description)?;
                     self.owner(slot, id).runner.handle_config_written(written);
