@@ -27,6 +27,9 @@ CARGO = os.environ.get("CARGO", "cargo")
 # How long the tests of one binary may take on one server.
 BINARY_MAX_SECONDS = 300
 NATS_SERVER_TRIES = 3
+# These give a server 200 ms to create a stream, which includes a sync. They run last and alone, because a sync also waits for what
+# other programs have written.
+TIMED = {"jetstream_api_timeout_tests": ["every_api_call_is_bounded"]}
 
 # What the tests need of the package's development dependencies; the others serve its benches and examples.
 DEV_DEPENDENCIES = """
@@ -166,12 +169,24 @@ def first_verdicts(chosen, copy, servers, threads):
             with in_use[name]:
                 started = time.monotonic()
                 executable, tests = chosen[name]
-                found[name] = (*verdicts(executable, copy, server, tests, threads), time.monotonic() - started)
+                tests = [test for test in tests if test not in TIMED.get(name, [])]
+                said, text = verdicts(executable, copy, server, tests, threads) if tests else ({}, "")
+                found[name] = (said, text, time.monotonic() - started)
         return found
 
     with concurrent.futures.ThreadPoolExecutor(len(servers)) as turns:
         begun = {side: turns.submit(take_turn, place, server) for place, (side, server) in enumerate(servers.items())}
         return {side: turn.result() for side, turn in begun.items()}
+
+
+def add_timed_verdicts(outcome, chosen, copy, servers):
+    """Runs the timed tests one by one."""
+    os.sync()
+    for name, (executable, tests) in chosen.items():
+        for test in (test for test in tests if test in TIMED.get(name, [])):
+            for side, server in servers.items():
+                (found, text, seconds), (said, more) = outcome[side][name], verdicts(executable, copy, server, [test], 1)
+                outcome[side][name] = (found | said, text + more, seconds)
 
 
 def repeat_on_nats_server(name, executable, copy, server, found):
@@ -205,6 +220,7 @@ def arguments():
     parser.add_argument("--threads", type=int, default=8, help="tests at once (they wait more than they work)")
     parser.add_argument("--all", action="store_true", help="also those of not_applicable.txt")
     parser.add_argument("--build-only", action="store_true", help="build the tests, and run none")
+    parser.add_argument("--idle-file", type=pathlib.Path, help="the timed tests wait until this file exists")
     parser.add_argument("tests", nargs="*", help="only these tests")
     return parser.parse_args()
 
@@ -223,6 +239,9 @@ def main():
     chosen = {name: (executable, tests) for name, (executable, tests) in chosen.items() if tests}
     passed = failed = 0
     outcome = first_verdicts(chosen, copy, servers, asked.threads)
+    while asked.idle_file and not asked.idle_file.exists():
+        time.sleep(0.2)
+    add_timed_verdicts(outcome, chosen, copy, servers)
     for name, (executable, tests) in chosen.items():
         repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
         for side in servers:
