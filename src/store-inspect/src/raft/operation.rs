@@ -66,6 +66,10 @@ fn decode(code: u8, data: &[u8]) -> Result<Value, FormatError> {
             let len = usize::from(cursor.u16("a batch id's length")?);
             let id = String::from_utf8_lossy(cursor.take(len, "a batch id")?).into_owned();
             let batch_seq = cursor.uvarint("a batch sequence")?;
+            // Batches within batches would take one stack frame for every four bytes.
+            if matches!(cursor.rest().first(), Some(16 | 17)) {
+                return Err(FormatError::Inconsistent { what: "a batch contains another batch" });
+            }
             Ok(json!({ "batch": id, "batch_seq": batch_seq, "carries": operation(cursor.rest()) }))
         }
         18 => {
@@ -119,5 +123,16 @@ impl ProposedMessage {
             "headers": String::from_utf8_lossy(&self.headers),
             "payload_bytes": self.payload.len(),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_batch_within_a_batch_is_an_error() {
+        let shown = operation(&[16_u8, 0, 0, 1].repeat(100_000));
+        assert!(shown["error"].as_str().is_some_and(|error| error.contains("another batch")), "{shown}");
     }
 }
