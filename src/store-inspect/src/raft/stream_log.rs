@@ -350,8 +350,9 @@ impl<'a> Replay<'a> {
         if record.encoded_len() > RECORD_LEN_MAX || subject.len() > usize::from(u16::MAX) {
             return Err(DAMAGED);
         }
-        self.totals.msgs += 1;
-        self.totals.bytes += record.encoded_len() as u64;
+        // The totals come from `index.db`, which may claim any number.
+        self.totals.msgs = self.totals.msgs.saturating_add(1);
+        self.totals.bytes = self.totals.bytes.saturating_add(record.encoded_len() as u64);
         if !self.is_surely_stored(message) {
             return Err(UNDECIDED);
         }
@@ -473,5 +474,12 @@ mod tests {
         let batches = [(16, 1, 1), (16, 1, 2), (17, 2, 3), (16, 1, 4)];
         let log = batches.map(|(code, place, before)| in_batch(code, place, plain(before)));
         assert_eq!(replay(&[1], &log), Ok(vec![2, 3]));
+    }
+
+    #[test]
+    fn the_totals_of_an_index_do_not_overflow() {
+        let (totals, config) = (Totals { msgs: u64::MAX, bytes: u64::MAX, ..Totals::default() }, json!({}));
+        let proposed = ProposedMessage::decode(4, &message(0, "k", "")[1..]).unwrap();
+        assert_eq!(Replay::new(totals, 0, &config).store(1, &proposed), Ok(()));
     }
 }
