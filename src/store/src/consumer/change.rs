@@ -259,7 +259,11 @@ fn ack_all(state: &mut ConsumerState, consumer_seq: u64, stream_seq: u64) {
     state.ack_floor = SequencePair { consumer_seq, stream_seq };
     let waiting = state.pending.split_off(&stream_seq.saturating_add(1));
     let done = std::mem::replace(&mut state.pending, waiting);
-    let walk_end = if state.pending.is_empty() { done.keys().next().map_or(floor, |first| first - 1) } else { floor };
+    let walk_end = if state.pending.is_empty() {
+        done.keys().next().map_or(floor, |first| first.saturating_sub(1))
+    } else {
+        floor
+    };
     let gone: Vec<u64> = if is_sparse || walk_end >= stream_seq {
         done.into_keys().collect()
     } else {
@@ -292,5 +296,19 @@ fn ack_one(state: &mut ConsumerState, consumer_seq: u64, stream_seq: u64) {
         {
             state.ack_floor = SequencePair { consumer_seq: pending.consumer_seq - 1, stream_seq: seq - 1 };
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The states in snapshots and at the start of a log are taken without `check`.
+    #[test]
+    fn a_cumulative_acknowledgement_removes_a_pending_sequence_of_zero() {
+        let pending = Pending { consumer_seq: 1, delivered_at: Timestamp::EPOCH };
+        let mut state = ConsumerState { pending: [(0, pending), (1, pending)].into(), ..ConsumerState::default() };
+        assert_eq!(apply_acked(&mut state, AckPolicy::All, 1, 1), Ok(true));
+        assert!(state.pending.is_empty());
     }
 }
