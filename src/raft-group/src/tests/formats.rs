@@ -156,3 +156,52 @@ fn a_newer_doubt_file_stays_and_a_damaged_one_is_replaced() {
         assert_eq!(start_with(&damaged).0.expect("it starts").cause(), Some(DataLossCause::NewServer));
     }
 }
+
+/// Returns copies of valid bytes with one to three changes each.
+fn mutations(valid: &[u8], count: usize) -> Vec<Vec<u8>> {
+    let mut rng = Rng::seeded(1);
+    let mutate = |_| {
+        let mut bytes = valid.to_vec();
+        for _ in 0..=rng.below(3) {
+            let (at, byte) = (rng.below(bytes.len() as u64) as usize, rng.next_u64() as u8);
+            match rng.below(5) {
+                0 => bytes.truncate(at + 1),
+                1 => bytes.insert(at, byte),
+                2 => _ = bytes.splice(at..at, [0xff; 8]),
+                _ => bytes[at] = byte,
+            }
+        }
+        bytes
+    };
+    (0..count).map(mutate).collect()
+}
+
+#[test]
+fn a_mutated_log_state_is_rejected_or_survives_a_round_trip() {
+    let mut accepted = 0;
+    for bytes in mutations(&[20, 21, 22, 23, 9, 24, 7, 5, 6, 8], 10_000) {
+        let Ok(state) = decode_all(&bytes, LogState::read) else { continue };
+        // Readers count the entries, and compute the index after the last one, without checks.
+        assert!(state.start.index <= state.last && state.last < u64::MAX, "{bytes:?}");
+        assert_eq!(decode_all(&state.encode(), LogState::read), Ok(state), "{bytes:?}");
+        accepted += 1;
+    }
+    assert!((100..10_000).contains(&accepted), "{accepted} mutations were accepted");
+}
+
+#[test]
+fn a_mutated_doubt_file_stays_or_is_rewritten_for_the_same_server() {
+    let mut accepted = 0;
+    for file in mutations(&[1, 7, 40, 30, 20, 10, 1, 9, 1, 8, 1, 3, 4], 1000).into_iter().map(with_checksum) {
+        let (started, disk) = start_with(&file);
+        let written = disk.contents(Path::new("/raft/doubt")).expect("the file exists");
+        let Ok(first) = started else {
+            assert_eq!(written, file);
+            continue;
+        };
+        let second = start_with(&written).0.expect("it was just written");
+        assert!(second.server() == first.server() && second.closed_streams().eq(first.closed_streams()), "{file:?}");
+        accepted += 1;
+    }
+    assert!((10..1000).contains(&accepted), "{accepted} mutations were accepted");
+}
