@@ -67,6 +67,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "replica_mark", run: state_files::run_replica_snapshot, words: &[] },
     Target { name: "entry", run: state_files::run_entry, words: &[] },
     Target { name: "cluster_metadata", run: cluster_metadata::run, words: &[] },
+    Target { name: "inventory", run: cluster_metadata::run_inventory, words: &["0", "18446744073709551615", "null"] },
     Target { name: "sequence_set", run: state_files::run_sequence_set, words: &[] },
 ];
 
