@@ -16,6 +16,9 @@ mod cutover;
 mod folder;
 mod follow;
 mod migration;
+#[cfg(test)]
+#[path = "../../../tests/fuzz/mutate.rs"]
+mod mutate;
 mod relay;
 mod report;
 mod rules;

@@ -4,5 +4,8 @@
 
 pub mod backup;
 mod cluster;
+#[cfg(test)]
+#[path = "../../../tests/fuzz/mutate.rs"]
+mod mutate;
 pub mod raft;
 pub mod store;

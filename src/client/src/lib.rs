@@ -31,6 +31,9 @@ mod key_value;
 mod leadership;
 mod login;
 pub mod message_trace;
+#[cfg(test)]
+#[path = "../../../tests/fuzz/mutate.rs"]
+mod mutate;
 mod object_store;
 mod ordered;
 mod paging;

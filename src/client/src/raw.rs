@@ -129,13 +129,7 @@ impl RawDialer {
             (connect["lang"], connect["no_responders"]) = (json!("rust"), json!(true));
         }
         stream.write_all(format!("CONNECT {connect}\r\n").as_bytes()).await?;
-        let urls = info[if self.is_leaf { "leafnode_urls" } else { "connect_urls" }].as_array().into_iter().flatten();
-        let scheme = if needs_tls { "tls" } else { "nats" };
-        let addresses = urls.filter_map(|url| format!("{scheme}://{}", url.as_str()?).parse::<ServerAddr>().ok());
-        // Clusters advertise IP addresses, which certificates seldom have.
-        let is_address = |other: &ServerAddr| other.host().parse::<std::net::IpAddr>().is_ok();
-        let name_of = |other: &ServerAddr| if is_address(other) { name.to_owned() } else { other.host().to_owned() };
-        self.advertised = addresses.map(|other| (other.clone(), name_of(&other))).collect();
+        self.advertised = advertised(&info, self.is_leaf, needs_tls, name);
         Ok(stream)
     }
 
@@ -153,4 +147,53 @@ async fn read_info(stream: &mut Box<dyn RawStream>) -> io::Result<Value> {
     }
     let info = line.strip_prefix(b"INFO").and_then(|json| serde_json::from_slice(json).ok());
     info.ok_or_else(|| io::Error::other("this is not a NATS server"))
+}
+
+/// Returns the addresses in the `INFO` of the server `name`, each with the name that its certificate must show.
+fn advertised(info: &Value, is_leaf: bool, needs_tls: bool, name: &str) -> Vec<(ServerAddr, String)> {
+    let urls = info[if is_leaf { "leafnode_urls" } else { "connect_urls" }].as_array().into_iter().flatten();
+    let scheme = if needs_tls { "tls" } else { "nats" };
+    let addresses = urls.filter_map(|url| format!("{scheme}://{}", url.as_str()?).parse::<ServerAddr>().ok());
+    // Clusters advertise IP addresses, which certificates seldom have.
+    let is_address = |other: &ServerAddr| other.host().parse::<std::net::IpAddr>().is_ok();
+    let name_of = |other: &ServerAddr| if is_address(other) { name.to_owned() } else { other.host().to_owned() };
+    addresses.map(|other| (other.clone(), name_of(&other))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+
+    use super::*;
+    use crate::mutate::fuzz;
+
+    /// Reads an `INFO` that arrives in two parts. Returns it with the bytes that are left in the stream.
+    fn read_in_parts(input: &[u8], cut: usize) -> Option<(Value, Vec<u8>)> {
+        let [first, second] = [&input[..cut], &input[cut..]].map(|part| io::Cursor::new(part.to_vec()));
+        let mut stream: Box<dyn RawStream> = Box::new(tokio::io::join(first.chain(second), tokio::io::sink()));
+        let info = read_info(&mut stream).now_or_never().expect("memory is always ready").ok()?;
+        let mut rest = Vec::new();
+        stream.read_to_end(&mut rest).now_or_never().expect("memory is always ready").unwrap();
+        Some((info, rest))
+    }
+
+    #[test]
+    fn a_mutated_info_ends_with_its_line_and_advertises_no_address_without_tls() {
+        const WORDS: &[&str] = &["nats://", "[", "]", ":", "@", "%", "/", "\",\"", "\\u0000", "99999"];
+        let for_client = r#"{"connect_urls":["192.0.2.1:4222","[2001:db8::1]:4222","b.example:4222"]}"#;
+        let for_leaf = r#"{"nonce":"abc","leafnode_urls":["b.example:7422"]}"#;
+        let seeds = [for_client, for_leaf].map(|json| format!("INFO {json}\r\nPING\r\n").into_bytes());
+        fuzz(seeds.to_vec(), WORDS, 1000, |input| {
+            let read = read_in_parts(input, 0);
+            assert_eq!(read_in_parts(input, input.len() / 2), read);
+            let Some((info, rest)) = read else { return false };
+            assert_eq!(input.splitn(2, |byte| *byte == b'\n').nth(1), Some(&rest[..]));
+            for is_leaf in [false, true] {
+                for (address, name) in advertised(&info, is_leaf, true, "a.example") {
+                    assert!(address.tls_required() && (name == "a.example" || name == address.host()), "{address:?}");
+                }
+            }
+            true
+        });
+    }
 }

@@ -24,6 +24,9 @@ pub mod finding;
 #[path = "../../store/src/fixtures.rs"]
 mod fixtures;
 mod missing;
+#[cfg(test)]
+#[path = "../../../tests/fuzz/mutate.rs"]
+mod mutate;
 pub mod raft;
 mod replica;
 #[cfg(test)]

@@ -114,6 +114,7 @@ pub(crate) fn encode(out: &mut Vec<u8>, role: Role, subject: &[u8], reply: &[&[u
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::mutate::fuzz;
 
     #[test]
     fn a_message_is_complete_at_its_last_byte_and_keeps_its_headers() {
@@ -132,6 +133,45 @@ mod tests {
             ["MSG\r\n", "MSG 0\r\n\r\n", "MSG a x 0\r\n\r\n", "HMSG a 1 2 1\r\nx\r\n", "MSG a 1 99999999999\r\n"]
         {
             assert!(decode(&mut BytesMut::from(input), Role::Client).is_err(), "{input:?}");
+        }
+    }
+
+    /// Decodes an input that arrives in parts of this length, up to the first error.
+    fn decode_in_parts(input: &[u8], part_len: usize, role: Role) -> (Vec<Operation>, Option<&'static str>) {
+        let (mut buffer, mut operations) = (BytesMut::new(), Vec::new());
+        for part in input.chunks(part_len) {
+            buffer.extend_from_slice(part);
+            while let Some(decoded) = decode(&mut buffer, role).transpose() {
+                match decoded {
+                    Ok(operation) => operations.push(operation),
+                    Err(error) => return (operations, Some(error)),
+                }
+            }
+        }
+        (operations, None)
+    }
+
+    #[test]
+    fn mutated_operations_are_read_alike_in_any_parts_and_can_be_forwarded() {
+        const WORDS: &[&str] = &["MSG ", "HMSG ", "LMSG ", "LS+ ", "-ERR", "\r\n", " ", "0", "18446744073709551615"];
+        let for_client = "MSG a 1 r 2\r\nhi\r\nPING\r\nHMSG a 2 12 13\r\nNATS/1.0\r\n\r\nx\r\n-ERR 'no'\r\n";
+        let for_leaf = "LS+ a.*\r\nLMSG a 0\r\n\r\nHMSG a r 12 13\r\nNATS/1.0\r\n\r\nx\r\nLS- a.*\r\nPONG\r\n";
+        for (role, seed) in [(Role::Client, for_client), (Role::Leaf, for_leaf)] {
+            fuzz(vec![seed.as_bytes().to_vec()], WORDS, 1000, |input| {
+                let whole = decode_in_parts(input, usize::MAX, role);
+                for part_len in [1, 7] {
+                    assert_eq!(decode_in_parts(input, part_len, role), whole, "in parts of {part_len}");
+                }
+                let (operations, error) = whole;
+                for operation in operations {
+                    let Operation::Message(got) = operation else { continue };
+                    let mut sent = Vec::new();
+                    encode(&mut sent, Role::Leaf, &got.subject, &[&got.reply[..]], &got.headers, &got.payload);
+                    let expected = vec![Operation::Message(Message { sid: 0, ..got })];
+                    assert_eq!(decode_in_parts(&sent, usize::MAX, Role::Leaf), (expected, None));
+                }
+                error.is_none()
+            });
         }
     }
 }

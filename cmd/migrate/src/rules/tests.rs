@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cmd_base::output::View;
 use jetstream_api::{
     ConsumerConfig, ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamConfig, StreamInfo, StreamSource,
     StreamSourceInfo, StreamState,
@@ -13,6 +14,8 @@ use super::holdings::Holdings;
 use super::plan::Survey;
 use super::state::{Action, Phase, State, Verb};
 use super::stream;
+use crate::mutate::fuzz;
+use crate::report::Status;
 
 fn facts(level: u64) -> Facts {
     let mut facts = Facts::default();
@@ -176,4 +179,27 @@ fn origins_come_before_the_streams_that_depend_on_them() {
     assert_eq!(state.waves(), [vec!["C"], vec!["B"], vec!["A"], vec!["X", "Y"]]);
     let written = serde_json::to_vec(&state).expect("it has only texts and numbers");
     assert_eq!(serde_json::from_slice::<State>(&written).expect("it was just written"), state);
+}
+
+#[test]
+fn a_mutated_state_file_is_rejected_or_can_be_used_and_saved() {
+    let (target, streams) = (facts(5), [info("S", |_| {}), info("T", |it| it.sources = vec![origin("S")])]);
+    let saved = streams.iter().map(|it| (it.config.name.clone(), survey(&target, &streams, &[]).saved(it)));
+    let mut seed = State { id: "id".to_owned(), from: "nats://u:p@a".to_owned(), streams: saved.collect(), ..state() };
+    seed.streams.get_mut("S").unwrap().consumers.insert("C".to_owned(), ConsumerConfig::default());
+    fuzz(vec![serde_json::to_vec(&seed).unwrap()], &[], 200, |input| {
+        let Ok(state) = serde_json::from_slice::<State>(input) else { return false };
+        let mut ordered = state.waves().concat();
+        ordered.sort_unstable();
+        assert!(ordered.into_iter().eq(state.streams.keys().map(String::as_str)), "each stream is in one wave");
+        assert!(!Status::new(&state, false).view().is_empty());
+        for saved in state.streams.values() {
+            let mirror = stream::mirror(&saved.wanted, saved.created_ns, &state.id, &target);
+            assert!(stream::mark(&mirror, &state.id).is_some());
+            assert_eq!(stream::mark(&stream::staged(&saved.wanted, &state.id), &state.id), Some(stream::COPY_MARK));
+        }
+        let written = serde_json::to_string(&state).unwrap();
+        assert_eq!(serde_json::to_string(&serde_json::from_str::<State>(&written).unwrap()).unwrap(), written);
+        true
+    });
 }

@@ -56,3 +56,54 @@ fn apply(store: &mut MemoryConsumerStore, cursor: &mut Cursor<'_>) -> Option<()>
     };
     result.ok().map(drop)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::mutate::fuzz;
+    use crate::raft::tests::{CONSUMER_STATE, SEPARATOR};
+
+    /// Applies entries and snapshots. Returns the state, and whether the store has accepted all of them.
+    fn replay(log: &[u8], ack_policy: AckPolicy) -> (ConsumerState, bool) {
+        let rules = ConsumerStoreConfig { max_deliver: Some(2), ..ConsumerStoreConfig::new(ack_policy) };
+        let (mut store, mut is_accepted) = (MemoryConsumerStore::new(rules), true);
+        for entry in log.split(|byte| *byte == SEPARATOR) {
+            is_accepted &= match ConsumerState::decode(entry) {
+                Ok(snapshot) => store.update(snapshot).is_ok(),
+                Err(_) => apply(&mut store, &mut Cursor::new(entry)).is_some(),
+            };
+        }
+        (store.state().clone(), is_accepted)
+    }
+
+    #[test]
+    fn a_mutated_log_leaves_a_state_that_can_be_written() {
+        let (next, largest) = (9_u64.to_le_bytes(), [0xff_u8, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1]);
+        let after_snapshot = [
+            CONSUMER_STATE.to_vec(),
+            vec![7, 3, 3, 1, 2],
+            vec![7, 4, 2, 2, 4],
+            vec![8, 3, 3],
+            vec![8, 4, 2],
+            [&[10_u8][..], &next].concat(),
+        ];
+        let after_reset = [
+            [&[18_u8][..], &next].concat(),
+            vec![7, 1, 9, 1, 2],
+            [&[7_u8][..], &largest, &largest, &[1, 2]].concat(),
+            vec![8, 1, 9],
+            [&[8_u8][..], &largest, &largest].concat(),
+        ];
+        fuzz(vec![after_snapshot.join(&SEPARATOR), after_reset.join(&SEPARATOR)], &[], 2000, |input| {
+            let replayed = [AckPolicy::Explicit, AckPolicy::All, AckPolicy::None].map(|policy| replay(input, policy));
+            for (state, _) in &replayed {
+                let last_seq = state.delivered.stream_seq;
+                assert!(state.ack_floor.stream_seq <= last_seq && state.pending.keys().all(|seq| *seq <= last_seq));
+                let mut bytes = Vec::new();
+                state.encode_exact(&mut bytes);
+                assert_eq!(ConsumerState::decode_exact(&mut Cursor::new(&bytes)).as_ref(), Ok(state));
+            }
+            replayed[0].1
+        });
+    }
+}

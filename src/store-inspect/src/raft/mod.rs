@@ -9,6 +9,8 @@ mod new_group;
 mod operation;
 mod snapshot;
 mod stream_log;
+#[cfg(test)]
+mod tests;
 mod verify;
 
 use std::ops::ControlFlow;

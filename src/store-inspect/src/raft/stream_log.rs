@@ -416,6 +416,8 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::mutate::fuzz;
+    use crate::raft::tests::{SEPARATOR, s2_block};
 
     /// The operation that proposes a message after `before` others. Its time is its place in the log.
     fn message(before: u64, subject: &str, header: &str) -> Vec<u8> {
@@ -481,5 +483,52 @@ mod tests {
         let (totals, config) = (Totals { msgs: u64::MAX, bytes: u64::MAX, ..Totals::default() }, json!({}));
         let proposed = ProposedMessage::decode(4, &message(0, "k", "")[1..]).unwrap();
         assert_eq!(Replay::new(totals, 0, &config).store(1, &proposed), Ok(()));
+    }
+
+    #[test]
+    fn a_mutated_log_adds_whole_records_in_order() {
+        const WORDS: &[&str] = &["*", ">", ".", "-1", "4611686018427387904", "18446744073709551615"];
+        let (plain, config) = (|before| message(before, "k", ""), json!({"allow_rollup_hdrs": true}));
+        let removals = [
+            plain(1),
+            message(2, "j.a", "Nats-Request-Info: {}"),
+            with_json(6, &json!({"seq": 2})),
+            with_json(5, &json!({"last_seq": 3, "request": {"filter": "k.*", "keep": 1}})),
+            message(3, "k", "Nats-Rollup: sub"),
+            with_json(15, &json!({"First": 5, "Num": 2})),
+            plain(6),
+        ];
+        let after_snapshot = [
+            vec![42, 1, 2, 60, 1, 2, 0, 0],
+            in_batch(16, 1, plain(2)),
+            in_batch(17, 2, plain(3)),
+            message(4, "k", &format!("{EXPECTED_ON_SUBJECT}: 4")),
+            [vec![14], s2_block(&plain(5)[1..])].concat(),
+        ];
+        let transform = SubjectTransform::new("j.*", "k.$1").unwrap();
+        fuzz(vec![removals.join(&SEPARATOR), after_snapshot.join(&SEPARATOR)], WORDS, 2000, |input| {
+            let stored_times = [1, 2].map(Timestamp::from_nanos).into_iter().zip(1..).collect();
+            let mut tail = Tail { stored_seq: 2, stored_times, transform: Some(transform.clone()), ..Tail::default() };
+            for entry in input.split(|byte| *byte == SEPARATOR) {
+                let is_snapshot = matches!(entry.first(), Some(42 | b'{'));
+                tail.handle_entry(if is_snapshot { EntryKind::Snapshot } else { EntryKind::Normal }, entry);
+            }
+            let mut replay = Replay::new(Totals::default(), 2, &config);
+            replay.subjects.insert(b"k".to_vec(), vec![1, 2]);
+            let replayed = tail.operations.iter().try_for_each(|operation| replay.apply(operation, &|_| true));
+            let (mut rest, mut last_seq, mut removed) = (&replay.records[..], 2, BTreeSet::new());
+            while !rest.is_empty() {
+                let (record, len) = Record::frame(rest).expect("the records are whole");
+                if record.kind == RecordKind::Tombstone {
+                    assert!(record.seq <= last_seq && removed.insert(record.seq), "tombstone {}", record.seq);
+                } else {
+                    assert!(record.seq > last_seq, "{} after {last_seq}", record.seq);
+                    last_seq = record.seq;
+                }
+                rest = &rest[len..];
+            }
+            assert_eq!((last_seq, removed.len() as u64), (replay.totals.last_seq, replay.removed.len()));
+            replayed.is_ok() && !tail.is_damaged
+        });
     }
 }

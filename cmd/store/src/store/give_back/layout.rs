@@ -271,6 +271,7 @@ fn members(
 mod tests {
     use super::super::report::Position;
     use super::*;
+    use crate::mutate::fuzz;
 
     /// Three servers with the stream `S`. Each replica is given by the term and index of its log, and its digest.
     fn reports(replicas: [(u64, u64, &str); 3]) -> Vec<Report> {
@@ -324,5 +325,27 @@ mod tests {
         assert!(Layout::choose(&all, &[], version).unwrap_err().contains("being moved"));
         all[0].cluster = 7;
         assert!(Layout::choose(&all, &[], version).unwrap_err().contains("n0 is from another cluster"));
+    }
+
+    #[test]
+    fn a_mutated_report_is_rejected_or_gives_every_server_the_same_layout() {
+        // Of equal positions, the last server's counts as the latest, so its report decides.
+        let all = reports([(1, 1, "x"); 3]);
+        fuzz(vec![serde_json::to_vec(&all[2]).unwrap()], &[], 400, |input| {
+            let Ok(report) = serde_json::from_slice::<Report>(input) else { return false };
+            let mut given = [all[0].clone(), all[1].clone(), report];
+            let chosen = Layout::choose(&given, &[], GoVersion::default());
+            given.reverse();
+            assert_eq!(format!("{:?}", Layout::choose(&given, &[], GoVersion::default())), format!("{chosen:?}"));
+            let Ok(layout) = chosen else { return false };
+            for stream in &layout.streams {
+                assert!(!stream.peers.is_empty() && stream.peers.iter().all(|id| layout.servers.contains_key(id)));
+                let of_consumers = stream.consumers.values().flat_map(|consumer| &consumer.peers);
+                assert!(stream.winners.iter().chain(of_consumers).all(|id| stream.peers.contains(id)));
+                // The assembly adds a field, which would panic on any other value.
+                assert!(stream.record.config.is_object() || stream.record.config.is_null());
+            }
+            true
+        });
     }
 }
