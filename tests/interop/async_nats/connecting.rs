@@ -135,11 +135,12 @@ async fn advertised_addresses(server: &Server) -> Outcome {
 
 async fn how_the_server_lists_a_client(server: &Server) -> Outcome {
     let client = server.connect_with(ConnectOptions::new().name("somebody")).await?;
-    client.publish("two", "12345".into()).await?;
     let _subscriber = client.subscribe("one").await?;
+    client.publish("two", "12345".into()).await?;
+    // This client's flush does not wait for the server, and a request would be counted too.
     client.flush().await?;
     let mut entry = Value::Null;
-    while entry["subscriptions_list"].is_null() {
+    while ["in_msgs", "in_bytes"].iter().any(|key| entry[key].as_u64().unwrap_or(0) == 0) {
         entry = server.monitor("/connz?subs=1")?["connections"][0].clone();
     }
     let counts = ["in_msgs", "in_bytes", "out_msgs", "out_bytes"].map(|key| entry[key].clone());
