@@ -1,4 +1,5 @@
-//! A client that the server disconnects receives everything that was sent before, and the reason.
+//! A client that the server disconnects receives everything that was sent before, and the reason. What a client
+//! sends before it disconnects is delivered.
 
 use std::thread;
 
@@ -51,6 +52,32 @@ fn a_client_that_is_closed_gets_what_was_sent_before() {
         read(others, b"");
         site.server.wait_exit(crate::PATIENCE).expect("it stops");
     }
+}
+
+/// The server is paused, so that it finds a message for each client before that client's last message and its end.
+#[test]
+fn the_last_messages_of_a_client_arrive_although_a_write_to_it_fails() -> support::Result<()> {
+    let site = Site::start("");
+    let mut observer = support::Client::connect(site.server.address(), "")?;
+    observer.set_patience(crate::PATIENCE);
+    let last = observer.subscribe("last")?;
+    let mut clients = Vec::new();
+    for _ in 0..CLIENTS {
+        let mut client = site.server.connect()?;
+        client.send("SUB news 1\r\n")?;
+        client.ping()?;
+        clients.push(client);
+    }
+    observer.flush()?;
+    site.server.signal(Signal::STOP)?;
+    // A large message is written at once.
+    observer.publish("news", "", &[], &[b'.'; 8_000])?;
+    for mut client in clients {
+        client.send("PUB last 0\r\n\r\n")?;
+        client.reset();
+    }
+    site.server.signal(Signal::CONT)?;
+    (0..CLIENTS).try_for_each(|_| observer.next(&last).map(drop))
 }
 
 /// Reads to the end of the connection, and compares that with what was published.

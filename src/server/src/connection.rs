@@ -42,7 +42,7 @@ const STALL_SHORT: Duration = Duration::from_millis(2);
 const STALL_LONG: Duration = Duration::from_millis(5);
 const STALL_MAX: Duration = Duration::from_millis(10);
 
-/// How long the bytes of a rejected client are discarded: after its last ones, and in all.
+/// How long a connection that ends is still read: after its last bytes, and in all.
 const LINGER_PAUSE: Duration = Duration::from_millis(250);
 const LINGER_MAX: Duration = Duration::from_secs(2);
 
@@ -218,10 +218,35 @@ impl Driver {
                 Event::Woken => self.handle_woken(),
                 Event::Deadline => self.handle_deadline(),
             };
+            if ended == Some(ClosedReason::WriteError) {
+                return Box::pin(self.handle_last_input()).await.unwrap_or(ClosedReason::WriteError);
+            }
             if let Some(reason) = ended {
                 return reason;
             }
         }
+    }
+
+    /// Handles what the peer had sent when a write to it failed; returns the session's own reason to end, if it has one.
+    ///
+    /// A peer that sends its last messages and closes at once makes the next write fail, and that can be noticed before the
+    /// messages are read. The socket still holds them, and reports its end after them.
+    async fn handle_last_input(&mut self) -> Option<ClosedReason> {
+        let until = Instant::now() + LINGER_MAX;
+        while self.session.takes_bytes() && Instant::now() < until {
+            let count = if self.has_frames_left() {
+                None
+            } else {
+                let read = tokio::time::timeout(LINGER_PAUSE, poll_fn(|context| self.poll_read(context))).await;
+                let Ok(Ok(count @ 1..)) = read else { break };
+                Some(count)
+            };
+            let ended = self.handle_input(count).await;
+            if let Some(reason) = self.handle_outputs().await.or(ended) {
+                return Some(reason);
+            }
+        }
+        None
     }
 
     /// Waits for whatever comes first. What was read is in the scratch buffer from [`READ_START`] on.
