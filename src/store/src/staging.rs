@@ -49,7 +49,7 @@ pub struct Fetch {
 pub struct Base {
     /// The records up to the first damage.
     pub bytes: Vec<u8>,
-    /// The file that consists of exactly these records and can stay, if there is one.
+    /// The file that consists of exactly these records and is as the snapshot describes it, so that it can stay.
     pub(crate) whole: Option<Origin>,
 }
 
@@ -144,7 +144,9 @@ impl Fetch {
     pub fn find_base(&self, number: u64, copy: Option<Vec<u8>>) -> Base {
         let hasher = Hasher::for_block(&self.access.stream, number);
         match &self.access.place {
-            Place::Files(files) => self.access.permit.run(|| Ok(files.find_base(number))).unwrap_or_default(),
+            Place::Files(files) => {
+                self.access.permit.run(|| Ok(files.find_base(number, &self.snapshot))).unwrap_or_default()
+            }
             Place::Memory(blocks) => {
                 let staged = blocks.lock().get(&number).map(|content| content.bytes().to_vec());
                 Base { bytes: Content::summed(&staged.or(copy).unwrap_or_default(), &hasher), whole: None }
@@ -158,7 +160,12 @@ impl Fetch {
     /// [`crate::Error::Format`] if it is not as the snapshot describes it; the disk fails or is full; the access has ended.
     pub fn put_block(&self, number: u64, base: Base, kept: usize, mut rest: Vec<u8>) -> Result<()> {
         let Base { mut bytes, whole } = base;
-        let whole = whole.filter(|_| kept == bytes.len() && rest.is_empty());
+        if let (Place::Files(files), Some(origin)) = (&self.access.place, whole)
+            && kept == bytes.len()
+            && rest.is_empty()
+        {
+            return self.access.permit.run(|| if origin == Origin::Store { files.keep_stored(number) } else { Ok(()) });
+        }
         bytes.truncate(kept);
         if bytes.is_empty() {
             bytes = rest;
@@ -168,11 +175,9 @@ impl Fetch {
         let parsed = Parsed::from_bytes(bytes, &Hasher::for_block(&self.access.stream, number));
         verify_block(&self.snapshot, number, &parsed, matches!(self.access.place, Place::Files(_)))?;
         let is_compressed = self.is_compressed && number != self.snapshot.index.last_block;
-        self.access.permit.run(|| match (&self.access.place, whole) {
-            (Place::Files(_), Some(Origin::Staging)) => Ok(()),
-            (Place::Files(files), Some(Origin::Store)) => files.keep_stored(number),
-            (Place::Files(files), None) => files.put_block(number, parsed.content.into_bytes(), is_compressed),
-            (Place::Memory(blocks), _) => {
+        self.access.permit.run(|| match &self.access.place {
+            Place::Files(files) => files.put_block(number, parsed.content.into_bytes(), is_compressed),
+            Place::Memory(blocks) => {
                 blocks.lock().insert(number, Content::unsummed(parsed.content.bytes()));
                 Ok(())
             }

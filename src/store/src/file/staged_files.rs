@@ -14,7 +14,7 @@ use super::StoreLocation;
 use super::backing::{FileBacking, INDEX};
 use super::open::stream_key;
 use super::snapshot::dir_of;
-use crate::blocks::{Backing, Parsed};
+use crate::blocks::{Backing, Parsed, verify_block};
 use crate::error::{Error, Result};
 use crate::meta_pair::create_dir_durably;
 use crate::snapshot_write::SNAPSHOT;
@@ -81,14 +81,15 @@ impl StagedFiles {
         Ok(self.disk().remove_tree(&self.dir())?)
     }
 
-    pub(crate) fn find_base(&self, number: u64) -> Base {
+    pub(crate) fn find_base(&self, number: u64, snapshot: &StoreSnapshot) -> Base {
         let (staged, stored) = (self.staged(), self.stored());
         let (backing, origin) = match self.disk().exists(&staged.block_path(number)) {
             Ok(false) => (&stored, Origin::Store),
             Ok(true) | Err(_) => (&staged, Origin::Staging),
         };
-        // The store may still append to its last block, so that one is copied.
+        // The store may still append to its last block, so that one is copied. A listing for each block would take quadratic time.
         let is_final = origin == Origin::Staging
+            || number.checked_add(1).is_some_and(|next| self.disk().exists(&stored.block_path(next)).unwrap_or(false))
             || stored.list_blocks().is_ok_and(|numbers| numbers.last().is_some_and(|last| number < *last));
         let Ok(file) = backing.read_block_in_pieces(number, PIECE_LEN) else { return Base::default() };
         let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.stream, number));
@@ -97,9 +98,10 @@ impl StagedFiles {
             let _ = stored.keep_damaged(number, &format!("{{\"block\":{number},\"lost_in_stream\":[]}}\n"));
         }
         let good = parsed.damage.first().map(|damage| damage.offset);
+        let can_stay = is_final && !file.is_damaged && verify_block(snapshot, number, &parsed, true).is_ok();
         let mut bytes = parsed.content.into_bytes();
         bytes.truncate(good.unwrap_or(usize::MAX));
-        Base { bytes, whole: (is_final && good.is_none() && !file.is_damaged).then_some(origin) }
+        Base { bytes, whole: can_stay.then_some(origin) }
     }
 
     /// Lets the store's own block stay. The store may not have synced it.
