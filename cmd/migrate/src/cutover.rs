@@ -10,7 +10,9 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use jetstream_api::headers::EXPECTED_LAST_SEQUENCE;
 use jetstream_api::request::ConsumerAction;
-use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, ErrorCode, PubAckResponse, StreamInfo};
+use jetstream_api::{
+    ConsumerConfig, ConsumerInfo, DeliverPolicy, ErrorCode, PubAckResponse, RetentionPolicy, StreamInfo,
+};
 use tokio::time::{Instant, sleep};
 
 use crate::backup::Backups;
@@ -70,8 +72,8 @@ impl Cutover<'_> {
             .await
         })
         .await?;
-        each(followed(), async |saved| persist(async || self.follower.trim_now(&saved.config.name).await).await)
-            .await?;
+        let trim = async |saved: &SavedStream| persist(async || self.follower.trim_now(&saved.config.name).await).await;
+        each(followed(), trim).await?;
         self.begin("Pausing the consumers of the source");
         let deadline = Instant::now() + ACK_WAIT;
         each(self.state.streams.values(), async |saved| self.hold_consumers(saved, false).await).await?;
@@ -82,6 +84,8 @@ impl Cutover<'_> {
             wait_for_consumers(source, saved, deadline, is_busy).await
         })
         .await?;
+        // Acknowledgements have removed more messages since then, and each may take a request.
+        each(followed().filter(|saved| saved.config.retention != RetentionPolicy::Limits), trim).await?;
         // The fence is made from the saved configurations, and must not undo a change.
         self.check_source(|saved, info| saved.is_unchanged(info)).await
     }
@@ -188,16 +192,20 @@ impl Cutover<'_> {
             let seq = consumer::resume_seq(info, last_seq);
             let has_backlog =
                 config.deliver_policy == DeliverPolicy::New && has_match(target, name, &config, seq).await?;
-            match consumer::placing(&saved.config, config, info, (seq, has_backlog), &target.facts) {
+            match consumer::placing(&saved.config, config.clone(), info, (seq, has_backlog), &target.facts) {
                 Placing::Done => Ok(()),
                 Placing::Create(config) => create(target, name, &config).await,
-                Placing::Reset(seq) => {
-                    persist(async || match target.jetstream.reset_consumer(name, &info.name, seq).await {
-                        // The position is before the consumer's start time, where it already is.
-                        Err(client::Error::Api { error }) if error.is(ErrorCode::ConsumerInvalidReset) => Ok(()),
-                        outcome => outcome.map(drop),
-                    })
-                    .await
+                // After a refusal, the position is before the consumer's start time, where it already is.
+                Placing::Reset(seq) => reset(target, name, &info.name, seq).await.map(drop),
+                Placing::Rewind(fixed) => {
+                    create(target, name, &config).await?;
+                    if reset(target, name, &info.name, fixed.opt_start_seq).await? {
+                        return Ok(());
+                    }
+                    self.invocation
+                        .remark(&format!("Consumer {name} > {} gets the policy by_start_sequence", info.name));
+                    persist(async || unless_gone(target.jetstream.delete_consumer(name, &info.name).await)).await?;
+                    create(target, name, &fixed).await
                 }
             }
         };
@@ -250,6 +258,15 @@ async fn create(target: &Side, stream: &str, config: &ConsumerConfig) -> Result<
     persist(async || target.jetstream.create_consumer(stream, config, ConsumerAction::CreateOrUpdate).await)
         .await
         .map(drop)
+}
+
+/// Returns whether the consumer's deliver policy has allowed the reset.
+async fn reset(target: &Side, stream: &str, consumer: &str, seq: u64) -> Result<bool, CommandError> {
+    persist(async || match target.jetstream.reset_consumer(stream, consumer, seq).await {
+        Err(client::Error::Api { error }) if error.is(ErrorCode::ConsumerInvalidReset) => Ok(false),
+        outcome => outcome.map(|_| true),
+    })
+    .await
 }
 
 /// Whether a stream has a message for a consumer from `seq` on. The consumer's own count may come from a replica that lags.

@@ -12,11 +12,12 @@ use cmd_base::quantity::counted;
 use jetstream_api::request::{MsgGetRequest, PurgeRequest};
 use jetstream_api::{RetentionPolicy, StreamInfo, StreamState, headers};
 use protocol::HeaderBlock;
+use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::relay::feed::Feeds;
 use crate::relay::reader::next_from;
-use crate::rules::holdings::{Holdings, gaps, look_equal};
+use crate::rules::holdings::{Holdings, gaps, look_equal, surplus_below};
 use crate::rules::plan::Survey;
 use crate::rules::state::{SavedStream, State};
 use crate::rules::stream::{self, Method, PLACEHOLDER_SUBJECT};
@@ -48,6 +49,9 @@ pub(crate) struct Follower<'a> {
     ahead: RefCell<BTreeSet<String>>,
     /// What was printed, so that it is printed once.
     told: RefCell<BTreeSet<String>>,
+    /// Held while long lists of deleted sequences are read. Several at once would take hundreds of megabytes, and the server
+    /// would close the connection as a slow consumer.
+    listing: Mutex<()>,
 }
 
 /// How far one mirror is.
@@ -69,8 +73,8 @@ impl<'a> Follower<'a> {
     pub(crate) async fn open(source: &'a Side, target: &'a Side, state: &State) -> Result<Self, CommandError> {
         let feeds = Feeds::open(source, target, &state.leaf, &state.id).await?;
         let (id, earlier) = (state.id.clone(), state.replaced.clone());
-        let (trim_due, ahead, told) = Default::default();
-        Ok(Self { source, target, feeds, id, earlier, trim_due, ahead, told })
+        let (trim_due, ahead, told, listing) = Default::default();
+        Ok(Self { source, target, feeds, id, earlier, trim_due, ahead, told, listing })
     }
 
     /// Returns when all mirrors are connected and current.
@@ -232,9 +236,13 @@ impl<'a> Follower<'a> {
     /// with, unless the mirror was ahead.
     async fn trim(&self, mirror: &StreamInfo, info: &StreamInfo) -> Result<Option<(u64, u64)>, CommandError> {
         let (name, target) = (&info.config.name, &self.target.jetstream);
+        // Limits remove the oldest messages, also behind the fence. That must not need the lists, which grow with the stream.
+        let purged = if self.purge(mirror, info).await? { Some(target.stream(name).await?) } else { None };
+        let mirror = purged.as_ref().unwrap_or(mirror);
         if look_equal(&mirror.state, &info.state) && !(1..=GAPS_COMPARED_MAX).contains(&gaps(&info.state)) {
             return Ok(Some((info.state.last_seq, info.state.messages)));
         }
+        let _listing = if gaps(&info.state) > GAPS_COMPARED_MAX { Some(self.listing.lock().await) } else { None };
         let held = holdings(self.target, mirror).await?;
         let kept = holdings(self.source, info).await?;
         let Some(difference) = held.difference(&kept) else { return Ok(None) };
@@ -257,6 +265,13 @@ impl<'a> Follower<'a> {
         };
         for_all(difference.surplus.into_iter().flatten(), delete).await?;
         Ok(Some((kept.last_seq, kept.count())))
+    }
+
+    /// Purges what a mirror has before the first message of its source. Returns whether it had anything there.
+    async fn purge(&self, mirror: &StreamInfo, info: &StreamInfo) -> Result<bool, CommandError> {
+        let Some(seq) = surplus_below(&mirror.state, &info.state) else { return Ok(false) };
+        self.target.jetstream.purge_stream(&info.config.name, &PurgeRequest { seq, ..PurgeRequest::default() }).await?;
+        Ok(true)
     }
 
     /// Checks that the mirror's last message, and any placeholder, is not another message than the source has there.
@@ -284,6 +299,8 @@ impl<'a> Follower<'a> {
                 return Err(failed("it was created again during the cutover"));
             }
             while mirror.state.last_seq < info.state.last_seq {
+                // A mirror with `max_bytes` may need the room.
+                self.purge(&mirror, &info).await?;
                 feed.reach(&info);
                 sleep(POLL_INTERVAL).await;
                 mirror = target.stream(name).await?;

@@ -1,31 +1,47 @@
-//! `nats-rs migrate` between real servers under load. The script has the clients and the checks.
+//! `nats-rs migrate` between real servers under load. The scripts have the clients and the checks.
 
 use std::process::Command;
 
-fn migrate_and_return(arguments: &[&str]) {
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/migration/there_and_back.py");
+const DIRECTIONS: [(&str, &str); 4] = [("go", "ours"), ("ours", "go"), ("ours", "ours"), ("go", "go")];
+
+/// Whether all variants run, and not only a sample.
+fn is_full_run() -> bool {
+    std::env::var_os("MIGRATION_RUNS").is_some()
+}
+
+fn run_script(name: &str, arguments: &str) {
+    let script = format!("{}/tests/migration/{name}.py", env!("CARGO_MANIFEST_DIR"));
     let mut command = Command::new(crate::run::python());
-    let output = command.args([script, env!("CARGO_BIN_EXE_nats-rs")]).args(arguments).output().expect("Python");
+    command.args(["-B", &script, env!("CARGO_BIN_EXE_nats-rs")]).args(arguments.split(' '));
+    let output = command.output().expect("Python");
     let (printed, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{arguments:?}\n{printed}\n{errors}");
-    eprintln!("{arguments:?}: {}", printed.lines().last().unwrap_or_default());
+    assert!(output.status.success(), "{name} {arguments}\n{printed}\n{errors}");
+    eprintln!("{name} {arguments}: {}", printed.lines().last().unwrap_or_default());
 }
 
 #[test]
-fn an_account_moves_from_the_reference_server_and_back() {
-    migrate_and_return(&["go", "ours", "commit"]);
+fn an_account_moves_and_returns() {
+    let run = |arguments: &str| run_script("there_and_back", arguments);
+    run("go ours commit operator");
+    if is_full_run() {
+        for (source, target) in DIRECTIONS {
+            run(&format!("{source} {target} kills mqtt"));
+            run(&format!("{source}*3 {target}*3 kills leaders mqtt"));
+        }
+        for sides in ["2.12.8 ours", "2.10.26 ours", "go*3 ours", "go ours*3", "go*3 ours*3 operator"] {
+            run(&format!("{sides} commit"));
+        }
+    }
 }
 
 #[test]
-fn an_account_moves_between_all_kinds_of_servers() {
-    if std::env::var_os("MIGRATION_RUNS").is_none() {
-        return;
+fn accounts_that_share_a_stream_move_one_after_the_other() {
+    for (source, target) in &DIRECTIONS[..if is_full_run() { DIRECTIONS.len() } else { 1 }] {
+        run_script("shared_streams", &format!("{source} {target}"));
     }
-    for (source, target) in [("go", "ours"), ("ours", "go"), ("ours", "ours"), ("go", "go")] {
-        migrate_and_return(&[source, target, "kills", "mqtt"]);
-        migrate_and_return(&[&format!("{source}*3"), &format!("{target}*3"), "kills", "leaders", "mqtt"]);
-    }
-    for (source, target) in [("2.12.8", "ours"), ("2.10.26", "ours"), ("go*3", "ours"), ("go", "ours*3")] {
-        migrate_and_return(&[source, target, "commit"]);
-    }
+}
+
+#[test]
+fn the_bench_finds_every_acknowledged_message() {
+    run_script("bench", "cutover --gigabytes 0.001 --keys 200 --streams 4 --accounts 2 --rate 100");
 }

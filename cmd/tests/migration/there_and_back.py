@@ -6,7 +6,8 @@ SOURCE and TARGET are `ours`, `go` or a release such as `2.12.8`, with `*3` for 
 
     kills     kill the command after each of its steps, and run it again
     commit    kill only the cutover, before and after its commit
-    leaders   kill a leader of each cluster during the copy
+    leaders   kill a leader of each cluster during the copy; with `kills`, also behind the fence and after the commit
+    operator  use operator mode, TLS, and an account with limits; not with `mqtt`
     mqtt      move an MQTT session too
 """
 
@@ -15,131 +16,14 @@ import base64
 import collections
 import itertools
 import json
-import os
-import socket
-import subprocess
 import sys
-import tempfile
-import time
 
-import nats
+from sides import PATIENCE, SECOND, Operator, Passwords, Side, Tool, run, until
 
-PATIENCE = 120
-SECOND = 1_000_000_000
 STEPS = ["Waiting until", "Creating the consumers", "Pausing the consumers", "Fencing", "Reading the final", "Comparing",
          "Checking the fence", "Committed", "Forwarding"]
-PROGRAM, SOURCE, TARGET, *OPTIONS = sys.argv[1:]
-reserved, processes = [], []
-
-
-def reserve_port():
-    """A bound socket that does not listen keeps other tests off the port, and lets the server have it."""
-    holder = socket.socket()
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    holder.bind(("127.0.0.1", 0))
-    reserved.append(holder)
-    return holder.getsockname()[1]
-
-
-async def until(what, condition):
-    deadline = time.monotonic() + PATIENCE
-    while not (found := await condition()):
-        assert time.monotonic() < deadline, f"gave up waiting for {what}"
-        await asyncio.sleep(0.05)
-    return found
-
-
-class Side:
-    """A server or a cluster, with a client."""
-
-    def __init__(self, description, name, folder):
-        kind, _, size = description.partition("*")
-        releases = os.environ.get("NATS_SERVER_RELEASES", os.path.join(sys.prefix, "releases"))
-        programs = {"ours": [os.environ.get("NATS_RS_BIN", PROGRAM), "serve"],
-                    "go": [os.environ.get("NATS_SERVER", os.path.join(sys.prefix, "bin", "nats-server"))]}
-        self.program = programs.get(kind, [os.path.join(releases, kind, "bin", "nats-server")])
-        self.release = (2, 15) if kind in programs else tuple(map(int, kind.split(".")[:2]))
-        self.name, self.size, self.folder, self.servers = name, int(size or 1), folder, {}
-        self.ports = [{use: reserve_port() for use in ("client", "leaf", "route", "mqtt")} for _ in range(self.size)]
-        self.url, self.leaf, self.system = self.urls("a:a@", "client"), self.urls("", "leaf"), self.urls("s:s@", "client")
-        for index in range(self.size):
-            self.start(index)
-
-    def urls(self, login, use):
-        return ",".join(f"nats://{login}127.0.0.1:{ports[use]}" for ports in self.ports)
-
-    def start(self, index):
-        ports, path = self.ports[index], os.path.join(self.folder, f"{self.name}{index}")
-        text = f"""server_name: {self.name}{index}
-            listen: "127.0.0.1:{ports["client"]}"
-            leafnodes {{ listen: "127.0.0.1:{ports["leaf"]}" }}
-            mqtt {{ listen: "127.0.0.1:{ports["mqtt"]}" }}
-            jetstream {{ store_dir: "{path}" }}
-            accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}, S {{ users: [{{user: s, password: s}}] }} }}
-            system_account: S
-            """
-        if self.size > 1:
-            routes = json.dumps(self.urls("", "route").split(","))
-            text += f'cluster {{ name: {self.name}, listen: "127.0.0.1:{ports["route"]}", routes: {routes} }}\n'
-        with open(f"{path}.conf", "w") as config, open(f"{path}.log", "a") as log:
-            config.write(text)
-            config.flush()
-            self.servers[index] = subprocess.Popen([*self.program, "-c", config.name], stdout=log, stderr=log)
-        processes.append(self.servers[index])
-
-    async def connect(self):
-        async def ignore(_):
-            pass
-
-        self.client = await nats.connect(self.url.split(","), error_cb=ignore, max_reconnect_attempts=-1,
-                                         reconnect_time_wait=0.05, connect_timeout=PATIENCE)
-        await self.api("STREAM.NAMES")
-
-    async def request(self, subject, payload=b"", headers=None):
-        """Repeats a request while a cluster has no leader for it."""
-        async def attempt():
-            try:
-                wait = PATIENCE if self.size == 1 else 5
-                response = json.loads((await self.client.request(subject, payload, wait, headers=headers)).data)
-            except (nats.errors.NoRespondersError, nats.errors.TimeoutError):
-                return None
-            return None if response.get("error", {}).get("err_code") in (10005, 10008, 10118) else response
-
-        return await until(f"a response to {subject} from {self.name}", attempt)
-
-    async def api(self, path, body=None, may_fail=False):
-        response = await self.request(f"$JS.API.{path}", json.dumps(body).encode() if body else b"")
-        assert may_fail or "error" not in response, (self.name, path, response)
-        return response
-
-    async def listed(self, path, key):
-        """A list that lacks nothing because of an election."""
-        async def attempt():
-            response = await self.api(path)
-            return not response.get("missing") and response
-
-        return (await until(f"a complete response to {path}", attempt))[key]
-
-    async def state(self, stream):
-        return (await self.api(f"STREAM.INFO.{stream}"))["state"]
-
-    async def messages(self, stream):
-        state = await self.state(stream)
-        seqs, found = range(max(state["first_seq"], 1), state["last_seq"] + 1), {}
-        for start in range(0, len(seqs), 200):
-            gets = [self.api(f"STREAM.MSG.GET.{stream}", {"seq": seq}, True) for seq in seqs[start:start + 200]]
-            found.update({got["message"]["seq"]: got["message"] for got in await asyncio.gather(*gets) if "message" in got})
-        return found
-
-    async def kill_leader(self, stream):
-        if self.size > 1:
-            async def leader():
-                return (await self.api(f"STREAM.INFO.{stream}"))["cluster"].get("leader")
-
-            index = int((await until("a leader", leader))[-1])
-            self.servers[index].kill()
-            self.servers[index].wait()
-            self.start(index)
+SOURCE, TARGET, *OPTIONS = sys.argv[2:]
+LIMIT = {"max_bytes": 30_000_000} if "operator" in OPTIONS else {}
 
 
 def data(message):
@@ -176,7 +60,7 @@ class Load:
                 payload, headers = (b"", {"Nats-Incr": "+1"}) if subject == "count" else (str(number).encode(), None)
                 await side.client.publish(subject.replace("*", str(number % 7)), payload, f"{inbox}.{number}", headers)
                 self.sent[subject] += 1
-            await asyncio.sleep(0.02)
+            await asyncio.sleep(0.02 if "kills" in OPTIONS else 0.08)
 
     async def work(self, side, stream, consumer):
         async def process(message):
@@ -223,6 +107,8 @@ class Load:
                 return (await side.state(stream))["messages"] == ((await side.state(origin))["messages"] if origin else 0)
 
             await until(f"the number of messages in {stream}", is_level)
+        waiting = (await side.api("CONSUMER.INFO.ORDERS.absent"))["num_pending"]
+        assert waiting == (await side.state("ORDERS"))["messages"] - 1, f"{waiting} messages wait for the absent worker"
         if "count" in self.subjects:
             last = (await side.api("STREAM.MSG.GET.COUNT", {"last_by_subj": "count"}))["message"]
             assert json.loads(data(last))["val"] == str(last["seq"]) and last["seq"] >= max(self.acked["COUNT"]), last
@@ -237,11 +123,15 @@ async def populate(side, release):
                  "allow_direct": True, "discard": "new"},
         "JOBS": {"subjects": ["jobs"], "retention": "workqueue"},
         "EVENTS": {"subjects": ["events"], "retention": "interest"},
+        "FULL": {"subjects": ["full"], "max_bytes": 300},
+        "AGING": {"subjects": ["aging"], "max_age": SECOND},
         "MIRROR": {"mirror": {"name": "ORDERS"}},
         "ALL": {"sources": [{"name": "ORDERS"}]},
     }
     quiet = {
         "GAPS": {"subjects": ["gaps"], "duplicate_window": 3600 * SECOND, "max_msg_size": 30_000},
+        "SHAPED": {"subjects": ["shaped"], "subject_transform": {"src": ">", "dest": "in.>"}, "compression": "s2",
+                   "republish": {"src": ">", "dest": "out.>"}, "deny_purge": True, "max_msgs": 5},
         "SEALED": {"subjects": ["sealed"]},
         "EMPTY": {"subjects": ["empty"], "first_seq": 1000},
         "NEVER": {"subjects": ["never"], "no_ack": True},
@@ -249,25 +139,33 @@ async def populate(side, release):
     if release >= (2, 12):
         busy["COUNT"] = {"subjects": ["count"], "allow_msg_counter": True, "max_msgs_per_subject": 1}
         quiet["MEMORY"] = {"subjects": ["memory"], "storage": "memory", "allow_msg_ttl": True, "allow_atomic": True}
+    if release >= (2, 15):
+        busy["TIMER"] = {"subjects": ["timer", "tick"], "allow_msg_schedules": True, "allow_msg_ttl": True}
     for name, config in (busy | quiet).items():
-        await side.api(f"STREAM.CREATE.{name}", {"name": name, "num_replicas": side.size, **config})
-    for subject in ["gaps", "sealed"] + ["memory"] * ("MEMORY" in quiet):
+        await side.api(f"STREAM.CREATE.{name}", {"name": name, "num_replicas": side.size, **LIMIT, **config})
+    for subject in ["gaps", "sealed", "shaped"] + ["memory"] * ("MEMORY" in quiet):
         for number in range(9):
             await side.request(subject, b"x" * number * 999, {"Z": "1", "Nats-Msg-Id": f"id{number}", "A": "2"})
     await side.request("orders.0", b"old", {"Nats-Msg-Id": "old"})
+    if "TIMER" in busy:
+        schedule = {"Nats-Schedule": "@every 3s", "Nats-Schedule-Target": "tick", "Nats-Schedule-TTL": "4s"}
+        assert "error" not in await side.request("timer", b"", schedule)
     for seq in (1, 4, 5, 9):
         await side.api("STREAM.MSG.DELETE.GAPS", {"seq": seq})
-    await side.api("STREAM.UPDATE.SEALED", {"name": "SEALED", "num_replicas": side.size, "sealed": True, **quiet["SEALED"]})
+    await side.api("STREAM.UPDATE.SEALED", {"name": "SEALED", "num_replicas": side.size, "sealed": True, **LIMIT, **quiet["SEALED"]})
     consumers = {
         ("ORDERS", "all"): {}, ("ORDERS", "new"): {"deliver_policy": "new"}, ("ORDERS", "last"): {"deliver_policy": "last"},
         ("ORDERS", "time"): {"deliver_policy": "by_start_time", "opt_start_time": "2020-01-01T00:00:00Z"},
+        ("ORDERS", "sequence"): {"deliver_policy": "by_start_sequence", "opt_start_seq": 2},
+        ("ORDERS", "each"): {"deliver_policy": "last_per_subject", "filter_subject": "orders.*"},
         ("JOBS", "worker"): {}, ("EVENTS", "listener"): {},
     }
     paused = {("GAPS", "paused"): {"pause_until": "2100-01-01T00:00:00Z"}} if release >= (2, 11) else {}
-    for (stream, name), config in (consumers | paused | {("GAPS", "idle"): {}}).items():
+    idle = {("GAPS", "idle"): {}, ("ORDERS", "absent"): {"deliver_policy": "new"}}
+    for (stream, name), config in (consumers | paused | idle).items():
         config = {"durable_name": name, "ack_policy": "explicit", "ack_wait": 3 * SECOND, **config}
         await side.api(f"CONSUMER.CREATE.{stream}.{name}", {"stream_name": stream, "config": config})
-    subjects = ["orders.*", "$KV.B.*", "jobs", "events"] + ["count"] * ("COUNT" in busy)
+    subjects = ["orders.*", "$KV.B.*", "jobs", "events", "full", "aging"] + ["count"] * ("COUNT" in busy)
     return Load(subjects, list(consumers)), list(quiet)
 
 
@@ -288,6 +186,13 @@ async def compare(side, quiet, before):
     after = await picture(side, quiet)
     for key in before.keys() | after.keys():
         assert before.get(key) == after.get(key), (key, before.get(key), after.get(key))
+    if "the configuration of TIMER" in after:
+        seq = (await side.state("TIMER"))["last_seq"]
+
+        async def has_ticked():
+            return (await side.state("TIMER"))["last_seq"] > seq
+
+        await until("the next message of the schedule", has_ticked)
 
 
 async def mqtt(side, name, packet, wanted):
@@ -297,7 +202,7 @@ async def mqtt(side, name, packet, wanted):
 
     async def attempt():
         reader, writer = await asyncio.open_connection("127.0.0.1", side.ports[0]["mqtt"])
-        login = text(b"MQTT") + b"\x04\xc0\x00\x00" + text(name) + text(b"a") + text(b"a")
+        login = text(b"MQTT") + b"\x04\xc0\x00\x00" + text(name) + text(b"A") + text(b"A")
         writer.write(bytes([0x10, len(login)]) + login)
         received = await reader.read(4)
         if received[3:] == b"\x00":
@@ -310,45 +215,22 @@ async def mqtt(side, name, packet, wanted):
     await until(f"{wanted} from MQTT", attempt)
 
 
-class Tool:
-    """Runs the commands of one migration."""
-
-    def __init__(self, folder):
-        self.flags = ["--state", os.path.join(folder, "migration"), "--yes", "--timeout", "20s", "--no-context"]
-
-    async def spawn(self, *words):
-        process = await asyncio.create_subprocess_exec(PROGRAM, "migrate", *words, *self.flags, stdout=subprocess.PIPE,
-                                                       stderr=subprocess.STDOUT)
-        processes.append(process)
-        return process
-
-    async def run(self, *words, status=0):
-        process = await self.spawn(*words)
-        output = (await asyncio.wait_for(process.communicate(), PATIENCE))[0].decode()
-        assert process.returncode == status, (words, process.returncode, output)
-        return output
-
-    async def run_until(self, lines, *words):
-        """Returns the process when it has printed one of the lines."""
-        process = await self.spawn(*words)
-        while line := (await asyncio.wait_for(process.stdout.readline(), PATIENCE)).decode():
-            print(f"{time.strftime('%T')} {words[0]}: {line}", end="", flush=True)
-            if line.startswith(lines):
-                return process
-        raise AssertionError(f"{words} ended with the status {await process.wait()}")
-
-    async def move(self, *words):
-        is_sampled = "commit" in OPTIONS and words[0] == "cutover"
-        steps = STEPS if "kills" in OPTIONS else ["Comparing", "Committed"] if is_sampled else []
-        for step in steps:
-            process = await self.run_until((step, "Forwarding"), *words, "--max-pause", f"{PATIENCE}s")
-            process.kill()
-            await process.wait()
-        return await self.run_until("Forwarding", *words, "--max-pause", f"{PATIENCE}s")
+async def move(tool, sides, *words):
+    """Runs a cutover or a rollback amid the chosen kills. Returns the process that forwards."""
+    words = (*words, "--max-pause", f"{PATIENCE}s")
+    is_sampled = "commit" in OPTIONS and words[0] == "cutover"
+    for step in STEPS if "kills" in OPTIONS else ["Comparing", "Committed"] if is_sampled else []:
+        process = await tool.run_until((step, "Forwarding"), *words)
+        process.kill()
+        await process.wait()
+        if "leaders" in OPTIONS and step in ("Reading the final", "Committed"):
+            await asyncio.gather(*(side.kill_leader("ORDERS") for side in sides))
+    return await tool.run_until("Forwarding", *words)
 
 
 async def main(folder):
-    old, new, tool = Side(SOURCE, "old", folder), Side(TARGET, "new", folder), Tool(folder)
+    access = Operator(folder) if "operator" in OPTIONS else Passwords(A="")
+    old, new, tool = Side(SOURCE, "old", folder, access), Side(TARGET, "new", folder, access), Tool(folder, flags=access.flags)
     await asyncio.gather(old.connect(), new.connect())
     load, quiet = await populate(old, min(old.release, new.release))
     if "mqtt" in OPTIONS:
@@ -376,25 +258,27 @@ async def main(folder):
         await load.wait_for_acks(old)
     await old.api("STREAM.MSG.DELETE.GAPS", {"seq": 7})
     await old.api("STREAM.DELETE.NEVER")
-    await old.api("STREAM.CREATE.NEVER", {"name": "NEVER", "subjects": ["never.again"], "no_ack": True})
+    await old.api("STREAM.CREATE.NEVER", {"name": "NEVER", "subjects": ["never.again"], "no_ack": True, **LIMIT})
     before = await picture(old, quiet)
     assert not load.acks_by_side["new"], "the target acknowledged before the cutover"
 
-    forwarding = await tool.move("cutover")
+    forwarding = await move(tool, (old, new), "cutover")
     assert await following.wait() == 0
     await load.wait_for_acks(old, new)
     await compare(new, quiet, before)
     if TARGET.startswith("ours") or TARGET == "go":
         assert (await new.request("gaps", b"", {"Nats-Msg-Id": "id2"})).get("duplicate"), "the ID was forgotten"
+    for consumer, policy in (("absent", "new"), ("last", "last")) if TARGET.startswith("ours") else ():
+        assert (await new.api(f"CONSUMER.INFO.ORDERS.{consumer}"))["config"]["deliver_policy"] == policy, consumer
     if "mqtt" in OPTIONS:
         await mqtt(new, b"device", b"", b"queued")
-    await new.api("STREAM.CREATE.LATER", {"name": "LATER", "subjects": ["later"]})
+    await new.api("STREAM.CREATE.LATER", {"name": "LATER", "subjects": ["later"], **LIMIT})
     await new.request("later", b"created after the cutover", {"Nats-Msg-Id": "later"})
     await new.api("STREAM.MSG.DELETE.GAPS", {"seq": 6})
     quiet.append("LATER")
     before = await picture(new, quiet)
 
-    returning = await tool.move("rollback", "--leaf", old.leaf)
+    returning = await move(tool, (old, new), "rollback", "--leaf", old.leaf)
     assert await forwarding.wait() == 0
     await load.wait_for_acks(old, new)
     await compare(old, quiet, before)
@@ -409,21 +293,4 @@ async def main(folder):
         worker.cancel()
 
 
-async def run():
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        try:
-            await main(folder)
-        except BaseException:
-            for name in sorted(name for name in os.listdir(folder) if name.endswith(".log")):
-                with open(os.path.join(folder, name)) as log:
-                    print(f"--- {name}\n{''.join(log.readlines()[-8:])}", end="")
-            raise
-        finally:
-            for process in processes:
-                if process.returncode is None:
-                    process.kill()
-            for process in processes:
-                await process.wait() if isinstance(process, asyncio.subprocess.Process) else process.wait()
-
-
-asyncio.run(run())
+asyncio.run(run(main))

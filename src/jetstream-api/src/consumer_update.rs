@@ -46,6 +46,9 @@ pub fn check_consumer_update(old: &ConsumerConfig, new: &ConsumerConfig, has_rec
 
 /// Checks whether a consumer may be reset to a sequence; 0 is after its ack floor, which every consumer allows.
 ///
+/// A consumer with the policy `new` or `last` allows any sequence if it has `pause_until`, so that a migration can give it its
+/// position. One with `last_per_subject` does not: it would skip all but the last revisions from before its creation.
+///
 /// What is left to the caller: sequences before the start time of a consumer that begins at one.
 ///
 /// # Errors
@@ -56,6 +59,7 @@ pub fn check_consumer_reset(config: &ConsumerConfig, seq: u64) -> Result<(), Api
         _ if seq == 0 => Ok(()),
         DeliverPolicy::ByStartSequence if seq < config.opt_start_seq => refused("below start seq"),
         DeliverPolicy::All | DeliverPolicy::ByStartSequence | DeliverPolicy::ByStartTime => Ok(()),
+        DeliverPolicy::Last | DeliverPolicy::New if config.paused_until().is_some() => Ok(()),
         DeliverPolicy::Last | DeliverPolicy::New | DeliverPolicy::LastPerSubject => refused("not allowed"),
     }
 }

@@ -32,6 +32,25 @@ pub(crate) fn keeps_config(stream: &StreamConfig, config: &ConsumerConfig, targe
     stream.retention == RetentionPolicy::WorkQueue || (target.resets() && has_fixed_start(config))
 }
 
+/// Whether a consumer without a fixed start keeps its deliver policy, because the target resets it while it is paused.
+pub(crate) fn is_rewound(config: &ConsumerConfig, target: &Facts) -> bool {
+    target.is_nats_rs && matches!(config.deliver_policy, DeliverPolicy::New | DeliverPolicy::Last)
+}
+
+/// Whether the ack floor of a consumer with the policy `new` hides where it began. It can before the first acknowledgement.
+pub(crate) fn hides_start(config: &ConsumerConfig, info: &ConsumerInfo) -> bool {
+    config.deliver_policy == DeliverPolicy::New
+        && info.ack_floor.stream_seq == 0
+        && info.num_ack_pending > 0
+        && info.delivered.stream_seq > info.delivered.consumer_seq
+}
+
+/// Whether a consumer may have acknowledged messages after its ack floor that the stream keeps. It would receive them again.
+pub(crate) fn repeats(stream: &StreamConfig, info: &ConsumerInfo) -> bool {
+    let deliveries = info.delivered.consumer_seq.saturating_sub(info.ack_floor.consumer_seq);
+    stream.retention != RetentionPolicy::WorkQueue && (1..deliveries).contains(&info.num_ack_pending)
+}
+
 fn has_fixed_start(config: &ConsumerConfig) -> bool {
     matches!(config.deliver_policy, DeliverPolicy::All | DeliverPolicy::ByStartSequence | DeliverPolicy::ByStartTime)
 }
@@ -64,6 +83,8 @@ pub(crate) enum Placing {
     Reset(u64),
     /// It is created with this configuration.
     Create(Box<ConsumerConfig>),
+    /// It is created as it is, and reset to the start of this configuration. An older target refuses that, and gets this one.
+    Rewind(Box<ConsumerConfig>),
 }
 
 /// Decides for a consumer with the [`staged`] configuration. `has_backlog` is whether a message from `seq` on matches it.
@@ -85,18 +106,13 @@ pub(crate) fn placing(
         _ if (is_new && !has_backlog) || (is_at_start && has_fixed_start(&staged)) => {
             return Placing::Create(Box::new(staged));
         }
-        // Before its first acknowledgement, the ack floor need not show where the consumer began.
-        Some(created)
-            if is_new
-                && is_at_start
-                && info.num_ack_pending > 0
-                && info.delivered.stream_seq > info.delivered.consumer_seq =>
-        {
+        Some(created) if hides_start(&staged, info) => {
             (DeliverPolicy::ByStartTime, 0, Some(Timestamp::from_nanos(created.nanos().saturating_sub(CLOCK_SKEW_NS))))
         }
         _ => (DeliverPolicy::ByStartSequence, seq, None),
     };
-    Placing::Create(Box::new(ConsumerConfig { deliver_policy, opt_start_seq, opt_start_time, ..staged }))
+    let place = if opt_start_seq > 0 && is_rewound(&staged, target) { Placing::Rewind } else { Placing::Create };
+    place(Box::new(ConsumerConfig { deliver_policy, opt_start_seq, opt_start_time, ..staged }))
 }
 
 /// The time of a consumer and those of its messages may come from different servers.

@@ -97,6 +97,12 @@ fn without(runs: &[Range<u64>], others: &[Range<u64>]) -> Vec<Range<u64>> {
     left
 }
 
+/// The sequence before which all messages of a target are surplus, if it has any there. The target must have been read first.
+pub(crate) fn surplus_below(target: &StreamState, source: &StreamState) -> Option<u64> {
+    let seq = source.first_seq.min(target.last_seq.saturating_add(1));
+    (target.messages > 0 && target.last_seq <= source.last_seq && target.first_seq.max(1) < seq).then_some(seq)
+}
+
 /// Whether two states have the same ends and the same number of messages.
 pub(crate) fn look_equal(one: &StreamState, other: &StreamState) -> bool {
     (one.last_seq, one.messages) == (other.last_seq, other.messages)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cmd_base::quantity::bytes;
+use cmd_base::quantity::{bytes, count};
 use jetstream_api::{
     ConsumerInfo, DeliverPolicy, RetentionPolicy, StorageType, StreamConfig, StreamInfo, consumer_features,
     first_release, stream_features, unsupported_level,
@@ -190,16 +190,23 @@ impl Survey<'_> {
         }
         for info in self.consumers_of(info).filter(|it| !it.name.starts_with(consumer::READER_PREFIX)) {
             let Some(own) = info.config.as_ref().filter(|own| !own.direct && !own.sourcing) else { continue };
+            let name = format!("{} > {}", config.name, info.name);
+            if consumer::is_moved(own) && consumer::repeats(config, info) {
+                let span = info.delivered.stream_seq.saturating_sub(info.ack_floor.stream_seq);
+                let text = "These consumers would now repeat acknowledged messages, because an earlier one is pending.";
+                plan.add_loss(text, format!("{name} (up to {})", count(span)));
+            }
+            let is_rewound = consumer::is_rewound(own, self.target) && !consumer::hides_start(own, info);
             let text = if !consumer::is_moved(own) {
                 "Ephemeral consumers do not move."
-            } else if !is_followed || consumer::keeps_config(config, own, self.target) {
+            } else if !is_followed || is_rewound || consumer::keeps_config(config, own, self.target) {
                 continue;
             } else if own.deliver_policy == DeliverPolicy::New {
                 "If messages wait for them, these consumers change from the deliver policy 'new' to a fixed start."
             } else {
                 "The deliver policy of these consumers becomes by_start_sequence."
             };
-            plan.add_loss(text, format!("{} > {}", config.name, info.name));
+            plan.add_loss(text, name);
         }
     }
 

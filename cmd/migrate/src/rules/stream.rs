@@ -160,10 +160,14 @@ pub(crate) fn mirror(wanted: &StreamConfig, created_ns: i64, id: &str, target: &
     };
     let account = &target.account;
     if account.limits.max_bytes_required || account.tiers.values().any(|tier| tier.limits.max_bytes_required) {
-        (config.max_bytes, config.discard) = (wanted.max_bytes, DiscardPolicy::New);
+        // A stream that discards old messages is usually full, and a mirror that rejected new ones would never be current. If
+        // it drops a message that the source has kept, the comparison finds that.
+        let discard = if wanted.retention == RetentionPolicy::Limits { wanted.discard } else { DiscardPolicy::New };
+        (config.max_bytes, config.discard) = (wanted.max_bytes, discard);
     }
     // With another value of any of these, the mirror holds the wrong messages and starts over.
-    let origin = short_hash(&format!("{created_ns} {} {}", config.max_msgs_per_subject, config.allow_msg_ttl));
+    let StreamConfig { max_msgs_per_subject, allow_msg_ttl, max_bytes, .. } = config;
+    let origin = short_hash(&format!("{created_ns} {max_msgs_per_subject} {allow_msg_ttl} {max_bytes}"));
     config.metadata.insert(MARK_KEY.to_owned(), format!("{id} {origin}"));
     config
 }

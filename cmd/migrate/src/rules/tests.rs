@@ -10,7 +10,7 @@ use jetstream_api::{
 
 use super::Facts;
 use super::consumer::{Placing, placing, resume_seq};
-use super::holdings::Holdings;
+use super::holdings::{Holdings, surplus_below};
 use super::plan::Survey;
 use super::state::{Action, Phase, State, Verb};
 use super::stream;
@@ -63,18 +63,20 @@ fn no_command_returns_to_the_source_after_the_commit_or_forwards_before_it() {
 #[test]
 fn the_difference_of_any_two_small_streams_is_exact() {
     let seqs = |bits: u64| (1..=6_u64).filter(|seq| (bits >> (*seq - 1)) & 1 == 1).collect::<BTreeSet<u64>>();
-    let holdings = |seqs: &BTreeSet<u64>, last_seq: u64| {
+    let state = |seqs: &BTreeSet<u64>, last_seq: u64| {
         let first_seq = seqs.first().copied().unwrap_or(last_seq + 1);
         let deleted = (first_seq..=last_seq).filter(|seq| !seqs.contains(seq)).collect();
-        let state = StreamState { messages: seqs.len() as u64, first_seq, last_seq, deleted, ..StreamState::default() };
-        Holdings::of(state).expect("it is consistent")
+        StreamState { messages: seqs.len() as u64, first_seq, last_seq, deleted, ..StreamState::default() }
     };
+    let holdings = |seqs: &BTreeSet<u64>, last_seq| Holdings::of(state(seqs, last_seq)).expect("it is consistent");
     for (target, source) in (0..32).flat_map(|target| (0..64).map(move |source| (target, source))) {
         let (mut target, source) = (seqs(target), seqs(source));
         let difference = holdings(&target, 5).difference(&holdings(&source, 6)).expect("it is behind");
         let missing: Vec<u64> = source.difference(&target).copied().filter(|seq| *seq <= 5).collect();
         assert_eq!(difference.missing.into_iter().flatten().collect::<Vec<_>>(), missing);
         assert!(difference.purge_below.is_none_or(|seq| (2..=6).contains(&seq)));
+        assert_eq!(surplus_below(&state(&target, 5), &state(&source, 6)), difference.purge_below);
+        assert_eq!(surplus_below(&state(&source, 6), &state(&target, 5)), None);
         let shared: BTreeSet<u64> = target.intersection(&source).copied().collect();
         target.retain(|seq| *seq >= difference.purge_below.unwrap_or(0));
         assert!(difference.surplus.into_iter().flatten().all(|seq| target.remove(&seq)));
@@ -140,6 +142,29 @@ fn no_consumer_skips_a_message() {
     assert_eq!(place(DeliverPolicy::New, true, 5), fixed);
     assert_eq!(place(DeliverPolicy::Last, false, 5), fixed);
     assert_eq!(place(DeliverPolicy::New, false, 5), Placing::Create(Box::new(config(DeliverPolicy::New))));
+}
+
+#[test]
+fn a_plan_names_the_consumers_that_repeat_messages_or_change_their_policy() {
+    let consumer = |name: &str, deliver_policy, num_ack_pending| {
+        let config = Some(ConsumerConfig { durable_name: name.to_owned(), deliver_policy, ..Default::default() });
+        let (stream_name, name) = ("S".to_owned(), name.to_owned());
+        let mut info = ConsumerInfo { stream_name, name, config, num_ack_pending, ..Default::default() };
+        (info.delivered.stream_seq, info.delivered.consumer_seq) = (9, 9);
+        info
+    };
+    let consumers = [
+        consumer("stuck", DeliverPolicy::All, 1),
+        consumer("new", DeliverPolicy::New, 9),
+        consumer("each", DeliverPolicy::LastPerSubject, 0),
+    ];
+    let named = |is_nats_rs| {
+        let (target, streams) = (Facts { is_nats_rs, ..facts(5) }, [info("S", |_| {})]);
+        let plan = Survey { consumers: &consumers, ..survey(&target, &streams, &[]) }.plan();
+        plan.losses.into_iter().flat_map(|loss| loss.affected).collect::<Vec<_>>()
+    };
+    assert_eq!(named(true), ["S > stuck (up to 9)", "S > each"]);
+    assert_eq!(named(false), ["S > stuck (up to 9)", "S > new", "S > each"]);
 }
 
 #[test]

@@ -1,0 +1,220 @@
+"""The servers and the commands of a migration. The first argument of each script here is the program."""
+
+import asyncio
+import copy
+import json
+import os
+import socket
+import ssl
+import subprocess
+import sys
+import tempfile
+import time
+
+import nats
+
+PATIENCE = 120
+SECOND = 1_000_000_000
+PROGRAM = sys.argv[1]
+reserved, processes = [], []
+
+
+class Passwords:
+    """Accounts in the configuration, with further settings. Each has a user whose name and password are its own name."""
+
+    tls, flags, options = "", [], {}
+
+    def __init__(self, **accounts):
+        listed = [f"{name} {{ jetstream: enabled, users: [{{user: {name}, password: {name}}}], {more} }}"
+                  for name, more in accounts.items()]
+        self.config = f"accounts {{ {', '.join(listed)}, S {{ users: [{{user: S, password: S}}] }} }}, system_account: S"
+
+    def login(self, account):
+        return f"{account}:{account}@"
+
+
+class Operator:
+    """Operator mode with TLS. The account has limits, and its streams need max_bytes."""
+
+    def __init__(self, folder):
+        def auth(words):
+            environment = {"HOME": folder, "XDG_DATA_HOME": folder, "XDG_CONFIG_HOME": folder}
+            return subprocess.check_output([os.path.abspath(PROGRAM), "auth", *words.split()], cwd=folder, env=environment, text=True)
+
+        auth("operator add O")
+        auth("account add A --bearer --jetstream --js-disk 2GB --js-memory 1GB --js-streams 20 --js-consumers 30 --js-stream-size-required")
+        auth("user add tool A --credential tool.creds")
+        auth("user add client A --bearer")
+        self.config, jwt = auth("operator config --memory"), auth("user info client A --raw").strip().encode()
+        server = os.path.abspath(os.path.join(os.path.dirname(__file__), "../cli/certificates/server"))
+        self.tls = f'tls {{ cert_file: "{server}.pem", key_file: "{server}-key.pem" }}'
+        self.flags = ["--creds", os.path.join(folder, "tool.creds"), "--tlsca", f"{server}.pem"]
+        self.options = {"tls": ssl.create_default_context(cafile=f"{server}.pem"), "user_jwt_cb": lambda: jwt,
+                        "signature_cb": lambda _: b""}
+
+    def login(self, _):
+        return ""
+
+
+def reserve_port():
+    """A bound socket that does not listen keeps other tests off the port, and lets the server have it."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    holder.bind(("127.0.0.1", 0))
+    reserved.append(holder)
+    return holder.getsockname()[1]
+
+
+async def until(what, condition):
+    deadline = time.monotonic() + PATIENCE
+    while not (found := await condition()):
+        assert time.monotonic() < deadline, f"gave up waiting for {what}"
+        await asyncio.sleep(0.05)
+    return found
+
+
+class Side:
+    """A server or a cluster, with a client."""
+
+    def __init__(self, description, name, folder, access=Passwords(A="")):
+        self.access = access
+        kind, _, size = description.partition("*")
+        releases = os.environ.get("NATS_SERVER_RELEASES", os.path.join(sys.prefix, "releases"))
+        programs = {"ours": [os.environ.get("NATS_RS_BIN", PROGRAM), "serve"],
+                    "go": [os.environ.get("NATS_SERVER", os.path.join(sys.prefix, "bin", "nats-server"))]}
+        self.program = programs.get(kind, [os.path.join(releases, kind, "bin", "nats-server")])
+        self.release = (2, 15) if kind in programs else tuple(map(int, kind.split(".")[:2]))
+        self.name, self.size, self.folder, self.servers = name, int(size or 1), folder, {}
+        self.ports = [{use: reserve_port() for use in ("client", "leaf", "route", "mqtt")} for _ in range(self.size)]
+        self.url, self.leaf = self.urls(access.login("A"), "client"), self.urls("", "leaf")
+        for index in range(self.size):
+            self.start(index)
+
+    def of(self, account):
+        """The same servers for another account."""
+        side = copy.copy(self)
+        side.url = self.urls(self.access.login(account), "client")
+        return side
+
+    def urls(self, login, use):
+        return ",".join(f"nats://{login}127.0.0.1:{ports[use]}" for ports in self.ports)
+
+    def start(self, index):
+        ports, path = self.ports[index], os.path.join(self.folder, f"{self.name}{index}")
+        text = f"""server_name: {self.name}{index}
+            listen: "127.0.0.1:{ports["client"]}"
+            leafnodes {{ listen: "127.0.0.1:{ports["leaf"]}", {self.access.tls} }}
+            mqtt {{ listen: "127.0.0.1:{ports["mqtt"]}" }}
+            jetstream {{ store_dir: "{path}" }}
+            {self.access.tls}
+            {self.access.config}
+            """
+        if self.size > 1:
+            routes = json.dumps(self.urls("", "route").split(","))
+            text += f'cluster {{ name: {self.name}, listen: "127.0.0.1:{ports["route"]}", routes: {routes} }}\n'
+        with open(f"{path}.conf", "w") as config, open(f"{path}.log", "a") as log:
+            config.write(text)
+            config.flush()
+            self.servers[index] = subprocess.Popen([*self.program, "-c", config.name], stdout=log, stderr=log)
+        processes.append(self.servers[index])
+
+    async def connect(self):
+        async def ignore(_):
+            pass
+
+        self.client = await nats.connect(self.url.split(","), error_cb=ignore, max_reconnect_attempts=-1,
+                                         reconnect_time_wait=0.05, connect_timeout=PATIENCE, **self.access.options)
+        await self.api("STREAM.NAMES")
+        return self
+
+    async def request(self, subject, payload=b"", headers=None):
+        """Repeats a request while a cluster has no leader for it."""
+        async def attempt():
+            try:
+                wait = PATIENCE if self.size == 1 else 5
+                response = json.loads((await self.client.request(subject, payload, wait, headers=headers)).data)
+            except (nats.errors.NoRespondersError, nats.errors.TimeoutError):
+                return None
+            return None if response.get("error", {}).get("err_code") in (10005, 10008, 10118) else response
+
+        return await until(f"a response to {subject} from {self.name}", attempt)
+
+    async def api(self, path, body=None, may_fail=False):
+        response = await self.request(f"$JS.API.{path}", json.dumps(body).encode() if body else b"")
+        assert may_fail or "error" not in response, (self.name, path, response)
+        return response
+
+    async def listed(self, path, key):
+        """A list that lacks nothing because of an election."""
+        async def attempt():
+            response = await self.api(path)
+            return not response.get("missing") and response
+
+        return (await until(f"a complete response to {path}", attempt))[key]
+
+    async def state(self, stream):
+        return (await self.api(f"STREAM.INFO.{stream}"))["state"]
+
+    async def messages(self, stream):
+        state = await self.state(stream)
+        seqs, found = range(max(state["first_seq"], 1), state["last_seq"] + 1), {}
+        for start in range(0, len(seqs), 200):
+            gets = [self.api(f"STREAM.MSG.GET.{stream}", {"seq": seq}, True) for seq in seqs[start:start + 200]]
+            found.update({got["message"]["seq"]: got["message"] for got in await asyncio.gather(*gets) if "message" in got})
+        return found
+
+    async def kill_leader(self, stream):
+        if self.size > 1:
+            async def leader():
+                return (await self.api(f"STREAM.INFO.{stream}"))["cluster"].get("leader")
+
+            index = int((await until("a leader", leader))[-1])
+            self.servers[index].kill()
+            self.servers[index].wait()
+            self.start(index)
+
+
+class Tool:
+    """Runs the commands of one migration."""
+
+    def __init__(self, folder, account="A", flags=()):
+        self.flags = ["--state", os.path.join(folder, account), "--yes", "--timeout", "20s", "--no-context", *flags]
+
+    async def spawn(self, *words):
+        process = await asyncio.create_subprocess_exec(PROGRAM, "migrate", *words, *self.flags, stdout=subprocess.PIPE,
+                                                       stderr=subprocess.STDOUT)
+        processes.append(process)
+        return process
+
+    async def run(self, *words, status=0):
+        process = await self.spawn(*words)
+        output = (await asyncio.wait_for(process.communicate(), PATIENCE))[0].decode()
+        assert process.returncode == status, (words, process.returncode, output)
+        return output
+
+    async def run_until(self, lines, *words):
+        """Returns the process when it has printed one of the lines."""
+        process = await self.spawn(*words)
+        while line := (await asyncio.wait_for(process.stdout.readline(), PATIENCE)).decode():
+            print(f"{time.strftime('%T')} {words[0]}: {line}", end="", flush=True)
+            if line.startswith(lines):
+                return process
+        raise AssertionError(f"{words} ended with the status {await process.wait()}")
+
+
+async def run(main):
+    """Calls `main` with a temporary directory, and ends all processes afterwards."""
+    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+        try:
+            await main(folder)
+        except BaseException:
+            for name in sorted(name for name in os.listdir(folder) if name.endswith(".log")):
+                with open(os.path.join(folder, name)) as log:
+                    print(f"--- {name}\n{''.join(log.readlines()[-8:])}", end="")
+            raise
+        finally:
+            for process in processes:
+                if process.returncode is None:
+                    process.kill()
+            for process in processes:
+                await process.wait() if isinstance(process, asyncio.subprocess.Process) else process.wait()
