@@ -29,15 +29,32 @@ groups:
         for: 15m
         labels: {severity: warning, runbook: a-replica-lags}
         annotations: {summary: "{{ $value }} replicas on {{ $labels.instance }} are not current"}
+      - alert: NatsReplicaLags
+        expr: max by (job, peer) (natsrs_replica_lag_seconds) > 5
+        for: 5m
+        labels: {severity: warning, runbook: a-replica-lags}
+        annotations: {summary: "A replica on {{ $labels.peer }} is {{ $value }} s behind its leader"}
       - alert: NatsOrphans
         expr: natsrs_orphans > 0
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} has streams on disk that the cluster does not know"}
       - alert: NatsSlowDisk
-        expr: natsrs_raft_log_sync_seconds > 0.5
+        expr: |
+          histogram_quantile(0.5, rate(natsrs_raft_log_sync_duration_seconds_bucket[2m])) > 0.1
+          or histogram_quantile(0.5, rate(natsrs_store_sync_duration_seconds_bucket[2m])) > 0.1
         for: 1m
         labels: {severity: warning, runbook: a-server-is-slow}
         annotations: {summary: "A sync on {{ $labels.instance }} takes {{ $value }} s"}
+      - alert: NatsSlowCommits
+        expr: histogram_quantile(0.5, rate(natsrs_commit_duration_seconds_bucket[2m])) > 0.5
+        for: 5m
+        labels: {severity: warning, runbook: a-server-is-slow}
+        annotations: {summary: "A commit on {{ $labels.instance }} takes {{ $value }} s"}
+      - alert: NatsServerPaused
+        expr: histogram_quantile(0.5, rate(natsrs_timer_delay_seconds_bucket[2m])) > 0.025
+        for: 5m
+        labels: {severity: warning, runbook: a-server-is-slow}
+        annotations: {summary: "{{ $labels.instance }} is paused or gets no CPU: its threads wake up {{ $value }} s late"}
       - alert: NatsMessagesLost
         expr: natsrs_lost_messages > 0
         labels: {severity: warning, runbook: a-log-or-store-is-damaged}

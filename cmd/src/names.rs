@@ -3,6 +3,7 @@
 use std::ffi::OsString;
 
 use clap::{ArgMatches, FromArgMatches};
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::global::GlobalArgs;
 use cmd_base::invocation::Invocation;
@@ -56,13 +57,16 @@ impl Named {
     /// # Errors
     /// The server cannot be reached or rejects the request.
     pub(crate) async fn list(self, line: &Line, invocation: &Invocation) -> Result<Vec<String>, CommandError> {
+        let account = AccountFlag { account: line.text("account") };
         let mut names = match self {
             Self::Context => invocation.context_files()?.names()?,
             Self::Consumer => {
                 let stream = line.text("stream").or_else(|| line.text("name")).unwrap_or_default();
-                invocation.jetstream().await?.consumer_names(&stream).await?
+                account.jetstream(invocation).await?.consumer_names(&stream).await?
             }
-            Self::Stream | Self::Bucket | Self::ObjectStore => invocation.jetstream().await?.stream_names("").await?,
+            Self::Stream | Self::Bucket | Self::ObjectStore => {
+                account.jetstream(invocation).await?.stream_names("").await?
+            }
         };
         names = match self {
             Self::Context | Self::Consumer => names,

@@ -27,9 +27,27 @@ fn names_the_causes(implementation: Implementation) {
         let line = format!("consumer why S c --interval 1ms{account}");
         until(&cluster, user, &line, 4, |why| why["reasons"][0]["cause"] == "paused");
     }
+    for flag in ["--account APP", "--all-accounts"] {
+        until(&cluster, "sys", &format!("stream report {flag}"), 0, |streams| {
+            streams[0]["state"]["messages"] == 1 && streams[0]["cluster"]["replicas"][1].is_object()
+        });
+    }
+    until(&cluster, "sys", "consumer ls --all-accounts", 0, |it| {
+        it[0]["account"] == "APP" && it[0]["num_pending"] == 1
+    });
+    until(&cluster, "sys", "consumer info S c --account APP", 0, |info| info["paused"] == true);
+    until(&cluster, "sys", "stream info T --account APP", 3, |_| true);
+    until(&cluster, "sys", "stream ls --account NONE", 3, |_| true);
+    let status = i32::from(implementation == Implementation::NatsServer);
+    until(&cluster, "sys", "consumer resume S c --account APP --dry-run", status, |_| true);
     let follower = Cluster::name(cluster.other_than(cluster.stream_leader("S").unwrap()));
     until(&cluster, "sys", &format!("top {follower} --view consumers"), 0, |top| {
         top["jetstream"]["consumers"][0]["num_pending"] == 1
+    });
+    until(&cluster, "app", "consumer resume S c -f", 0, |_| true);
+    until(&cluster, "app", "consumer next S c --no-ack", 0, |_| true);
+    until(&cluster, "app", "consumer pending S c", 0, |pending| {
+        pending["messages"][0]["subject"] == "s" && pending["messages"][0]["age_seconds"].is_number()
     });
     until(&cluster, "sys", "server report storage --interval 1ms", 0, |storage| {
         let has_disk = storage["servers"][0]["disk"]["total_bytes"].is_u64();

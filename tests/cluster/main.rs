@@ -19,4 +19,5 @@ mod reading;
 mod released;
 mod requests;
 mod steering;
+mod system_user;
 mod workers;

@@ -30,6 +30,12 @@ struct Metric {
 
 type Metrics = BTreeMap<String, Metric>;
 
+/// Returns the name of the metric that a series belongs to.
+fn family<'a>(metrics: &Metrics, series: &'a str) -> &'a str {
+    let name = ["_bucket", "_sum", "_count"].iter().find_map(|suffix| series.strip_suffix(suffix));
+    name.filter(|name| metrics.get(*name).is_some_and(|metric| metric.kind == "histogram")).unwrap_or(series)
+}
+
 fn metric<'a>(metrics: &'a mut Metrics, name: &str) -> &'a mut Metric {
     let open = OPEN_NAMES.iter().find(|(start, _)| name.starts_with(start));
     metrics.entry(open.map_or_else(|| name.to_owned(), |(start, rest)| format!("{start}_{rest}"))).or_default()
@@ -45,6 +51,7 @@ fn add(metrics: &mut Metrics, text: &str) {
         } else if let Some((name, kind)) = line.strip_prefix("# TYPE ").and_then(|rest| rest.split_once(' ')) {
             metric(metrics, name).kind = kind.to_owned();
         } else if let Some((name, rest)) = line.split_once('{') {
+            let name = family(metrics, name);
             let labels = &mut metric(metrics, name).labels;
             for label in rest.split('"').step_by(2).filter_map(|part| part.trim_start_matches(',').strip_suffix('=')) {
                 if !labels.iter().any(|known| known == label) {
@@ -161,7 +168,7 @@ fn the_metrics_reference_is_current() {
     add_recorded(&mut metrics);
     add_running(&mut metrics, &damaged_server(), "natsrs_stream_lost_messages");
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
-    add_running(&mut metrics, cluster.server(0), "natsrs_meta_has_leader");
+    add_running(&mut metrics, cluster.server(0), "natsrs_replica_lag_bytes");
 
     let page = fs::read_to_string(PAGE).unwrap();
     let (head, _) = page.split_once(MARKER).expect("the page has the marker");
@@ -179,6 +186,7 @@ fn the_metrics_reference_is_current() {
     serde_json::from_str::<serde_json::Value>(&dashboard).unwrap();
     for word in (alerts + &dashboard).split(|letter: char| !letter.is_alphanumeric() && letter != '_') {
         let is_metric = ["natsrs_", "gnatsd_", "jetstream_"].iter().any(|start| word.starts_with(start));
+        let word = family(&metrics, word);
         assert!(!is_metric || metrics.contains_key(word), "an alert or the dashboard uses the unknown metric {word}");
     }
 }

@@ -115,6 +115,10 @@ fn users_of_a_server_without_jetstream_have_that_of_the_cluster_and_its_tiers() 
         assert_eq!(response["error"]["err_code"].as_u64().unwrap_or(0), code, "{response}");
     }
     let (mut admin, without_r1) = (operator.admin(entry)?, account(&keys[0], json!({"R3": tier(1)})));
+    let list = format!("$JS.API.ACCOUNT.FOR.{}.STREAM.NAMES", keys[0].public_key());
+    eventually("the streams for the system account", || {
+        Ok(admin.request(&list, "")?.json()["streams"] == json!(["ONE", "THREE"]))
+    })?;
     eventually("the consumers of both tiers", || {
         let tiers = api(&mut client, "INFO", &Value::Null)?["tiers"].take();
         Ok(tiers["R1"]["consumers"] == 2 && tiers["R3"]["consumers"] == 1)

@@ -414,6 +414,10 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         Error::Connect { failure: ConnectFailure::Unreachable, .. } | Error::ConnectTimeout { .. } => {
             (CommandErrorKind::Unreachable, Some("check that the server is running, or choose another with --server"))
         }
+        Error::Api { error } if error.is(ErrorCode::NotEnabledForAccount) => (
+            api_kind(error),
+            Some("use an account with 'jetstream: enabled'; a system user adds --account to the commands that have it"),
+        ),
         Error::Api { error } => (api_kind(error), error.error_code().and_then(ErrorCode::help)),
         Error::JetStreamUnavailable { .. } => (
             CommandErrorKind::Unavailable,
@@ -422,6 +426,7 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
             ),
         ),
         Error::Unsupported { .. } | Error::SettingsDropped { .. } => (CommandErrorKind::Failed, None),
+        Error::OtherAccount { .. } | Error::Unreported { .. } => (CommandErrorKind::Failed, None),
         Error::OtherDomain { .. } => {
             (CommandErrorKind::Refused, Some("connect to a server of that domain with --server, without --js-domain"))
         }

@@ -3,6 +3,7 @@
 //! Owns how a command speaks: tables and JSON on standard output, progress and questions on standard error, exit statuses and
 //! hints. The commands are in the other crates under `cmd/`, and in the program itself.
 
+pub mod account_flag;
 pub mod argument;
 pub mod change_report;
 pub mod condition;

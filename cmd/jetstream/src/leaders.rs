@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use client::JetStream;
 use client::survey::PeerState;
+use cmd_base::account_flag::{AccountFlag, with_account};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -66,9 +67,10 @@ pub(crate) async fn step_down(
     asset: Asset<'_>,
     preferred: Option<&str>,
     guard: Guard,
+    account: &AccountFlag,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let (jetstream, title) = (invocation.jetstream().await?, asset.title());
+    let (jetstream, title) = (account.jetstream_to_change(invocation).await?, asset.title());
     let cluster = asset.cluster(&jetstream).await?;
     jetstream.check_is_cluster()?;
     let candidates: Vec<&str> = successors(&cluster).filter(|name| preferred.is_none_or(|it| it == *name)).collect();
@@ -79,7 +81,9 @@ pub(crate) async fn step_down(
             None => format!("{title} has no other current replica"),
         };
         let error = CommandError::message(cmd_base::error::CommandErrorKind::Failed, message);
-        return Err(error.hint_command("show the replicas", ["stream", "info", asset.stream]));
+        return Err(
+            error.hint_command("show the replicas", with_account(&["stream", "info", asset.stream], &jetstream))
+        );
     }
     let mut plan = Plan::default();
     plan.step(format!("{} transfers the leadership of {title} to {}", cluster.leader, candidates.join(" or ")));

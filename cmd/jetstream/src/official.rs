@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use cmd_base::account_flag::Row;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, StreamInfo};
 use serde::Serialize;
 
@@ -18,12 +19,12 @@ pub(crate) fn names<T>(items: &[T], name: impl Fn(&T) -> &str) -> Option<Vec<&st
 }
 
 /// Streams by name.
-pub(crate) fn stream_names(streams: &[StreamInfo]) -> Option<Vec<&str>> {
+pub(crate) fn stream_names(streams: &[Row<StreamInfo>]) -> Option<Vec<&str>> {
     names(streams, |info| &info.config.name)
 }
 
 /// Consumers by name.
-pub(crate) fn consumer_names(consumers: &[ConsumerInfo]) -> Option<Vec<&str>> {
+pub(crate) fn consumer_names(consumers: &[Row<ConsumerInfo>]) -> Option<Vec<&str>> {
     names(consumers, |info| &info.name)
 }
 

@@ -292,6 +292,6 @@ impl Pull {
     }
 }
 
-fn path(verb: ConsumerVerb, stream: &str, consumer: &str) -> Result<String, Error> {
+pub(crate) fn path(verb: ConsumerVerb, stream: &str, consumer: &str) -> Result<String, Error> {
     Ok(format!("{}.{}.{}", verb.as_str(), stream_name(stream)?, consumer_name(consumer)?))
 }

@@ -186,6 +186,22 @@ pub enum Error {
         /// Its domain.
         domain: String,
     },
+    /// The system account cannot make a request for another account.
+    #[error("only a user of the account {account:?} can do this: {reason}")]
+    OtherAccount {
+        /// The account.
+        account: String,
+        /// Why not.
+        reason: &'static str,
+    },
+    /// A server that responds did not send a report.
+    #[error("no report from the server {server}: {reason}")]
+    Unreported {
+        /// Its name.
+        server: String,
+        /// Why not.
+        reason: String,
+    },
     /// Nobody answers for JetStream.
     #[error("no JetStream on {prefix}")]
     JetStreamUnavailable {

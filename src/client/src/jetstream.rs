@@ -25,7 +25,9 @@ pub struct JetStream {
     connection: Connection,
     prefix: String,
     /// The domain that was asked for by name; empty without one.
-    domain: String,
+    pub(crate) domain: String,
+    /// The account that the system account acts for.
+    pub(crate) account: Option<String>,
     /// The API level of the server, once it was needed; `None` if the server does not tell it.
     pub(crate) api_level: Arc<OnceCell<Option<u64>>>,
 }
@@ -69,7 +71,7 @@ impl JetStream {
             (prefix, _) => prefix.to_owned(),
         };
         let domain = if settings.api_prefix.is_empty() { settings.domain.clone() } else { String::new() };
-        Self { connection, prefix, domain, api_level: Arc::default() }
+        Self { connection, prefix, domain, account: None, api_level: Arc::default() }
     }
 
     /// The connection.
@@ -153,16 +155,26 @@ impl JetStream {
     }
 
     async fn send<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
-        let subject = self.subject(path);
-        let answer = match self.connection.request(&subject, None, Bytes::from(body)).await {
-            Ok(answer) => answer,
-            Err(Error::NoResponders { .. }) => return Err(self.unavailable()),
-            Err(error) => return Err(error),
-        };
-        match decode_response(&answer.payload) {
+        match &self.account {
+            Some(account) => self.decode(path, &self.request_for(account, path, body).await?),
+            None => self.decode(path, &self.request(path, body).await?),
+        }
+    }
+
+    /// Returns the body of the response.
+    pub(crate) async fn request(&self, path: &str, body: Vec<u8>) -> Result<Bytes, Error> {
+        match self.connection.request(&self.subject(path), None, Bytes::from(body)).await {
+            Ok(answer) => Ok(answer.payload),
+            Err(Error::NoResponders { .. }) => Err(self.unavailable()),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn decode<A: ResponseBody>(&self, path: &str, response: &[u8]) -> Result<A, Error> {
+        match decode_response(response) {
             Ok(Ok(body)) => Ok(body),
             Ok(Err(error)) => Err(Error::Api { error }),
-            Err(source) => Err(Error::ApiAnswer { subject, source }),
+            Err(source) => Err(Error::ApiAnswer { subject: self.subject(path), source }),
         }
     }
 

@@ -129,10 +129,12 @@ pub enum ConsumerVerb {
     PeerRemove,
     /// `CONSUMER.PEER.EVACUATE`.
     PeerEvacuate,
+    /// `CONSUMER.PENDING`, which nats-server does not have.
+    Pending,
 }
 
 impl ConsumerVerb {
-    const ALL: [(Self, &'static str); 9] = [
+    const ALL: [(Self, &'static str); 10] = [
         (Self::Info, "CONSUMER.INFO"),
         (Self::Delete, "CONSUMER.DELETE"),
         (Self::Pause, "CONSUMER.PAUSE"),
@@ -142,6 +144,7 @@ impl ConsumerVerb {
         (Self::LeaderStepDown, "CONSUMER.LEADER.STEPDOWN"),
         (Self::PeerRemove, "CONSUMER.PEER.REMOVE"),
         (Self::PeerEvacuate, "CONSUMER.PEER.EVACUATE"),
+        (Self::Pending, "CONSUMER.PENDING"),
     ];
 
     /// The subject behind `$JS.API.`, without stream and consumer.
@@ -240,7 +243,12 @@ impl<'a> ApiRequest<'a> {
     /// Understands a subject in the form without domain; `None` if no request has it.
     #[must_use]
     pub fn parse(subject: &'a str) -> Option<Self> {
-        let path = subject.strip_prefix(API_PREFIX)?.strip_prefix('.')?;
+        Self::parse_path(subject.strip_prefix(API_PREFIX)?.strip_prefix('.')?)
+    }
+
+    /// The same for what follows `$JS.API.`.
+    #[must_use]
+    pub fn parse_path(path: &'a str) -> Option<Self> {
         match path {
             "INFO" => return Some(Self::AccountInfo),
             "STREAM.NAMES" => return Some(Self::StreamNames),

@@ -76,7 +76,7 @@ impl<'a> Settling<'a> {
             Request::StreamList if !is_clustered => return Self::Listed,
             Request::Stream(ToStream::MsgGet, name) => return Self::Stream { name, is_read: true },
             Request::Stream(ToStream::Info | ToStream::MsgDelete | ToStream::Update | ToStream::Snapshot, name)
-            | Request::Consumer(ToConsumer::Info | ToConsumer::Reset, name, _)
+            | Request::Consumer(ToConsumer::Info | ToConsumer::Pending | ToConsumer::Reset, name, _)
             | Request::ConsumerList(name) => name,
             Request::ConsumerCreate(subject) => subject.stream(),
             // A purge also removes messages that are not durable. Direct gets and pull requests go to the stream's inbox.

@@ -42,6 +42,8 @@ pub(crate) struct JetStreamContext {
     pub(crate) queues: Queues,
     /// Use by all accounts.
     pub(crate) usage: Arc<Usage>,
+    /// The durations of the syncs of streams with one replica, and of their consumers.
+    pub(crate) sync_latency: raft_group::LatencyRecorder,
     /// Atomic batches and fast ones that are open.
     pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
     /// What the replicas of streams share; set when the first one is opened.
@@ -73,6 +75,7 @@ impl JetStreamContext {
             journal,
             queues: settings.queues,
             usage: Arc::default(),
+            sync_latency: Default::default(),
             batches: Default::default(),
             replica_settings: Default::default(),
             settings: ArcSwap::from_pointee(settings),

@@ -38,7 +38,7 @@ impl InternalReceiver for DisabledResponder {
         {
             return;
         }
-        if self.is_system && is_of_other_account(message) {
+        if self.is_system && api::is_of_other_account(message) {
             return;
         }
         if self.is_for_all || api::route(&self.context, None, batch, message) {
@@ -53,16 +53,6 @@ impl InternalReceiver for DisabledResponder {
     fn is_fallback(&self) -> bool {
         true
     }
-}
-
-/// Whether a message in the system account is the request of a user in another account, who has no rights there.
-///
-/// A nats-server without JetStream imports all requests into the system account. They also arrive in their own account.
-fn is_of_other_account(message: &InternalDelivery<'_>) -> bool {
-    store::header_value(message.headers, "Nats-Request-Info").is_some_and(|info| {
-        let info: serde_json::Value = serde_json::from_slice(info).unwrap_or_default();
-        info["acc"] != message.account.name.as_str()
-    })
 }
 
 /// Whether an account uses the JetStream of another one, which it shows by importing `$JS.API.INFO`.

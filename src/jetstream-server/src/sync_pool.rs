@@ -140,8 +140,10 @@ impl Pool {
 fn carry_out(job: Job, batch: &mut Batch, clock: &Clock) {
     match job {
         Job::Sync(owner, of, request) => {
+            let began = clock.mono();
             let Some(outcome) = owner.use_files(|| request.run()) else { return };
             batch.begin(clock.now());
+            owner.account().context().sync_latency.record(batch.now.mono, batch.now.mono.since(began));
             owner.handle_result(RunnerInput::Synced(of, outcome), batch);
         }
         Job::Work(owner, work) => {

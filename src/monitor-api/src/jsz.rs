@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
 use crate::go_time::{nanos, time, time_or_zero};
+use crate::latency::{Replication, ServerLatency};
 use crate::omit::is_empty;
 use crate::ordered_json::OrderedJson;
 use crate::page;
@@ -55,6 +56,9 @@ pub struct Jsz {
     /// The disk of the store directory, if it was requested. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk: Option<StoreDisk>,
+    /// The durations of syncs and commits, if they were requested. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub latency: Option<ServerLatency>,
 }
 
 /// The file system of a store directory.
@@ -369,6 +373,9 @@ pub struct StreamDetail {
     /// Why this server's replica is not current, if it is not. Not in nats-server's responses.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub condition: String,
+    /// What the leader of a replicated stream measures, if latencies were requested. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replication: Option<Replication>,
 }
 
 /// The group of a consumer.
@@ -443,6 +450,9 @@ pub struct JszOptions {
     /// Whether the disk is described. nats-server ignores this.
     #[serde(skip_serializing_if = "is_empty")]
     pub disk: bool,
+    /// Whether latencies and the lag of replicas are reported. nats-server ignores this.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub latency: bool,
 }
 
 impl JszOptions {
@@ -465,6 +475,7 @@ impl JszOptions {
             stream_leader_only: query.boolean("stream-leader-only")?,
             assignments: query.boolean("assignments")?,
             disk: query.boolean("disk")?,
+            latency: query.boolean("latency")?,
         })
     }
 

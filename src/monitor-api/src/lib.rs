@@ -25,6 +25,7 @@ mod healthz;
 mod index_page;
 mod ipqueuesz;
 mod jsz;
+mod latency;
 mod leafz;
 pub mod message_trace;
 pub mod metrics;
@@ -71,6 +72,7 @@ pub use jsz::{
     JetStreamVarz, Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupDetail, StoreDisk,
     StreamAssignment, StreamDetail, jsz_disabled,
 };
+pub use latency::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency};
 pub use leafz::{LeafActivity, LeafIdentity, LeafInfo, Leafz, LeafzOptions};
 pub use ordered_json::OrderedJson;
 pub use page::DEFAULT_LIMIT;

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use crate::latency::LatencyRecorder;
+
 const MIB: u64 = 1 << 20;
 
 /// How groups use disk and memory.
@@ -25,6 +27,8 @@ pub struct Settings {
     pub catch_up_period: Duration,
     /// The members for which the leaders of this server keep their logs.
     pub claims: LogClaims,
+    /// The time from the append of an entry to its commit, for the leaders of this server.
+    pub commit_latency: Arc<LatencyRecorder>,
 }
 
 impl Default for Settings {
@@ -38,6 +42,7 @@ impl Default for Settings {
             catch_up_bytes_max: 10 * 1024 * MIB,
             catch_up_period: Duration::from_secs(10),
             claims: LogClaims::default(),
+            commit_latency: Arc::default(),
         }
     }
 }

@@ -22,6 +22,7 @@ const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
 pub(crate) struct Health {
     state: Mutex<State>,
     changed: Condvar,
+    pub(crate) timer_delay: raft_group::LatencyRecorder,
 }
 
 #[derive(Default)]
@@ -96,7 +97,7 @@ impl Node {
     }
 
     /// Sends one round of server heartbeats, and waits for the next. Returns false after the stop.
-    pub(crate) fn run_heartbeats(&self, _: &mut Batch) -> bool {
+    pub(crate) fn run_heartbeats(&self, batch: &mut Batch) -> bool {
         let now = self.clock.now();
         let (sync_latency, longest_write) = self.logs.disk.take_latencies(now.mono);
         let clock_offsets = self.clock_offsets(now.mono);
@@ -130,15 +131,26 @@ impl Node {
         self.owners.drop_expired(now.mono);
 
         let due = silence_ends.into_iter().fold(now.mono + HEARTBEAT_INTERVAL, Moment::min);
-        self.wait_for_heartbeat(due)
+        // A CPU limit pauses a process at fixed intervals, and the heartbeats could always fall between two pauses.
+        let probe = now.mono + due.since(now.mono) / 1000 * batch.rng.below(1000) as u32;
+        let mut delay = Duration::ZERO;
+        for until in [probe, due] {
+            let is_called = self.wait_for_heartbeat(until);
+            delay = delay.max(self.clock.mono().since(until));
+            if is_called {
+                break;
+            }
+        }
+        self.health.timer_delay.record(self.clock.mono(), delay);
+        !self.health.state.lock().has_stopped
     }
 
-    /// Waits until `due` or a call for a server heartbeat, and meanwhile writes what links have gathered. Returns false after the stop.
+    /// Waits until `due` or a call for a server heartbeat, and meanwhile writes what links have gathered. Returns true after a call.
     fn wait_for_heartbeat(&self, due: Moment) -> bool {
         loop {
             let (mut state, now) = (self.health.state.lock(), self.clock.mono());
-            if std::mem::take(&mut state.is_heartbeat_due) || now >= due {
-                return !state.has_stopped;
+            if state.is_heartbeat_due || now >= due {
+                return std::mem::take(&mut state.is_heartbeat_due);
             }
             if state.links_due.take_if(|at| *at <= now).is_some() {
                 drop(state);

@@ -31,6 +31,7 @@ pub(crate) struct LogWriter {
     /// Bytes after which the free space and the size of the log are checked again, and those written since.
     space_step_bytes: u64,
     unmeasured_bytes: AtomicU64,
+    pub(crate) sync_latency: raft_group::LatencyRecorder,
 }
 
 /// Bounded by the windows of the groups: leaders accept no messages and followers no appends while much is unwritten.
@@ -66,8 +67,17 @@ impl Queue {
 impl LogWriter {
     pub(crate) fn new(log: EngineLog, node: Weak<Node>, space_step_bytes: u64) -> Self {
         let (has_work, turn_ended) = (Default::default(), Condvar::new());
-        let unmeasured_bytes = AtomicU64::new(0);
-        Self { log, node, queue: Mutex::default(), has_work, turn_ended, space_step_bytes, unmeasured_bytes }
+        let (unmeasured_bytes, sync_latency) = Default::default();
+        Self {
+            log,
+            node,
+            queue: Mutex::default(),
+            has_work,
+            turn_ended,
+            space_step_bytes,
+            unmeasured_bytes,
+            sync_latency,
+        }
     }
 
     /// The log, for reading.
@@ -142,6 +152,7 @@ impl LogWriter {
         queue.ended += count as u64;
         queue.status.writes += 1;
         if is_sync {
+            self.sync_latency.record(began + took, took);
             (queue.status.syncs, queue.status.sync_latency) = (queue.status.syncs + 1, took);
         }
         self.end_turn(queue);

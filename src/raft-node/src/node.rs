@@ -398,6 +398,11 @@ impl Node {
         LogStatus { window_bytes: self.logs.settings.budget.used_bytes(), ..self.logs.disk.status() }
     }
 
+    /// Returns the durations of the log's syncs and of commits, and by how much the server heartbeat thread wakes up late.
+    pub fn latencies(&self) -> [&raft_group::LatencyRecorder; 3] {
+        [&self.logs.disk.sync_latency, &self.logs.settings.commit_latency, &self.health.timer_delay]
+    }
+
     pub(crate) fn listener(&self) -> Option<Arc<dyn NodeListener>> {
         self.listener.get()?.upgrade()
     }

@@ -1,5 +1,6 @@
 //! `nats-rs account info`.
 
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
@@ -9,7 +10,10 @@ use serde::Serialize;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
-pub struct Args {}
+pub struct Args {
+    #[command(flatten)]
+    account: AccountFlag,
+}
 
 /// The account: programs get what the API says.
 #[derive(Debug, Serialize)]
@@ -17,8 +21,8 @@ pub struct Args {}
 struct AccountView(AccountInfo);
 
 /// Shows the account.
-pub(crate) async fn run(Args {}: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let info = invocation.jetstream().await?.account_info().await?;
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let info = args.account.jetstream(invocation).await?.account_info().await?;
     Ok(invocation.output.show(&AccountView(info))?)
 }
 

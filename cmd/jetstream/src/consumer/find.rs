@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cmd_base::account_flag::{AccountFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -18,6 +19,8 @@ pub struct Args {
     /// Print only names
     #[arg(short, long)]
     names: bool,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// A consumer is selected when it meets all of these.
@@ -70,7 +73,8 @@ pub(super) struct Criteria {
 
 /// Finds consumers; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let consumers = args.criteria.select(&invocation.jetstream().await?).await?;
+    let consumers = args.criteria.select(&args.account.jetstream(invocation).await?).await?;
+    let consumers: Vec<_> = consumers.into_iter().map(Row::from).collect();
     if args.names {
         let names: Vec<&str> = consumers.iter().map(|info| info.name.as_str()).collect();
         invocation.output.show_names(&names)?;

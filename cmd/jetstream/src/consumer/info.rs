@@ -1,6 +1,7 @@
 //! `nats-rs consumer info`, and consumers as people see them.
 
 use clock::plain_duration;
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
@@ -21,11 +22,13 @@ pub struct Args {
     /// Accepted for compatibility: the command never selects a consumer by itself
     #[arg(long, hide = true)]
     no_select: bool,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Shows a consumer.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let info = invocation.jetstream().await?.consumer(&args.stream, &args.name).await?;
+    let info = args.account.jetstream(invocation).await?.consumer(&args.stream, &args.name).await?;
     show(info, invocation)
 }
 

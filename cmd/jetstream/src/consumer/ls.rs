@@ -1,5 +1,6 @@
 //! `nats-rs consumer ls`.
 
+use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -10,8 +11,9 @@ use crate::official;
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Name of the stream
-    stream: String,
+    /// Name of the stream; none with --all-accounts
+    #[arg(required = true, conflicts_with = "all_accounts")]
+    stream: Option<String>,
     /// Print only names
     #[arg(short, long)]
     names: bool,
@@ -20,20 +22,20 @@ pub struct Args {
     /// Accepted for compatibility
     #[arg(long, hide = true)]
     no_select: bool,
+    #[command(flatten)]
+    accounts: AccountsFlag,
 }
 
 /// Lists the consumers.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
-    if args.names && !args.condition.is_given() {
-        let names = jetstream.consumer_names(&args.stream).await?;
+    if let Some(stream) = args.stream.as_ref().filter(|_| args.names && !args.condition.is_given()) {
+        let names = args.accounts.one.jetstream(invocation).await?.consumer_names(stream).await?;
         return Ok(invocation.output.show_names(&names)?);
     }
-    let mut listed = jetstream.consumers(&args.stream).await?;
+    let mut listed = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
     args.condition.retain(&mut listed.items)?;
-    listed.items.sort_by(|a, b| a.name.cmp(&b.name));
     if args.names {
-        let names: Vec<&str> = listed.items.iter().map(|info| info.name.as_str()).collect();
+        let names: Vec<String> = listed.items.iter().map(Row::title).collect();
         return Ok(invocation.output.show_names(&names)?);
     }
     let view = |consumers: &[_]| blocks(consumers, false);

@@ -12,6 +12,7 @@ mod lag;
 mod ls;
 mod next;
 mod pause;
+mod pending;
 mod report;
 mod reset;
 mod resume;
@@ -63,6 +64,8 @@ pub enum Command {
     Lag(lag::Args),
     /// Explain why a consumer does not advance; exit status 4 if it is stuck
     Why(why::Args),
+    /// List the unacknowledged messages, with age and delivery count
+    Pending(pending::Args),
     /// Pause a consumer
     Pause(pause::Args),
     /// Resume a consumer
@@ -82,6 +85,6 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Add => add::run, Edit => edit::run, Copy => copy::run, Ls => ls::run, Report => report::run,
         Find => find::run, Info => info::run, Rm => rm::run, Next => next::run, Sub => sub::run, Graph => graph::run,
         Lag => lag::run, Pause => pause::run, Resume => resume::run, Unpin => unpin::run, Cluster => cluster::run,
-        Reset => reset::run, Why => why::run,
+        Reset => reset::run, Why => why::run, Pending => pending::run,
     })
 }

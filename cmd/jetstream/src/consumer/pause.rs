@@ -1,6 +1,7 @@
 //! `nats-rs consumer pause`.
 
 use clock::Timestamp;
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::argument;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
@@ -18,11 +19,13 @@ pub struct Args {
     until: Timestamp,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Pauses a consumer.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = args.account.jetstream_to_change(invocation).await?;
     let mut until = args.until;
     if args.guard.allows(invocation, &format!("Pause the consumer {} until {until}?", args.name)).await? {
         let paused = jetstream.pause_consumer(&args.stream, &args.name, Some(until)).await?;

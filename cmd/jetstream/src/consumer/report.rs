@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use clock::plain_duration;
+use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -15,8 +16,9 @@ use crate::stream::report::{leaders, level, peers, remark_unlisted};
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Name of the stream
-    stream: String,
+    /// Name of the stream; none with --all-accounts
+    #[arg(required = true, conflicts_with = "all_accounts")]
+    stream: Option<String>,
     /// Show exact numbers
     #[arg(short, long)]
     raw: bool,
@@ -25,17 +27,18 @@ pub struct Args {
     leaders: bool,
     #[command(flatten)]
     condition: ExpressionFlag,
+    #[command(flatten)]
+    accounts: AccountsFlag,
 }
 
 /// Compares consumers; those with the most unprocessed messages come first.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let listed = invocation.jetstream().await?.consumers(&args.stream).await?;
+    let listed = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
     remark_unlisted(&listed, "consumer", invocation);
     let mut consumers = listed.items;
-    consumers.sort_by(|a, b| a.name.cmp(&b.name));
     consumers.sort_by_key(|info| Reverse(info.num_pending));
     args.condition.retain(&mut consumers)?;
-    let view = |consumers: &[ConsumerInfo]| {
+    let view = |consumers: &[Row<ConsumerInfo>]| {
         let mut blocks = blocks(consumers, args.raw);
         blocks.extend(args.leaders.then(|| leaders(consumers.iter().map(|info| info.cluster.as_ref()))));
         blocks
@@ -44,7 +47,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 /// Consumers for people.
-pub(super) fn blocks(consumers: &[ConsumerInfo], is_raw: bool) -> Vec<Block> {
+pub(super) fn blocks(consumers: &[Row<ConsumerInfo>], is_raw: bool) -> Vec<Block> {
     if consumers.is_empty() {
         return vec![Block::sentence("No consumers")];
     }
@@ -67,7 +70,7 @@ pub(super) fn blocks(consumers: &[ConsumerInfo], is_raw: bool) -> Vec<Block> {
     for info in consumers {
         let config = info.config.clone().unwrap_or_default();
         table.push([
-            info.name.clone(),
+            info.title(),
             if config.is_pull() { "pull".to_owned() } else { "push".to_owned() },
             config.ack_policy.to_string(),
             plain_duration(config.ack_wait.to_duration()),

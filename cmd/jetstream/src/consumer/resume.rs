@@ -1,5 +1,6 @@
 //! `nats-rs consumer resume`.
 
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -13,11 +14,13 @@ pub struct Args {
     name: String,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Lets a consumer go on.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = args.account.jetstream_to_change(invocation).await?;
     if args.guard.allows(invocation, &format!("Resume the consumer {}?", args.name)).await? {
         jetstream.pause_consumer(&args.stream, &args.name, None).await?;
     } else {

@@ -14,7 +14,7 @@ use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity::{self, listed};
 use cmd_base::system_account::{no_answer, system_error};
 use jetstream_api::request::MsgGetRequest;
-use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamInfo};
+use jetstream_api::{ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamInfo};
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -61,8 +61,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             let (stream, info) = *found;
             let earlier = if let State::Led(earlier) = &earlier { Some(&earlier.1) } else { None };
             let mut reasons = reasons(&stream, &info, earlier, info.ts.unwrap_or_else(|| Clock::real().wall()));
-            if args.account.is_none() && reasons.iter().all(|reason| reason.cause == Cause::CaughtUp) {
-                reasons = unmatched(&jetstream, &stream, &info).await?.map_or(reasons, |reason| vec![reason]);
+            if reasons.iter().all(|reason| reason.cause == Cause::CaughtUp) {
+                let reader = args.account.is_none().then_some(&jetstream);
+                reasons = unmatched(reader, &stream, &info).await?.map_or(reasons, |reason| vec![reason]);
             }
             (reasons, Some(info))
         }
@@ -121,9 +122,9 @@ async fn query_servers(args: &Args, account: &str, jetstream: &JetStream) -> Res
     }
 }
 
-/// Finds filters that fit the stream's subjects, and yet match none of its messages.
+/// Finds filters that fit the stream's subjects, and yet match none of its messages. The system account has no `reader`.
 async fn unmatched(
-    jetstream: &JetStream,
+    reader: Option<&JetStream>,
     stream: &StreamInfo,
     info: &ConsumerInfo,
 ) -> Result<Option<Reason>, CommandError> {
@@ -133,6 +134,11 @@ async fn unmatched(
     if stream.state.messages == 0 || has_consumed {
         return Ok(None);
     }
+    let Some(jetstream) = reader else {
+        let has_skipped_all = config.deliver_policy == DeliverPolicy::All && info.delivered.consumer_seq == 0;
+        let others = format!("{} on other subjects", quantity::counted(stream.state.messages, "message"));
+        return Ok(has_skipped_all.then(|| Reason::no_match(config, &[others])));
+    };
     let message = async |seq: u64, filter: &str| {
         let request = MsgGetRequest { seq, next_by_subj: filter.to_owned(), ..MsgGetRequest::default() };
         jetstream.message(&stream.config.name, &request).await

@@ -1,6 +1,7 @@
 //! `nats-rs stream cluster`: the servers that have replicas of streams.
 
 use clap::Subcommand;
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::change_report::Guard;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -26,6 +27,8 @@ pub struct BalanceArgs {
     criteria: Criteria,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Runs one of them.
@@ -34,7 +37,7 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
         Command::One(command) => return replicas::run(command, invocation).await,
         Command::Balance(args) => args,
     };
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = args.account.jetstream_to_change(invocation).await?;
     let streams = args.criteria.select(&jetstream).await?;
     let assets: Vec<_> = streams
         .iter()

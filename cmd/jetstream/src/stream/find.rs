@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -19,6 +20,8 @@ pub struct Args {
     /// Print only names
     #[arg(short, long)]
     names: bool,
+    #[command(flatten)]
+    accounts: AccountsFlag,
 }
 
 /// A stream is selected when it meets all of these.
@@ -69,8 +72,8 @@ pub(super) struct Criteria {
 
 /// Finds streams; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let streams = args.criteria.select(&invocation.jetstream().await?).await?;
-    let names: Vec<&str> = streams.iter().map(|info| info.config.name.as_str()).collect();
+    let streams = args.criteria.matching(args.accounts.streams(&args.criteria.subject, invocation).await?.items)?;
+    let names: Vec<String> = streams.iter().map(|info| info.qualified(&info.config.name)).collect();
     if args.names {
         invocation.output.show_names(&names)?;
     } else {
@@ -84,13 +87,17 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 impl Criteria {
     /// Returns the matching streams, by name.
-    pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<StreamInfo>, CommandError> {
+    pub(super) async fn select(&self, jetstream: &client::JetStream) -> Result<Vec<Row<StreamInfo>>, CommandError> {
         let mut streams = jetstream.streams(&self.subject).await?.items;
+        streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+        self.matching(streams.into_iter().map(Row::from).collect())
+    }
+
+    fn matching(&self, mut streams: Vec<Row<StreamInfo>>) -> Result<Vec<Row<StreamInfo>>, CommandError> {
         let now = clock::Clock::real().wall();
         condition::retain(&mut streams, |info| {
             Ok((self.is_met(info, now) && self.condition.is_met(info)?) != self.invert)
         })?;
-        streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
         Ok(streams)
     }
 

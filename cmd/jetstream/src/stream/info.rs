@@ -4,6 +4,7 @@ use clock::plain_duration;
 use std::collections::BTreeMap;
 
 use client::survey::PeerState;
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, Table, View};
@@ -22,11 +23,13 @@ pub struct Args {
     /// Only show the state, like 'stream state'
     #[arg(long)]
     state: bool,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Shows a stream.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let info = invocation.jetstream().await?.stream(&args.name).await?;
+    let info = args.account.jetstream(invocation).await?.stream(&args.name).await?;
     if args.state {
         return super::state::show(info, invocation);
     }

@@ -1,5 +1,6 @@
 //! `nats-rs stream ls`.
 
+use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
@@ -25,25 +26,25 @@ pub struct Args {
     /// Include the streams of buckets and of the server
     #[arg(short, long)]
     all: bool,
+    #[command(flatten)]
+    accounts: AccountsFlag,
 }
 
 /// Lists the streams.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
     // The official tool names all streams, and leaves out internal ones only where it says more of them.
     let is_complete = args.all || (args.names && invocation.personality().is_official());
     let is_shown = |name: &str| is_complete || !is_internal(name);
-    if args.names && !args.condition.is_given() {
-        let mut names = jetstream.stream_names(&args.subject).await?;
+    if args.names && !args.condition.is_given() && !args.accounts.all_accounts {
+        let mut names = args.accounts.one.jetstream(invocation).await?.stream_names(&args.subject).await?;
         names.retain(|name| is_shown(name));
         return Ok(invocation.output.show_names(&names)?);
     }
-    let mut listed = jetstream.streams(&args.subject).await?;
+    let mut listed = args.accounts.streams(&args.subject, invocation).await?;
     listed.items.retain(|info| is_shown(&info.config.name));
     args.condition.retain(&mut listed.items)?;
-    listed.items.sort_by(|a, b| a.config.name.cmp(&b.config.name));
     if args.names {
-        let names: Vec<&str> = listed.items.iter().map(|info| info.config.name.as_str()).collect();
+        let names: Vec<String> = listed.items.iter().map(|info| info.qualified(&info.config.name)).collect();
         return Ok(invocation.output.show_names(&names)?);
     }
     invocation.output.show_list_as(&listed.items, blocks, || official::stream_names(&listed.items))?;
@@ -52,7 +53,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 /// Streams for people.
-pub(super) fn blocks(streams: &[StreamInfo]) -> Vec<Block> {
+pub(super) fn blocks(streams: &[Row<StreamInfo>]) -> Vec<Block> {
     if streams.is_empty() {
         return vec![Block::sentence("No streams")];
     }
@@ -68,7 +69,7 @@ pub(super) fn blocks(streams: &[StreamInfo]) -> Vec<Block> {
         let now = clock::Clock::real().wall();
         let last = info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)));
         table.push([
-            info.config.name.clone(),
+            info.qualified(&info.config.name),
             info.config.description.clone(),
             quantity::date(info.created),
             quantity::count(info.state.messages),

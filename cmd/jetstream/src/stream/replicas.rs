@@ -5,6 +5,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use client::JetStream;
 use client::survey::PeerState;
+use cmd_base::account_flag::{AccountFlag, with_account};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -46,6 +47,8 @@ pub struct StepDownArgs {
     preferred: Option<String>,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Arguments of `peer-remove` and `evacuate`.
@@ -59,6 +62,8 @@ pub struct PeerArgs {
     wait: WaitFlag,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Arguments of `cancel-move`.
@@ -70,6 +75,8 @@ pub struct CancelArgs {
     wait: WaitFlag,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Arguments of `rescue`.
@@ -79,6 +86,8 @@ pub struct RescueArgs {
     stream: String,
     #[command(flatten)]
     guard: Guard,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// Runs one of them.
@@ -91,12 +100,12 @@ pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
 
 async fn step_down(args: &StepDownArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let asset = Asset { stream: &args.stream, consumer: None };
-    leaders::step_down(asset, args.preferred.as_deref(), args.guard, invocation).await
+    leaders::step_down(asset, args.preferred.as_deref(), args.guard, &args.account, invocation).await
 }
 
 async fn remove_peer(args: &PeerArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let PeerArgs { stream, peer, wait, guard } = args;
-    let jetstream = invocation.jetstream().await?;
+    let PeerArgs { stream, peer, wait, guard, account } = args;
+    let jetstream = account.jetstream_to_change(invocation).await?;
     let mut plan = Plan::default();
     plan.step(format!("the replica of {stream} on {peer} is removed"));
     let is_planned = plan.add_removal(&jetstream, (Some(stream), peer), false).await?;
@@ -131,8 +140,8 @@ async fn remove_peer(args: &PeerArgs, invocation: &mut Invocation) -> Result<(),
 }
 
 async fn evacuate(args: &PeerArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let PeerArgs { stream, peer, wait, guard } = args;
-    let jetstream = invocation.jetstream().await?;
+    let PeerArgs { stream, peer, wait, guard, account } = args;
+    let jetstream = account.jetstream_to_change(invocation).await?;
     let cluster = replicas_with(&jetstream, stream, peer).await?;
     let mut plan = Plan::default();
     if !plan.add_removal(&jetstream, (Some(stream), peer), true).await? {
@@ -154,8 +163,8 @@ async fn evacuate(args: &PeerArgs, invocation: &mut Invocation) -> Result<(), Co
 }
 
 async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let CancelArgs { stream, wait, guard } = args;
-    let jetstream = invocation.jetstream().await?;
+    let CancelArgs { stream, wait, guard, account } = args;
+    let jetstream = account.jetstream_to_change(invocation).await?;
     let cluster = jetstream.stream(stream).await?.cluster.unwrap_or_default();
     jetstream.check_is_cluster()?;
     let desired = cluster.desired.ok_or_else(not_moving)?;
@@ -175,8 +184,8 @@ async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) -> Result<(
 }
 
 async fn rescue(args: &RescueArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let RescueArgs { stream, guard } = args;
-    let jetstream = invocation.jetstream().await?;
+    let RescueArgs { stream, guard, account } = args;
+    let jetstream = account.jetstream_to_change(invocation).await?;
     jetstream.check_is_cluster()?;
     require_nats_rs(&jetstream, "rescue a stream")?;
     let found = jetstream.rescue_stream(stream, true).await.map_err(|error| {
@@ -241,7 +250,8 @@ async fn follow(
     invocation: &Invocation,
 ) -> Result<String, CommandError> {
     let Some(limit) = limit else {
-        return Ok(format!("; '{}' shows the progress", cmd_base::shell::command(["stream", "info", stream])));
+        let command = cmd_base::shell::command(with_account(&["stream", "info", stream], jetstream));
+        return Ok(format!("; '{command}' shows the progress"));
     };
     until(limit, invocation, async || {
         let cluster = jetstream.stream(stream).await?.cluster.unwrap_or_default();

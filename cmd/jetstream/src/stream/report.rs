@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use client::Listed;
 use client::survey::PeerState;
+use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
@@ -52,11 +53,13 @@ pub struct Args {
     /// Include the streams of buckets and of the server
     #[arg(short, long)]
     all: bool,
+    #[command(flatten)]
+    accounts: AccountsFlag,
 }
 
 /// Compares streams; those with the most bytes come first unless asked otherwise.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let listed = invocation.jetstream().await?.streams(&args.subject).await?;
+    let listed = args.accounts.streams(&args.subject, invocation).await?;
     remark_unlisted(&listed, "stream", invocation);
     let mut streams = listed.items;
     streams.retain(|info| args.all || !is_internal(&info.config.name));
@@ -64,7 +67,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         streams.retain(|info| info.cluster.as_ref().is_some_and(|cluster| cluster.name == *wanted));
     }
     args.condition.retain(&mut streams)?;
-    streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
     if let Some(path) = &args.dot {
         let graph = replication_graph(&streams);
         if path.as_os_str() == "-" {
@@ -83,7 +85,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     } else if !args.name {
         streams.sort_by_key(|info| Reverse(info.state.bytes));
     }
-    let view = |streams: &[StreamInfo]| {
+    let view = |streams: &[Row<StreamInfo>]| {
         let mut blocks = blocks(streams, args.raw);
         blocks.extend(args.leaders.then(|| leaders(streams.iter().map(|info| info.cluster.as_ref()))));
         blocks
@@ -91,7 +93,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     Ok(invocation.output.show_list(&streams, view)?)
 }
 
-fn blocks(streams: &[StreamInfo], is_raw: bool) -> Vec<Block> {
+fn blocks(streams: &[Row<StreamInfo>], is_raw: bool) -> Vec<Block> {
     if streams.is_empty() {
         return vec![Block::sentence("No streams")];
     }
@@ -114,7 +116,7 @@ fn blocks(streams: &[StreamInfo], is_raw: bool) -> Vec<Block> {
     for info in streams {
         let placement = info.config.placement.as_ref();
         table.push([
-            info.config.name.clone(),
+            info.qualified(&info.config.name),
             info.config.storage.to_string(),
             placement
                 .map_or_else(String::new, |placement| format!("{} {}", placement.cluster, placement.tags.join(" "))),
@@ -174,17 +176,17 @@ pub(crate) fn leaders<'a>(clusters: impl Iterator<Item = Option<&'a ClusterInfo>
 }
 
 /// Which stream takes messages from which, in the language of Graphviz.
-fn replication_graph(streams: &[StreamInfo]) -> String {
+fn replication_graph(streams: &[Row<StreamInfo>]) -> String {
     // A name in quotes may hold anything but these two.
     let quoted = |name: &str| format!("\"{}\"", name.replace('\\', "\\\\").replace('"', "\\\""));
     let mut graph = "digraph replication {\n  rankdir=LR;\n  node [shape=box];\n".to_owned();
     for info in streams {
-        let own = quoted(&info.config.name);
+        let own = quoted(&info.qualified(&info.config.name));
         graph.push_str(&format!("  {own};\n"));
         let mirror = info.config.mirror.as_deref().into_iter().map(|mirror| ("mirror", mirror));
         for (kind, source) in mirror.chain(info.config.sources.iter().map(|source| ("source", source))) {
             let origin = match source.external.as_ref().map_or("", |external| external.api.as_str()) {
-                "" => quoted(&source.name),
+                "" => quoted(&info.qualified(&source.name)),
                 api => quoted(&format!("{} ({api})", source.name)),
             };
             graph.push_str(&format!("  {origin} -> {own} [label={kind}];\n"));
@@ -194,7 +196,7 @@ fn replication_graph(streams: &[StreamInfo]) -> String {
     graph
 }
 
-fn replication(streams: &[StreamInfo]) -> Option<Block> {
+fn replication(streams: &[Row<StreamInfo>]) -> Option<Block> {
     let mut table = Table::titled("Replication Report")
         .text("Stream")
         .text("Kind")
@@ -207,7 +209,7 @@ fn replication(streams: &[StreamInfo]) -> Option<Block> {
         let mirror = info.mirror.iter().map(|mirror| ("mirror", mirror));
         for (kind, upstream) in mirror.chain(info.sources.iter().map(|source| ("source", source))) {
             is_empty = false;
-            table.push([info.config.name.clone()].into_iter().chain(upstream_row(kind, upstream)));
+            table.push([info.qualified(&info.config.name)].into_iter().chain(upstream_row(kind, upstream)));
         }
     }
     (!is_empty).then_some(Block::Table(table))
@@ -224,7 +226,7 @@ mod tests {
         let source = |name: &str| StreamSource { name: name.to_owned(), ..StreamSource::default() };
         let config =
             StreamConfig { name: "ALL".to_owned(), sources: vec![source("A"), source("B")], ..StreamConfig::default() };
-        let graph = replication_graph(&[StreamInfo { config, ..StreamInfo::default() }]);
+        let graph = replication_graph(&[StreamInfo { config, ..StreamInfo::default() }.into()]);
         assert!(graph.contains("  \"A\" -> \"ALL\" [label=source];\n  \"B\" -> \"ALL\" [label=source];\n"), "{graph}");
     }
 

@@ -1,5 +1,6 @@
 //! `nats-rs stream state`.
 
+use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
@@ -16,6 +17,8 @@ pub struct Args {
     /// Accepted for compatibility: the command never selects a consumer by itself
     #[arg(long, hide = true)]
     no_select: bool,
+    #[command(flatten)]
+    account: AccountFlag,
 }
 
 /// How many messages a stream holds: programs get what the API says.
@@ -31,7 +34,7 @@ impl View for StateView {
 
 /// Shows the state of a stream.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let info = invocation.jetstream().await?.stream(&args.name).await?;
+    let info = args.account.jetstream(invocation).await?.stream(&args.name).await?;
     show(info, invocation)
 }
 

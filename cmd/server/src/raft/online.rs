@@ -1,5 +1,7 @@
 //! `nats-rs raft ls`, `info` and `peers` on running servers.
 
+use std::time::Duration;
+
 use clap::Subcommand;
 use client::survey::{RaftGroup, RaftMember, Survey};
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -104,14 +106,19 @@ impl View for GroupView<'_> {
             .row("Term", quantity::count(group.term))
             .row("Committed", quantity::count(group.committed))
             .row("Applied", quantity::count(group.applied))
-            .row("Log Entries", quantity::count(group.log_entries));
+            .row("Log Entries", quantity::count(group.log_entries))
+            .row_if("Commit Latency", group.commit_latency_ns.map(span).unwrap_or_default());
         vec![Block::Fields(fields), member_table(&group.members)]
     }
 }
 
+fn span(nanos: u64) -> String {
+    quantity::span(Duration::from_nanos(nanos))
+}
+
 fn member_table(members: &[RaftMember]) -> Block {
     let mut table =
-        Table::new().text("Server").text("Peer ID").minor().text("State").number("Term").number("Last Entry");
+        Table::new().text("Server").text("Peer ID").minor().text("State").number("Term").minor().number("Last Entry");
     table = table.number("Applied").number("Lag").number("Last Seen").minor();
     for member in members {
         let state = match member.condition.as_str() {
@@ -120,8 +127,12 @@ fn member_table(members: &[RaftMember]) -> Block {
         };
         let own =
             [member.term, member.last_index, member.applied].map(|it| it.map_or_else(String::new, quantity::count));
+        let mut lag = quantity::count(member.lag);
+        if let Some((bytes, nanos)) = member.lag_bytes.zip(member.lag_ns).filter(|(bytes, _)| *bytes > 0) {
+            lag += &format!(" ({}, {})", quantity::bytes(bytes), span(nanos));
+        }
         let texts = [member.server.clone(), member.peer.clone(), state];
-        table.push(texts.into_iter().chain(own).chain([quantity::count(member.lag), last_seen(member.active_ns)]));
+        table.push(texts.into_iter().chain(own).chain([lag, last_seen(member.active_ns)]));
     }
     Block::Table(table)
 }

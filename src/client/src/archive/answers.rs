@@ -83,7 +83,7 @@ impl Source {
                 artifact: artifact::JETSTREAM,
                 rows: "account_details",
                 filters: &[("account", "id")],
-                details: &["accounts", "streams", "consumer", "config", "raft"],
+                details: &["accounts", "streams", "consumer", "config", "raft", "latency"],
             },
             ServerRequest::Ipqueuesz => Self { details: &["all"], ..Self::plain(artifact::ACCOUNT_QUEUES) },
             ServerRequest::Raftz => Self::plain(artifact::ACCOUNT_RAFT),

@@ -133,7 +133,7 @@ pub fn reasons(
         let text = format!("has {work}, but no client subscribes to {}", config.deliver_subject);
         reasons.push(Reason::new(Cause::NoSubscriber, text, "Start its clients, or delete it if it is unused."));
     }
-    let advice = "Find out why its clients fail on these messages; --max-deliver limits the attempts.";
+    let advice = "Its clients fail on the messages in 'nats-rs consumer pending'; --max-deliver limits the attempts.";
     if info.num_ack_pending > 0 && !config.backoff.is_empty() {
         let delays = listed(config.backoff.iter().map(|delay| plain_duration(delay.to_duration())));
         let text = format!("has {unacknowledged} in backoff, with delays of {delays}");

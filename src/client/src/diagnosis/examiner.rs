@@ -211,7 +211,7 @@ async fn probe(connection: &Connection, server: &mut ServerReports, start: Insta
 }
 
 /// Returns a report of one server, or why there is none.
-async fn report<T: DeserializeOwned>(
+pub(crate) async fn report<T: DeserializeOwned>(
     connection: &Connection,
     server: &ServerInfo,
     request: ServerRequest,

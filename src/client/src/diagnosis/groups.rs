@@ -1,9 +1,10 @@
 //! Rules about Raft groups: offline members, leaders, and replicas that lag or differ.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use super::{Finding, LAG_ENTRIES_MAX, Observation, Rule, Scope, Severity};
-use crate::quantity::{count, counted, listed};
+use super::{Finding, LAG_ENTRIES_MAX, LAG_TIME_MAX, Observation, Rule, Scope, Severity};
+use crate::quantity::{bytes, count, counted, listed, span};
 use crate::survey::{MetaGroup, PeerState, PlacedStream, StreamReplica, member_name};
 
 /// What is wrong with a member of a group.
@@ -11,19 +12,26 @@ use crate::survey::{MetaGroup, PeerState, PlacedStream, StreamReplica, member_na
 pub enum MemberTrouble<'a> {
     /// Its server does not respond.
     Offline,
-    /// It lacks too many entries.
+    /// It lacks too many entries, or an old one.
     Lagging,
     /// It joins, catches up or is repaired, for this reason.
     Recovering(&'a str),
 }
 
-/// Judges a member. A lag of up to `lag_max` entries is normal while clients write; 0 allows any.
+/// Judges a member. A lag of up to `lag_max` entries is normal while clients write; 0 allows any. Unless more than
+/// [`LAG_ENTRIES_MAX`] are allowed, the age of the oldest missing entry counts too.
 #[must_use]
-pub fn member_trouble(state: PeerState, lag: u64, condition: &str, lag_max: u64) -> Option<MemberTrouble<'_>> {
+pub fn member_trouble(
+    state: PeerState,
+    (lag, lag_ns): (u64, Option<u64>),
+    condition: &str,
+    lag_max: u64,
+) -> Option<MemberTrouble<'_>> {
+    let is_old = lag_max <= LAG_ENTRIES_MAX && lag_ns.map(Duration::from_nanos) > Some(LAG_TIME_MAX);
     match state {
         PeerState::Offline => Some(MemberTrouble::Offline),
         PeerState::Joining => Some(MemberTrouble::Recovering("joining")),
-        PeerState::Lagging if lag_max > 0 && lag > lag_max => Some(MemberTrouble::Lagging),
+        PeerState::Lagging if lag_max > 0 && (lag > lag_max || is_old) => Some(MemberTrouble::Lagging),
         PeerState::Lagging | PeerState::Current | PeerState::Leader if !condition.is_empty() => {
             Some(MemberTrouble::Recovering(condition))
         }
@@ -198,6 +206,7 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         let Some(first) = streams.first() else { continue };
         let (subject, list) = subject(&streams.iter().map(|it| now.title(&it.account, &it.name)).collect::<Vec<_>>());
         let (verb, servers) = (if streams.len() == 1 { "has" } else { "have" }, listed(&offline));
+        let rescue = crate::shell::command(["stream", "cluster", "rescue", &first.name, "--account", &first.account]);
         let (what, advice) = match (offline.is_empty(), has_all) {
             (true, _) => (
                 "no leader".to_owned(),
@@ -206,7 +215,7 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
             (false, true) => (format!("no replica online without {servers}"), format!("Start {servers}.")),
             (false, false) => (
                 format!("no quorum and no leader without {servers}"),
-                format!("Start {servers}. Only if that is impossible, use 'nats-rs stream cluster rescue'."),
+                format!("Start {servers}. Only if that is impossible, use: {rescue}"),
             ),
         };
         let conditions = first.replicas.iter().filter(|replica| offline.is_empty() && !replica.condition.is_empty());
@@ -247,11 +256,11 @@ fn leaderless_by_own_view(now: &Observation, earlier: Option<&Observation>, foun
 }
 
 fn trouble(replica: &StreamReplica) -> Option<MemberTrouble<'_>> {
-    member_trouble(replica.state, replica.lag, &replica.condition, LAG_ENTRIES_MAX)
+    member_trouble(replica.state, (replica.lag, replica.lag_ns), &replica.condition, LAG_ENTRIES_MAX)
 }
 
 fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
-    let mut troubled: BTreeMap<(&str, Severity), Vec<String>> = BTreeMap::new();
+    let mut troubled: BTreeMap<(&str, Severity), (&PlacedStream, Vec<String>)> = BTreeMap::new();
     for stream in now.placed.iter().filter(|stream| !stream.leader.is_empty()) {
         let before = earlier.map(|earlier| earlier.placed_stream(stream));
         for replica in &stream.replicas {
@@ -264,6 +273,9 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
                 Some(MemberTrouble::Lagging) => (Severity::Critical, format!("lacks {} entries", count(replica.lag))),
                 Some(MemberTrouble::Recovering(reason)) => (Severity::Warning, reason.to_owned()),
             };
+            if let Some((size, nanos)) = replica.lag_bytes.zip(replica.lag_ns).filter(|(size, _)| *size > 0) {
+                fact += &format!(" ({}, {})", bytes(size), span(Duration::from_nanos(nanos)));
+            }
             let last = |replica: Option<&StreamReplica>| Some(replica?.content?.last_seq);
             if let (Some(own), Some(newest)) = (last(Some(replica)), last(stream.replica(&stream.leader)))
                 && own < newest
@@ -271,17 +283,18 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
                 fact += &format!(", {} behind {}", counted(newest - own, "message"), stream.leader);
             }
             let fact = format!("{}: {fact}", now.title(&stream.account, &stream.name));
-            troubled.entry((&replica.server, severity)).or_default().push(fact);
+            troubled.entry((&replica.server, severity)).or_insert((stream, Vec::new())).1.push(fact);
         }
     }
-    for ((server, severity), facts) in troubled {
+    for ((server, severity), (first, facts)) in troubled {
         let what = if severity == Severity::Critical { "lagging" } else { "not current" };
         let verb = if facts.len() == 1 { "is" } else { "are" };
         let summary = format!("{} on {server} {verb} {what}", counted(facts.len() as u64, "replica"));
         let advice = format!(
             "Stop no other server meanwhile. If the lag does not shrink, check the disk and network of {server}."
         );
-        found.push(Finding::new(severity, Rule::Replica, summary).because(facts).advise(advice).run(["raft", "ls"]));
+        let next = ["raft", "info", &first.name, "--account", &first.account];
+        found.push(Finding::new(severity, Rule::Replica, summary).because(facts).advise(advice).run(next));
     }
 }
 

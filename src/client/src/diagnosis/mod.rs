@@ -9,6 +9,7 @@
 mod consumers;
 mod examiner;
 mod groups;
+mod latency;
 mod links;
 mod observation;
 mod servers;
@@ -23,6 +24,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 pub use self::consumers::{Cause, Reason, is_at_ack_limit, reasons};
+pub(crate) use self::examiner::report;
 pub use self::examiner::{Examiner, RollCall, observe_account, report_options};
 pub use self::groups::{MemberTrouble, member_trouble};
 pub use self::observation::{Observation, Scope, ServerReports};
@@ -33,6 +35,8 @@ use crate::shell;
 
 /// A member that lacks more entries of its group's log is critical.
 pub const LAG_ENTRIES_MAX: u64 = 1000;
+/// So is one that lacks an entry that was committed longer ago.
+const LAG_TIME_MAX: Duration = Duration::from_secs(5);
 /// The share of a limit, in percent, above which it is nearly reached.
 pub const LIMIT_PERCENT: u64 = 90;
 /// A certificate or JWT that expires within this time is a warning.

@@ -7,6 +7,7 @@ use clock::{Timestamp, plain_duration};
 use monitor_api::{HealthFinding, OrderedJson, Varz};
 
 use super::examiner::PROBE_PAUSE;
+use super::latency::Measured;
 use super::{
     EXPIRY_CRITICAL, EXPIRY_WARNING, Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent,
 };
@@ -25,6 +26,8 @@ const SYNC_MAX: Duration = Duration::from_millis(500);
 const CLOCK_WARNING: Duration = Duration::from_secs(2);
 /// From here on, a server gives up its leaderships.
 const CLOCK_CRITICAL: Duration = Duration::from_secs(10);
+
+const LATENCY_REPORT: [&str; 3] = ["server", "report", "latency"];
 
 /// Parts of the texts of health checks, with the rule that reports the same in more detail.
 const EXPLAINED: [(&str, Rule); 9] = [
@@ -49,6 +52,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         }
         slowness(now, earlier, server, found);
     }
+    commits(now, earlier, found);
     clocks(now, found);
     jwts(now, found);
     builds(now, found);
@@ -147,23 +151,43 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
     // A large report for another client delays the responses once.
     let before = earlier.and_then(|earlier| delayed_percent(earlier, earlier.server(name)?));
     let lasts = before.is_none_or(|percent| percent > DELAYED_PERCENT_MAX);
-    if let Some(percent) = is_slow(server).filter(|_| lasts && !is_relay_slow) {
+    let measured = Measured::of(name, now, earlier);
+    let (delayed, pauses) = (is_slow(server).filter(|_| lasts && !is_relay_slow), measured.pauses());
+    let is_paused = pauses.is_some();
+    if delayed.is_some() || is_paused {
         let longest = span(server.round_trips.iter().max().copied().unwrap_or_default());
         let led = now.placed.iter().filter(|stream| stream.leader == *name).count();
+        let may_be_network = server.is_connected && !is_paused;
         let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("server {name} is slow"))
-            .because([format!("it delayed requests {percent}% of the time, one of them for {longest}")])
-            .because((led > 0).then(|| format!("it leads {led} of the streams")))
+            .because(pauses)
             .because(
-                server.is_connected.then(|| "this tool is connected to it; its network may be the cause".to_owned()),
-            );
+                delayed.map(|percent| format!("it delayed requests {percent}% of the time, one of them for {longest}")),
+            )
+            .because((led > 0).then(|| format!("it leads {led} of the streams")))
+            .because(may_be_network.then(|| "this tool is connected to it; its network may be the cause".to_owned()));
         let advice = "Check its machine for CPU limits, swapping and other load. Move its leaders away meanwhile.";
-        found.push(finding.advise(advice).run(["server", "ping"]));
+        let finding = finding.advise(advice);
+        found.push(if is_paused { finding.run(LATENCY_REPORT) } else { finding.run(["server", "ping"]) });
     }
+    // A disk that takes seconds completes too few syncs for an average.
     let sync = |at: &Observation| Some(at.jsz(name)?.disk?.raft_log_sync).filter(|sync| *sync > SYNC_MAX);
-    if let Some(took) = sync(now).filter(|_| earlier.is_none_or(|earlier| sync(earlier).is_some())) {
-        let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the disk of {name} is slow"))
-            .because([format!("the last sync of its Raft log took {}", span(took))]);
-        found.push(finding.advise("Reduce the load on the disk, or replace it.").run(["server", "report", "storage"]));
+    let last = sync(now).filter(|_| earlier.is_none_or(|earlier| sync(earlier).is_some()));
+    let last = last.map(|took| format!("the last sync of its Raft log took {}", span(took)));
+    // The syncs of a paused process seem slow, too.
+    if let Some(fact) = measured.slow_syncs().or(last).filter(|_| !is_paused) {
+        let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the disk of {name} is slow"));
+        found.push(finding.because([fact]).advise("Reduce the load on the disk, or replace it.").run(LATENCY_REPORT));
+    }
+}
+
+/// Runs after [`slowness`], whose findings are the usual cause.
+fn commits(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    for name in now.servers.iter().map(|server| &server.info.name) {
+        if let Some(fact) = Measured::of(name, now, earlier).slow_commits() {
+            let finding = Finding::new(Severity::Warning, Rule::SlowServer, format!("the commits of {name} are slow"));
+            let advice = "Publishers wait for them. Check the disks of the replicas, and the network between them.";
+            found.push(finding.because([fact]).advise(advice).run(LATENCY_REPORT));
+        }
     }
 }
 

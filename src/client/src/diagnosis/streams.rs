@@ -22,19 +22,20 @@ pub fn full_percent(config: &StreamConfig, state: &StreamState) -> Option<u64> {
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
         let (config, state) = (&stream.info.config, &stream.info.state);
-        let next = ["stream", "info", &config.name];
+        let account = ["--account", &stream.account_name].into_iter().filter(|_| !stream.account_name.is_empty());
+        let next = || ["stream", "info", &config.name].into_iter().chain(account.clone());
         let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
             let advice = "Check the disk. Only a backup or the publishers can bring the messages back.";
-            found.push(Finding::new(Severity::Warning, Rule::LostMessages, summary).advise(advice).run(next));
+            found.push(Finding::new(Severity::Warning, Rule::LostMessages, summary).advise(advice).run(next()));
         }
         // Other streams drop their oldest messages when they are full, as they are meant to.
         let rejects = config.discard == DiscardPolicy::New && !config.sealed;
         if let Some(percent) = full_percent(config, state).filter(|percent| rejects && *percent >= LIMIT_PERCENT) {
             let summary = format!("stream {} is {percent}% full and rejects messages at its limit", stream.title());
             let advice = "Consume or purge its messages, or raise its limits.";
-            found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice).run(next));
+            found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice).run(next()));
         }
         let before = earlier.map(|earlier| earlier.stream(stream));
         for (kind, upstream) in upstreams(stream).filter(|_| stream.is_led) {
@@ -46,7 +47,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                 let summary = format!("stream {} receives nothing from its {kind} {}", stream.title(), upstream.name);
                 let advice = "Check that the other stream exists, has a leader, and can be reached from this account.";
                 let finding = Finding::new(Severity::Critical, Rule::Upstream, summary).because([fault]);
-                found.push(finding.advise(advice).run(next));
+                found.push(finding.advise(advice).run(next()));
             }
         }
     }

@@ -91,6 +91,34 @@ fn assert_only(now: &Observation, earlier: &Observation, rule: Rule, text: &str)
     assert!(matches!(&found[..], [(it, summary)] if *it == rule && summary.contains(text)), "{text}: {found:?}");
 }
 
+/// Gives `b` so many durations of 1 ms and of 1 s.
+fn latency(kind: &str, recent: [u64; 2], total: [u64; 2]) -> Change {
+    let of = |counts: [u64; 2]| json!({"bounds_ns": [1_000_000, 1_000_000_000], "counts": counts, "sum": counts[1] * 1_000_000_000});
+    ("b", "/jsz", json!({"latency": {kind: {"recent": of(recent), "total": of(total)}}}))
+}
+
+#[test]
+fn slow_syncs_that_are_few_or_over_are_no_findings() {
+    let earlier = observed("abc", &[latency("log_sync", [0, 9], [9, 9])]);
+    for (recent, total) in [([0, 2], [9, 9]), ([5, 4], [9, 9]), ([3, 9], [12, 9])] {
+        assert_eq!(found(&observed("abc", &[latency("log_sync", recent, total)]), &earlier), [], "{recent:?}");
+    }
+}
+
+#[test]
+fn a_replica_that_lacks_few_entries_lags_when_they_are_old() {
+    let behind = |seconds: u64| {
+        let lag =
+            json!({"replication": {"lagging": [{"server": "b", "bytes": 2048, "time": seconds * 1_000_000_000}]}});
+        let now =
+            observed("abc", &[("a", "$/cluster/replicas/0", json!({"current": false, "lag": 2})), ("a", "$", lag)]);
+        diagnose(&now, Some(&now)).findings
+    };
+    assert_eq!(behind(1), []);
+    assert_eq!(behind(9)[0].evidence, ["A > S: lacks 2 entries (2.0 KiB, 9.00s)"]);
+    assert_eq!(behind(9)[0].command, "nats-rs raft info S --account A");
+}
+
 #[test]
 fn each_fault_gives_one_finding() {
     let healthy = observed("abc", &[]);
@@ -124,6 +152,10 @@ fn each_fault_gives_one_finding() {
         (("b", "/jsz/meta_cluster", json!({"leader": "b"})), Rule::MetaLeader, "disagree"),
         (("b", "/jsz/disk", json!({"free_bytes": 5})), Rule::Disk, "b is full"),
         (("b", "/jsz/disk", json!({"raft_log_sync": 900_000_000})), Rule::SlowServer, "disk of b"),
+        (latency("log_sync", [1, 3], [9, 3]), Rule::SlowServer, "disk of b"),
+        (latency("store_sync", [1, 3], [9, 3]), Rule::SlowServer, "disk of b"),
+        (latency("commit", [1, 3], [9, 3]), Rule::SlowServer, "commits of b"),
+        (latency("timer_delay", [1, 3], [9, 3]), Rule::SlowServer, "server b is slow"),
         (("b", "/jsz", json!({"storage": 950_000})), Rule::StorageLimit, "95%"),
         (("b", "/jsz", json!({"orphans": [{"account": "A", "name": "O"}]})), Rule::Orphan, "1 orphan"),
         (("b", "/jsz/account_details/0", json!({"storage": 95, "reserved_storage": 100})), Rule::Limit, "account A"),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use jetstream_api::{ConsumerInfo, StreamInfo};
-use monitor_api::{AccountDetail, Jsz, OrderedJson, ServerInfo, StreamDetail};
+use monitor_api::{AccountDetail, Jsz, OrderedJson, Replication, ServerInfo, StreamDetail};
 use serde::de::DeserializeOwned;
 
 use super::number;
@@ -28,6 +28,8 @@ pub struct LedStream {
     pub now: Timestamp,
     /// Its configuration and state.
     pub info: StreamInfo,
+    /// The latency of its commits and the lag of its replicas, if its leader reports them.
+    pub replication: Option<Replication>,
     /// Its consumers by name, if they were requested.
     pub consumers: Vec<LedConsumer>,
 }
@@ -100,6 +102,7 @@ fn joined(place: &str, views: &[View<'_>]) -> Result<Option<LedStream>, serde_js
         is_led: best.leads(detail.cluster.as_ref()),
         is_clustered: best.jsz.meta_cluster.is_some(),
         now: best.jsz.now,
+        replication: detail.replication.clone(),
         info,
         consumers: consumers.into_values().map(consumer).collect::<Result<_, _>>()?,
     }))
@@ -115,7 +118,7 @@ fn leader(cluster: Option<&OrderedJson>) -> &str {
     cluster.and_then(|cluster| cluster.get("leader")?.as_str()).unwrap_or_default()
 }
 
-fn typed<T: DeserializeOwned>(json: &OrderedJson) -> Result<T, serde_json::Error> {
+pub(crate) fn typed<T: DeserializeOwned>(json: &OrderedJson) -> Result<T, serde_json::Error> {
     serde_json::from_slice(&serde_json::to_vec(json)?)
 }
 

@@ -18,6 +18,7 @@ use monitor_api::server_subject::ServerRequest;
 use monitor_api::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
 use serde::Serialize;
 
+pub(crate) use self::led_stream::typed;
 pub use self::led_stream::{LedConsumer, LedStream, led_streams};
 pub use self::levels::Levels;
 pub use self::meta_group::{MetaGroup, MetaPeer};
@@ -115,6 +116,7 @@ impl Survey {
             config: true,
             raft_groups: true,
             assignments: true,
+            latency: true,
             limit: ACCOUNTS_MAX,
             ..JszOptions::default()
         }
@@ -188,6 +190,10 @@ impl Survey {
     /// # Errors
     /// As of [`ServerSource::ask`].
     pub async fn query_groups(&self, source: &ServerSource, account: Option<&str>) -> Result<Vec<RaftGroup>, Error> {
+        // In operator mode, the request takes the key of an account, and people know its name.
+        let known = || self.servers.iter().flat_map(|(_, jsz)| &jsz.account_details);
+        let id = |name| known().find(|it| it.id == name).or_else(|| known().find(|it| it.name == name));
+        let account = account.map(|name| id(name).map_or(name, |it| &it.id));
         let mut reports = Vec::new();
         for account in account.map_or_else(|| self.accounts_with_groups(), |account| [account].into()) {
             let options = RaftzOptions { account: account.to_owned(), group: String::new() };

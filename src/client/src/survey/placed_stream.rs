@@ -6,7 +6,7 @@ use jetstream_api::ClusterInfo;
 use monitor_api::{OrderedJson, StreamAssignment, StreamDetail};
 use serde::Serialize;
 
-use super::{PeerState, Survey, member_name};
+use super::{PeerState, Survey, member_name, nanos};
 
 /// A stream and its replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -47,6 +47,10 @@ pub struct StreamReplica {
     pub state: PeerState,
     /// Entries that it lacks.
     pub lag: u64,
+    /// Their bytes, if the leader reports them.
+    pub lag_bytes: Option<u64>,
+    /// The time since the first of them was committed, if the leader reports it.
+    pub lag_ns: Option<u64>,
     /// Why it is not current, if its server reports that.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub condition: String,
@@ -121,10 +125,13 @@ impl Survey {
                 (Some(_), None) => PeerState::Joining,
                 (None, None) => PeerState::Unknown,
             };
+            let lag = leader.and_then(|(_, detail, _)| Some(detail.replication.as_ref()?.lag_of(server)));
             StreamReplica {
                 server: server.to_owned(),
                 state,
                 lag: reported.map_or(0, |peer| peer.lag),
+                lag_bytes: lag.map(|(bytes, _)| bytes),
+                lag_ns: lag.map(|(_, time)| nanos(time)),
                 condition: own.map(|detail| detail.condition.clone()).unwrap_or_default(),
                 content: own.map(|detail| ReplicaContent::of(&detail.state)),
             }

@@ -33,6 +33,8 @@ pub struct RaftGroup {
     pub log_entries: u64,
     /// The number of members that must agree.
     pub quorum_needed: u64,
+    /// The moving average of the time that a commit takes, if the leader reports it.
+    pub commit_latency_ns: Option<u64>,
     /// The members, by server.
     pub members: Vec<RaftMember>,
 }
@@ -48,6 +50,10 @@ pub struct RaftMember {
     pub state: PeerState,
     /// Committed entries that it has not acknowledged to the leader.
     pub lag: u64,
+    /// Their bytes, if the leader reports them.
+    pub lag_bytes: Option<u64>,
+    /// The time since the first of them was committed, if the leader reports it.
+    pub lag_ns: Option<u64>,
     /// Time since the leader last heard from it, if it has.
     pub active_ns: Option<u64>,
     /// Its own term, if it responded.
@@ -66,11 +72,13 @@ impl Survey {
     #[must_use]
     pub fn groups(&self, reports: &[(ServerInfo, Raftz)], is_complete: bool) -> Vec<RaftGroup> {
         let mut assets: BTreeMap<&str, (&str, &str)> = BTreeMap::new();
+        let mut measured = BTreeMap::new();
         let accounts = self.servers.iter().flat_map(|(_, jsz)| &jsz.account_details);
         for stream in accounts.flat_map(|account| &account.streams) {
             for consumer in &stream.consumer_raft_groups {
                 assets.insert(&consumer.raft_group, (&stream.name, &consumer.name));
             }
+            measured.extend(stream.replication.as_ref().map(|it| (stream.stream_raft_group.as_str(), it)));
             // Consumers may share the group of their stream.
             assets.insert(&stream.stream_raft_group, (&stream.name, ""));
         }
@@ -85,13 +93,21 @@ impl Survey {
         let group = |([domain, account, name], views): ([&str; 3], BTreeMap<&str, &RaftGroupInfo>)| {
             let (stream, consumer) = assets.get(name).copied().unwrap_or_default();
             let is_missing = |server: &str| is_complete && !self.responds(domain, server);
+            let mut group = RaftGroup::of(&views, is_complete, is_missing);
+            if let Some(replication) = measured.get(name) {
+                group.commit_latency_ns = Some(nanos(replication.commit_latency));
+                for member in &mut group.members {
+                    let (bytes, time) = replication.lag_of(&member.server);
+                    (member.lag_bytes, member.lag_ns) = (Some(bytes), Some(nanos(time)));
+                }
+            }
             RaftGroup {
                 group: name.to_owned(),
                 domain: domain.to_owned(),
                 account: account.to_owned(),
                 stream: stream.to_owned(),
                 consumer: consumer.to_owned(),
-                ..RaftGroup::of(&views, is_complete, is_missing)
+                ..group
             }
         };
         let mut groups: Vec<RaftGroup> = found.into_iter().map(group).collect();
@@ -141,6 +157,8 @@ impl RaftGroup {
                 peer: id.to_owned(),
                 state,
                 lag,
+                lag_bytes: None,
+                lag_ns: None,
                 active_ns: seen.and_then(|peer| clock::parse_duration(&peer.last_seen)).map(nanos),
                 term: own.map(|info| info.term.term),
                 last_index: own.map(|info| info.term.pindex),

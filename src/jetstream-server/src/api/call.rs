@@ -5,7 +5,6 @@ use std::sync::Arc;
 use arc_swap::Guard;
 use clock::Clock;
 use jetstream::Outputs;
-use jetstream_api::api_subjects::ApiRequest;
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::json::Strictness;
 use jetstream_api::request::{Request, decode_request};
@@ -21,6 +20,7 @@ use super::cluster::envelope::{Envelope, Stage};
 use super::cluster::routing::{hold, route_again};
 use super::cluster::survey::Surveys;
 use super::context::ApiContext;
+use super::for_account::request_of;
 use super::queue::RequestQueue;
 use super::transfer::Transfers;
 use crate::account::{JsAccount, JsAccounts};
@@ -143,6 +143,14 @@ impl Api {
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit };
         match pending {
+            // A stream publishes in its own account, which must not receive the response to the system account.
+            Some((owner, receipt)) if owner.account().name() != message.account.name.as_str() => {
+                let context = self.context();
+                let finish = move |result, _: &mut Outputs| {
+                    context.requests.complete(move |api, batch| sending.publish(result, held, api, batch));
+                };
+                owner.when_durable(batch, receipt, Box::new(finish));
+            }
             Some((owner, receipt)) => {
                 let context = self.context();
                 let finish = move |result, outputs: &mut Outputs| {
@@ -153,15 +161,7 @@ impl Api {
                 };
                 owner.when_durable(batch, receipt, Box::new(finish));
             }
-            None => {
-                let mut outputs = Outputs::default();
-                sending.finish(Ok(()), &mut outputs);
-                for output in outputs.iter() {
-                    let body = (output.headers(), output.payload());
-                    self.publish(batch, &message.account, (output.subject, output.reply), body.0, body.1);
-                }
-                held.iter().for_each(|held| release(held, batch));
-            }
+            None => sending.publish(Ok(()), held, self, batch),
         }
     }
 }
@@ -208,6 +208,16 @@ struct Sending {
 }
 
 impl Sending {
+    /// Publishes it in the account of the request.
+    fn publish(self, result: Result<(), ApiError>, held: Option<Held>, api: &Api, batch: &mut Batch) {
+        let (account, mut outputs) = (Arc::clone(&self.message.account), Outputs::default());
+        self.finish(result, &mut outputs);
+        for output in outputs.iter() {
+            api.publish(batch, &account, (output.subject, output.reply), output.headers(), output.payload());
+        }
+        held.iter().for_each(|held| release(held, batch));
+    }
+
     fn finish(mut self, result: Result<(), ApiError>, outputs: &mut Outputs) {
         if let Err(error) = result {
             self.answer.payload = (self.answer.refuse)(error);
@@ -254,7 +264,17 @@ impl<'a> Call<'a> {
 
     /// The means to respond later. The handler then returns no answer.
     pub(super) fn defer(&self) -> Deferred {
-        Deferred { api: Arc::clone(self.api), account: self.account.cloned(), message: Arc::clone(self.message) }
+        Deferred { api: Arc::clone(self.api), account: self.own_account().cloned(), message: Arc::clone(self.message) }
+    }
+
+    /// Returns the account, unless the system account acts for it.
+    fn own_account(&self) -> Option<&'a Arc<JsAccount>> {
+        self.account.filter(|account| account.name() == self.state().name.as_str())
+    }
+
+    /// Whether the response may have the subjects of messages. They are content, such as the keys of a bucket.
+    pub(super) fn may_see_subjects(&self) -> bool {
+        self.own_account().is_some()
     }
 
     /// Returns how far the request has come in a cluster.
@@ -266,8 +286,8 @@ impl<'a> Call<'a> {
     fn check_in_time(&self) -> Result<(), ApiError> {
         match self.api.cluster().filter(|_| self.stage() == Stage::Overdue) {
             Some(cluster) => {
-                let request = ApiRequest::parse(&self.message.subject);
-                Err(unavailable((cluster, &cluster.metadata()), self.state().name.as_str(), request))
+                let (account, request) = request_of(&self.api.context, &self.message.as_delivery());
+                Err(unavailable((cluster, &cluster.metadata()), account, request))
             }
             None => Ok(()),
         }

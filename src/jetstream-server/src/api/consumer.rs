@@ -2,6 +2,7 @@
 
 use jetstream::{Stream, StreamContext};
 use jetstream_api::json::Strictness;
+use jetstream_api::pending::{PendingPage, PendingRequest};
 use jetstream_api::request::{
     ConsumerPauseRequest, ConsumerResetRequest, ConsumerUnpinRequest, PagedRequest, check_empty, decode_request,
 };
@@ -118,6 +119,37 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
     let mut info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
     locate(call, &owner, &mut info);
     Ok(ConsumerInfoGiven { info: Some(info.ok_or_else(not_found)?) }.into())
+}
+
+/// A page of unacknowledged messages ends after this many messages or bytes were read, because it occupies an API thread.
+const PENDING_MESSAGES_MAX: u64 = 256;
+const PENDING_BYTES_MAX: usize = 4 << 20;
+
+/// `CONSUMER.PENDING`. The stream continues between two messages, which may have to be read from the disk.
+pub(super) fn pending(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<PendingPage> {
+    let account = call.admit()?;
+    let PendingRequest { mut first_seq, limit } = call.decode_optional()?;
+    let limit = if limit == 0 { PENDING_MESSAGES_MAX } else { limit.min(PENDING_MESSAGES_MAX) };
+    let owner = find(call.api.cluster(), account, stream)?;
+    if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
+        return Err(ErrorCode::ConsumerOfflineReason.because(reason));
+    }
+    let (mut messages, mut read_bytes) = (Vec::new(), 0);
+    let next_seq = loop {
+        let found = call.run(&owner, |stream, turn| {
+            stream.with_consumer(name, turn, |it, upstream, turn| it.next_unacknowledged(first_seq, upstream, turn))
+        })?;
+        let Some((mut message, bytes)) = found.ok_or_else(not_found)? else { break 0 };
+        if messages.len() as u64 == limit || read_bytes >= PENDING_BYTES_MAX {
+            break message.stream_seq;
+        }
+        if !call.may_see_subjects() {
+            message.subject.clear();
+        }
+        (first_seq, read_bytes) = (message.stream_seq.saturating_add(1), read_bytes + bytes);
+        messages.push(message);
+    };
+    Ok(PendingPage { messages, next_seq }.into())
 }
 
 /// `CONSUMER.DELETE`.

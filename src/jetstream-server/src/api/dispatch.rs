@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use jetstream_api::ErrorCode;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, strip_domain};
+use jetstream_api::for_account::ForAccount;
 use jetstream_api::plan::Plan;
 use jetstream_api::recovery::{StreamHashed, StreamRescued};
 use jetstream_api::response::{
@@ -19,7 +20,9 @@ use super::call::{Api, Call};
 use super::cluster::envelope::Stage;
 use super::cluster::{lists, members, streams};
 use super::creations::{Creations, Waiting};
-use super::{account, consumer, consumer_create, message, restore, snapshot, stream, stream_list, unknown};
+use super::{
+    account, consumer, consumer_create, for_account, message, restore, snapshot, stream, stream_list, unknown,
+};
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
 
@@ -38,13 +41,19 @@ impl Api {
         }
         let message = Arc::new(message);
         let subject = message.subject.clone();
-        let mut call = Call::new(self, batch, account, &message);
+        let other = for_account::read(&self.context(), &message.as_delivery());
+        let served = other.and_then(|other| self.account(other.account));
+        let mut call = Call::new(self, batch, served.as_ref().or(account), &message);
         let request = ApiRequest::parse(&subject);
         let failure = request.as_ref().and_then(creation_failure);
         let mut answer = match request {
             Some(request) if self.is_system(&message.account) => answer_system(&mut call, request),
             Some(request) => answer(&mut call, request),
-            None if self.is_system(&message.account) => Some(not_for_system()),
+            None if self.is_system(&message.account) => match (other, other.and_then(|other| other.request)) {
+                (_, Some(request)) if served.is_some() => answer(&mut call, request),
+                (Some(other), _) => Some(refuse_for_account(self, other)),
+                (None, _) => Some(not_for_system()),
+            },
             None => unknown::answer(&message),
         };
         if let Some(answer) = &mut answer {
@@ -58,6 +67,23 @@ impl Api {
             (None, _) => {}
         }
     }
+}
+
+/// Returns the response to a request for another account if it is not allowed, or that account is not open on this server.
+fn refuse_for_account(api: &Api, other: ForAccount<'_>) -> Answer {
+    let error = match api.cluster() {
+        _ if other.request.is_none() => ForAccount::refusal(),
+        // In operator mode, a server loads an account when it first needs it. This error repeats the request.
+        Some(cluster) if cluster.metadata().streams_of(other.account).next().is_some() => {
+            if !api.has_account(other.account) {
+                cluster.load_account(other.account);
+            }
+            ErrorCode::ClusterNotAvail.error()
+        }
+        _ if !api.context().is_recovered() => ErrorCode::ClusterNotAvail.error(),
+        _ => ErrorCode::NoAccount.error(),
+    };
+    Answer { error: Some(error.clone()), ..Answer::system_refusal(error) }
 }
 
 fn not_for_system() -> Answer {
@@ -186,6 +212,7 @@ fn answer_consumer(call: &mut Call<'_>, verb: ConsumerVerb, names: (&str, &str))
     let no_peers = if cluster.is_some() { ErrorCode::ClusterUnSupportFeature } else { ErrorCode::ClusterRequired };
     match verb {
         ConsumerVerb::Info => Some(Answer::of(consumer::info(call, names))),
+        ConsumerVerb::Pending => Some(Answer::of(consumer::pending(call, names))),
         ConsumerVerb::Delete => Some(Answer::of(consumer::delete(call, names))),
         ConsumerVerb::Pause => Some(Answer::of(consumer::pause(call, names))),
         ConsumerVerb::Unpin => Some(Answer::of(consumer::unpin(call, names))),

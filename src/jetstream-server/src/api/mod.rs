@@ -15,6 +15,7 @@ mod consumer_create;
 mod context;
 mod creations;
 mod dispatch;
+mod for_account;
 mod message;
 mod queue;
 mod restore;
@@ -44,6 +45,7 @@ pub(crate) use cluster::acknowledgements::hold_ack;
 pub(crate) use cluster::info::{cluster_info, meta_peer_infos, of_consumer};
 pub(crate) use cluster::routing::{is_for_all, route};
 pub(crate) use context::ApiContext;
+pub(crate) use for_account::is_of_other_account;
 
 /// Threads that answer requests.
 const THREADS: u16 = 2;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use jetstream_api::api_subjects::{API_PREFIX, ApiRequest, ConsumerVerb, StreamVerb};
+use jetstream_api::for_account::ForAccount;
 use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalMessage};
 
@@ -99,7 +100,8 @@ fn plain_subject(subject: &[u8]) -> Option<String> {
 
 /// Whether a request only asks; `subject` may be one of a domain.
 fn only_asks(subject: &[u8]) -> bool {
-    match plain_subject(subject).as_deref().and_then(ApiRequest::parse) {
+    let subject = plain_subject(subject).unwrap_or_default();
+    match ApiRequest::parse(&subject).or_else(|| ForAccount::parse(&subject)?.request) {
         Some(
             ApiRequest::AccountInfo
             | ApiRequest::StreamNames
@@ -107,7 +109,7 @@ fn only_asks(subject: &[u8]) -> bool {
             | ApiRequest::Stream(StreamVerb::Info | StreamVerb::MsgGet, _)
             | ApiRequest::ConsumerNames(_)
             | ApiRequest::ConsumerList(_)
-            | ApiRequest::Consumer(ConsumerVerb::Info, ..),
+            | ApiRequest::Consumer(ConsumerVerb::Info | ConsumerVerb::Pending, ..),
         ) => true,
         Some(_) | None => false,
     }

@@ -174,6 +174,9 @@ pub(super) fn info(call: &mut Call<'_>, name: &str) -> Answer {
 fn show(call: &mut Call<'_>, name: &str) -> Outcome<StreamInfoGiven> {
     let account = call.admit()?;
     let request: StreamInfoRequest = call.decode_optional()?;
+    if !request.subjects_filter.is_empty() && !call.may_see_subjects() {
+        return Err(jetstream_api::for_account::ForAccount::refusal());
+    }
     let owner = find(call.api.cluster(), account, name)?;
     let single = ClusterInfo { leader: call.api.server_name(), ..ClusterInfo::default() };
     let cluster = call.cluster_info(&owner).unwrap_or(single);

@@ -2,6 +2,7 @@
 
 mod cluster;
 mod health;
+mod latency;
 mod replica;
 
 use std::sync::atomic::Ordering;
@@ -94,6 +95,9 @@ impl Looking<'_> {
             Some((cluster, record)) => {
                 let status = owner.replica_status(self.batch);
                 detail.condition = status.as_ref().and_then(condition).unwrap_or_default();
+                if options.latency {
+                    detail.replication = status.as_ref().and_then(|it| latency::of_stream(it, &cluster.metadata()));
+                }
                 if options.raft_groups {
                     detail.stream_raft_group = record.group_name.to_string();
                 }
@@ -260,6 +264,7 @@ impl JetStream {
             orphans: cluster.map(|cluster| cluster::orphans(cluster)).unwrap_or_default(),
             assignments: cluster.filter(|_| asked.assignments).map(|cluster| cluster::assignments(&cluster.metadata())),
             disk: asked.disk.then(|| self.disk()).flatten(),
+            latency: asked.latency.then(|| latency::of_server(self.context())),
         })
     }
 

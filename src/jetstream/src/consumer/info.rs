@@ -1,6 +1,7 @@
 //! What a consumer reports.
 
-use jetstream_api::{ConsumerInfo, SequenceInfo};
+use jetstream_api::pending::PendingMessage;
+use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 
 use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
@@ -10,6 +11,29 @@ impl Consumer {
     #[must_use]
     pub fn skipped_to(&self) -> u64 {
         self.cursor.skipped_to()
+    }
+
+    /// Returns the first unacknowledged message from a sequence on, and the bytes that were read for it.
+    #[must_use]
+    pub fn next_unacknowledged(
+        &mut self,
+        from: u64,
+        upstream: &mut Upstream<'_>,
+        context: &StreamContext<'_>,
+    ) -> Option<(PendingMessage, usize)> {
+        let now = self.read_time(context);
+        let (&stream_seq, pending) = self.store.state().pending.range(from..).next()?;
+        let deliveries = self.deliveries(stream_seq);
+        let wait = self.settings.wait_after(deliveries - 1);
+        let due_in = match self.redelivery.contains(stream_seq) {
+            true => Some(Nanos::ZERO),
+            false => (!wait.is_zero()).then(|| self.clock.to_moment(pending.delivered_at + wait).since(now).into()),
+        };
+        let mut message = PendingMessage { stream_seq, deliveries, due_in, ..PendingMessage::default() };
+        let Ok(Some(stored)) = upstream.store.load_seq(stream_seq) else { return Some((message, 0)) };
+        message.subject = String::from_utf8_lossy(&stored.subject).into_owned();
+        message.time = Some(stored.timestamp);
+        Some((message, stored.subject.len() + stored.headers.len() + stored.payload.len()))
     }
 
     /// The state as clients see it. Pull requests whose clients are gone are not counted.

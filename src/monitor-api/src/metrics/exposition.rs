@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use super::prefix::MetricPrefix;
+use crate::latency::DurationHistogram;
 
 /// The `Content-Type` of [`Exposition::into_text`].
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -31,6 +32,8 @@ pub type Labels<'a> = &'a [(&'a str, &'a str)];
 #[derive(Debug)]
 pub struct Exposition {
     families: BTreeMap<String, Family>,
+    /// The text of the histograms, whose series have an order of their own.
+    histograms: String,
     asset_series: usize,
     asset_series_max: usize,
     dropped: u64,
@@ -48,7 +51,7 @@ impl Exposition {
     /// An empty one, which takes at most `asset_series_max` series of single connections, accounts, streams, ...
     #[must_use]
     pub fn new(asset_series_max: usize) -> Self {
-        Self { families: BTreeMap::new(), asset_series: 0, asset_series_max, dropped: 0 }
+        Self { families: BTreeMap::new(), histograms: String::new(), asset_series: 0, asset_series_max, dropped: 0 }
     }
 
     /// Adds a series of the server as a whole.
@@ -82,6 +85,20 @@ impl Exposition {
         }
     }
 
+    /// Adds a family with one histogram of the server as a whole, in seconds.
+    pub(super) fn add_histogram(&mut self, name: &str, help: &str, labels: Labels<'_>, histogram: &DurationHistogram) {
+        let (out, mut count) = (&mut self.histograms, 0_u64);
+        push(out, format_args!("# HELP {name} {help}\n# TYPE {name} histogram\n"));
+        let bounds = histogram.bounds_ns.iter().map(|nanos| super::float(*nanos) / 1e9).chain([f64::INFINITY]);
+        for (bound, in_bucket) in bounds.zip(&histogram.counts) {
+            count = count.saturating_add(*in_bucket);
+            let labels = label_text(&[labels, &[("le", &number(bound))]].concat());
+            push(out, format_args!("{name}_bucket{labels} {count}\n"));
+        }
+        let (labels, sum) = (label_text(labels), histogram.sum.as_secs_f64());
+        push(out, format_args!("{name}_sum{labels} {sum}\n{name}_count{labels} {count}\n"));
+    }
+
     /// How many series were dropped so far.
     #[must_use]
     pub const fn dropped(&self) -> u64 {
@@ -99,14 +116,14 @@ impl Exposition {
         self.families = families.into_iter().map(|(name, family)| (prefix.apply(name), family)).collect();
     }
 
-    /// The whole text, families and series ordered by name.
+    /// The whole text, families and series ordered by name, and then the histograms.
     #[must_use]
     pub fn into_text(self) -> String {
         let mut out = String::new();
         for (name, family) in &self.families {
             push_family(&mut out, name, family);
         }
-        out
+        out + &self.histograms
     }
 }
 

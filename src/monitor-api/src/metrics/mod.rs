@@ -8,6 +8,7 @@
 mod accounts;
 mod exposition;
 mod jetstream;
+mod latency;
 mod peers;
 mod prefix;
 mod server;
@@ -106,6 +107,7 @@ pub fn exposition(source: &MetricsSource<'_>, asset_series_max: usize) -> Exposi
     accounts::add_details(&mut metrics, server_id, source.accounts);
     if let Some(jsz) = source.jsz {
         jetstream::add(&mut metrics, source.varz, jsz);
+        latency::add(&mut metrics, server_id, jsz);
     }
     server::add_own(&mut metrics, source.varz);
     metrics

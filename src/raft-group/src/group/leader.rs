@@ -15,6 +15,7 @@ use super::catch_up::CatchUp;
 use super::driver::Driver;
 use super::history::Histories;
 use super::reconfigure::{last_voter, next_membership};
+use super::timeline::Timeline;
 use crate::assignment::{Assignment, CommittedMembership};
 use crate::bugs::Bug;
 use crate::error::Refusal;
@@ -46,6 +47,7 @@ pub(super) struct RaftLeader {
     pub(super) is_serving: bool,
     pub(super) catch_up: CatchUp,
     pub(super) histories: Histories,
+    pub(super) timeline: Timeline,
     /// [`Self::first_needed`] at the last review.
     pub(super) needed: LogIndex,
     /// Peers that have asked to join, at most one for each desired server.
@@ -87,6 +89,7 @@ impl RaftLeader {
             is_serving: false,
             catch_up: CatchUp::default(),
             histories: Histories::new(driver),
+            timeline: Timeline::default(),
             needed: 0,
             joiners: Vec::new(),
             absent: Vec::new(),

@@ -7,6 +7,7 @@ mod history;
 mod leader;
 mod reconfigure;
 mod throttle;
+mod timeline;
 mod translate;
 mod window;
 
@@ -21,6 +22,7 @@ use self::driver::{Driver, ELECTION_TICKS};
 use self::election::Election;
 use self::history::OTHER_HISTORY;
 use self::leader::{RaftLeader, wake_followers};
+pub use self::timeline::{Commits, Lag};
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
 use crate::error::Refusal;
@@ -82,6 +84,8 @@ pub struct GroupStatus {
     pub vote: Option<ServerId>,
     /// The members.
     pub members: Vec<MemberStatus>,
+    /// On a leader: how long commits take.
+    pub commits: Option<Commits>,
 }
 
 impl GroupStatus {
@@ -108,6 +112,8 @@ pub struct MemberStatus {
     pub matched: Option<LogIndex>,
     /// On a leader: whether it has all committed entries. A voter may lack those of the last 0.2 s.
     pub is_current: bool,
+    /// On a leader: how far it is behind, unless it is current.
+    pub lag: Option<Lag>,
 }
 
 /// One peer of a Raft group. Its [`LocalPeer`](crate::LocalPeer) creates it, feeds it and returns its outputs.
@@ -384,6 +390,9 @@ impl RaftGroup {
             is_reachable: leader.map_or(context.is_live(member.server), |leader| leader.is_reachable(member, context)),
             matched: leader.and(driver.node.raft.prs().get(member.peer.0)).map(|progress| progress.matched),
             is_current: leader.is_some_and(|leader| leader.is_current(driver, member)),
+            lag: leader.filter(|leader| !leader.is_current(driver, member)).and_then(|leader| {
+                Some(leader.timeline.lag(driver, driver.node.raft.prs().get(member.peer.0)?.matched, context.now))
+            }),
         };
         GroupStatus {
             term: driver.node.raft.term,
@@ -395,6 +404,7 @@ impl RaftGroup {
             last_term: driver.node.raft.raft_log.last_term(),
             vote: driver.server_of(PeerId(driver.node.raft.vote)),
             members: driver.membership.members.iter().map(status).collect(),
+            commits: leader.map(|leader| leader.timeline.commits()),
         }
     }
 
@@ -702,6 +712,7 @@ impl RaftGroup {
         let (is_waiting, needed) = match &mut self.leader {
             Some(leader) => {
                 leader.review(driver, &self.assignment, self.last_copy, context);
+                leader.timeline.review(driver, context.now);
                 leader.needed = leader.first_needed(driver, context);
                 (leader.is_waiting(driver, context), leader.needed)
             }

@@ -23,6 +23,7 @@ impl Reports {
                 config: true,
                 raft_groups: true,
                 disk: true,
+                latency: true,
                 limit: -1,
                 ..JszOptions::default()
             })

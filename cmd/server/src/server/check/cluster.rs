@@ -197,10 +197,9 @@ fn judge_groups(groups: &[RaftGroup], lag: LagFlag, check: &mut Check) {
         &leaderless,
     );
     let members = groups.iter().flat_map(|group| {
-        group
-            .members
-            .iter()
-            .map(move |it| (format!("{} on {}", title(group), it.server), it.state, it.lag, it.condition.as_str()))
+        group.members.iter().map(move |it| {
+            (format!("{} on {}", title(group), it.server), it.state, (it.lag, it.lag_ns), it.condition.as_str())
+        })
     });
     judge_members(members, lag, ["members_offline", "members_lagged", "members_recovering"], check);
 }
@@ -227,10 +226,9 @@ fn judge_streams(streams: &[PlacedStream], lag: LagFlag, check: &mut Check) {
     let moving = named(|stream| !stream.desired.is_empty());
     count(check, ("streams_moving", "Streams whose replicas are changing"), (CheckStatus::Warning, "moving"), &moving);
     let replicas = streams.iter().flat_map(|stream| {
-        stream
-            .replicas
-            .iter()
-            .map(move |it| (format!("{} on {}", stream.title(), it.server), it.state, it.lag, it.condition.as_str()))
+        stream.replicas.iter().map(move |it| {
+            (format!("{} on {}", stream.title(), it.server), it.state, (it.lag, it.lag_ns), it.condition.as_str())
+        })
     });
     judge_members(replicas, lag, ["replicas_offline", "replicas_lagged", "replicas_recovering"], check);
 }
@@ -246,7 +244,7 @@ fn judge_losses(streams: &[PlacedStream], accepted: u64, check: &mut Check) {
 
 /// Judges members by name, state, lag and condition.
 fn judge_members<'a>(
-    members: impl Iterator<Item = (String, PeerState, u64, &'a str)>,
+    members: impl Iterator<Item = (String, PeerState, (u64, Option<u64>), &'a str)>,
     limit: LagFlag,
     metrics: [&'static str; 3],
     check: &mut Check,

@@ -6,6 +6,7 @@ mod downgrade;
 mod gateways;
 mod health;
 mod jetstream;
+mod latency;
 mod leafnodes;
 mod routes;
 mod storage;
@@ -46,6 +47,8 @@ pub enum Command {
     Jetstream(jetstream::Args),
     /// Stored bytes and their growth by server, account and stream, with free space
     Storage(storage::Args),
+    /// Duration of syncs and commits, pauses, and the lag of replicas, by server
+    Latency(latency::Args),
     /// Streams and consumers that need a newer server than the given API level
     Downgrade(downgrade::Args),
     /// Connections between servers of a cluster
@@ -136,6 +139,7 @@ impl Command {
             Self::Health(args) => &args.common,
             Self::Jetstream(args) => &args.common,
             Self::Storage(args) => &args.common,
+            Self::Latency(args) => &args.common,
             Self::Downgrade(args) => &args.common,
             Self::Routes(args) => &args.common,
             Self::Gateways(args) => &args.common,
@@ -166,6 +170,7 @@ async fn once(command: &Command, source: &ServerSource, invocation: &mut Invocat
         Command::Health(args) => health::run(args, source, invocation).await,
         Command::Jetstream(args) => jetstream::run(args, source, invocation).await,
         Command::Storage(args) => storage::run(args, source, invocation).await,
+        Command::Latency(args) => latency::run(args, source, invocation).await,
         Command::Downgrade(args) => downgrade::run(args, source, invocation).await,
         Command::Routes(args) => routes::run(args, source, invocation).await,
         Command::Gateways(args) => gateways::run(args, source, invocation).await,

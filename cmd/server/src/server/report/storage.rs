@@ -42,7 +42,7 @@ struct Report {
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
     let (servers, is_live) = (args.common.selection(), matches!(source, ServerSource::Connection(_)));
-    let options = JszOptions { assignments: false, disk: is_live, ..report_options() };
+    let options = JszOptions { assignments: false, disk: is_live, latency: false, ..report_options() };
     let answers = source.ask(ServerRequest::Jsz, &options, &servers, None).await.map_err(system_error)?;
     let responses = answers.len();
     if responses == 0 {

@@ -14,6 +14,7 @@ use super::envelope::{Envelope, Stage};
 use super::pulls;
 use crate::account::JsAccount;
 use crate::api::context::ApiContext;
+use crate::api::for_account::request_of;
 use crate::cluster::Cluster;
 
 /// Returns whether this server responds to a request. If not, the request has been relayed or is held. Never waits.
@@ -26,7 +27,7 @@ pub(crate) fn route(
     message: &InternalDelivery<'_>,
 ) -> bool {
     let Some(cluster) = context.cluster() else { return true };
-    let request = std::str::from_utf8(message.subject).ok().and_then(ApiRequest::parse);
+    let (concerned, request) = request_of(context, message);
     let is_traffic = request.is_some_and(is_traffic);
     let envelope = Envelope::read(message);
     let stage = envelope.as_ref().filter(|_| !is_traffic).map_or(Stage::New, |envelope| envelope.state.stage());
@@ -35,8 +36,8 @@ pub(crate) fn route(
     let routing = Routing {
         cluster: &**cluster,
         metadata: &metadata,
-        account: message.account.name.as_str(),
-        has_jetstream: account.is_some(),
+        account: concerned,
+        has_jetstream: account.is_some() || concerned != message.account.name.as_str(),
         is_system,
         is_copy: message.arrival == Arrival::Copied,
         has_mirror: &|stream| account.is_some_and(|account| account.mirrors().any(stream).is_some()),

@@ -1,0 +1,145 @@
+//! `--account` and `--all-accounts`: the streams and consumers of other accounts, for a user of the system account.
+
+use client::{JetStream, Listed};
+use jetstream_api::{ConsumerInfo, StreamInfo};
+use serde::Serialize;
+
+use crate::error::{CommandError, CommandErrorKind};
+use crate::invocation::Invocation;
+use crate::system_account::system_error;
+
+/// The flag of commands about one account.
+#[derive(Debug, clap::Args)]
+pub struct AccountFlag {
+    /// Use this account, as a user of the system account
+    #[arg(long, value_name = "NAME")]
+    pub account: Option<String>,
+}
+
+impl AccountFlag {
+    /// Connects, and returns the JetStream of that account, or else of the user's own.
+    pub async fn jetstream(&self, invocation: &Invocation) -> Result<JetStream, CommandError> {
+        let own = invocation.jetstream().await?;
+        let Some(name) = &self.account else { return Ok(own) };
+        Box::pin(own.find_account(name)).await.map_err(system_error)?.ok_or_else(|| {
+            CommandError::message(
+                CommandErrorKind::NotFound,
+                format!("no server has JetStream for an account {name:?}"),
+            )
+            .hint("list the streams of all accounts with 'nats-rs stream ls --all-accounts'")
+        })
+    }
+
+    /// The same for a change. If the servers would not take it, a dry run fails too.
+    pub async fn jetstream_to_change(&self, invocation: &Invocation) -> Result<JetStream, CommandError> {
+        let jetstream = self.jetstream(invocation).await?;
+        jetstream.check_steerable()?;
+        Ok(jetstream)
+    }
+}
+
+/// Returns the words of a command with the `--account` that leads to this JetStream.
+pub fn with_account<'a>(words: &[&'a str], jetstream: &'a JetStream) -> Vec<&'a str> {
+    words.iter().copied().chain(jetstream.other_account().into_iter().flat_map(|id| ["--account", id])).collect()
+}
+
+/// The flags of lists.
+#[derive(Debug, clap::Args)]
+pub struct AccountsFlag {
+    /// One account.
+    #[command(flatten)]
+    pub one: AccountFlag,
+    /// List those of all accounts, as a user of the system account
+    #[arg(long, conflicts_with = "account")]
+    pub all_accounts: bool,
+}
+
+/// A stream or consumer in a list. It dereferences to its information.
+#[derive(Debug, Serialize)]
+pub struct Row<T> {
+    /// The readable name of its account, in a list of all accounts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub account: Option<String>,
+    /// What the API says of it.
+    #[serde(flatten)]
+    pub info: T,
+}
+
+impl<T> std::ops::Deref for Row<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.info
+    }
+}
+
+impl<T> From<T> for Row<T> {
+    fn from(info: T) -> Self {
+        Self { account: None, info }
+    }
+}
+
+impl<T> Row<T> {
+    /// Returns a name, in a list of all accounts after that of the account.
+    pub fn qualified(&self, name: &str) -> String {
+        self.account.as_ref().map_or_else(|| name.to_owned(), |account| format!("{account} > {name}"))
+    }
+}
+
+impl Row<ConsumerInfo> {
+    /// Returns its name, in a list of all accounts after those of the account and the stream.
+    pub fn title(&self) -> String {
+        match self.account {
+            Some(_) => format!("{} > {}", self.qualified(&self.stream_name), self.name),
+            None => self.name.clone(),
+        }
+    }
+}
+
+impl AccountsFlag {
+    /// Returns the streams that store a part of `subject`, or all if that is empty, by account and name.
+    pub async fn streams(
+        &self,
+        subject: &str,
+        invocation: &Invocation,
+    ) -> Result<Listed<Row<StreamInfo>>, CommandError> {
+        let jetstream = self.one.jetstream(invocation).await?;
+        let mut listed = if self.all_accounts {
+            let reported = jetstream.reported_streams(subject, false).await.map_err(system_error)?;
+            rows(reported, |stream| Row { account: Some(stream.account_name), info: stream.info })
+        } else {
+            rows(jetstream.streams(subject).await?, Row::from)
+        };
+        listed.items.sort_by(|a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
+        Ok(listed)
+    }
+
+    /// Returns the consumers of a stream, or without one those of all accounts, by account, stream and name.
+    pub async fn consumers(
+        &self,
+        stream: Option<&str>,
+        invocation: &Invocation,
+    ) -> Result<Listed<Row<ConsumerInfo>>, CommandError> {
+        let jetstream = self.one.jetstream(invocation).await?;
+        let mut listed = Listed::default();
+        if let Some(stream) = stream {
+            listed = rows(jetstream.consumers(stream).await?, Row::from);
+        } else {
+            let reported = jetstream.reported_streams("", true).await.map_err(system_error)?;
+            reported.missing.iter().for_each(|name| invocation.remark(&format!("The stream {name} did not respond")));
+            for stream in reported.items {
+                for consumer in stream.consumers {
+                    let row = Row { account: Some(stream.account_name.clone()), info: consumer.info };
+                    // A follower would show a backlog of 0.
+                    if consumer.is_led { listed.items.push(row) } else { listed.missing.push(row.title()) }
+                }
+            }
+        }
+        listed.items.sort_by_cached_key(Row::title);
+        Ok(listed)
+    }
+}
+
+fn rows<T, U>(Listed { items, missing, offline }: Listed<T>, row: impl Fn(T) -> U) -> Listed<U> {
+    Listed { items: items.into_iter().map(row).collect(), missing, offline }
+}

@@ -1,0 +1,214 @@
+//! The streams and consumers of other accounts, for a user of the system account.
+//!
+//! nats-rs takes requests [for an account](ForAccount). With other servers, lists and information come from their reports,
+//! and nothing can be changed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb};
+use jetstream_api::for_account::ForAccount;
+use jetstream_api::request::StreamListRequest;
+use jetstream_api::response::{ConsumerList, ConsumerNames, StreamList, StreamNames, decode_response};
+use jetstream_api::{ErrorCode, json};
+use monitor_api::server_subject::ServerRequest;
+use monitor_api::{Jsz, JszOptions, ServerInfo};
+
+use crate::diagnosis::{RollCall, report};
+use crate::error::Error;
+use crate::jetstream::{JetStream, Listed};
+use crate::quantity::listed;
+use crate::survey::{LedStream, Survey, led_streams, typed};
+
+impl JetStream {
+    /// Returns the JetStream of the account with this ID, which is its key in operator mode.
+    #[must_use]
+    pub fn for_account(&self, id: &str) -> Self {
+        let mut other = self.clone();
+        (other.account, other.api_level) = (Some(id.to_owned()), Default::default());
+        other
+    }
+
+    /// Returns the ID of the account that the system account acts for.
+    #[must_use]
+    pub fn other_account(&self) -> Option<&str> {
+        self.account.as_deref()
+    }
+
+    /// Returns the JetStream of the account with this ID or readable name; `None` if no server has JetStream for it.
+    ///
+    /// # Errors
+    /// As of [`RollCall::take`]; several accounts have the name.
+    pub async fn find_account(&self, name: &str) -> Result<Option<Self>, Error> {
+        let connected = ServerInfo { id: self.connection().client().server_info().server_id, ..ServerInfo::default() };
+        let options = JszOptions { account: name.to_owned(), ..JszOptions::default() };
+        let near = report::<Jsz>(self.connection(), &connected, ServerRequest::Jsz, &options).await;
+        if near.is_ok_and(|jsz| jsz.account_details.iter().any(|account| account.id == name)) {
+            return Ok(Some(self.for_account(name)));
+        }
+        let reports = self.reports(&JszOptions { streams: false, ..Survey::stream_options() }).await?;
+        let accounts = || reports.iter().flat_map(|(_, jsz)| &jsz.account_details);
+        let mut assigned = reports.iter().flat_map(|(_, jsz)| jsz.assignments.iter().flatten());
+        if accounts().any(|it| it.id == name) || assigned.any(|it| it.account == name) {
+            return Ok(Some(self.for_account(name)));
+        }
+        let ids: BTreeSet<&str> = accounts().filter(|it| it.name == name).map(|it| it.id.as_str()).collect();
+        if ids.len() > 1 {
+            return Err(Error::setting("account", format!("several have this name; use one of {}", listed(ids))));
+        }
+        Ok(ids.first().map(|id| self.for_account(id)))
+    }
+
+    /// Fails if it is that of another account, and the server takes no requests for that.
+    ///
+    /// # Errors
+    /// [`Error::OtherAccount`].
+    pub fn check_steerable(&self) -> Result<(), Error> {
+        self.account.as_ref().map_or(Ok(()), |account| self.path_for(account, "").map(drop))
+    }
+
+    /// Returns the streams in the reports of the servers: those of the other account, or else of all accounts. With a
+    /// `subject`, only those that store a part of it. Streams that no leader reports are also listed as missing.
+    ///
+    /// # Errors
+    /// As of [`RollCall::take`]; a report cannot be read.
+    pub async fn reported_streams(&self, subject: &str, has_consumers: bool) -> Result<Listed<LedStream>, Error> {
+        let account = self.account.clone().unwrap_or_default();
+        let options = JszOptions { consumer: has_consumers, account, ..Survey::stream_options() };
+        let reports = self.reports(&options).await?;
+        let is_wanted = |account: &str| self.other_account().is_none_or(|wanted| wanted == account);
+        let (mut groups, mut unled) = (BTreeMap::new(), BTreeSet::new());
+        for (server, jsz) in &reports {
+            unled.extend(jsz.assignments.iter().flatten().map(|it| (it.account.clone(), it.name.clone())));
+            for account in &jsz.account_details {
+                for stream in &account.streams {
+                    unled.insert((account.id.clone(), stream.name.clone()));
+                    groups.insert([&server.name, &account.id, &stream.name].map(String::as_str), &stream.cluster);
+                }
+            }
+        }
+        let mut listed = Listed::default();
+        for mut stream in led_streams(&reports).into_iter().flatten().filter(|it| is_wanted(&it.account)) {
+            let config = &stream.info.config;
+            if stream.is_led {
+                unled.remove(&(stream.account.clone(), config.name.clone()));
+            }
+            if subject.is_empty() || config.subjects.iter().any(|it| subject::overlap::filters_overlap(subject, it)) {
+                let group = groups.get(&[&stream.leader, &stream.account, &config.name].map(String::as_str));
+                (stream.info.cluster, stream.info.ts) =
+                    (group.and_then(|it| typed(it.as_ref()?).ok()), Some(stream.now));
+                listed.items.push(stream);
+            }
+        }
+        unled.retain(|(account, _)| is_wanted(account));
+        listed.missing = unled.into_iter().map(|(account, stream)| format!("{account} > {stream}")).collect();
+        Ok(listed)
+    }
+
+    /// Returns the reports of the servers in the domain that requests go to.
+    async fn reports(&self, options: &JszOptions) -> Result<Vec<(ServerInfo, Jsz)>, Error> {
+        let connection = self.connection();
+        let roll_call = RollCall::take(connection, RollCall::PATIENCE).await?;
+        let own = connection.client().server_info().server_id;
+        let connected = roll_call.servers().find(|it| it.id == own && it.jetstream).map(|it| &it.domain);
+        let domain = Some(&self.domain).filter(|domain| !domain.is_empty()).or(connected);
+        let servers: Vec<&ServerInfo> =
+            roll_call.servers().filter(|it| it.jetstream && domain.is_none_or(|domain| it.domain == *domain)).collect();
+        let mut reports = Vec::new();
+        for server in servers {
+            let jsz = report(connection, server, ServerRequest::Jsz, options).await;
+            reports.push((
+                server.clone(),
+                jsz.map_err(|reason| Error::Unreported { server: server.name.clone(), reason })?,
+            ));
+        }
+        if reports.is_empty() { Err(self.unavailable()) } else { Ok(reports) }
+    }
+
+    fn path_for(&self, account: &str, path: &str) -> Result<String, Error> {
+        let refused = |reason| Error::OtherAccount { account: account.to_owned(), reason };
+        if !self.is_nats_rs() {
+            return Err(refused("nats-server takes no such request from the system account"));
+        }
+        ForAccount::path(account, path).ok_or_else(|| refused("its name cannot be part of a subject"))
+    }
+
+    /// Returns the body of the response to a request for another account. The box keeps the futures of all other requests small.
+    pub(crate) fn request_for<'a>(
+        &'a self,
+        account: &'a str,
+        path: &'a str,
+        body: Vec<u8>,
+    ) -> BoxFuture<'a, Result<Bytes, Error>> {
+        Box::pin(async move {
+            let refusal = match self.path_for(account, path) {
+                Ok(path) => {
+                    let response = self.request(&path, body.clone()).await?;
+                    match decode_response::<StreamNames>(&response) {
+                        // Older builds respond to all that they do not know that the system account has no JetStream.
+                        Ok(Err(error)) if error.is(ErrorCode::NotEnabledForAccount) => {
+                            Error::OtherAccount { account: account.to_owned(), reason: "a server runs an older build" }
+                        }
+                        // In operator mode, the meta leader need not have loaded an account without streams.
+                        Ok(Err(error)) if error.is(ErrorCode::NoAccount) => Error::Api { error },
+                        _ => return Ok(response),
+                    }
+                }
+                Err(refusal) => refusal,
+            };
+            self.response_from_reports(path, &body).await?.map(Bytes::from).ok_or(refusal)
+        })
+    }
+
+    /// Returns what a server would respond, in one page; `None` if its reports do not have that.
+    async fn response_from_reports(&self, path: &str, body: &[u8]) -> Result<Option<Vec<u8>>, Error> {
+        Ok(Some(match ApiRequest::parse_path(path) {
+            Some(request @ (ApiRequest::StreamList | ApiRequest::StreamNames)) => {
+                let StreamListRequest { subject, .. } = serde_json::from_slice(body).unwrap_or_default();
+                let Listed { items, missing, .. } = self.reported_streams(&subject, false).await?;
+                let infos = items.into_iter().map(|stream| stream.info);
+                if request == ApiRequest::StreamList {
+                    json::encode(&StreamList { streams: infos.collect(), missing, ..StreamList::default() })
+                } else {
+                    json::encode(&StreamNames {
+                        streams: infos.map(|it| it.config.name).collect(),
+                        ..Default::default()
+                    })
+                }
+            }
+            Some(ApiRequest::Stream(StreamVerb::Info, name)) => json::encode(&self.led_stream(name, false).await?.info),
+            Some(ApiRequest::ConsumerNames(stream)) => {
+                let consumers = self.led_stream(stream, true).await?.consumers.into_iter().map(|it| it.info.name);
+                json::encode(&ConsumerNames { consumers: consumers.collect(), ..ConsumerNames::default() })
+            }
+            Some(ApiRequest::ConsumerList(stream)) => {
+                let mut list = ConsumerList::default();
+                for consumer in self.led_stream(stream, true).await?.consumers {
+                    if consumer.is_led {
+                        list.consumers.push(consumer.info)
+                    } else {
+                        list.missing.push(consumer.info.name)
+                    }
+                }
+                json::encode(&list)
+            }
+            Some(ApiRequest::Consumer(ConsumerVerb::Info, stream, name)) => {
+                match self.led_stream(stream, true).await?.consumer(name) {
+                    Some(consumer) if consumer.is_led => json::encode(&consumer.info),
+                    Some(_) => return Err(Error::Api { error: ErrorCode::ClusterNotAvail.error() }),
+                    None => return Err(Error::Api { error: ErrorCode::ConsumerNotFound.error() }),
+                }
+            }
+            Some(_) | None => return Ok(None),
+        }))
+    }
+
+    async fn led_stream(&self, name: &str, has_consumers: bool) -> Result<LedStream, Error> {
+        match self.reported_streams("", has_consumers).await?.items.into_iter().find(|it| it.info.config.name == name) {
+            Some(stream) if stream.is_led => Ok(stream),
+            Some(_) => Err(Error::Api { error: ErrorCode::ClusterNotAvail.error() }),
+            None => Err(Error::Api { error: ErrorCode::StreamNotFound.error() }),
+        }
+    }
+}

@@ -1,0 +1,112 @@
+//! [`LatencyRecorder`]: a histogram of durations that threads fill without a lock. No decision depends on it.
+
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use clock::Moment;
+
+/// The upper bounds of the buckets. One more bucket takes all longer durations.
+pub const LATENCY_BOUNDS: [Duration; 16] = {
+    let (us, ms) = (Duration::from_micros, Duration::from_millis);
+    [
+        us(100),
+        us(250),
+        us(500),
+        ms(1),
+        us(2500),
+        ms(5),
+        ms(10),
+        ms(25),
+        ms(50),
+        ms(100),
+        ms(250),
+        ms(500),
+        ms(1000),
+        ms(2500),
+        ms(5000),
+        ms(10_000),
+    ]
+};
+const BUCKETS: usize = LATENCY_BOUNDS.len() + 1;
+
+/// The recent durations are those of the current period and of the one before.
+const PERIOD_NANOS: u64 = 5_000_000_000;
+
+/// Counts durations: all, and those of the last 5 to 10 s.
+#[derive(Debug, Default)]
+pub struct LatencyRecorder {
+    total: Buckets,
+    /// The last even and the last odd period, each with its number.
+    periods: [(AtomicU64, Buckets); 2],
+}
+
+/// What a [`LatencyRecorder`] has counted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LatencyCounts {
+    /// The number of durations in each bucket of [`LATENCY_BOUNDS`].
+    pub counts: [u64; BUCKETS],
+    /// Their sum.
+    pub sum: Duration,
+}
+
+#[derive(Debug, Default)]
+struct Buckets {
+    counts: [AtomicU64; BUCKETS],
+    sum_micros: AtomicU64,
+}
+
+impl LatencyRecorder {
+    /// Counts a duration that has ended `now`. One that another thread counts just as a period begins may be missing from
+    /// the recent ones.
+    pub fn record(&self, now: Moment, took: Duration) {
+        let number = now.nanos() / PERIOD_NANOS;
+        let (known, period) = &self.periods[(number % 2) as usize];
+        if known.load(Relaxed) < number && known.fetch_max(number, Relaxed) < number {
+            period.counts.iter().chain([&period.sum_micros]).for_each(|count| count.store(0, Relaxed));
+        }
+        let bucket = LATENCY_BOUNDS.partition_point(|bound| *bound < took);
+        for buckets in [&self.total, period] {
+            buckets.counts[bucket].fetch_add(1, Relaxed);
+            buckets.sum_micros.fetch_add(u64::try_from(took.as_micros()).unwrap_or(0), Relaxed);
+        }
+    }
+
+    /// Returns all durations.
+    #[must_use]
+    pub fn total(&self) -> LatencyCounts {
+        sum([&self.total])
+    }
+
+    /// Returns those of the last 5 to 10 s.
+    #[must_use]
+    pub fn recent(&self, now: Moment) -> LatencyCounts {
+        let periods = self.periods.iter().filter(|(number, _)| number.load(Relaxed) + 1 >= now.nanos() / PERIOD_NANOS);
+        sum(periods.map(|(_, buckets)| buckets))
+    }
+}
+
+fn sum<'a>(parts: impl IntoIterator<Item = &'a Buckets>) -> LatencyCounts {
+    let mut all = LatencyCounts::default();
+    for part in parts {
+        all.counts.iter_mut().zip(&part.counts).for_each(|(sum, count)| *sum += count.load(Relaxed));
+        all.sum += Duration::from_micros(part.sum_micros.load(Relaxed));
+    }
+    all
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn old_durations_stay_only_in_the_total() {
+        let (recorder, at) = (LatencyRecorder::default(), |seconds: u64| Moment::from_nanos(seconds * 1_000_000_000));
+        for (second, millis) in [(1, 1), (6, 2), (11, 60_000)] {
+            recorder.record(at(second), Duration::from_millis(millis));
+        }
+        assert_eq!([12, 16, 20].map(|second| recorder.recent(at(second)).sum.as_millis()), [60_002, 60_000, 0]);
+        let LatencyCounts { counts, sum } = recorder.total();
+        assert_eq!((counts[3], counts[4], counts[BUCKETS - 1], sum.as_millis()), (1, 1, 1, 60_003));
+    }
+}
