@@ -140,6 +140,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(recovering());
     rows.extend(memory());
     rows.extend(linked());
+    rows.push(js::redis_scenario());
     rows.extend(js::replicated_scenarios());
     rows
 }
@@ -280,6 +281,7 @@ fn stream_publishing() -> Vec<Scenario> {
         ("kv.put1", File, Lazy, publish(Keys, 1, 128, 20_000, 10), 0.5),
         ("kv.put1.always", File, Always, publish(Keys, 1, 128, 5_000, 8), 0.55),
         ("kv.put100", File, Lazy, publish(Keys, 100, 128, 200_000, 10), 0.25),
+        ("kv.put100.safe", File, Defaults, publish(Keys, 100, 128, 200_000, 10), 0.35),
         ("js.100ksubj.pub", File, Lazy, publish(Many, 256, 128, 400_000, 12), 0.25),
     ]
     .map(with_streams)
@@ -436,7 +438,12 @@ mod tests {
         assert_eq!(names.len(), rows.len());
         assert!(RATES.iter().all(|(name, _)| names.contains(name)), "a rate for a row that isn't there");
         let has_goal = |goal: Goal| {
-            goal.cpu_ratio.or(goal.item_bytes).or(goal.time_ratio).or(goal.seconds).is_some_and(|most| most > 0.0)
+            goal.cpu_ratio
+                .or(goal.item_bytes)
+                .or(goal.item_ratio)
+                .or(goal.time_ratio)
+                .or(goal.seconds)
+                .is_some_and(|most| most > 0.0)
         };
         assert!(rows.iter().all(|row| has_goal(row.goal) || !row.goal.limits.is_empty()));
     }

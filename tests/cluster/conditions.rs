@@ -9,73 +9,14 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use support::{Client, Cluster, Implementation, MountedImage, Server, retry};
+use support::{Client, Cluster, FaultSwitches, Implementation, MountedImage, Server, retry};
 use tempfile::TempDir;
 
 use crate::healing::setting;
 
-/// While a file in the directory `FAULTS` exists: `fail` and `slow` affect the syncs of the Raft log, `clock` the time.
-const FAULTS: &str = r#"
-#include <errno.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-#include <sys/syscall.h>
-#include <time.h>
-#include <unistd.h>
-
-static int is_on(const char *fault) {
-    char path[4096];
-    int before = errno;
-    snprintf(path, sizeof path, "%s/%s", getenv("FAULTS"), fault);
-    int exists = access(path, F_OK) == 0;
-    errno = before;
-    return exists;
-}
-
-int fdatasync(int file) {
-    char link[64], path[4096] = "";
-    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
-    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".raftlog")) {
-        while (is_on("slow")) usleep(20000);
-        if (is_on("fail")) {
-            errno = EIO;
-            return -1;
-        }
-    }
-    return (int)syscall(SYS_fdatasync, file);
-}
-
-int clock_gettime(clockid_t clock, struct timespec *time) {
-    int result = (int)syscall(SYS_clock_gettime, clock, time);
-    if (clock == CLOCK_REALTIME && is_on("clock")) time->tv_sec -= 3600;
-    return result;
-}
-"#;
-
-/// Three servers whose faults a test switches on and off.
-struct Faults(TempDir);
-
-impl Faults {
-    fn start() -> (Self, Cluster) {
-        let folder = TempDir::new().unwrap();
-        let (root, source, library) = (folder.path().to_owned(), folder.path().join("f.c"), folder.path().join("f.so"));
-        fs::write(&source, FAULTS).unwrap();
-        assert!(
-            Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]).status().unwrap().success()
-        );
-        let launch = Cluster::launch(Implementation::NatsRs, 3).adjust(move |index, launch| {
-            let faults = root.join(index.to_string());
-            fs::create_dir_all(&faults).unwrap();
-            launch.environment("LD_PRELOAD", &library).environment("FAULTS", faults)
-        });
-        (Self(folder), launch.start().unwrap())
-    }
-
-    fn set(&self, index: usize, fault: &str, is_on: bool) {
-        let path = self.0.path().join(index.to_string()).join(fault);
-        if is_on { fs::write(path, "") } else { fs::remove_file(path) }.unwrap();
-    }
+fn start_with_faults() -> (FaultSwitches, Cluster) {
+    let (faults, launch) = FaultSwitches::install(Cluster::launch(Implementation::NatsRs, 3));
+    (faults, launch.start().unwrap())
 }
 
 /// Creates a stream with three replicas whose subject is its name, and returns its leader.
@@ -134,7 +75,7 @@ fn wait_for_other_leader(cluster: &Cluster, stream: &str, old: usize) {
 
 #[test]
 fn the_tools_repeat_a_message_with_an_id_whose_leader_fails() {
-    let (faults, cluster) = Faults::start();
+    let (faults, cluster) = start_with_faults();
     let leader = create(&cluster, "S");
     store(cluster.server(leader), "S", 1..=3);
     faults.set(leader, "fail", true);
@@ -145,7 +86,7 @@ fn the_tools_repeat_a_message_with_an_id_whose_leader_fails() {
 
 #[test]
 fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
-    let (faults, mut cluster) = Faults::start();
+    let (faults, mut cluster) = start_with_faults();
     let mut slowest = Duration::ZERO;
     create(&cluster, "S");
     for last in (0..setting("DISK_ROUNDS", 1)).map(|round| round * 8) {
@@ -181,7 +122,7 @@ fn check_time(what: &str, slowest: Duration, goal: Duration) {
 
 #[test]
 fn a_leader_whose_disk_hangs_hands_over() {
-    let (faults, cluster) = Faults::start();
+    let (faults, cluster) = start_with_faults();
     let leader = create(&cluster, "S");
     store(cluster.server(leader), "S", 1..=3);
     faults.set(leader, "slow", true);
@@ -194,7 +135,7 @@ fn a_leader_whose_disk_hangs_hands_over() {
 
 #[test]
 fn a_leader_whose_clock_is_wrong_hands_over() {
-    let (faults, cluster) = Faults::start();
+    let (faults, cluster) = start_with_faults();
     let leader = create(&cluster, "S");
     store(cluster.server(leader), "S", 1..=3);
     faults.set(leader, "clock", true);
@@ -267,7 +208,7 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
 }
 
 #[test]
-fn a_follower_above_its_storage_limit_reports_that_and_does_not_keep_the_leadership() {
+fn a_follower_above_its_storage_limit_reports_that_does_not_lead_and_stops_growing() {
     let small = "jetstream { store_dir: \"@DIR@/store\", max_file: 100K }";
     let cluster = Cluster::launch(Implementation::NatsRs, 3).config_of(2, small).start().unwrap();
     create(&cluster, "S");
@@ -288,6 +229,22 @@ fn a_follower_above_its_storage_limit_reports_that_and_does_not_keep_the_leaders
     store(cluster.server(2), "S", 2..=4);
     wait_for_other_leader(&cluster, "S", 2);
     expect_messages(&cluster, "S", 4);
+
+    // Far above the limit, the leader rejects messages, but only those of streams that have a replica there.
+    let mut seq = 4;
+    let is_rejected = || {
+        seq += 1;
+        let ack = publish(cluster.server(0), "S", seq, 200_000)?;
+        if ack["error"]["err_code"] == 10023 { Ok(()) } else { Err(ack.to_string().into()) }
+    };
+    retry("the rejection", is_rejected).unwrap();
+    cluster.create_stream(&json!({"name": "OTHER", "num_replicas": 2, "max_bytes": 1 << 20})).unwrap();
+    store(cluster.server(0), "OTHER", 1..=1);
+    cluster.api("STREAM.PURGE.S", &Value::Null).unwrap();
+    let last = cluster.wait_current("S").unwrap()["state"]["last_seq"].as_u64().unwrap();
+    let is_stored =
+        || Some(publish(cluster.server(0), "S", 0, 1)?).filter(|it| it["seq"] == last + 1).ok_or("no".into());
+    retry("a message after the purge", is_stored).unwrap();
 }
 
 #[test]

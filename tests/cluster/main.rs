@@ -7,6 +7,7 @@ mod conditions;
 mod diagnosis;
 mod failover;
 mod features;
+mod hanging_disk;
 mod healing;
 mod levels;
 mod life;

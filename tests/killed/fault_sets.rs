@@ -1,5 +1,6 @@
 //! The fault sets of Jepsen's analysis of NATS, with five servers and one client on each. Afterwards every server must have each
 //! acknowledged message once, at its sequence and in the order of the acknowledgements, and no message that was never sent.
+//! Further sets add hanging disks, wrong clocks, and workers that wait silently.
 //!
 //! `FAULT_RUNS` makes so many runs of 60 s (`FAULT_SECONDS`), four at once. They take the sets in turn, from `FAULT_FIRST_RUN` on.
 //!
@@ -10,15 +11,16 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use support::{Random, Result};
+use support::{FaultSwitches, Random, Result};
 
 use crate::cluster::{EQUAL_WITHIN, await_equal_replicas, launch, launch_on_images};
 use crate::count;
 use crate::faults::{Fault, Faults, SERVERS};
 use crate::load::Load;
 use crate::said::Said;
+use crate::silent_workers::SilentWorkers;
 
-const SETS: [&[Fault]; 11] = [
+const SETS: [&[Fault]; 14] = [
     &[Fault::Partition, Fault::Pause, Fault::Kill],
     &[Fault::Kill],
     &[Fault::Pause],
@@ -39,7 +41,12 @@ const SETS: [&[Fault]; 11] = [
         Fault::Remove,
     ],
     &[Fault::PowerCut, Fault::PauseAndKill, Fault::Partition],
+    &[Fault::HangingDisk, Fault::PowerCut, Fault::StepDown],
+    &[Fault::WrongClock, Fault::Kill, Fault::StepDown],
+    &[Fault::Kill, Fault::Pause, Fault::Partition, Fault::StepDown],
 ];
+/// From this set on, [`SilentWorkers`] must receive a message after each round. The earlier ones leave no time to recover.
+const FIRST_WITH_WORKERS: usize = 11;
 const RUNS_AT_ONCE: u64 = 4;
 /// The time between two bursts of a client. Five clients then publish about 400 messages a second.
 const BURST_INTERVAL: Duration = Duration::from_millis(400);
@@ -86,9 +93,17 @@ fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
         Some((launch(SERVERS, ""), Vec::new()))
     };
     let Some((launch, mut disks)) = prepared else { return Ok(()) };
+    let (switches, launch) = if set.contains(&Fault::WrongClock) {
+        let (switches, launch) = FaultSwitches::install(launch);
+        (Some(switches), launch)
+    } else {
+        (None, launch)
+    };
     let mut cluster = launch.behind_proxies().start()?;
     let mut said = Said::of_cluster(SERVERS);
     Load::connect(cluster.server(0), &mut said)?.create_streams()?;
+    let has_workers = number as usize % SETS.len() >= FIRST_WITH_WORKERS;
+    let mut workers = has_workers.then(|| SilentWorkers::start(&cluster)).transpose()?;
 
     let is_finished = &AtomicBool::new(false);
     let injected = thread::scope(|scope| {
@@ -99,9 +114,11 @@ fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
         let clients: Vec<_> = cluster.servers().iter().enumerate().map(start_client).collect();
         let finish = Finish(is_finished);
         let mut faults = Faults::new(&mut cluster, &mut disks, random, (duration / 4).min(Duration::from_secs(4)));
+        faults.switches = switches.as_ref();
         let end = Instant::now() + duration;
         while Instant::now() < end {
             faults.play_round(set)?;
+            workers.iter_mut().try_for_each(|workers| workers.expect_delivery(faults.cluster))?;
         }
         let injected = faults.finish()?;
         drop(finish);
@@ -109,6 +126,7 @@ fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
         Result::Ok(injected)
     })?;
 
+    workers.into_iter().for_each(|workers| workers.finish(&cluster));
     let unacknowledged = said.log_waiting.len();
     let mut load = Load::connect(cluster.server(0), &mut said)?;
     load.await_leaders()?;

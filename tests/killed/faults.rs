@@ -6,7 +6,9 @@ use std::thread;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, MountedImage, Passage, Random, Result, damage_file, retry};
+use support::{
+    Cluster, FaultSwitches, Hang, Implementation, MountedImage, Passage, Random, Result, damage_file, retry,
+};
 
 use crate::load::{STREAMS, stream_config};
 
@@ -30,6 +32,10 @@ pub(crate) enum Fault {
     PauseAndKill,
     /// One or both of the first two servers are killed, and some of their files are damaged.
     Damage,
+    /// The disks of one to all servers hang. The servers must still respond to clients and to monitoring.
+    HangingDisk,
+    /// The clocks of one or two servers jump back or ahead.
+    WrongClock,
     StepDown,
     /// A stream changes between three and five replicas.
     Scale,
@@ -45,8 +51,12 @@ pub(crate) enum Fault {
 
 /// Injects faults and ends them.
 pub(crate) struct Faults<'a> {
-    cluster: &'a mut Cluster,
-    /// The disks of the servers; empty without power failures.
+    pub(crate) cluster: &'a mut Cluster,
+    /// Needed for wrong clocks.
+    pub(crate) switches: Option<&'a FaultSwitches>,
+    switched_on: Vec<(usize, &'static str)>,
+    hangs: BTreeMap<usize, Hang>,
+    /// The disks of the servers; empty without power failures and hanging disks.
     disks: &'a mut [MountedImage],
     random: Random,
     /// How long a fault lasts at most, and the time between two.
@@ -65,6 +75,9 @@ impl<'a> Faults<'a> {
     ) -> Self {
         Self {
             cluster,
+            switches: None,
+            switched_on: Vec::new(),
+            hangs: BTreeMap::new(),
             disks,
             random,
             period,
@@ -129,6 +142,14 @@ impl<'a> Faults<'a> {
                     }
                 }
             }
+            Fault::HangingDisk => self.hang(some)?,
+            Fault::WrongClock => {
+                for server in some.iter().take(2) {
+                    let jump = if self.random.chance(1, 2) { "clock" } else { "ahead" };
+                    self.switches.expect("the set has switches").set(*server, jump, true);
+                    self.switched_on.push((*server, jump));
+                }
+            }
             Fault::StepDown => self.request("", &format!("STREAM.LEADER.STEPDOWN.{stream}"), &Value::Null),
             Fault::Scale => {
                 let replicas = if self.random.chance(1, 2) { 3 } else { SERVERS };
@@ -162,9 +183,27 @@ impl<'a> Faults<'a> {
         let victims: Vec<usize> = servers.iter().copied().filter(|server| self.killed.insert(*server)).collect();
         for server in &victims {
             self.paused.remove(server);
+            if let Some(_hang) = self.hangs.remove(server) {
+                // It ends only when its disk responds, and must not run in between.
+                self.cluster.pause(*server)?;
+            }
             self.cluster.kill(*server)?;
         }
         victims.iter().try_for_each(|server| self.disks.get_mut(*server).map_or(Ok(()), MountedImage::cut_power))
+    }
+
+    fn hang(&mut self, servers: &[usize]) -> Result<()> {
+        for server in servers {
+            self.hangs.insert(*server, self.disks[*server].hang()?);
+        }
+        self.let_time_pass();
+        for server in self.cluster.running() {
+            self.cluster.client(server)?;
+            for path in ["/livez", "/varz", "/metrics"] {
+                assert_eq!(self.cluster.server(server).monitor(path)?.status, 200, "{path}");
+            }
+        }
+        Ok(())
     }
 
     fn pause(&mut self, servers: &[usize]) -> Result<()> {
@@ -213,6 +252,10 @@ impl<'a> Faults<'a> {
 
     fn end_faults(&mut self) -> Result<()> {
         self.cluster.heal();
+        self.hangs.clear();
+        for (server, fault) in self.switched_on.drain(..) {
+            self.switches.iter().for_each(|switches| switches.set(server, fault, false));
+        }
         self.end_pauses()?;
         self.restart_killed()
     }

@@ -11,6 +11,7 @@ mod faults;
 mod lives;
 mod load;
 mod said;
+mod silent_workers;
 
 use std::time::Duration;
 

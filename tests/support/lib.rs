@@ -16,7 +16,8 @@
 //! | `random.rs` | repeatable random numbers |
 //! | `peer.rs` | the other end of one connection, in raw protocol bytes |
 //! | `message.rs` | one message as a client gets it |
-//! | `mount.rs` | a disk whose power can be cut |
+//! | `mount.rs` | a disk whose power can be cut, and that can hang |
+//! | `fault_switches.rs` | failing syncs and wrong clocks in running servers |
 //! | `skip.rs` | tests that this machine cannot run |
 //! | `damage.rs` | random damage to a file |
 //! | `hostile_text.rs` | texts that try to leave their word in a protocol line |
@@ -32,6 +33,7 @@ mod client;
 mod cluster;
 mod damage;
 mod error;
+mod fault_switches;
 mod hostile_text;
 mod http;
 mod implementation;
@@ -56,13 +58,14 @@ pub use client::Client;
 pub use cluster::{Cluster, ClusterLaunch};
 pub use damage::damage_file;
 pub use error::{Error, Result};
+pub use fault_switches::FaultSwitches;
 pub use hostile_text::{hostile_variants, read_strictly};
 pub use http::{HttpResponse, http_get, http_get_tls};
 pub use implementation::{Implementation, released_server};
 pub use jwt::{base64url, sign_jwt};
 pub use launch::Launch;
 pub use message::Message;
-pub use mount::MountedImage;
+pub use mount::{Hang, MountedImage};
 pub use peer::{Peer, Received, matches_pattern};
 pub use port::{ReservedPort, free_port};
 pub use process::{Process, own_cpu_time, raise_open_files_limit};

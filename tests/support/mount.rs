@@ -16,6 +16,16 @@ pub struct MountedImage {
     is_mounted: bool,
 }
 
+/// Until it is dropped, all writes to a [`MountedImage`] wait. A process cannot end while it waits, so this is dropped first.
+#[must_use]
+pub struct Hang(PathBuf);
+
+impl Drop for Hang {
+    fn drop(&mut self) {
+        is_done("fsfreeze", &[OsStr::new("--unfreeze"), self.0.as_os_str()]);
+    }
+}
+
 impl MountedImage {
     /// Makes an image of `bytes` bytes in `folder` and mounts it there. If this user can't, the test is reported as
     /// [skipped](skip()), and must return on `None`.
@@ -53,6 +63,18 @@ impl MountedImage {
         self.mount();
         let failed = || std::io::Error::other("mount has failed, which it had not before");
         if self.is_mounted { Ok(()) } else { Err(Error::io("mounting an image")(failed())) }
+    }
+
+    /// Lets all writes wait, as on a network volume that is cut off.
+    ///
+    /// # Errors
+    /// [`Error::Io`] when `fsfreeze` fails.
+    pub fn hang(&self) -> Result<Hang> {
+        // Without the mount, this would freeze the file system of the machine.
+        if self.is_mounted && is_done("fsfreeze", &[OsStr::new("--freeze"), self.place.as_os_str()]) {
+            return Ok(Hang(self.place.clone()));
+        }
+        Err(Error::io("freezing an image")(std::io::Error::other("fsfreeze has failed")))
     }
 
     fn mount(&mut self) {

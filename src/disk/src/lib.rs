@@ -12,6 +12,7 @@ mod error;
 mod open_files;
 mod real;
 mod sim;
+mod waits;
 mod workers;
 
 pub use access::{Advice, DirEntry, Disk, File, Metadata, OpenMode};
@@ -21,4 +22,5 @@ pub use error::{Error, Operation, Result};
 pub use open_files::{IdleFile, OpenFiles};
 pub use real::RealDisk;
 pub use sim::{CrashOutcome, Fault, FaultKind, SimDisk};
+pub use waits::{Diskless, assert_may_wait, hangs, may_wait, wait_for};
 pub use workers::work_in_order;

@@ -11,6 +11,7 @@ use clock::Timestamp;
 use crate::access::{DirEntry, Disk, File, Metadata, OpenMode};
 use crate::error::{Error, Operation, Result, is_out_of_files};
 use crate::open_files::{Counted, OpenFiles};
+use crate::waits::wait_for;
 
 /// Files are for their owner alone, as in stores of other servers.
 const FILE_MODE: u32 = 0o600;
@@ -50,7 +51,8 @@ impl Disk for RealDisk {
             OpenMode::CreateNew => _ = options.write(true).create_new(true),
             OpenMode::CreateOrEmpty => _ = options.write(true).create(true).truncate(true),
         }
-        let file = with_room(|| options.open(path)).map_err(|source| Error::new(Operation::Open, path, source))?;
+        let file = wait_for(|| with_room(|| options.open(path)))
+            .map_err(|source| Error::new(Operation::Open, path, source))?;
         Ok(Arc::new(RealFile { file, path: path.to_owned(), _counted: OPEN_FILES.count_one() }))
     }
 
@@ -59,28 +61,25 @@ impl Disk for RealDisk {
     }
 
     fn rename(&self, from: &Path, to: &Path) -> Result<()> {
-        fs::rename(from, to).map_err(|source| Error::new(Operation::Rename, from, source))
+        wait_for(|| fs::rename(from, to)).map_err(|source| Error::new(Operation::Rename, from, source))
     }
 
     fn remove_file(&self, path: &Path) -> Result<()> {
-        fs::remove_file(path).map_err(|source| Error::new(Operation::Remove, path, source))
+        wait_for(|| fs::remove_file(path)).map_err(|source| Error::new(Operation::Remove, path, source))
     }
 
     fn remove_dir(&self, path: &Path) -> Result<()> {
-        fs::remove_dir(path).map_err(|source| Error::new(Operation::RemoveDir, path, source))
+        wait_for(|| fs::remove_dir(path)).map_err(|source| Error::new(Operation::RemoveDir, path, source))
     }
 
     fn create_dir_all(&self, path: &Path) -> Result<()> {
-        fs::DirBuilder::new()
-            .recursive(true)
-            .mode(DIR_MODE)
-            .create(path)
+        wait_for(|| fs::DirBuilder::new().recursive(true).mode(DIR_MODE).create(path))
             .map_err(|source| Error::new(Operation::CreateDir, path, source))
     }
 
     fn sync_dir(&self, path: &Path) -> Result<()> {
         let sync = || with_room(|| fs::File::open(path))?.sync_all();
-        sync().map_err(|source| Error::new(Operation::SyncDir, path, source))
+        wait_for(sync).map_err(|source| Error::new(Operation::SyncDir, path, source))
     }
 
     fn list(&self, path: &Path) -> Result<Vec<DirEntry>> {
@@ -94,11 +93,11 @@ impl Disk for RealDisk {
             entries.sort();
             Ok(entries)
         };
-        list().map_err(|source| Error::new(Operation::List, path, source))
+        wait_for(list).map_err(|source| Error::new(Operation::List, path, source))
     }
 
     fn read_ahead(&self, path: &Path) {
-        let Ok(file) = fs::File::open(path) else { return };
+        let Ok(file) = wait_for(|| fs::File::open(path)) else { return };
         // Only a hint, and missing on some systems.
         #[cfg(target_os = "linux")]
         let _ = rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::WillNeed);
@@ -117,12 +116,12 @@ impl Disk for RealDisk {
     }
 
     fn free_bytes(&self, path: &Path) -> Option<u64> {
-        let found = rustix::fs::statvfs(path).ok()?;
+        let found = wait_for(|| rustix::fs::statvfs(path)).ok()?;
         Some(found.f_bavail.saturating_mul(found.f_frsize))
     }
 
     fn metadata(&self, path: &Path) -> Result<Metadata> {
-        let found = fs::metadata(path).map_err(|source| Error::new(Operation::Metadata, path, source))?;
+        let found = wait_for(|| fs::metadata(path)).map_err(|source| Error::new(Operation::Metadata, path, source))?;
         let nanos = found.mtime().saturating_mul(1_000_000_000).saturating_add(found.mtime_nsec());
         let len = if found.is_dir() { 0 } else { found.len() };
         Ok(Metadata { len, is_dir: found.is_dir(), modified: Timestamp::from_nanos(nanos), inode: found.ino() })
@@ -138,39 +137,40 @@ struct RealFile {
 
 impl RealFile {
     fn error(&self, operation: Operation) -> impl FnOnce(io::Error) -> Error {
-        let path = self.path.clone();
-        move |source| Error { operation, path, source }
+        move |source| Error::new(operation, &self.path, source)
     }
 }
 
 impl File for RealFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> Result<usize> {
-        self.file.read_at(buffer, offset).map_err(self.error(Operation::Read))
+        wait_for(|| self.file.read_at(buffer, offset)).map_err(self.error(Operation::Read))
     }
 
     fn write_vectored_at(&self, slices: &[IoSlice<'_>], offset: u64) -> Result<usize> {
         let slices = slices.get(..SLICES_MAX).unwrap_or(slices);
-        rustix::io::pwritev(&self.file, slices, offset).map_err(io::Error::from).map_err(self.error(Operation::Write))
+        wait_for(|| rustix::io::pwritev(&self.file, slices, offset))
+            .map_err(io::Error::from)
+            .map_err(self.error(Operation::Write))
     }
 
     fn sync_data(&self) -> Result<()> {
-        self.file.sync_data().map_err(self.error(Operation::Sync))
+        wait_for(|| self.file.sync_data()).map_err(self.error(Operation::Sync))
     }
 
     fn sync_all(&self) -> Result<()> {
-        self.file.sync_all().map_err(self.error(Operation::Sync))
+        wait_for(|| self.file.sync_all()).map_err(self.error(Operation::Sync))
     }
 
     fn set_len(&self, len: u64) -> Result<()> {
-        self.file.set_len(len).map_err(self.error(Operation::Truncate))
+        wait_for(|| self.file.set_len(len)).map_err(self.error(Operation::Truncate))
     }
 
     fn len(&self) -> Result<u64> {
-        self.file.metadata().map(|found| found.len()).map_err(self.error(Operation::Metadata))
+        wait_for(|| self.file.metadata()).map(|found| found.len()).map_err(self.error(Operation::Metadata))
     }
 
     fn try_lock(&self) -> Result<()> {
-        self.file.try_lock().map_err(|error| {
+        wait_for(|| self.file.try_lock()).map_err(|error| {
             let source = match error {
                 TryLockError::Error(source) => source,
                 TryLockError::WouldBlock => io::Error::from(io::ErrorKind::WouldBlock),

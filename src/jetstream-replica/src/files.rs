@@ -23,6 +23,9 @@ use crate::meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 /// A snapshot and its maintenance can leave more blocks that wait for a snapshot; a release repeats both this many times at most.
 const RELEASE_SNAPSHOTS_MAX: usize = 8;
 
+/// Writes the state of a consumer, and closes its files.
+type StopConsumer = fn(FileConsumerStore) -> store::Result<()>;
+
 /// Where a replica is kept on this server. Its methods wait for the disk; a stream in memory has no files.
 #[derive(Clone, Debug)]
 pub struct ReplicaFiles {
@@ -198,7 +201,7 @@ impl ReplicaFiles {
                 if !left.is_empty() {
                     store.append_message_ids(&left, context.now.wall, true)?;
                 }
-                self.write_consumers(&applied, Durability::Synced)?;
+                self.write_consumers(&applied, Durability::Synced, |mut store| store.stop())?;
                 self.write_meta(&config)?;
                 // A replica that was installed has never synced its metadata, and no log vouches for it from now on.
                 let directory = self.directory.with_durability(Durability::Synced);
@@ -236,11 +239,16 @@ impl ReplicaFiles {
     /// # Errors
     /// The disk fails or is full, or the replica has stopped. The last durable snapshot is good all the same.
     pub fn stop(&self, applied: Applied, group: &Group) -> Result<(), LocalFault> {
+        // The snapshot has the consumers durably. Their files would take four syncs each.
+        self.stop_with(applied, group, FileConsumerStore::stop_unsynced)
+    }
+
+    fn stop_with(&self, applied: Applied, group: &Group, stop: StopConsumer) -> Result<(), LocalFault> {
         if self.storage == StorageType::Memory || applied.failure().is_some() {
             return applied.stop(group);
         }
         let written =
-            self.write_meta(applied.config()).and_then(|()| self.write_consumers(&applied, Durability::Written));
+            self.write_meta(applied.config()).and_then(|()| self.write_consumers(&applied, Durability::Written, stop));
         applied.stop(group).and(written)
     }
 
@@ -250,7 +258,7 @@ impl ReplicaFiles {
     /// As [`ReplicaFiles::stop`].
     pub fn settle(&self, mut applied: Applied, now: Timestamp) -> Result<(), LocalFault> {
         finish_maintenance(&mut applied, &Group::default(), now)?;
-        self.stop(applied, &Group::default())
+        self.stop_with(applied, &Group::default(), |mut store| store.stop())
     }
 
     /// Deletes the files, durably. The replica's [`Applied`] must be dropped.
@@ -300,7 +308,7 @@ impl ReplicaFiles {
     }
 
     /// Makes the consumers on disk those of the replica.
-    fn write_consumers(&self, applied: &Applied, durability: Durability) -> Result<(), LocalFault> {
+    fn write_consumers(&self, applied: &Applied, durability: Durability, stop: StopConsumer) -> Result<(), LocalFault> {
         let location = |name: &str| self.directory.consumer_location(&self.account, self.name(), name);
         let mut found = self.directory.consumers(&self.account, self.name())?;
         for (_, consumer) in applied.consumers() {
@@ -328,7 +336,7 @@ impl ReplicaFiles {
             if store.state() != consumer.state() || (consumer.has_state() && !store.has_state()) {
                 store.force_update(consumer.state().clone())?;
             }
-            store.stop()?;
+            stop(store)?;
         }
         Ok(found.iter().try_for_each(|deleted| FileConsumerStore::remove(&location(&deleted.name)))?)
     }

@@ -11,9 +11,10 @@ use raft_node::Node;
 use server_core::Published;
 use store::{CreationJournal, StoreDirectory};
 
+use crate::pool::Pool;
 use crate::settings::{Queues, Settings};
 use crate::stream_owner::StreamOwner;
-use crate::sync_pool::Pool;
+use crate::thread_plan::PoolPlan;
 use crate::timers::{Duty, Timers};
 use crate::usage::Usage;
 
@@ -24,6 +25,9 @@ pub(crate) trait Membership: Send + Sync {
 
     /// Returns the metadata as far as this server has applied it.
     fn metadata(&self) -> Arc<ClusterMetadata>;
+
+    /// Whether a stream has a replica on a server that is far above its limit for this storage.
+    fn has_overfull_replica(&self, account: &str, stream: &str, storage: jetstream_api::StorageType) -> bool;
 
     /// Passes an event on. It may run on a network or log thread, so it never waits.
     fn handle_stream_event(&self, owner: &Arc<StreamOwner>, event: Event);
@@ -48,7 +52,6 @@ pub(crate) struct JetStreamContext {
     pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
     /// What the replicas of streams share; set when the first one is opened.
     pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
-    pub(crate) sync_pool: Arc<Pool>,
     /// The threads for transfers of replicas. Only a server in a cluster has them.
     pub(crate) transfer_pool: Arc<Pool>,
     pub(crate) workers: Arc<Pool>,
@@ -79,9 +82,8 @@ impl JetStreamContext {
             batches: Default::default(),
             replica_settings: Default::default(),
             settings: ArcSwap::from_pointee(settings),
-            sync_pool: Arc::default(),
-            transfer_pool: Arc::new(Pool::background()),
-            workers: Arc::default(),
+            transfer_pool: Pool::new(PoolPlan::TRANSFERS),
+            workers: Pool::new(PoolPlan::workers()),
             timers: Arc::new(Timers::new(Duty::Deadlines)),
             maintenance: Arc::new(Timers::new(Duty::Maintenance)),
             is_recovered: AtomicBool::new(false),

@@ -20,12 +20,10 @@ use crate::api::ApiContext;
 use crate::cluster::{AccountLoader, Cluster};
 use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
+use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
 use crate::settings::{Settings, memory_of_machine};
-use crate::thread_plan::{
-    API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, REPORT_BATCH, SCRUB_BATCH, SYNC_BATCH, SYNC_RESERVE, SYNC_THREADS,
-    TIMER_BATCH, TRANSFER_BATCH, TRANSFER_THREADS, WORKER_BATCH, WORKERS,
-};
+use crate::thread_plan::{API_BATCH, MAINTENANCE_BATCH, RECOVERY_BATCH, SCRUB_BATCH, TIMER_BATCH};
 
 /// Where an account's folder has the log of a cluster's assignments.
 const META_GROUP: &str = "_js_/_meta_";
@@ -115,7 +113,7 @@ pub struct JetStream {
     accounts: Arc<RwLock<JsAccounts>>,
     disabled_responders: DisabledResponders,
     /// Where streams are run that are asked for a report.
-    pub(crate) report_batch: Mutex<Batch>,
+    pub(crate) report_batch: ReportBatches,
     threads: Mutex<Vec<Threads>>,
     /// Keeps others from the stores.
     _hold: DirLock,
@@ -213,7 +211,7 @@ impl JetStream {
             scrubber: Arc::default(),
             accounts: Arc::default(),
             disabled_responders: DisabledResponders::default(),
-            report_batch: Mutex::new(Batch::new(REPORT_BATCH, Rng::from_system())),
+            report_batch: ReportBatches::new(),
             threads: Mutex::default(),
             _hold: hold,
         };
@@ -258,11 +256,10 @@ impl JetStream {
         let context = &self.context;
         let clock = &context.clock;
         let mut threads = self.threads.lock();
-        threads.push(context.sync_pool.start("sync", (SYNC_THREADS, SYNC_RESERVE), SYNC_BATCH, clock)?);
         if context.is_clustered() {
-            threads.push(context.transfer_pool.start("transfer", (TRANSFER_THREADS, 0), TRANSFER_BATCH, clock)?);
+            threads.push(context.transfer_pool.start(clock, None)?);
         }
-        threads.push(context.workers.start("stream", (WORKERS, 0), WORKER_BATCH, clock)?);
+        threads.push(context.workers.start(clock, context.membership().map(Membership::node))?);
         threads.push(context.timers.start("timers", TIMER_BATCH, context.stream_clock())?);
         threads.push(context.maintenance.start("maintenance", MAINTENANCE_BATCH, context.stream_clock())?);
         threads.push(crate::api::start_threads(&self.api, &self.accounts, API_BATCH)?);
@@ -417,7 +414,6 @@ impl JetStream {
         self.disabled_responders.close();
         self.close(|_| true);
         self.cluster().into_iter().for_each(|cluster| cluster.close());
-        context.sync_pool.stop();
         context.transfer_pool.stop();
         context.workers.stop();
         for thread in self.threads.lock().drain(..).flatten() {

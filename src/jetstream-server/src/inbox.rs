@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use jetstream::{Input, InputKind};
 use jetstream_node::RunnerInput;
-use server_core::{InternalDelivery, StreamVerdict};
+use server_core::{InternalDelivery, Stall, StreamVerdict};
 
 /// Room that is kept for the next time, in bytes and in messages.
 const KEPT_BYTES_MAX: usize = 1 << 20;
@@ -12,6 +12,10 @@ const KEPT_MESSAGES_MAX: usize = 1 << 14;
 
 /// Refused publishers that are told so; further ones time out.
 const REFUSED_MAX: usize = 4096;
+
+/// Publishers wait once for each step by which a long inbox grows.
+const STEP_BYTES: usize = 256 << 10;
+const STEP_MESSAGES: usize = 2048;
 
 /// Where the parts of a message in an inbox stand: one behind the other.
 #[derive(Debug, Clone, Copy)]
@@ -112,6 +116,21 @@ impl Inbox {
             self.traced.push(Awaited { place, is_only, verdict: trace.await_stream() });
         }
         self.messages.push(Waiting { kind, subject, reply, headers, payload });
+    }
+
+    /// Returns how long the sender of the last message waits, so that one that expects no acknowledgements does not outrun the
+    /// stream. Most messages cause no wait: a stream that hangs must not delay the other traffic of their connections.
+    #[inline]
+    pub(super) fn stall(&self, bytes_before: usize) -> Stall {
+        let byte_steps = self.len_bytes() / STEP_BYTES;
+        if byte_steps == bytes_before / STEP_BYTES && !self.len().is_multiple_of(STEP_MESSAGES) {
+            return Stall::None;
+        }
+        match byte_steps.max(self.len() / STEP_MESSAGES) {
+            0..8 => Stall::None,
+            8..16 => Stall::Pause,
+            _ => Stall::Long,
+        }
     }
 
     /// Notes that a publisher's message was not taken.

@@ -30,6 +30,8 @@ pub(crate) struct Settings {
     pub(crate) store_dir: PathBuf,
     /// Whether that is one that the system may empty.
     pub(crate) is_temporary: bool,
+    /// Whether `max_file_store` is configured.
+    pub(crate) has_store_limit: bool,
     /// The domain.
     pub(crate) domain: Option<String>,
     /// Whether the subjects of acknowledgements and flow control name the domain and the account.
@@ -122,6 +124,7 @@ impl Settings {
             },
             store_dir,
             is_temporary,
+            has_store_limit: jetstream.store_bytes_max.is_some(),
             domain: jetstream.domain.clone(),
             has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },

@@ -90,6 +90,9 @@ pub enum Error {
         /// The account asked for.
         account: String,
     },
+    /// The report needs streams that wait for the disk.
+    #[error("the disk of the store directory has not responded for more than 2s")]
+    DiskHangs,
     /// The body of a `$SYS` request is not the JSON that was expected.
     #[error("{0}")]
     Body(#[from] JsonProblem),
@@ -110,7 +113,7 @@ impl Error {
     /// The status of the HTTP answer; the body is the text of the error.
     #[must_use]
     pub const fn http_status(&self) -> u16 {
-        400
+        if matches!(self, Self::DiskHangs) { 503 } else { 400 }
     }
 
     /// The code in a `$SYS` answer; `None` when the server stays silent instead.
@@ -118,6 +121,7 @@ impl Error {
     pub const fn api_code(&self) -> Option<u16> {
         match self {
             Self::Body(_) => Some(400),
+            Self::DiskHangs => Some(503),
             Self::NotLeader => None,
             Self::Boolean { .. }
             | Self::Integer { .. }

@@ -246,6 +246,18 @@ impl LogTrust {
         self.record.closed.keys().copied()
     }
 
+    /// Whether [`Self::handle_heartbeat`] would find a loss. Only that method changes the result.
+    #[must_use]
+    pub fn is_contradicted_by(&self, heartbeat: &ServerHeartbeat) -> bool {
+        let Some((incarnation, position)) = heartbeat.remembered else { return false };
+        // Incarnation numbers only go back if the disk is an image and the clock was set back.
+        let is_forgotten =
+            incarnation > self.record.incarnation && self.cause != Some(DataLossCause::PeerRemembersMore);
+        is_forgotten
+            || ((self.record.meta_trusted_since..self.record.incarnation).contains(&incarnation)
+                && position > self.position_at_start)
+    }
+
     /// Compares what another server remembers of an earlier incarnation with the log that this incarnation found.
     ///
     /// Returns true if that makes all earlier logs untrusted. The caller then calls
@@ -254,13 +266,7 @@ impl LogTrust {
     /// # Errors
     /// The file cannot be written; all groups must stop.
     pub fn handle_heartbeat(&mut self, heartbeat: &ServerHeartbeat) -> Result<bool> {
-        let Some((incarnation, position)) = heartbeat.remembered else { return Ok(false) };
-        // Incarnation numbers only go back if the disk is an image and the clock was set back.
-        let is_forgotten =
-            incarnation > self.record.incarnation && self.cause != Some(DataLossCause::PeerRemembersMore);
-        let is_cause = is_forgotten
-            || ((self.record.meta_trusted_since..self.record.incarnation).contains(&incarnation)
-                && position > self.position_at_start);
+        let is_cause = self.is_contradicted_by(heartbeat);
         if is_cause {
             (self.record.trusted_since, self.record.meta_trusted_since) =
                 (self.record.incarnation, self.record.incarnation);

@@ -34,6 +34,8 @@ struct State {
     /// The problem that was last logged.
     logged: Option<HealthProblem>,
     step_down_due: Moment,
+    /// Whether the other servers were told that this one leads nothing, because its disk hangs.
+    has_disclaimed: bool,
     is_heartbeat_due: bool,
     /// When a link has gathered items for long enough.
     links_due: Option<Moment>,
@@ -98,8 +100,10 @@ impl Node {
 
     /// Sends one round of server heartbeats, and waits for the next. Returns false after the stop.
     pub(crate) fn run_heartbeats(&self, batch: &mut Batch) -> bool {
-        let now = self.clock.now();
+        let (now, _diskless, hangs) = (self.clock.now(), disk::Diskless::begin(), disk::hangs());
         let (sync_latency, longest_write) = self.logs.disk.take_latencies(now.mono);
+        let longest_write = if hangs { Duration::MAX } else { longest_write };
+        let has_successor = hangs && self.servers().iter().any(|it| self.is_live(it.id) && !it.avoids_leadership);
         let clock_offsets = self.clock_offsets(now.mono);
 
         let mut state = self.health.state.lock();
@@ -112,6 +116,8 @@ impl Node {
         if steps_down {
             state.step_down_due = now.mono + if state.is_draining { HEARTBEAT_INTERVAL } else { STEP_DOWN_INTERVAL };
         }
+        let disclaims = has_successor && (steps_down || !state.has_disclaimed);
+        let reclaims = std::mem::replace(&mut state.has_disclaimed, has_successor) && !has_successor;
         let (free_bytes, is_draining, has_failed) = (state.free_bytes, state.is_draining, self.has_failed());
         drop(state);
 
@@ -127,6 +133,9 @@ impl Node {
         }
         if steps_down {
             self.notify_some(self.led_streams(), || HostInput::StepDown);
+        }
+        if disclaims || reclaims {
+            self.repeat_leaderships(reclaims);
         }
         self.owners.drop_expired(now.mono);
 

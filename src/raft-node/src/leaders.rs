@@ -53,6 +53,17 @@ impl Node {
         self.links.for_each_member(|_, link| link.send_now(&item));
     }
 
+    /// Announces to the other servers that this one `leads` its groups, or that it does not.
+    ///
+    /// A leader that hangs in a write cannot hand over, and its followers see a live server. They elect another leader when
+    /// they hear that it has ceased to lead. What it still leads when the disk responds is announced again.
+    pub(crate) fn repeat_leaderships(&self, leads: bool) {
+        let leaders = self.leaders.read();
+        let groups = leaders.of(self.id).groups.into_iter().map(|claim| Leadership { leads, ..claim }).collect();
+        let item = Item::Leaders(Leaders { is_complete: false, groups });
+        self.links.for_each_member(|_, link| link.send_now(&item));
+    }
+
     /// Sends all leaderships of this server on a link, and opens it for groups.
     pub(crate) fn admit(&self, link: &Link) {
         let leaders = self.leaders.read();

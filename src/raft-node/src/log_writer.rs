@@ -1,7 +1,8 @@
 //! [`LogWriter`]: the changes of all groups on their way to the log, with one write and one sync for all that wait.
 //!
 //! One thread at a time has the *turn*. Two threads take turns at syncing, so that one runs the owners of the last batch
-//! while the other waits for the disk. A small batch that needs no sync is written by the thread that has caused it.
+//! while the other waits for the disk. A small batch that needs no sync is written by the thread that has caused it, and
+//! so is any batch of a stream worker that has nothing else to do. Network threads never write.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
@@ -47,6 +48,8 @@ struct Queue {
     ended: u64,
     /// The batch that has last listed the writer.
     batch: Option<u64>,
+    /// The thread that writes after the flush of its batch, so that it need not wake a log thread.
+    volunteer: Option<u16>,
     is_turn_taken: bool,
     /// Whether maintenance waits for the turn.
     is_turn_wanted: bool,
@@ -122,11 +125,31 @@ impl LogWriter {
             }
             self.has_work[usize::from(log_thread(batch) == Some(1))].wait(&mut queue);
         }
+        self.write_and_confirm(queue, node, batch);
+        true
+    }
+
+    /// See [`Node::flush_and_write_log`].
+    pub(crate) fn flush_and_write(&self, node: &Node, batch: &mut Batch) {
+        self.queue.lock().volunteer = Some(batch.thread());
+        // Other streams go to other threads: this one must not be held up before the write that it has promised.
+        let flushed = threads::fault::catch(|| {
+            let _diskless = disk::Diskless::begin();
+            batch.flush();
+        });
+        flushed.unwrap_or_else(|fault| fault.report("work for a replicated stream was cut short"));
+        let mut queue = self.queue.lock();
+        queue.volunteer.take_if(|thread| *thread == batch.thread());
+        if queue.can_write() {
+            self.write_and_confirm(queue, node, batch);
+        }
+    }
+
+    fn write_and_confirm(&self, queue: MutexGuard<'_, Queue>, node: &Node, batch: &mut Batch) {
         let written = self.write(queue, node);
         batch.begin(node.clock.now());
         confirm(written, batch);
         batch.flush();
-        true
     }
 
     /// Takes the turn and writes what waits. Returns the changes that are complete.
@@ -222,7 +245,7 @@ impl LogWriter {
 
 /// Which log thread a batch belongs to, if any.
 fn log_thread(batch: &Batch) -> Option<usize> {
-    LOG_BATCHES.iter().position(|thread| u64::from(*thread) == batch.number() >> 48)
+    LOG_BATCHES.iter().position(|thread| *thread == batch.thread())
 }
 
 type Written = (Vec<LogChange>, Vec<Option<Weak<dyn GroupOwner>>>);
@@ -241,10 +264,11 @@ impl Owner for LogWriter {
         let mut queue = self.queue.lock();
         queue.batch = None;
         // Otherwise the thread that has the turn finds the changes.
-        if !queue.can_write() {
+        if !queue.can_write() || queue.volunteer == Some(batch.thread()) {
             return;
         }
-        if !queue.must_sync && queue.bytes <= SMALL_BYTES_MAX && self.log.has_room_for(queue.bytes) {
+        if disk::may_wait() && !queue.must_sync && queue.bytes <= SMALL_BYTES_MAX && self.log.has_room_for(queue.bytes)
+        {
             confirm(self.write(queue, &node), batch);
         } else if log_thread(batch).is_none() {
             drop(queue);

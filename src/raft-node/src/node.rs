@@ -116,6 +116,8 @@ pub(crate) struct Logs {
     pub(crate) found: Mutex<BTreeMap<StreamId, Vec<LogState>>>,
     pub(crate) read_ahead: ReadAhead,
     pub(crate) settings: Arc<Settings>,
+    /// A copy with which network threads check server heartbeats. The lock of the original is held while it is synced.
+    pub(crate) trust: ArcSwap<LogTrust>,
     /// With `sync_interval`, that interval.
     pub(crate) lazy_interval: Option<Duration>,
     /// Whether followers store no more entries, because the disk is almost full.
@@ -188,6 +190,7 @@ impl Node {
                 found: Mutex::new(found),
                 read_ahead: ReadAhead::default(),
                 settings: Arc::new(settings),
+                trust: ArcSwap::from_pointee(log_trust.clone()),
                 lazy_interval: (!syncs_entries).then_some(sync.interval),
                 is_exhausted: AtomicBool::new(false),
             },
@@ -304,7 +307,13 @@ impl Node {
 
     /// Which logs are untrusted. The caller drops the guard before it performs effects.
     pub fn log_trust(&self) -> MutexGuard<'_, LogTrust> {
+        disk::assert_may_wait();
         self.log_trust.lock()
+    }
+
+    /// Flushes a batch, and then writes and syncs the log on this thread, unless another one does. That saves waking a log thread.
+    pub fn flush_and_write_log(&self, batch: &mut Batch) {
+        self.logs.disk.flush_and_write(self, batch);
     }
 
     /// The settings of a stream's groups.
@@ -450,7 +459,7 @@ pub(crate) fn raft_directory(store_dir: &Path) -> PathBuf {
 
 /// A file system that does not report its size is taken to be large.
 pub(crate) fn disk_space(path: &Path) -> DiskSpace {
-    let known = rustix::fs::statvfs(path).ok().filter(|stat| stat.f_blocks > 0);
+    let known = disk::wait_for(|| rustix::fs::statvfs(path)).ok().filter(|stat| stat.f_blocks > 0);
     known.map_or(DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 }, |stat| DiskSpace {
         total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
         free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),

@@ -89,6 +89,8 @@ pub struct Registration {
     stream: StreamId,
     kind: LogKind,
     owner: Weak<dyn GroupOwner>,
+    /// A [`HostEffect::Record`] that a network thread has met, and the effects that must follow it.
+    postponed: Vec<HostEffect>,
 }
 
 impl std::fmt::Debug for Registration {
@@ -113,7 +115,7 @@ impl Node {
             self.notify(stream, HostInput::LogFailed, batch);
         }
         self.owners.deliver_early(stream, false, batch);
-        Registration { node: Arc::clone(self), stream, kind, owner }
+        Registration { node: Arc::clone(self), stream, kind, owner, postponed: Vec::new() }
     }
 
     pub(crate) fn notify(&self, stream: StreamId, input: HostInput, batch: &mut Batch) {
@@ -185,10 +187,14 @@ impl Node {
 }
 
 impl Registration {
-    /// Performs an effect. Frames and writes leave when the batch is flushed; only [`HostEffect::Record`] waits.
+    /// Performs an effect. Frames and writes leave when the batch is flushed; only [`HostEffect::Record`] waits. A thread
+    /// that must not wait leaves that, and all later effects, to [`Self::perform_postponed`].
     ///
     /// It may call [`GroupOwner::receive`] of the same owner.
-    pub fn perform(&self, effect: HostEffect, batch: &mut Batch) {
+    pub fn perform(&mut self, effect: HostEffect, batch: &mut Batch) {
+        if self.has_postponed() || (matches!(effect, HostEffect::Record(_)) && !disk::may_wait()) {
+            return self.postponed.push(effect);
+        }
         let (node, stream) = (&*self.node, self.stream);
         if node.has_failed() {
             return;
@@ -211,11 +217,24 @@ impl Registration {
         }
     }
 
+    /// Whether effects wait for a thread that may wait for the disk.
+    pub fn has_postponed(&self) -> bool {
+        !self.postponed.is_empty()
+    }
+
+    /// Performs these effects.
+    #[inline]
+    pub fn perform_postponed(&mut self, batch: &mut Batch) {
+        if self.has_postponed() {
+            std::mem::take(&mut self.postponed).into_iter().for_each(|effect| self.perform(effect, batch));
+        }
+    }
+
     /// Sends a message that may wait some milliseconds for others to the same server. All messages keep their order.
-    pub fn send_soon(&self, to: ServerId, message: Message, batch: &mut Batch) {
+    pub fn send_soon(&mut self, to: ServerId, message: Message, batch: &mut Batch) {
         let node = &*self.node;
         let is_usable = |link: &Arc<Link>| !(link.is_foreign() || link.is_congested() || node.has_failed());
-        match node.links.get(to, Lane::Log).filter(is_usable) {
+        match node.links.get(to, Lane::Log).filter(|link| is_usable(link) && !self.has_postponed()) {
             Some(link) => {
                 if let Some(due) = link.send_soon(&Item::Message(self.stream, message), batch) {
                     node.health.write_links_at(due);
@@ -233,7 +252,7 @@ impl Registration {
     }
 
     fn record(&self, trust_record: TrustRecord) {
-        let recorded = self.node.log_trust.lock().record(&[trust_record]);
+        let recorded = self.node.log_trust().record(&[trust_record]);
         recorded.unwrap_or_else(|error| self.node.fail(&error));
     }
 }

@@ -296,18 +296,13 @@ impl Node {
         now: Now,
     ) -> Result<(), String> {
         let stats = ServerStats::decode(&heartbeat.stats).map_err(|error| error.to_string())?;
-        // Only the first server heartbeat of an incarnation can show that the disk is an old image. The others must not
-        // wait for the file.
-        if !self.liveness().is_current(from, heartbeat.incarnation) {
-            let weighed = self.log_trust.lock().handle_heartbeat(heartbeat);
-            match weighed {
-                Ok(false) => {}
-                Ok(true) => {
-                    crate::node::report_data_loss(DataLossCause::PeerRemembersMore);
-                    self.notify_all(|| HostInput::EarlierLogsUntrusted);
-                }
-                Err(error) => self.fail(&error),
-            }
+        // Only the first server heartbeat of an incarnation can show that the disk is an old image. No group may hear that server
+        // before the loss is on disk, and this thread must not wait for that. So the server has to connect again.
+        if !self.liveness().is_current(from, heartbeat.incarnation)
+            && self.logs.trust.load().is_contradicted_by(heartbeat)
+        {
+            self.workers.record_contradiction(heartbeat.clone());
+            return Err("it remembers more of this server's Raft log, which is recorded first".to_owned());
         }
         let servers = &mut *self.servers.lock();
         let Some(other) = servers.others.get_mut(&from).filter(|_| link.is_open()) else { return Ok(()) };
@@ -329,6 +324,20 @@ impl Node {
         self.hear(servers, from, now.mono);
         self.review_clock(servers);
         Ok(())
+    }
+
+    /// Records durably that a server heartbeat has shown the logs to be an old image, and notifies their groups.
+    pub(crate) fn distrust_logs(&self, heartbeat: &ServerHeartbeat) {
+        let weighed = self.log_trust().handle_heartbeat(heartbeat);
+        match weighed {
+            Ok(false) => {}
+            Ok(true) => {
+                crate::node::report_data_loss(DataLossCause::PeerRemembersMore);
+                self.notify_all(|| HostInput::EarlierLogsUntrusted);
+            }
+            Err(error) => self.fail(&error),
+        }
+        self.logs.trust.store(Arc::new(self.log_trust().clone()));
     }
 
     /// Returns `now` without a jump of the wall clock that the other servers have not confirmed, see [`ClusterClock`].

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use parking_lot::{Condvar, Mutex};
-use raft_group::{DiskSpace, Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, StreamId};
+use raft_group::{
+    DiskSpace, Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, ServerHeartbeat, StreamId,
+};
 use server_core::{Batch, Touched};
 
 use crate::node::{EVENTS_BATCH, Node};
@@ -37,6 +39,8 @@ pub(crate) struct Workers {
 struct ServerEvent {
     /// The owners that have received events. The inputs are in their inboxes already, in order with all others.
     batch: Batch,
+    /// Evidence that the logs are an old image. It is recorded before groups may start.
+    contradiction: Option<ServerHeartbeat>,
     is_ready: bool,
     have_servers_changed: bool,
     has_stopped: bool,
@@ -61,7 +65,13 @@ impl Workers {
     pub(crate) fn new() -> Self {
         let batch = Batch::new(EVENTS_BATCH, Rng::from_system());
         Self {
-            events: Mutex::new(ServerEvent { batch, is_ready: false, have_servers_changed: false, has_stopped: false }),
+            events: Mutex::new(ServerEvent {
+                batch,
+                contradiction: None,
+                is_ready: false,
+                have_servers_changed: false,
+                has_stopped: false,
+            }),
             has_events: Condvar::new(),
             maintenance: Mutex::default(),
             has_reads: Condvar::new(),
@@ -72,6 +82,11 @@ impl Workers {
     pub(crate) fn record_ready(&self) {
         self.events.lock().is_ready = true;
         self.has_events.notify_one();
+    }
+
+    pub(crate) fn record_contradiction(&self, heartbeat: ServerHeartbeat) {
+        self.events.lock().contradiction = Some(heartbeat);
+        self.record_servers_changed();
     }
 
     pub(crate) fn record_servers_changed(&self) {
@@ -129,6 +144,13 @@ impl Node {
         self.workers.has_events.wait_while(&mut events, |events| {
             !(events.batch.has_touched() || events.is_ready || events.have_servers_changed || events.has_stopped)
         });
+        if let Some(heartbeat) = events.contradiction.take() {
+            drop(events);
+            self.distrust_logs(&heartbeat);
+            return true;
+        }
+        // One stream that waits for the disk must not delay the elections of all others.
+        let _diskless = disk::Diskless::begin();
         let mut touched = Touched::default();
         events.batch.move_touched(&mut touched);
         let (is_ready, have_changed) =

@@ -167,6 +167,17 @@ impl Batch {
         self.number
     }
 
+    /// The number of its thread.
+    #[inline]
+    pub fn thread(&self) -> u16 {
+        (self.number >> 48) as u16
+    }
+
+    /// Has the producer wait after this batch, for a receiver that is not a connection.
+    pub fn slow_down(&mut self, stall: Stall) {
+        self.stall = self.stall.max(stall);
+    }
+
     /// How many waiting bytes make a queue worth writing before the batch ends.
     #[inline]
     pub(crate) fn flush_at(&self) -> usize {

@@ -160,7 +160,10 @@ impl Server {
     /// # Errors
     /// Ports that can't be opened, accounts that don't fit together.
     pub fn start(start: Start) -> Result<Self, StartError> {
-        Self::begin(start).inspect_err(|error| tracing::error!(target: crate::log::FATAL, "{error}"))
+        Self::begin(start).inspect_err(|error| {
+            tracing::error!(target: crate::log::FATAL, "{error}");
+            crate::log::flush();
+        })
     }
 
     fn begin(start: Start) -> Result<Self, StartError> {
@@ -210,7 +213,9 @@ impl Server {
     /// # Errors
     /// [`ServerFault`] when it had to stop because one of its threads has failed; the log names the thread and the place.
     pub fn wait(self) -> Result<(), ServerFault> {
-        self.hub.join().ok().and_then(Result::ok).unwrap_or(Err(ServerFault))
+        let ended = self.hub.join();
+        crate::log::flush();
+        ended.ok().and_then(Result::ok).unwrap_or(Err(ServerFault))
     }
 }
 
@@ -407,6 +412,7 @@ impl Hub {
             let (mut running, readiness) = (self.running.subscribe(), self.readiness.subscribe());
             let ports: Vec<_> = others.drain(..).chain([(ConnectionSetup::Client, listener)]).collect();
             self.start_part(format!("network-{index}"), move || async move {
+                let _diskless = disk::Diskless::begin();
                 let number = u16::try_from(index + 1).unwrap_or(u16::MAX);
                 let context = ThreadContext::new(number, shared, doors[index].clone());
                 for (setup, listener) in ports {
@@ -548,6 +554,7 @@ impl Hub {
         self.shared.tls.report_refused();
         self.shared.newcomers.report();
         self.shared.tls.renew_staples(&self.commands);
+        let diskless = disk::Diskless::begin();
         batch.begin(self.shared.clock.now());
         let published = &self.shared.published;
         let view = published.view();
@@ -558,6 +565,7 @@ impl Hub {
             tracing::error!("{problem}");
         }
         batch.flush();
+        drop(diskless);
         self.accounts.drop_unused();
         self.sweep_operator_accounts();
         self.jetstream.follow_removal(|| self.jetstream_options(), &self.shared.published, &self.shared.clock);

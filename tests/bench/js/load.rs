@@ -49,9 +49,20 @@ pub fn burst() -> impl Iterator<Item = String> {
 /// # Errors
 /// Those of `work` and of the writer.
 pub fn under_load(writer: &mut Writer, work: impl FnOnce() -> Result<(), BenchError>) -> Result<Load, BenchError> {
+    beside(|is_done| write_until(writer, is_done), work)
+}
+
+/// Runs `load` on another thread, and sets its flag when `work` has ended.
+///
+/// # Errors
+/// Those of either.
+pub fn beside<T: Send>(
+    load: impl FnOnce(&AtomicBool) -> Result<T, BenchError> + Send,
+    work: impl FnOnce() -> Result<(), BenchError>,
+) -> Result<T, BenchError> {
     let is_done = AtomicBool::new(false);
     thread::scope(|scope| {
-        let load = scope.spawn(|| write_until(writer, &is_done));
+        let load = scope.spawn(|| load(&is_done));
         let result = work();
         is_done.store(true, Ordering::Relaxed);
         result.and(load.join().unwrap_or(Err(BenchError::Abandoned)))

@@ -2,13 +2,16 @@
 
 mod api;
 mod crowd;
+mod incidents;
 mod load;
 mod plain;
 mod publish;
 mod read;
 mod recovery;
+mod redis;
 mod replicated;
 mod setup;
+mod steady;
 mod window;
 mod writer;
 
@@ -36,6 +39,8 @@ pub struct JsWork {
 pub enum Task {
     /// One publisher with many messages out.
     Publish(Publish),
+    /// The same, and then as many appends to Redis.
+    BesideRedis(Publish),
     /// Connections with one message out each.
     Publishers {
         /// How many.
@@ -83,6 +88,7 @@ pub use api::ApiTask;
 pub use crowd::{CrowdTask, Reopening};
 pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};
+pub use redis::scenario as redis_scenario;
 pub use replicated::{ReplicatedTask, scenarios as replicated_scenarios};
 
 /// Where a stream is kept.
@@ -142,6 +148,11 @@ impl JsWork {
                 }
                 let plain_rate = Some(plain::messages_per_second(round, publish)?);
                 Ok(Figures { plain_rate, ..figures })
+            }
+            Task::BesideRedis(publish) => {
+                let figures = publish.run(round, self.storage)?;
+                let ratio = figures.cpu_micros() / redis::cpu_micros(round, figures.messages)?;
+                Ok(Figures { named: vec![(redis::CPU_RATIO, ratio)], ..figures })
             }
             Task::Publishers { count, has_own_stream, messages } => {
                 publish::many(round, self.storage, (count, has_own_stream), messages)

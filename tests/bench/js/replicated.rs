@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 
 use support::{Cluster, Implementation, Server};
 
+use super::incidents::{self, Incident, Scene};
 use super::load::{burst, under_load};
-use super::setup::{Client, NO_LIMIT};
+use super::setup::Client;
 use super::writer::Writer;
 use super::{ApiTask, JsWork, Publish, Storage, Subjects, Sync, Task};
 use crate::error::BenchError;
@@ -19,7 +20,7 @@ const MEDIAN_FAILOVER: &str = "median seconds from a kill to an acknowledgement"
 const WORST_FAILOVER: &str = "most seconds from a kill to an acknowledgement";
 const IDLE_CORES: &str = "cores while idle";
 const ALL_LED: &str = "seconds from a kill until all streams have acknowledged";
-const LONGEST_WAIT: &str = "most seconds without an acknowledgement";
+pub(super) const LONGEST_WAIT: &str = "most seconds without an acknowledgement";
 const CATCH_UP: &str = "seconds to catch up";
 const P99_BEFORE: &str = "p99 before the catch-up, in µs";
 const P99_GROWTH: &str = "p99 during the catch-up / before";
@@ -35,6 +36,8 @@ const CURRENT_PATIENCE: Duration = Duration::from_secs(300);
 pub enum ReplicatedTask {
     /// What is also done with one server. The client's server is the leader.
     Plain(Sync, Task),
+    /// A scenario with streams of its own.
+    Incident(Incident),
     /// The leader is killed and restarted.
     Failover {
         /// How often. nats-server, which takes seconds for each, gets a tenth.
@@ -70,24 +73,29 @@ pub fn scenarios() -> Vec<Scenario> {
     let creating = Goal { time_ratio: Some(1.0 / 3.0), item_ratio: Some(1.0 / 3.0), ..Goal::default() };
     let idle = Goal { item_bytes: Some(16.0 * 1024.0), ..limits(&[(IDLE_CORES, 0.05), (ALL_LED, 3.0)]) };
     [
-        ("cl.r3.async256", Plain(Defaults, one(256, 300_000)), cpu(0.35)),
+        ("cl.r3.async256", Plain(Defaults, one(256, 300_000)), cpu(0.28)),
         ("cl.r3.async1000", Plain(Defaults, one(1000, 300_000)), cpu(0.35)),
         ("cl.r3.sync", Plain(Lazy, one(1, 10_000)), cpu(0.4)),
+        ("cl.r3.sync.safe", Plain(Defaults, one(1, 3_000)), cpu(0.5)),
         ("cl.r3.async256.always", Plain(Always, one(256, 100_000)), cpu(0.2)),
         ("cl.r3.async1000.always", Plain(Always, one(1000, 100_000)), cpu(0.2)),
         ("cl.r3.sync.always", Plain(Always, one(1, 3_000)), cpu(0.5)),
         ("cl.r3.pull100.ack", Plain(Defaults, Task::Pull { batch: 100, has_acks: true, messages: 150_000 }), cpu(0.4)),
+        ("cl.r3.ordered", Plain(Defaults, Task::Push { is_ordered: true, messages: 500_000 }), cpu(0.4)),
         ("cl.r3.kv.put100", Plain(Defaults, publish(Subjects::Keys, 100, 100_000)), cpu(0.4)),
         ("cl.r3.kv.get1", Plain(Defaults, Task::Get { window: 1, messages: 20_000 }), cpu(0.4)),
         ("cl.r3.kv.get64", Plain(Defaults, Task::Get { window: 64, messages: 200_000 }), cpu(0.4)),
         ("cl.r3.streams1000", Plain(Defaults, Task::Api(ApiTask::Streams { count: 1_000 })), creating),
         ("cl.failover", Failover { kills: 100 }, limits(&[(MEDIAN_FAILOVER, 0.5), (WORST_FAILOVER, 1.5)])),
         ("cl.idle5000", Idle { streams: 5_000 }, idle),
+        ("cl.idle50000", Idle { streams: 50_000 }, limits(&[(IDLE_CORES, 0.05), (ALL_LED, 5.0)])),
         ("cl.rolling", RollingRestart { steps: 9 }, limits(&[(LONGEST_WAIT, 1.0)])),
         ("cl.catchup2G", CatchUp { messages: 32_768 }, limits(&[(P99_GROWTH, 2.0)])),
     ]
+    .into_iter()
+    .chain(incidents::rows().map(|(name, incident, goal)| (name, ReplicatedTask::Incident(incident), goal)))
     .map(|(name, task, goal)| Scenario { name, work: Work::Replicated(task), is_tls: false, goal })
-    .into()
+    .collect()
 }
 
 impl ReplicatedTask {
@@ -108,6 +116,7 @@ impl ReplicatedTask {
         let mut writer = Writer::new(servers.iter().map(Server::address).collect());
         let figures = match self {
             Self::Plain(..) => unreachable!("it has returned"),
+            Self::Incident(incident) => return Scene { cluster, client, writer, scale }.run(incident),
             Self::Failover { kills } if implementation == Implementation::NatsServer => {
                 fail_over(cluster, &mut writer, scaled(kills, scale / 10.0))?
             }
@@ -126,7 +135,7 @@ impl ReplicatedTask {
 }
 
 /// Starts a server again, and waits until it reports itself healthy and the leader reports it as current.
-fn restart(cluster: &mut Cluster, index: usize) -> Result<(), BenchError> {
+pub(super) fn restart(cluster: &mut Cluster, index: usize) -> Result<(), BenchError> {
     cluster.restart(index)?;
     let start = Instant::now();
     while !cluster.server(index).monitor("/healthz").is_ok_and(|response| response.status == 200) {
@@ -139,7 +148,12 @@ fn restart(cluster: &mut Cluster, index: usize) -> Result<(), BenchError> {
 }
 
 /// Returns the figures of a task that restarts servers, and so has no CPU time.
-fn timed(count: u64, seconds: f64, cluster: &Cluster, named: &[(&'static str, f64)]) -> Result<Figures, BenchError> {
+pub(super) fn timed(
+    count: u64,
+    seconds: f64,
+    cluster: &Cluster,
+    named: &[(&'static str, f64)],
+) -> Result<Figures, BenchError> {
     let ended = Span::begin_all(cluster.servers())?.end(count)?;
     Ok(Figures { wall_seconds: seconds, cpu_seconds: 0.0, other_load_cores: 0.0, named: named.to_vec(), ..ended })
 }
@@ -164,10 +178,8 @@ fn idle(cluster: &mut Cluster, mut client: Client, mut writer: Writer, streams: 
     let servers = cluster.servers();
     let resident = || servers.iter().map(|server| server.process().resident_bytes()).sum::<support::Result<u64>>();
     let before_bytes = resident()?;
-    for number in 0..streams {
-        client.create_anywhere(&format!("I{number}"), &format!("i.{number}"), Storage::File, NO_LIMIT)?;
-    }
-    let span_time = Duration::from_millis(2 * streams.max(500));
+    client.create_numbered_streams(streams)?;
+    let span_time = Duration::from_millis(2 * streams.clamp(500, 5000));
     // At full size 45 s: new replicas compare their digests after 20 s, free their buffers 10 s later, and the allocator
     // returns that memory after 10 s more.
     thread::sleep(span_time * 9 / 2);

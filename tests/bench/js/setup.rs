@@ -10,6 +10,7 @@ use crate::error::BenchError;
 use crate::round::Round;
 
 use super::Storage;
+use super::window::Window;
 
 /// The number of the subscription that answers to requests come on.
 const REQUEST_SID: &str = "9";
@@ -95,6 +96,34 @@ impl Client {
             }
             self.connection.inbox.fill(&mut self.connection.stream)?;
         }
+    }
+
+    /// Sends many requests of the API, 32 at a time. `request` returns the end of the subject, and the body.
+    ///
+    /// # Errors
+    /// As [`Client::request`].
+    pub fn request_all(&mut self, count: u64, request: impl Fn(u64) -> (String, Value)) -> Result<(), BenchError> {
+        let is_success = |payload: &[u8]| !payload.is_empty() && !is_refusal(payload);
+        let mut window = Window::new(32, is_success, |number, slot, text| {
+            let (subject, body) = request(number);
+            let body = body.to_string();
+            text.extend(format!("PUB $JS.API.{subject} _INBOX.request1.{slot} {}\r\n{body}\r\n", body.len()).bytes());
+        });
+        let (bound, mut nanos) = (Duration::from_secs(600), Vec::new());
+        window.run(&mut self.connection, count, bound, &mut nanos)?;
+        if nanos.len() as u64 == count { Ok(()) } else { Err(BenchError::TooSlow { what: "the requests", bound }) }
+    }
+
+    /// Makes the streams `I0`, `I1` and so on, with the subjects `i.0`, `i.1`.
+    ///
+    /// # Errors
+    /// As [`Client::request`].
+    pub fn create_numbered_streams(&mut self, count: u64) -> Result<(), BenchError> {
+        let replicas = self.replicas;
+        self.request_all(count, |number| {
+            let (name, subject) = (format!("I{number}"), format!("i.{number}"));
+            (format!("STREAM.CREATE.{name}"), json!({"name": name, "subjects": [subject], "num_replicas": replicas}))
+        })
     }
 
     /// Makes a stream on one subject.

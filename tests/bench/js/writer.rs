@@ -113,7 +113,7 @@ impl Writer {
     }
 }
 
-fn connect(address: SocketAddr, silence_max: Duration) -> support::Result<Peer> {
+pub(super) fn connect(address: SocketAddr, silence_max: Duration) -> support::Result<Peer> {
     let mut peer = Peer::open(address)?;
     peer.handshake("{\"verbose\":false,\"headers\":true,\"no_responders\":true}")?;
     peer.send("SUB _W.* 1\r\n")?;

@@ -11,8 +11,10 @@ use crate::account::JsAccounts;
 
 impl Cluster {
     /// Returns the streams on disk that the cluster does not assign to this server, also those that were moved aside.
+    /// A thread that must not wait for the disk does not get the latter.
     pub(crate) fn orphans(&self) -> Vec<Orphan> {
-        let aside = self.context.upgrade().and_then(|context| context.directory.streams_set_aside().ok());
+        let context = self.context.upgrade().filter(|_| disk::may_wait());
+        let aside = context.and_then(|context| context.directory.streams_set_aside().ok());
         let aside = aside.into_iter().flatten().map(|(dir, account, name)| Orphan {
             account,
             name,

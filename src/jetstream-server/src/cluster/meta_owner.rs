@@ -26,6 +26,9 @@ use crate::thread_plan::META_BATCH;
 /// Requests that may wait for the thread; more are refused. The API's own queue is shorter by default.
 const REQUESTS_MAX: usize = 100_000;
 
+/// How often a report that waits for the replica checks whether the disk hangs.
+const DISK_POLL: std::time::Duration = std::time::Duration::from_millis(50);
+
 /// What the meta replica receives.
 pub(super) enum MetaInput {
     /// Groups may start.
@@ -93,8 +96,14 @@ impl MetaOwner {
         self.failure.lock().clone()
     }
 
+    /// Returns `None` while the replica does not run, or hangs in the write of a snapshot.
     pub(super) fn status(&self, cluster: &Cluster) -> Option<MetaStatus> {
-        let core = self.core.lock();
+        let core = loop {
+            match self.core.try_lock_for(DISK_POLL) {
+                None if !disk::hangs() => {}
+                locked => break locked?,
+            }
+        };
         let (meta, clock) = core.as_ref()?;
         Some(meta.status(MetaContext { now: clock.now(), servers: &cluster.node.liveness(), observations: cluster }))
     }

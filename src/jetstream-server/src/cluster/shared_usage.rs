@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
 use bytes::Bytes;
@@ -15,6 +16,9 @@ use crate::account::JsAccounts;
 use crate::context::JetStreamContext;
 use crate::usage::TierBytes;
 
+/// A server is overfull when it exceeds its limit by a tenth, and by at least this. Below that, only its own streams reject messages.
+const EXCESS_BYTES_MIN: u64 = 1 << 20;
+
 /// The bytes that one server holds.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -23,13 +27,42 @@ struct Held {
     revision: u64,
     memory: u64,
     file: u64,
+    /// The kinds of storage for which leaders must accept no more messages. Older builds ignore it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overfull: Vec<StorageType>,
     /// Accounts that hold nothing are left out.
     accounts: BTreeMap<String, TierBytes>,
 }
 
 /// The last figures of each live server, as they were sent and decoded.
 #[derive(Debug, Default)]
-pub(super) struct SharedUsage(ArcSwap<BTreeMap<ServerId, (Bytes, Arc<Held>)>>);
+pub(super) struct SharedUsage {
+    servers: ArcSwap<BTreeMap<ServerId, (Bytes, Arc<Held>)>>,
+    /// Whether any of them is overfull; each message reads it.
+    has_overfull: AtomicBool,
+}
+
+impl SharedUsage {
+    /// Whether one of the servers that `counts` is overfull.
+    ///
+    /// A follower cannot reject an entry, and one that stayed behind would miss the purge that frees its space. So the leaders
+    /// reject messages in its place.
+    pub(super) fn is_any_overfull(&self, storage: StorageType, counts: impl Fn(ServerId) -> bool) -> bool {
+        self.has_overfull.load(Ordering::Relaxed)
+            && self.servers.load().iter().any(|(server, (_, held))| held.overfull.contains(&storage) && counts(*server))
+    }
+}
+
+/// The default of `max_file_store` does not count: it shrinks with each restart, and the reserve of the disk is a bound already.
+fn overfull(context: &JetStreamContext) -> Vec<StorageType> {
+    let settings = context.settings();
+    let limited = [StorageType::Memory].into_iter().chain(settings.has_store_limit.then_some(StorageType::File));
+    let is_overfull = |storage: &StorageType| {
+        let max = settings.room.of(*storage);
+        context.usage.bytes(*storage).saturating_sub(max) > (max / 10).max(EXCESS_BYTES_MIN)
+    };
+    limited.filter(is_overfull).collect()
+}
 
 impl Cluster {
     /// Publishes what this server holds, and gives each account what the others hold of it.
@@ -44,13 +77,14 @@ impl Cluster {
             revision: self.metadata().revision(),
             memory: context.usage.bytes(StorageType::Memory),
             file: context.usage.bytes(StorageType::File),
+            overfull: overfull(context),
             accounts: own
                 .filter(|(_, bytes)| *bytes != TierBytes::default())
                 .map(|(name, it)| (name.clone(), it))
                 .collect(),
         };
         self.node.set_usage(jetstream_api::json::encode(&own).into());
-        let (before, mut servers) = (self.reconciler.usage.0.load(), BTreeMap::new());
+        let (before, mut servers) = (self.reconciler.usage.servers.load(), BTreeMap::new());
         for server in self.node.servers().iter().filter(|server| self.node.is_live(server.id)) {
             let known =
                 before.get(&server.id).filter(|(sent, _)| *sent == server.usage).map(|(_, held)| Arc::clone(held));
@@ -64,12 +98,19 @@ impl Cluster {
             account.usage().set_elsewhere(elsewhere.fold(TierBytes::default(), TierBytes::plus));
         }
         servers.insert(self.node.id(), (Bytes::new(), Arc::new(own)));
-        self.reconciler.usage.0.store(Arc::new(servers));
+        let overfull = servers.iter().find(|(_, (_, held))| !held.overfull.is_empty()).map(|(server, _)| *server);
+        if !self.reconciler.usage.has_overfull.swap(overfull.is_some(), Ordering::Relaxed)
+            && let Some(server) = overfull.and_then(|server| self.node.server(server))
+        {
+            let name = &server.name;
+            tracing::warn!("JetStream server {name:?} is far above its storage limit, so its streams reject messages");
+        }
+        self.reconciler.usage.servers.store(Arc::new(servers));
     }
 
     /// Returns the highest revision of the metadata that a live server has announced.
     pub(super) fn newest_revision(&self) -> u64 {
-        self.reconciler.usage.0.load().values().map(|(_, held)| held.revision).max().unwrap_or(0)
+        self.reconciler.usage.servers.load().values().map(|(_, held)| held.revision).max().unwrap_or(0)
     }
 
     /// Returns the revision in the last server heartbeat of a server, without waiting for the next exchange.
@@ -93,6 +134,6 @@ impl Cluster {
 
     /// Returns the bytes that a server holds in memory and in files.
     pub(super) fn server_usage(&self, server: ServerId) -> (u64, u64) {
-        self.reconciler.usage.0.load().get(&server).map_or((0, 0), |(_, held)| (held.memory, held.file))
+        self.reconciler.usage.servers.load().get(&server).map_or((0, 0), |(_, held)| (held.memory, held.file))
     }
 }

@@ -19,6 +19,11 @@ impl Membership for Cluster {
         self.metadata.load_full()
     }
 
+    fn has_overfull_replica(&self, account: &str, stream: &str, storage: jetstream_api::StorageType) -> bool {
+        let has_replica = |server| self.metadata().find(account, stream).is_some_and(|it| it.assignment.wants(server));
+        self.reconciler.usage.is_any_overfull(storage, has_replica)
+    }
+
     fn handle_stream_event(&self, owner: &Arc<StreamOwner>, event: Event) {
         match event {
             Event::Leading => self.notify(|listener| listener.handle_leading(owner)),

@@ -1,5 +1,6 @@
 //! What JetStream tells of itself: `/jsz`, its part of `/varz` and of the heartbeat, and whether it is well.
 
+mod batches;
 mod cluster;
 mod health;
 mod latency;
@@ -23,6 +24,8 @@ use super::account::{JsAccount, JsAccounts};
 use super::api::{cluster_info, of_consumer};
 use super::cluster::Cluster;
 use super::stream_owner::StreamOwner;
+
+pub(crate) use batches::ReportBatches;
 
 /// A part of a report whose shape belongs to JetStream.
 fn passed_on(value: &impl Serialize) -> OrderedJson {
@@ -270,7 +273,8 @@ impl JetStream {
 
     /// Returns `None` if the file system does not report its size.
     fn disk(&self) -> Option<StoreDisk> {
-        let stat = rustix::fs::statvfs(&self.context().settings().store_dir).ok().filter(|stat| stat.f_blocks > 0)?;
+        let stat = disk::wait_for(|| rustix::fs::statvfs(&self.context().settings().store_dir));
+        let stat = stat.ok().filter(|stat| stat.f_blocks > 0)?;
         let log = self.cluster().map(|cluster| cluster.node().log_status()).unwrap_or_default();
         Some(StoreDisk {
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),

@@ -1,8 +1,8 @@
 //! [`StreamOwner`]: the inbox, the lock and the subscriptions around the [`StreamRunner`] of one stream.
 //!
-//! A stream has no thread. Threads that read messages for it copy them into its inbox, and run it at the end of their turn. If
-//! another thread is running it, that one takes the new messages along. So a busy stream gets many messages at once, and the
-//! message of a lone publisher is handled by the thread that read it.
+//! A stream has no thread. Threads that read messages for it copy them into its inbox. At the end of their turn, they run a stream
+//! in memory themselves, and hand one in files to a worker, since they must not wait for the disk. If another thread is running
+//! it, that one takes the new messages along. So a busy stream gets many messages at once.
 //!
 //! The **claim** is the lock of [`Running`]. Requests and timers wait for it. Network threads only call `try_lock`; if that fails,
 //! they leave their message in the inbox and return, so the holder must check the inbox again after it unlocks. It sets `has_rest`
@@ -23,7 +23,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use clock::Timestamp;
 use jetstream::{InputKind, Stream, StreamContext, TraceResult};
-use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StreamConfig};
+use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
 use jetstream_node::{
     Answer, Availability, ConfigWrite, Fate, Host, MaintenanceStep, NewConsumer, Progress, Receipt, RunnerInput,
     StreamRunner, Tenure,
@@ -39,7 +39,6 @@ use threads::fault;
 use super::account::JsAccount;
 use super::context::JetStreamContext;
 use super::inbox::Inbox;
-use super::sync_pool::Job;
 use super::timers::Duty;
 use super::usage::StreamUsage;
 use alarm::Alarm;
@@ -110,6 +109,8 @@ pub(crate) struct StreamOwner {
     running: Mutex<Running>,
     /// Whether there is more to do than what waits in the inbox; only changed under the claim.
     has_rest: AtomicBool,
+    /// Whether it waits for a worker; only the pool uses it.
+    pub(crate) is_queued: AtomicBool,
     usage: StreamUsage,
     shown: Shown,
     files: FileGate,
@@ -163,6 +164,7 @@ impl StreamOwner {
             synced: Condvar::new(),
             running: Mutex::new(Running { runner, workspace: Workspace::default() }),
             has_rest: AtomicBool::new(false),
+            is_queued: AtomicBool::new(false),
             usage: StreamUsage::default(),
             shown: Shown::default(),
             files: FileGate::default(),
@@ -251,7 +253,9 @@ impl StreamOwner {
                 trace.push(TraceEvent::JetStream(traced(&self.name, batch.now.wall, result)));
             }
         } else {
+            let bytes_before = inbox.len_bytes();
             inbox.push(kind, message);
+            batch.slow_down(inbox.stall(bytes_before));
         }
         let is_filled = was_empty && !inbox.is_empty();
         drop(inbox);
@@ -275,7 +279,7 @@ impl StreamOwner {
         drop(inbox);
         // Otherwise, the thread that filled the inbox before runs the stream.
         if was_empty {
-            self.context.workers.push(Job::Run(Arc::clone(&self)));
+            self.context.workers.run(Arc::clone(&self));
         }
     }
 
@@ -289,7 +293,7 @@ impl StreamOwner {
     /// The same, but a worker continues.
     pub(crate) fn hand_over_result(self: Arc<Self>, result: RunnerInput) {
         if self.inbox.lock().push_input(result) {
-            self.context.workers.push(Job::Run(Arc::clone(&self)));
+            self.context.workers.run(Arc::clone(&self));
         }
     }
 
@@ -316,6 +320,10 @@ impl StreamOwner {
     /// Handles what waits, unless another thread does so: that one checks the inbox again when it is done.
     fn run_claimed(&self, rounds: usize, batch: &mut Batch) {
         let Some(running) = self.running.try_lock() else { return };
+        if !disk::may_wait() && (self.config.load().storage == StorageType::File || running.workspace.needs_disk()) {
+            drop(running);
+            return self.me.upgrade().into_iter().for_each(|me| self.context.workers.run(me));
+        }
         let is_due = self.has_rest.load(Ordering::Relaxed);
         self.has_rest.store(false, Ordering::Relaxed);
         self.use_claim(running, batch, |runner, shell| ((), shell.run_rounds(runner, rounds, is_due)));
@@ -331,7 +339,7 @@ impl StreamOwner {
         let Running { runner, workspace } = &mut *running;
         let shell = &mut Shell::new(self, workspace, batch);
         let acted = fault::catch(|| act(runner, shell)).inspect_err(|fault| shell.fail(runner, fault)).ok();
-        if acted.as_ref().is_some_and(|(_, round)| *round == Round::More) {
+        if acted.as_ref().is_some_and(|(_, round)| *round == Round::More) || running.workspace.needs_disk() {
             self.has_rest.store(true, Ordering::Relaxed);
         }
         let events = running.workspace.take_events();
@@ -341,7 +349,7 @@ impl StreamOwner {
                 events.into_iter().for_each(|event| cluster.handle_stream_event(&me, event));
             }
             if self.has_rest.load(Ordering::Relaxed) {
-                self.context.workers.push(Job::Run(me));
+                self.context.workers.run(me);
             } else if !self.inbox.lock().is_empty() {
                 batch.touch_owner(me);
             }
@@ -358,6 +366,7 @@ impl StreamOwner {
         batch: &mut Batch,
         act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
     ) -> Option<T> {
+        disk::assert_may_wait();
         let acted = self.use_claim(self.running.lock(), batch, |runner, shell| {
             self.has_rest.store(false, Ordering::Relaxed);
             shell.feed(runner);
@@ -373,6 +382,7 @@ impl StreamOwner {
         batch: &mut Batch,
         act: impl FnOnce(&mut StreamRunner, &mut Shell<'_>) -> T,
     ) -> Option<T> {
+        disk::assert_may_wait();
         let seen = self.use_claim(self.running.lock(), batch, |runner, shell| (act(runner, shell), Round::Done));
         batch.flush();
         seen

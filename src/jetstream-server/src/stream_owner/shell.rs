@@ -20,7 +20,7 @@ use threads::fault::{self, Fault};
 
 use super::StreamOwner;
 use crate::inbox::Inbox;
-use crate::sync_pool::Job;
+use crate::pool::{Job, Pool};
 
 /// Room that is kept for messages to clients.
 const KEPT_OUTPUT_BYTES: usize = 1 << 20;
@@ -63,7 +63,8 @@ pub(crate) struct Shell<'a> {
     environment: Surroundings<'a>,
     workspace: &'a mut Workspace,
     batch: &'a mut Batch,
-    has_sent_bulk: bool,
+    /// Whether this thread has something more urgent to do than another round.
+    ends_rounds: bool,
 }
 
 /// The account and the server as a stream sees them.
@@ -74,7 +75,12 @@ pub(crate) struct Servers(arc_swap::Guard<Arc<Liveness>>);
 
 impl Workspace {
     pub(super) fn take_events(&mut self) -> Vec<Event> {
-        std::mem::take(&mut self.events)
+        if self.needs_disk() { Vec::new() } else { std::mem::take(&mut self.events) }
+    }
+
+    /// Whether a replica in memory has left effects to a thread that may wait for the disk.
+    pub(super) fn needs_disk(&self) -> bool {
+        self.registration.as_ref().is_some_and(|registration| registration.has_postponed())
     }
 }
 
@@ -108,7 +114,8 @@ impl<'a> Shell<'a> {
             batch.now.mono = workspace.now;
         }
         workspace.now = batch.now.mono;
-        Self { owner, environment: Surroundings(owner), workspace, batch, has_sent_bulk: false }
+        workspace.registration.iter_mut().for_each(|registration| registration.perform_postponed(batch));
+        Self { owner, environment: Surroundings(owner), workspace, batch, ends_rounds: false }
     }
 
     /// Runs rounds until nothing is left, or `rounds` are over. `is_due`: the first one runs even if the inbox is empty.
@@ -122,8 +129,7 @@ impl<'a> Shell<'a> {
                 (self.workspace.is_holding, is_due) = (false, true);
                 self.owner.inbox.lock().hold(false);
             }
-            // Entries and acknowledgements leave when the batch is flushed, and must not wait for the next parts.
-            if std::mem::take(&mut self.has_sent_bulk) {
+            if std::mem::take(&mut self.ends_rounds) {
                 break;
             }
         }
@@ -206,6 +212,10 @@ impl<'a> Shell<'a> {
         self.owner.context.membership().expect("only a cluster assigns replicas").node()
     }
 
+    fn start_job(&mut self, pool: &Pool, job: Job) {
+        self.ends_rounds |= self.owner.me.upgrade().is_some_and(|me| pool.push(me, job, self.batch));
+    }
+
     fn publish(&mut self) {
         let (outputs, published) = (&mut self.workspace.outputs, &self.owner.context.published);
         if outputs.is_empty() {
@@ -254,7 +264,8 @@ impl Host for Shell<'_> {
     }
 
     fn perform(&mut self, effect: Effect) {
-        let (owner, context, registration) = (self.owner, &self.owner.context, self.workspace.registration.as_deref());
+        let (owner, context, registration) =
+            (self.owner, &self.owner.context, self.workspace.registration.as_deref_mut());
         match effect {
             Effect::Publish => self.publish(),
             Effect::Subscribe(config) => owner.subjects.subscribe(owner, &config.subjects),
@@ -267,16 +278,9 @@ impl Host for Shell<'_> {
             Effect::UncountMemory(storage) => owner.account.usage().uncount_memory(&owner.usage, storage),
             Effect::Show(availability) => owner.shown.availability.store(availability as u8, Ordering::Release),
             Effect::Tenure(tenure) => owner.shown.tenure.store(tenure.0, Ordering::Release),
-            Effect::Sync(target, request) => {
-                if let Some(me) = owner.me.upgrade() {
-                    context.sync_pool.push(Job::Sync(me, target, request));
-                }
-            }
-            Effect::Work(work) => match owner.me.upgrade() {
-                Some(me) if work.is_transfer() => context.transfer_pool.push(Job::Transfer(me, work)),
-                Some(me) => context.sync_pool.push(Job::Work(me, work)),
-                None => {}
-            },
+            Effect::Sync(target, request) => self.start_job(&context.workers, Job::Sync(target, request)),
+            Effect::Work(work) if work.is_transfer() => self.start_job(&context.transfer_pool, Job::Work(work)),
+            Effect::Work(work) => self.start_job(&context.workers, Job::Work(work)),
             Effect::CloseFiles => owner.files.close(),
             Effect::WakeAt(at) if owner.deadline.set(at) => context.timers.push(at, Weak::clone(&owner.me)),
             Effect::CheckpointAt(at) if owner.checkpoint.set(at) => {
@@ -291,7 +295,8 @@ impl Host for Shell<'_> {
             }
             Effect::Unregister => self.workspace.registration = None,
             Effect::Raft(effect) => {
-                self.has_sent_bulk |=
+                // Entries and acknowledgements leave when the batch is flushed, and must not wait for the next parts.
+                self.ends_rounds |=
                     matches!(&effect, HostEffect::Control(_, Lane::Bulk, bytes) if bytes.len() >= BULK_BYTES_MIN);
                 if let Some(registration) = registration {
                     registration.perform(effect, self.batch);
@@ -302,7 +307,7 @@ impl Host for Shell<'_> {
                     registration.send_soon(to, message, self.batch);
                 }
             }
-            Effect::EraseLog => registration.into_iter().for_each(Registration::erase_compacted),
+            Effect::EraseLog => registration.into_iter().for_each(|it| it.erase_compacted()),
             Effect::SlowingFor(server) => self.report_slowing(server),
             Effect::Event(event) => self.workspace.events.push(event),
         }
@@ -389,6 +394,12 @@ impl Environment for Surroundings<'_> {
     }
 
     fn admit(&self, storage: StorageType, held: Footprint, more: Footprint) -> Result<(), ApiError> {
+        if more.message_bytes > 0
+            && let Some(cluster) = self.0.context.membership()
+            && cluster.has_overfull_replica(self.0.account.name(), &self.0.name, storage)
+        {
+            return Err(ErrorCode::InsufficientResources.error());
+        }
         self.0.account.admit_bytes(&self.0.usage, storage, (held, more))
     }
 

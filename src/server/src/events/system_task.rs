@@ -9,7 +9,7 @@ use clock::Rng;
 use data_encoding::BASE64;
 use monitor_api::server_subject::{self, AccountRequest, ServerRequest};
 use monitor_api::{
-    AccountzOptions, AccstatzOptions, AnswerEncoding, ConnectionRequest, ConnzOptions, Error, FilteredServer,
+    AccountzOptions, AccstatzOptions, AnswerEncoding, ConnectionRequest, ConnzOptions, Endpoint, Error, FilteredServer,
     GatewayzOptions, HealthzOptions, IpqueueszOptions, JszOptions, LeafzOptions, NoOptions, Profilez, ProfilezOptions,
     RaftzOptions, ReportOptions, RoutezOptions, ServerApiResponse, ServerFilter, ServerId, ServerRequestBody,
     SubscriptionCountRequest, SubszOptions, UserInfo, to_compact_json,
@@ -19,6 +19,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use server_core::{Batch, ConnectionCommand, ConnectionId, InternalMessage, ServerView, encode_json};
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
 use super::queue::{Request, Requests};
@@ -38,7 +39,13 @@ const ACCOUNT_CONNECTIONS_INTERVAL: Duration = Duration::from_secs(30);
 /// Tells a service who asks.
 const REQUEST_INFO: &str = "Nats-Request-Info";
 
-/// Answers requests, one after the other.
+/// Requests that may wait for other threads; further ones are dropped, and their senders time out.
+const UNFINISHED_MAX: usize = 1024;
+
+/// Sends the response to a request that has waited for another thread.
+type Completion = Box<dyn FnOnce(&mut SystemTask)>;
+
+/// Answers requests, one after the other. Those that may wait for the disk are left to other threads.
 pub(crate) struct SystemTask {
     pub(super) shared: Arc<Shared>,
     reports: Arc<Reports>,
@@ -46,6 +53,7 @@ pub(crate) struct SystemTask {
     pub(super) batch: Batch,
     pub(super) statsz: StatszTimer,
     pub(super) counts: OpenCounts,
+    unfinished: JoinSet<Completion>,
 }
 
 impl SystemTask {
@@ -58,11 +66,13 @@ impl SystemTask {
             batch: Batch::new(SYSTEM_BATCH, Rng::from_system()),
             statsz,
             counts: OpenCounts::default(),
+            unfinished: JoinSet::new(),
         }
     }
 
     /// Answers and tells until `running` turns false.
     pub(crate) async fn run(mut self, requests: Requests, mut running: watch::Receiver<bool>) {
+        let _diskless = disk::Diskless::begin();
         tokio::select! {
             () = self.serve(requests) => {}
             _ = running.wait_for(|running| !running) => {}
@@ -97,7 +107,11 @@ impl SystemTask {
             request = requests.recv() => {
                 let Some(request) = request else { return false };
                 self.batch.begin(self.shared.clock.now());
-                self.answer(&request).await;
+                self.answer(&request);
+            }
+            Some(finished) = self.unfinished.join_next() => {
+                self.batch.begin(self.shared.clock.now());
+                finished.into_iter().for_each(|complete| complete(self));
             }
             () = tokio::time::sleep_until(due) => {
                 self.batch.begin(self.shared.clock.now());
@@ -116,7 +130,7 @@ impl SystemTask {
         true
     }
 
-    async fn answer(&mut self, request: &Request) {
+    fn answer(&mut self, request: &Request) {
         let message = &request.message;
         // Only the heartbeat may be asked for without a reply subject.
         if message.reply.is_empty()
@@ -134,7 +148,7 @@ impl SystemTask {
             Service::AccountsStatz => self.answer_accstatz(message, None),
             Service::Subscribers => self.answer_subscribers(message),
             Service::UserInfo => self.answer_user_info(message),
-            Service::Reload => self.answer_reload(message).await,
+            Service::Reload => self.answer_reload(message),
             Service::ClaimsUpdate => self.refuse_claims(message),
         }
     }
@@ -166,9 +180,12 @@ impl SystemTask {
             ServerRequest::Accountz => {
                 self.report(message, |reports, options: AccountzOptions| reports.accountz(&options).map(Some));
             }
-            ServerRequest::Jsz => self.report(message, |reports, options: JszOptions| reports.jsz(&options).map(Some)),
+            ServerRequest::Jsz => self
+                .report_aside(Endpoint::Jsz, message, |reports, options: JszOptions| reports.jsz(&options).map(Some)),
             ServerRequest::Healthz => {
-                self.report(message, |reports, options: HealthzOptions| Ok(Some(reports.healthz(&options))));
+                self.report_aside(Endpoint::Healthz, message, |reports, options: HealthzOptions| {
+                    Ok(Some(reports.healthz(&options)))
+                });
             }
             ServerRequest::Profilez => {
                 self.report(message, |_, options: ProfilezOptions| Ok(Some(Profilez::not_found(&options))));
@@ -178,8 +195,8 @@ impl SystemTask {
                 self.report(message, |reports, options: IpqueueszOptions| Ok(Some(reports.ipqueuesz(&options))));
             }
             ServerRequest::Raftz => {
-                self.report(message, |reports, options: RaftzOptions| {
-                    Ok(Some(reports.raftz(&options).unwrap_or_default()))
+                self.report_aside(Endpoint::Raftz, message, |reports, options: RaftzOptions| {
+                    Ok(Some(reports.raftz(&options)?.unwrap_or_default()))
                 });
             }
         }
@@ -198,7 +215,7 @@ impl SystemTask {
                 Ok(Some(reports.leafz(&LeafzOptions { account, ..options })))
             }),
             AccountRequest::Jsz => {
-                self.report(message, |reports, options: JszOptions| {
+                self.report_aside(Endpoint::Jsz, message, |reports, options: JszOptions| {
                     reports.account_jsz(&JszOptions { account, ..options }).map(Some)
                 });
             }
@@ -249,6 +266,32 @@ impl SystemTask {
             Ok(body) => make(&self.reports, body.options),
             Err(error) => Err(error),
         };
+        self.send_report(message, made);
+    }
+
+    /// The same for a report that looks at streams.
+    fn report_aside<O, T>(
+        &mut self,
+        kind: Endpoint,
+        message: &InternalMessage,
+        make: impl FnOnce(&Reports, O) -> Result<Option<T>, Error> + Clone + Send + 'static,
+    ) where
+        O: Default + DeserializeOwned + ReportOptions + Clone + Send + 'static,
+        T: Serialize + Send + 'static,
+    {
+        let options = match ServerRequestBody::<O>::parse(&message.payload) {
+            Ok(body) if !self.is_meant(&body.filter) || self.unfinished.len() >= UNFINISHED_MAX => return,
+            Ok(body) => body.options,
+            Err(error) => return self.send_report::<T>(message, Err(error)),
+        };
+        let (reports, message) = (Arc::clone(&self.reports), message.clone());
+        self.unfinished.spawn_local(async move {
+            let made = reports.make_aside(kind, |reports| make(reports, options)).await;
+            Box::new(move |task: &mut Self| task.send_report(&message, made.unwrap_or(Ok(None)))) as Completion
+        });
+    }
+
+    fn send_report<T: Serialize>(&mut self, message: &InternalMessage, made: Result<Option<T>, Error>) {
         let server = || self.shared.events.server_info(self.batch.now.wall);
         match made {
             Ok(None) => {}
@@ -352,21 +395,24 @@ impl SystemTask {
         self.send(message, &ServerApiResponse::report(server, info));
     }
 
-    async fn answer_reload(&mut self, message: &InternalMessage) {
+    fn answer_reload(&mut self, message: &InternalMessage) {
         match ServerRequestBody::<NoOptions>::parse(&message.payload) {
-            Ok(body) if self.is_meant(&body.filter) => {
-                let outcome = self.reload().await;
-                self.answer_done(message, outcome);
-            }
+            Ok(body) if self.is_meant(&body.filter) => self.reload(message.clone()),
             Ok(_) => {}
             Err(error) => self.refuse(message, &error),
         }
     }
 
-    async fn reload(&self) -> Result<(), String> {
+    /// The inbox of the hub bounds the reloads that wait.
+    fn reload(&mut self, message: InternalMessage) {
         let (answer, outcome) = oneshot::channel();
-        self.commands.try_send(HubCommand::Reload(answer)).map_err(|_| "the server is busy".to_owned())?;
-        outcome.await.unwrap_or_else(|_| Err("the server is stopping".to_owned()))
+        if self.commands.try_send(HubCommand::Reload(answer)).is_err() {
+            return self.answer_done(&message, Err("the server is busy".to_owned()));
+        }
+        self.unfinished.spawn_local(async move {
+            let outcome = outcome.await.unwrap_or_else(|_| Err("the server is stopping".to_owned()));
+            Box::new(move |task: &mut Self| task.answer_done(&message, outcome)) as Completion
+        });
     }
 
     /// A body that can't be read is not answered.

@@ -7,9 +7,11 @@ mod file;
 mod line;
 mod output;
 mod syslog;
+mod writer;
 
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use options::LoggingOptions;
@@ -21,11 +23,15 @@ use tracing_subscriber::registry::LookupSpan;
 
 use line::{LineStyle, Severity};
 use output::Output;
+use writer::{Entry, Writer};
 
 use crate::identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
 
 /// The target of events that end the server.
 pub(crate) const FATAL: &str = "fatal";
+
+/// How long the end of the process, or a change of the output, waits for the last lines.
+const FLUSH_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// The log of the process.
 static LOG: OnceLock<Arc<Log>> = OnceLock::new();
@@ -44,12 +50,35 @@ pub enum LogError {
     /// The syslog, local or remote.
     #[error("error connecting to syslog: {0}")]
     Syslog(#[source] std::io::Error),
+    /// The thread that writes it.
+    #[error("can't start the thread of the log: {0}")]
+    Thread(#[source] std::io::Error),
 }
 
 struct Log {
     style: ArcSwap<LineStyle>,
     levels: ArcSwap<Levels>,
     output: Mutex<Output>,
+    writer: Arc<Writer>,
+}
+
+impl Log {
+    /// Runs on the thread of the writer.
+    fn write(&self, entry: Entry) {
+        let mut output = self.output.lock();
+        let (severity, text) = match entry {
+            Entry::Line(severity, line) => return output.write(severity, &line),
+            Entry::Dropped(count) => {
+                (Severity::Warning, format!("Dropped {count} lines, because the log was too slow"))
+            }
+            Entry::Reopen => match output.reopen() {
+                Ok(true) => (Severity::Info, "File log re-opened".to_owned()),
+                Ok(false) => (Severity::Info, "File log re-open ignored, not a file logger".to_owned()),
+                Err(error) => (Severity::Error, error.to_string()),
+            },
+        };
+        output.write(severity, &self.style.load().line(severity, &text));
+    }
 }
 
 /// Starts logging, or changes where and what is logged.
@@ -66,6 +95,7 @@ pub(crate) fn configure(options: &LoggingOptions) -> Result<(), LogError> {
             style: ArcSwap::from_pointee(style),
             levels: ArcSwap::from_pointee(levels),
             output: Mutex::new(output.take().unwrap_or_default()),
+            writer: Arc::default(),
         });
         let subscriber = tracing_subscriber::registry().with(LogLayer(Arc::clone(&log)));
         // A program that embeds the server may have its own subscriber; then it sees the lines.
@@ -73,10 +103,13 @@ pub(crate) fn configure(options: &LoggingOptions) -> Result<(), LogError> {
         log
     });
     if let Some(output) = output {
+        flush();
         log.style.store(Arc::new(style));
         log.levels.store(Arc::new(levels));
         *log.output.lock() = output;
         tracing::callsite::rebuild_interest_cache();
+    } else {
+        log.writer.start(move |entry| log.write(entry)).map_err(LogError::Thread)?;
     }
     Ok(())
 }
@@ -101,12 +134,12 @@ impl Levels {
 
 /// Opens the log file again, after it was moved away.
 pub(crate) fn reopen() {
-    let reopened = LOG.get().map(|log| log.output.lock().reopen());
-    match reopened {
-        Some(Ok(true)) => tracing::info!("File log re-opened"),
-        Some(Ok(false)) | None => tracing::info!("File log re-open ignored, not a file logger"),
-        Some(Err(error)) => tracing::error!("{error}"),
-    }
+    LOG.get().into_iter().for_each(|log| log.writer.push(Entry::Reopen));
+}
+
+/// Waits until the lines so far are written, unless the output hangs.
+pub(crate) fn flush() {
+    LOG.get().into_iter().for_each(|log| log.writer.flush(FLUSH_WAIT_MAX));
 }
 
 /// Says who is starting.
@@ -133,7 +166,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for LogLayer {
         event.record(&mut message);
         let severity = severity_of(event.metadata());
         let text = self.0.style.load().line(severity, &message.0);
-        self.0.output.lock().write(severity, &text);
+        self.0.writer.push(Entry::Line(severity, text));
     }
 }
 

@@ -1,10 +1,13 @@
 //! From a path and its options to an answer.
 
+use std::sync::Arc;
+
 use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricPrefix};
 use monitor_api::{
-    AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthzOptions,
-    IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query, REFUSAL_CONTENT_TYPE,
-    RaftzOptions, RoutezOptions, SubszOptions, index_page, to_compact_json, to_pretty_json, to_wide_json,
+    AccountzOptions, AccstatzOptions, BodyKind, ConnzOptions, Endpoint, Error, GatewayzOptions, HealthScope,
+    HealthzOptions, IpqueueszOptions, JszOptions, LeafzOptions, NO_GROUPS_REGISTERED, NOT_FOUND, Probe, Query,
+    REFUSAL_CONTENT_TYPE, RaftzOptions, RoutezOptions, SubszOptions, index_page, to_compact_json, to_pretty_json,
+    to_wide_json,
 };
 use serde::Serialize;
 
@@ -44,13 +47,28 @@ impl Answer {
 }
 
 /// Answers a request for `path` under the configured base path.
-pub(super) fn answer(reports: &Reports, base_path: &str, path: &str, query: &str) -> Answer {
+pub(super) async fn answer(reports: &Arc<Reports>, base_path: &str, path: &str, query: &str) -> Answer {
     let Some(endpoint) = Endpoint::from_path(base_path, path) else { return Answer::refused(404, NOT_FOUND) };
     if endpoint.is_counted() {
         reports.count_request(endpoint.path());
     }
-    answer_endpoint(reports, base_path, endpoint, &Query::parse(query))
-        .unwrap_or_else(|error| Answer::refused(error.http_status(), &error.to_string()))
+    let (base_path, query) = (base_path.to_owned(), Query::parse(query));
+    let is_quick = is_quick(endpoint, &query);
+    let make = move |reports: &Reports| {
+        answer_endpoint(reports, &base_path, endpoint, &query)
+            .unwrap_or_else(|error| Answer::refused(error.http_status(), &error.to_string()))
+    };
+    if is_quick {
+        return make(reports);
+    }
+    reports.make_aside(endpoint, make).await.unwrap_or_else(|| Answer::refused(500, "the report has failed"))
+}
+
+/// Whether a request is a probe that only reads flags, and needs no thread.
+fn is_quick(endpoint: Endpoint, query: &Query) -> bool {
+    let scope = || HealthzOptions::from_query(query).map(|options| options.scope());
+    matches!(endpoint, Endpoint::Livez | Endpoint::Startupz)
+        || (endpoint == Endpoint::Healthz && matches!(scope(), Ok(HealthScope::Server | HealthScope::JetStreamEnabled)))
 }
 
 fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query: &Query) -> Result<Answer, Error> {
@@ -74,7 +92,7 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
         Endpoint::Livez => probe(&Probe::livez()),
         Endpoint::Readyz => probe(&reports.readyz()),
         Endpoint::Startupz => probe(&reports.startupz()),
-        Endpoint::Raftz => match reports.raftz(&RaftzOptions::from_query(query)) {
+        Endpoint::Raftz => match reports.raftz(&RaftzOptions::from_query(query))? {
             Some(groups) => Answer::json(to_wide_json(&groups)),
             None => Answer::refused(404, NO_GROUPS_REGISTERED),
         },

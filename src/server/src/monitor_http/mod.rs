@@ -1,7 +1,7 @@
 //! Monitoring over HTTP: the port, its connections and their limits.
 //!
-//! Owns no figures: every answer is made by [`Reports`]. Runs on a thread of its own, so that long reports don't keep
-//! clients waiting.
+//! Owns no figures: every answer is made by [`Reports`]. Its thread only serves the connections, and leaves the reports to
+//! [`Reports::make_aside`].
 
 mod answer;
 mod write_deadline;
@@ -126,6 +126,7 @@ impl MonitorHttp {
 
     /// Serves until `running` turns false.
     pub(crate) async fn serve(self, reports: Arc<Reports>, mut running: watch::Receiver<bool>) {
+        let _diskless = disk::Diskless::begin();
         let listener = match TcpListener::from_std(self.listener) {
             Ok(listener) => listener,
             Err(error) => {
@@ -197,8 +198,8 @@ async fn serve_socket(socket: TcpStream, pages: Rc<Pages>, tls: Option<MonitorTl
 
 async fn serve_stream(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, pages: Rc<Pages>) {
     let service = service_fn(move |request: Request<Incoming>| {
-        let response = respond(&pages, &request);
-        async move { Ok::<_, Infallible>(response) }
+        let pages = Rc::clone(&pages);
+        async move { Ok::<_, Infallible>(respond(&pages, &request).await) }
     });
     let served = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -213,13 +214,13 @@ async fn serve_stream(stream: impl AsyncRead + AsyncWrite + Unpin + 'static, pag
 }
 
 /// Any method is answered like GET, and bodies are not read.
-fn respond(pages: &Pages, request: &Request<Incoming>) -> Response<Full<Bytes>> {
+async fn respond(pages: &Pages, request: &Request<Incoming>) -> Response<Full<Bytes>> {
     if let Some(path) = straight_path(request.uri().path()) {
         return redirect(&path, request.uri().query());
     }
     let query = request.uri().query().unwrap_or_default();
     let Answer { status, content_type, is_shared, body } =
-        answer(&pages.reports, &pages.base_path, request.uri().path(), query);
+        answer(&pages.reports, &pages.base_path, request.uri().path(), query).await;
     let mut response = Response::new(Full::new(Bytes::from(body)));
     *response.status_mut() = StatusCode::from_u16(status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     let headers = response.headers_mut();

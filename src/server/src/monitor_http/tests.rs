@@ -20,19 +20,19 @@ fn addresses_are_written_as_links_need_them() {
     assert_eq!((host_port("::1", 8222), host_port("0.0.0.0", 1)), ("[::1]:8222".into(), "0.0.0.0:1".into()));
 }
 
-#[test]
-fn requests_are_counted_by_the_name_of_their_endpoint() {
+#[tokio::test]
+async fn requests_are_counted_by_the_name_of_their_endpoint() {
     let (reports, _readiness) = reports("");
     for path in ["/m/subsz", "/m/subscriptionsz", "/m/varz", "/m/connz", "/m", "/varz", "/m/stacksz"] {
-        answer(&reports, "/m", path, "limit=x");
+        answer(&reports, "/m", path, "limit=x").await;
     }
     let counted: Vec<(String, u64)> = reports.varz().configuration.http_req_stats.into_iter().collect();
     let expected = [("/", 1), ("/connz", 1), ("/subsz", 2), ("/varz", 1)];
     assert_eq!(counted, expected.map(|(path, count)| (path.to_owned(), count)));
 }
 
-#[test]
-fn only_reports_may_be_read_from_anywhere() {
+#[tokio::test]
+async fn only_reports_may_be_read_from_anywhere() {
     let (reports, _readiness) = reports("");
     for (path, status, is_shared) in [
         ("/varz", 200, true),
@@ -45,7 +45,7 @@ fn only_reports_may_be_read_from_anywhere() {
         ("/raftz", 404, false),
     ] {
         let (path, query) = path.split_once('?').unwrap_or((path, ""));
-        let answer = answer(&reports, "/", path, query);
+        let answer = answer(&reports, "/", path, query).await;
         assert_eq!((answer.status, answer.is_shared), (status, is_shared), "{path}?{query}");
     }
 }

@@ -57,6 +57,8 @@ impl Reports {
         let faults = threads::fault::reported() as f64;
         let help = "Internal faults; each closed one connection or left one request without a response";
         metrics.add("natsrs_faults", help, MetricKind::Counter, &labels, faults);
+        let help = "Whether an operation on a file of JetStream has been under way for more than 2s";
+        metrics.add("natsrs_disk_hangs", help, MetricKind::Gauge, &labels, f64::from(disk::hangs()));
         self.add_newcomers(&mut metrics, &labels);
         if let Some(jetstream) = self.jetstream.get() {
             add_losses(&mut metrics, &labels, jetstream.scrub_counts(), jsz.as_ref());
@@ -91,9 +93,10 @@ fn add_losses(metrics: &mut Exposition, labels: &[(&str, &str)], counts: &ScrubC
     for (name, help, value) in counters {
         metrics.add(&format!("natsrs_{name}"), help, MetricKind::Counter, labels, value);
     }
+    let Some(jsz) = jsz else { return };
     let help = ["Messages lost to disk damage", "Damaged bytes on disk that contained no message"];
     let mut sums = [0.0, 0.0];
-    let accounts = jsz.into_iter().flat_map(|jsz| &jsz.account_details);
+    let accounts = jsz.account_details.iter();
     for (account, stream) in accounts.flat_map(|account| account.streams.iter().map(move |stream| (account, stream))) {
         let Some(lost) = stream.state.get("lost") else { continue };
         let messages = match lost.get("msgs") {

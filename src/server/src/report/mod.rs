@@ -8,6 +8,7 @@ mod certificate;
 mod claims;
 mod connection_record;
 mod connz;
+mod lanes;
 mod mappings;
 mod metrics;
 mod peer_ports;
@@ -86,6 +87,7 @@ pub(crate) struct Reports {
     requests: Mutex<BTreeMap<&'static str, u64>>,
     /// Whether the last response of `/metrics` was above its limit. Only the first one in a row is logged.
     drops_series: AtomicBool,
+    lanes: lanes::Lanes,
 }
 
 impl Reports {
@@ -101,7 +103,17 @@ impl Reports {
         let process = ProcessStats::new(shared.clock.mono());
         let configured = ArcSwap::from_pointee(Configured::new(digest, options, identity.start, &shared.tls));
         let (requests, drops_series) = (Mutex::default(), AtomicBool::new(false));
-        Self { shared, identity, configured, readiness, jetstream, process, requests, drops_series }
+        Self {
+            shared,
+            identity,
+            configured,
+            readiness,
+            jetstream,
+            process,
+            requests,
+            drops_series,
+            lanes: Default::default(),
+        }
     }
 
     /// Returns the configuration in force.
@@ -162,14 +174,14 @@ impl Reports {
             (Readiness::Accepting, true) => Some(RECOVERING.to_owned()),
             (Readiness::Starting | Readiness::Leaving, _) => Some(NOT_ACCEPTING.to_owned()),
         };
-        let (jetstream, warnings) = match self.jetstream.get() {
+        let (jetstream, mut warnings) = match self.jetstream.get() {
             None if self.jetstream.was_removed() => (JetStreamHealth::NotRunning, Vec::new()),
             None => (JetStreamHealth::NotConfigured, Vec::new()),
             Some(jetstream) => match options.scope() {
-                HealthScope::Assets | HealthScope::Meta => match self.shared.peering.domain_conflict() {
+                HealthScope::Assets | HealthScope::Meta => match self.obstacle() {
                     None => jetstream.health(options),
-                    Some(conflict) => {
-                        let finding = HealthFinding::new(HealthFindingKind::JetStream, conflict);
+                    Some(obstacle) => {
+                        let finding = HealthFinding::new(HealthFindingKind::JetStream, obstacle);
                         (JetStreamHealth::Checked(vec![finding]), Vec::new())
                     }
                 },
@@ -178,6 +190,9 @@ impl Reports {
                 }
             },
         };
+        if disk::may_wait() && disk::hangs() {
+            warnings.push(HealthFinding::new(HealthFindingKind::JetStream, Error::DiskHangs.to_string()));
+        }
         let health = monitor_api::healthz(options, HealthzSource { not_ready, jetstream, warnings });
         if let Some(first) = health.errors.first() {
             tracing::warn!("Healthcheck failed: {} errors, the first: {first}", health.errors.len());
@@ -187,6 +202,11 @@ impl Reports {
         health
     }
 
+    /// Returns why JetStream is unhealthy, whatever the state of its streams is.
+    fn obstacle(&self) -> Option<String> {
+        self.shared.peering.domain_conflict().or_else(|| check_disk().err().map(|error| error.to_string()))
+    }
+
     /// Whether clients were let in before all streams were recovered.
     fn is_recovering(&self) -> bool {
         self.jetstream.get().is_some_and(|jetstream| !jetstream.is_recovered())
@@ -194,15 +214,18 @@ impl Reports {
 
     /// Whether recovery is done.
     pub(crate) fn startupz(&self) -> Probe {
-        Probe::startupz(&self.probe_source())
+        Probe::startupz(&self.probe_source(Vec::new()))
     }
 
     /// Whether the server is ready for clients.
     pub(crate) fn readyz(&self) -> Probe {
-        Probe::readyz(&self.probe_source())
+        Probe::readyz(&self.probe_source(self.asset_faults()))
     }
 
-    fn probe_source(&self) -> ProbeSource {
+    fn asset_faults(&self) -> Vec<String> {
+        if let Err(error) = check_disk() {
+            return vec![error.to_string()];
+        }
         let health = self.jetstream.get().map(|jetstream| jetstream.health(&HealthzOptions::default()).0);
         let faults = match health {
             Some(JetStreamHealth::Checked(faults)) => faults,
@@ -211,7 +234,10 @@ impl Reports {
         };
         let asset_faults = faults.into_iter().map(|fault| fault.error);
         let asset_faults = asset_faults.chain(self.jetstream.get().and_then(|it| it.unreadiness()));
-        let asset_faults = asset_faults.chain(self.jetstream.was_removed().then(|| REMOVED.to_owned())).collect();
+        asset_faults.chain(self.jetstream.was_removed().then(|| REMOVED.to_owned())).collect()
+    }
+
+    fn probe_source(&self, asset_faults: Vec<String>) -> ProbeSource {
         let readiness = self.readiness();
         ProbeSource {
             is_recovered: readiness != Readiness::Starting && !self.is_recovering(),
@@ -223,8 +249,9 @@ impl Reports {
     /// JetStream.
     ///
     /// # Errors
-    /// [`Error::NotLeader`] if only the meta leader should answer, and this server is not.
+    /// [`Error::NotLeader`] if only the meta leader should answer, and this server is not; [`Error::DiskHangs`].
     pub(crate) fn jsz(&self, options: &JszOptions) -> Result<Jsz, Error> {
+        check_disk()?;
         match self.jetstream.get() {
             Some(jetstream) => jetstream.jsz(options, &self.configured.load().options, self.server_id(), self.now()),
             None => monitor_api::jsz_disabled(options, self.server_id(), self.now()),
@@ -232,8 +259,9 @@ impl Reports {
     }
 
     /// The Raft groups of an account; `None` unless JetStream runs in a cluster.
-    pub(crate) fn raftz(&self, options: &RaftzOptions) -> Option<Raftz> {
-        self.jetstream.get()?.raftz(options)
+    pub(crate) fn raftz(&self, options: &RaftzOptions) -> Result<Option<Raftz>, Error> {
+        check_disk()?;
+        Ok(self.jetstream.get().and_then(|jetstream| jetstream.raftz(options)))
     }
 
     /// JetStream of an account.
@@ -241,6 +269,7 @@ impl Reports {
     /// # Errors
     /// It is off; there is no such account, or it has none.
     pub(crate) fn account_jsz(&self, options: &JszOptions) -> Result<AccountDetail, Error> {
+        check_disk()?;
         let Some(jetstream) = self.jetstream.get() else { return Err(Error::JetStreamNotEnabled) };
         let account = options.account.clone();
         match jetstream.account_detail(options) {
@@ -280,6 +309,11 @@ impl Reports {
         let program = std::env::args_os().next().map(|program| program.to_string_lossy().into_owned());
         Expvarz::new(&BTreeMap::from([("Sys", usage.resident_bytes)]), program.into_iter().collect())
     }
+}
+
+/// Fails in the second attempt of [`Reports::make_aside`], which must not look at streams.
+fn check_disk() -> Result<(), Error> {
+    if disk::may_wait() { Ok(()) } else { Err(Error::DiskHangs) }
 }
 
 #[cfg(test)]

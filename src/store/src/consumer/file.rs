@@ -274,6 +274,18 @@ impl FileConsumerStore {
         Ok((store, found.recovery))
     }
 
+    /// Stops with the state in `o.dat` alone, and syncs nothing. For a copy of a state that is durable elsewhere.
+    ///
+    /// # Errors
+    /// The disk fails or is full.
+    pub fn stop_unsynced(self) -> Result<()> {
+        if self.is_state_file_old {
+            self.disk().put(&self.location.dir.join(STATE), &self.state_file()?, false)?;
+            remove_if_there(self.disk(), &self.location.log_path())?;
+        }
+        Ok(())
+    }
+
     fn with_state(
         location: ConsumerLocation,
         config: ConsumerStoreConfig,

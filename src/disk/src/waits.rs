@@ -1,0 +1,102 @@
+//! Which threads may wait for the disk, and for how long those have waited that do.
+//!
+//! Any operation on a file can hang for minutes, as on a network volume that is cut off. So the threads that serve connections
+//! hold a [`Diskless`], and leave such work to others. Debug builds panic if they use [`RealDisk`](crate::RealDisk) anyway.
+
+use std::cell::Cell;
+use std::marker::PhantomData;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError, Weak};
+use std::time::{Duration, Instant};
+
+/// The disk hangs while one operation takes longer.
+const OPERATION_MAX: Duration = Duration::from_secs(2);
+
+const NOT_WAITING: u64 = u64::MAX;
+
+static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// The `WAITS_SINCE` of each thread that has used the disk.
+static THREADS: Mutex<Vec<Weak<AtomicU64>>> = Mutex::new(Vec::new());
+
+thread_local! {
+    static IS_DISKLESS: Cell<bool> = const { Cell::new(false) };
+    /// When the current operation began, in milliseconds after `ORIGIN`.
+    static WAITS_SINCE: Arc<AtomicU64> = {
+        let since = Arc::new(AtomicU64::new(NOT_WAITING));
+        let mut threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
+        threads.retain(|thread| thread.strong_count() > 0);
+        threads.push(Arc::downgrade(&since));
+        since
+    };
+}
+
+/// While it exists, its thread must wait neither for a file nor for a lock whose holder may do so.
+#[derive(Debug)]
+#[must_use]
+pub struct Diskless {
+    was_diskless: bool,
+    _stays_on_its_thread: PhantomData<*const ()>,
+}
+
+impl Diskless {
+    /// Marks the calling thread.
+    pub fn begin() -> Self {
+        Self { was_diskless: IS_DISKLESS.replace(true), _stays_on_its_thread: PhantomData }
+    }
+}
+
+impl Drop for Diskless {
+    fn drop(&mut self) {
+        IS_DISKLESS.set(self.was_diskless);
+    }
+}
+
+/// Whether the calling thread may wait for the disk.
+#[inline]
+#[must_use]
+pub fn may_wait() -> bool {
+    !IS_DISKLESS.get()
+}
+
+/// Checks [`may_wait`] in debug builds.
+#[inline]
+#[track_caller]
+pub fn assert_may_wait() {
+    debug_assert!(may_wait(), "this thread must not wait for the disk");
+}
+
+/// Runs one operation on a file, so that [`hangs`] notices if it does not end.
+#[track_caller]
+pub fn wait_for<T>(operation: impl FnOnce() -> T) -> T {
+    assert_may_wait();
+    let set = |millis| _ = WAITS_SINCE.try_with(|since| since.store(millis, Ordering::Relaxed));
+    set(ORIGIN.elapsed().as_millis() as u64);
+    let outcome = operation();
+    set(NOT_WAITING);
+    outcome
+}
+
+/// Whether a thread of this process has been in one operation for more than two seconds.
+#[must_use]
+pub fn hangs() -> bool {
+    let overdue_before = ORIGIN.elapsed().saturating_sub(OPERATION_MAX).as_millis() as u64;
+    let threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
+    threads.iter().filter_map(Weak::upgrade).any(|since| since.load(Ordering::Relaxed) < overdue_before)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{Disk, RealDisk};
+
+    #[test]
+    fn debug_builds_keep_a_diskless_thread_from_files() {
+        let is_allowed = || std::panic::catch_unwind(|| RealDisk.metadata(".".as_ref()).is_ok()).is_ok();
+        let outer = Diskless::begin();
+        drop(Diskless::begin());
+        assert_eq!((may_wait(), is_allowed()), (false, !cfg!(debug_assertions)));
+        drop(outer);
+        assert!(may_wait() && is_allowed());
+    }
+}

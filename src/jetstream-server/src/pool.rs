@@ -1,0 +1,220 @@
+//! [`Pool`]: the threads that run streams and wait for their disk, so that network threads do neither.
+//!
+//! Waking a thread costs more than storing a message. So one kind of thread does both: the one that has run a stream continues with
+//! the sync that follows, of the stream's files or of the Raft log, and then sends the acknowledgements. Runs and jobs have
+//! separate limits, so that slow syncs never take the last thread from the readers of other streams.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use clock::{Clock, Rng};
+use jetstream_node::{RunnerInput, SyncTarget};
+use parking_lot::{Condvar, Mutex, MutexGuard};
+use raft_node::Node;
+use server_core::Batch;
+use store::SyncRequest;
+use threads::fault;
+use threads::tasks::Threads;
+
+use crate::stream_owner::StreamOwner;
+use crate::thread_plan::PoolPlan;
+
+/// So many jobs have to wait before the reserve helps.
+const CROWD: usize = 4;
+
+/// For so long a thread adds further streams to its batch. Their frames and log entries then leave together.
+const BATCH_SPAN_MAX: Duration = Duration::from_micros(500);
+
+/// A background thread gets about a tenth of a processor that another thread wants too.
+const BACKGROUND_NICENESS: i32 = 10;
+
+/// Work for a stream that mostly waits for the disk, outside its claim.
+#[derive(Debug)]
+pub(super) enum Job {
+    /// Waits for the device, and hands the outcome to the stream.
+    Sync(SyncTarget, SyncRequest),
+    /// Does slow work of a replica, and hands it the result.
+    Work(jetstream_replica::Work),
+}
+
+/// Streams and jobs that wait for a thread.
+#[derive(Debug)]
+pub(crate) struct Pool {
+    plan: PoolPlan,
+    state: Mutex<State>,
+    /// One for each thread.
+    woken: Vec<Condvar>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// Each stream is listed at most once.
+    runs: VecDeque<Arc<StreamOwner>>,
+    /// Each stream and consumer has one sync at a time.
+    jobs: VecDeque<(Arc<StreamOwner>, Job)>,
+    runs_under_way: u16,
+    jobs_under_way: u16,
+    /// The last one is woken first, because its memory is still in the caches.
+    idle: Vec<usize>,
+    /// Whether a thread was woken and has not taken anything yet. It wakes the next one if more waits.
+    is_waking: bool,
+    has_stopped: bool,
+}
+
+impl Pool {
+    /// Returns a pool whose threads have not started.
+    pub(super) fn new(plan: PoolPlan) -> Arc<Self> {
+        Arc::new(Self { plan, state: Mutex::default(), woken: (0..plan.threads()).map(|_| Condvar::new()).collect() })
+    }
+
+    /// Starts the threads. They help to write the log of `node`.
+    ///
+    /// # Errors
+    /// The system starts no more threads.
+    pub(super) fn start(self: &Arc<Self>, clock: &Clock, node: Option<&Arc<Node>>) -> std::io::Result<Threads> {
+        let start = |index| {
+            let (pool, clock, node) = (Arc::clone(self), clock.clone(), node.cloned());
+            let main = move || pool.serve(index, &clock, node.as_deref());
+            threads::tasks::start_plain_thread(format!("{}-{index}", self.plan.name), || {}, main)
+        };
+        (0..self.plan.threads()).map(start).collect()
+    }
+
+    /// Has a thread run a stream.
+    pub(super) fn run(&self, owner: Arc<StreamOwner>) {
+        if !owner.is_queued.swap(true, Ordering::AcqRel) {
+            let mut state = self.state.lock();
+            state.runs.push_back(owner);
+            self.unlock(state);
+        }
+    }
+
+    /// Has a thread do a job. Returns true if that is left to the thread of `batch`, which should then end its rounds.
+    pub(super) fn push(&self, owner: Arc<StreamOwner>, job: Job, batch: &Batch) -> bool {
+        let is_own = self.plan.first_batch.wrapping_sub(batch.thread()) < self.plan.threads();
+        let mut state = self.state.lock();
+        state.jobs.push_back((owner, job));
+        if !is_own {
+            self.unlock(state);
+        }
+        is_own
+    }
+
+    /// Ends the threads once nothing waits.
+    pub(super) fn stop(&self) {
+        self.state.lock().has_stopped = true;
+        self.woken.iter().for_each(|thread| _ = thread.notify_one());
+    }
+
+    /// Drops what came after the threads had ended, so that its streams are freed.
+    pub(super) fn clear(&self) {
+        let late = std::mem::take(&mut *self.state.lock());
+        drop(late);
+    }
+
+    fn can_run(&self, state: &State) -> bool {
+        !state.runs.is_empty() && state.runs_under_way < self.plan.runs
+    }
+
+    fn can_start_job(&self, state: &State) -> bool {
+        let reserve = if state.jobs.len() > CROWD { self.plan.reserve } else { 0 };
+        !state.jobs.is_empty() && state.jobs_under_way < self.plan.jobs + reserve
+    }
+
+    /// Unlocks, and wakes a thread if there is something for it.
+    fn unlock(&self, mut state: MutexGuard<'_, State>) {
+        if !state.is_waking
+            && (self.can_run(&state) || self.can_start_job(&state))
+            && let Some(thread) = state.idle.pop()
+        {
+            state.is_waking = true;
+            drop(state);
+            self.woken[thread].notify_one();
+        }
+    }
+
+    fn serve(&self, index: u16, clock: &Clock, node: Option<&Node>) {
+        if self.plan.is_background {
+            platform::lower_thread_priority(BACKGROUND_NICENESS);
+        }
+        let batch = &mut Batch::new(self.plan.first_batch - index, Rng::from_system());
+        let mut state = self.state.lock();
+        loop {
+            if self.can_start_job(&state)
+                && let Some((owner, job)) = state.jobs.pop_front()
+            {
+                state.jobs_under_way += 1;
+                self.unlock(state);
+                contain(batch, |batch| self.do_job(owner, job, batch, clock));
+                state = self.state.lock();
+                state.jobs_under_way -= 1;
+            } else if self.can_run(&state) {
+                state.runs_under_way += 1;
+                state = self.run_streams(state, batch, clock);
+                state.runs_under_way -= 1;
+                let is_free = state.runs.is_empty() && state.jobs.is_empty();
+                drop(state);
+                contain(batch, |batch| match node.filter(|_| is_free) {
+                    Some(node) => node.flush_and_write_log(batch),
+                    None => batch.flush(),
+                });
+                state = self.state.lock();
+            } else if state.has_stopped {
+                return;
+            } else {
+                state.idle.push(index.into());
+                self.woken[usize::from(index)].wait(&mut state);
+                state.is_waking = false;
+            }
+        }
+    }
+
+    /// Runs the streams of one batch. The caller flushes it.
+    fn run_streams<'a>(
+        &'a self,
+        mut state: MutexGuard<'a, State>,
+        batch: &mut Batch,
+        clock: &Clock,
+    ) -> MutexGuard<'a, State> {
+        batch.begin(clock.now());
+        let end = batch.now.mono + BATCH_SPAN_MAX;
+        while let Some(owner) = state.runs.pop_front_if(|_| batch.now.mono < end) {
+            self.unlock(state);
+            owner.is_queued.swap(false, Ordering::AcqRel);
+            contain(batch, move |batch| owner.run_handed_over(batch));
+            batch.now = clock.now();
+            state = self.state.lock();
+        }
+        state
+    }
+
+    fn do_job(&self, owner: Arc<StreamOwner>, job: Job, batch: &mut Batch, clock: &Clock) {
+        let result = owner.use_files(|| match job {
+            Job::Sync(target, request) => {
+                let (began, outcome, now) = (clock.mono(), request.run(), clock.mono());
+                owner.account().context().sync_latency.record(now, now.since(began));
+                RunnerInput::Synced(target, outcome)
+            }
+            Job::Work(work) => RunnerInput::Done(Box::new(work.run())),
+        });
+        match result {
+            // A thread with a low priority must not hold the claim.
+            Some(result) if self.plan.is_background => owner.hand_over_result(result),
+            Some(result) => {
+                batch.begin(clock.now());
+                owner.handle_result(result, batch);
+                batch.flush();
+            }
+            None => {}
+        }
+    }
+}
+
+fn contain(batch: &mut Batch, work: impl FnOnce(&mut Batch)) {
+    if let Err(fault) = fault::catch(|| work(batch)) {
+        fault.report("what a stream asked for was cut short");
+        batch.recover();
+    }
+}

@@ -1,0 +1,81 @@
+//! [`FaultSwitches`]: faults of system calls, which a test switches on and off in running servers.
+
+use std::fs;
+use std::process::Command;
+
+use tempfile::TempDir;
+
+use crate::ClusterLaunch;
+
+/// A library that the servers preload. A fault lasts while its file exists in the directory `FAULTS`.
+const FAULTS: &str = r#"
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+static int is_on(const char *fault) {
+    char path[4096];
+    int before = errno;
+    snprintf(path, sizeof path, "%s/%s", getenv("FAULTS"), fault);
+    int exists = access(path, F_OK) == 0;
+    errno = before;
+    return exists;
+}
+
+int fdatasync(int file) {
+    char link[64], path[4096] = "";
+    snprintf(link, sizeof link, "/proc/self/fd/%d", file);
+    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".raftlog")) {
+        while (is_on("slow")) usleep(20000);
+        if (is_on("fail")) {
+            errno = EIO;
+            return -1;
+        }
+    }
+    return (int)syscall(SYS_fdatasync, file);
+}
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    int result = (int)syscall(SYS_clock_gettime, clock, time);
+    if (clock == CLOCK_REALTIME && is_on("clock")) time->tv_sec -= 3600;
+    if (clock == CLOCK_REALTIME && is_on("ahead")) time->tv_sec += 1800;
+    return result;
+}
+"#;
+
+/// The switches of all servers of a cluster.
+pub struct FaultSwitches(TempDir);
+
+impl FaultSwitches {
+    /// Builds the library, and has the servers load it.
+    ///
+    /// # Panics
+    /// The C compiler fails, or the temporary folder cannot be written.
+    pub fn install(launch: ClusterLaunch) -> (Self, ClusterLaunch) {
+        let folder = TempDir::new().expect("a temporary folder");
+        let (root, source, library) = (folder.path().to_owned(), folder.path().join("f.c"), folder.path().join("f.so"));
+        fs::write(&source, FAULTS).expect("the folder can be written");
+        let built = Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]).status();
+        assert!(built.is_ok_and(|status| status.success()), "cc builds the library");
+        let launch = launch.adjust(move |index, launch| {
+            let faults = root.join(index.to_string());
+            fs::create_dir_all(&faults).expect("the folder can be written");
+            launch.environment("LD_PRELOAD", &library).environment("FAULTS", faults)
+        });
+        (Self(folder), launch)
+    }
+
+    /// Switches a fault of a server. `fail` and `slow` affect the syncs of the Raft log. With `clock`, its time is an hour behind,
+    /// and with `ahead` half an hour ahead.
+    ///
+    /// # Panics
+    /// A fault is switched off that is not on.
+    pub fn set(&self, index: usize, fault: &str, is_on: bool) {
+        let path = self.0.path().join(index.to_string()).join(fault);
+        if is_on { fs::write(path, "") } else { fs::remove_file(path) }.expect("the fault can be switched");
+    }
+}
