@@ -1,7 +1,7 @@
 //! What a user of the system account sees of other accounts, and what it can do to them.
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, retry};
+use support::{Client, Cluster, Implementation, Launch, retry};
 
 use crate::commands::until;
 
@@ -123,4 +123,23 @@ fn latencies_and_the_lag_of_a_replica_are_reported() {
     .unwrap();
     cluster.restart(follower).unwrap();
     until(&cluster, "sys", "raft peers S", 0, |peers| peers[follower]["lag_bytes"] == 0);
+}
+
+#[test]
+fn it_acts_on_a_single_server_with_a_domain_and_importers_of_its_api_do_not() {
+    let config = "jetstream { store_dir: \"@DIR@/js\", domain: d }
+        accounts {
+          APP { jetstream: enabled, users: [{user: app, password: app}] }
+          SYS { users: [{user: sys, password: sys}], exports: [{service: \"$JS.API.>\"}] }
+          X { users: [{user: x, password: x}], imports: [{service: {account: SYS, subject: \"$JS.API.>\"}, to: \"sys.>\"}] }
+        }
+        system_account: SYS";
+    let server = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+    let [mut app, mut sys, mut other] =
+        ["app", "sys", "x"].map(|user| Client::connect(server.address(), user).unwrap());
+    app.api("STREAM.CREATE.S", &json!({"name": "S"})).unwrap();
+    let names = sys.request("$JS.d.API.ACCOUNT.FOR.APP.STREAM.NAMES", &[], b"").unwrap().json();
+    assert_eq!(names["streams"], json!(["S"]));
+    let names = other.request("sys.ACCOUNT.FOR.APP.STREAM.NAMES", &[], b"").unwrap().json();
+    assert_eq!(names["error"]["err_code"], 10039, "{names}");
 }

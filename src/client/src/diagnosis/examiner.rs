@@ -46,6 +46,16 @@ pub struct RollCall {
     servers: Vec<ServerReports>,
 }
 
+/// What a report of JetStream has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Detail {
+    /// No consumers.
+    Streams,
+    /// What the rules read of an earlier observation. A cluster of nats-rs omits the configurations, which are the largest part.
+    States,
+    All,
+}
+
 /// Diagnoses an installation, once or repeatedly.
 pub struct Examiner {
     connection: Connection,
@@ -130,7 +140,8 @@ impl RollCall {
     /// Queries only JetStream, with or without consumers.
     pub async fn survey(&self, connection: &Connection, has_consumers: bool) -> Vec<ServerReports> {
         let mut servers = self.servers.clone();
-        let surveys = servers.iter_mut().map(|server| survey(connection, server, has_consumers)).collect::<Vec<_>>();
+        let detail = if has_consumers { Detail::All } else { Detail::Streams };
+        let surveys = servers.iter_mut().map(|server| survey(connection, server, detail)).collect::<Vec<_>>();
         stream::iter(surveys).buffer_unordered(REQUESTS_MAX).count().await;
         servers
     }
@@ -142,14 +153,19 @@ impl RollCall {
 
     /// Queries everything that the rules read.
     pub async fn observe(&self, connection: &Connection) -> Observation {
-        let mut servers = self.servers.clone();
-        let queries = servers.iter_mut().map(|server| query(connection, server)).collect::<Vec<_>>();
-        stream::iter(queries).buffer_unordered(REQUESTS_MAX).count().await;
+        let servers = self.query(connection, Detail::All).await;
         let mut unread = Vec::new();
         let accounts = accounts(connection, &servers, &mut unread).await;
         let mut observation = Observation::new(Scope::AllServers, servers, accounts);
         observation.unread.extend(unread);
         observation
+    }
+
+    async fn query(&self, connection: &Connection, detail: Detail) -> Vec<ServerReports> {
+        let mut servers = self.servers.clone();
+        let queries = servers.iter_mut().map(|server| query(connection, server, detail)).collect::<Vec<_>>();
+        stream::iter(queries).buffer_unordered(REQUESTS_MAX).count().await;
+        servers
     }
 
     /// Measures round trips to all servers for `span`. Nothing else may be requested meanwhile, since a server responds to
@@ -182,9 +198,13 @@ impl Examiner {
             return Ok(None);
         }
         if self.earlier.is_none() && !interval.is_zero() {
-            self.earlier = Some(roll_call.observe(connection).await);
+            let servers = roll_call.query(connection, Detail::States).await;
+            let joining = tokio::task::spawn_blocking(|| Observation::new(Scope::AllServers, servers, Vec::new()));
+            roll_call.probe(connection, interval).await;
+            self.earlier = joining.await.ok();
+        } else {
+            roll_call.probe(connection, interval).await;
         }
-        roll_call.probe(connection, interval).await;
         let now = roll_call.observe(connection).await;
         let diagnosis = diagnose(&now, self.earlier.as_ref());
         self.earlier = Some(now);
@@ -227,34 +247,35 @@ pub(crate) async fn report<T: DeserializeOwned>(
     report.map_err(|reason| format!("{}: {reason}", request.token()))
 }
 
-async fn query(connection: &Connection, server: &mut ServerReports) {
+async fn query(connection: &Connection, server: &mut ServerReports, detail: Detail) {
     let (info, details) = (server.info.clone(), HealthzOptions { details: true, ..HealthzOptions::default() });
     let (varz, health, leafz, ()) = tokio::join!(
         report(connection, &info, ServerRequest::Varz, &NoOptions {}),
         report(connection, &info, ServerRequest::Healthz, &details),
         report(connection, &info, ServerRequest::Leafz, &NoOptions {}),
-        survey(connection, server, true),
+        survey(connection, server, detail),
     );
     server.varz = varz.map_err(|reason| server.unread.push(reason)).ok();
     server.health = health.map_err(|reason| server.unread.push(reason)).ok();
     server.leafz = leafz.map_err(|reason| server.unread.push(reason)).ok();
 }
 
-async fn survey(connection: &Connection, server: &mut ServerReports, has_consumers: bool) {
+async fn survey(connection: &Connection, server: &mut ServerReports, detail: Detail) {
     if server.info.jetstream {
-        let jsz = jetstream(connection, server, has_consumers).await;
+        let jsz = jetstream(connection, server, detail).await;
         server.jsz = jsz.map_err(|reason| server.unread.push(reason)).ok();
     }
 }
 
 /// Consumers make up most of a report. On nats-rs, the leader of a stream leads its consumers, so followers need not
 /// list them.
-async fn jetstream(connection: &Connection, server: &ServerReports, has_consumers: bool) -> Result<Jsz, String> {
+async fn jetstream(connection: &Connection, server: &ServerReports, detail: Detail) -> Result<Jsz, String> {
     let has_shared_leaders = server.topology.as_ref().is_some_and(|topology| {
         let counts = topology.jetstream.as_ref();
         !topology.implementation.is_empty() && counts.is_some_and(|jetstream| jetstream.meta.is_some())
     });
-    let options = JszOptions { consumer: has_consumers && !has_shared_leaders, ..report_options() };
+    let (has_consumers, config) = (detail != Detail::Streams, detail != Detail::States || !has_shared_leaders);
+    let options = JszOptions { consumer: has_consumers && !has_shared_leaders, config, ..report_options() };
     let mut jsz: Jsz = report(connection, &server.info, ServerRequest::Jsz, &options).await?;
     if !has_consumers || options.consumer || jsz.assets.consumers == 0 {
         return Ok(jsz);
@@ -262,7 +283,14 @@ async fn jetstream(connection: &Connection, server: &ServerReports, has_consumer
     // Without a leader, only followers can list the consumers.
     let has_leader = |stream: &StreamDetail| stream.cluster.as_ref().is_some_and(|it| it.get("leader").is_some());
     let stream_leader_only = jsz.account_details.iter().flat_map(|account| &account.streams).all(has_leader);
-    let options = JszOptions { consumer: true, stream_leader_only, assignments: false, raft_groups: false, ..options };
+    let options = JszOptions {
+        consumer: true,
+        stream_leader_only,
+        assignments: false,
+        raft_groups: false,
+        latency: false,
+        ..options
+    };
     let led: Jsz = report(connection, &server.info, ServerRequest::Jsz, &options).await?;
     let mut consumers: BTreeMap<(String, String), Vec<OrderedJson>> = BTreeMap::new();
     for account in led.account_details {
