@@ -51,8 +51,14 @@ pub(crate) struct Cli {
 /// Commands that connect to nothing.
 const OFFLINE: [&str; 7] = ["errors", "config", "store", "auth", "cheat", "completions", "man"];
 /// The commands of `backup` and `raft` that do.
-const ONLINE: [(&str, &str); 5] =
-    [("backup", "create"), ("backup", "restore"), ("raft", "ls"), ("raft", "info"), ("raft", "peers")];
+const ONLINE: [(&str, &str); 6] = [
+    ("backup", "create"),
+    ("backup", "restore"),
+    ("backup", "compare"),
+    ("raft", "ls"),
+    ("raft", "info"),
+    ("raft", "peers"),
+];
 
 /// Where the options are described that all commands share.
 const SHARED_OPTIONS: &str = "Options of all commands, such as --server and --output: nats-rs --help";
@@ -71,7 +77,7 @@ pub(crate) fn command() -> Command {
 
 fn with_references(definition: Command) -> Command {
     let refer = |command: Command, text| refer_to(text, command.args(hidden_options()));
-    definition.mut_subcommands(|command| match command.get_name() {
+    let referring = definition.mut_subcommands(|command| match command.get_name() {
         name if OFFLINE.contains(&name) => refer(command, SHARED_OPTIONS_OFFLINE),
         "backup" | "raft" => {
             let noun = command.get_name().to_owned();
@@ -81,7 +87,8 @@ fn with_references(definition: Command) -> Command {
             })
         }
         _ => refer(command, SHARED_OPTIONS),
-    })
+    });
+    help::hide_duplicates(referring)
 }
 
 /// Ends the help of a command, and of those below it, with a text.

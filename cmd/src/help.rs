@@ -1,4 +1,4 @@
-//! The program's own help, which lists the commands by topic.
+//! The program's own help, which lists the commands by topic, and only one of those that do the same.
 
 use clap::Command;
 use cmd_base::findings::wrapped;
@@ -17,6 +17,31 @@ const TOPICS: [(&str, &[&str]); 8] = [
     ("Measure", &["bench", "rtt", "latency", "traffic"]),
     ("Set up this tool", &["context", "cheat", "completions", "man"]),
 ];
+
+/// Commands of the official tool, each with the command that help and docs show instead.
+const DUPLICATES: [(&[&str], &str); 8] = [
+    (&["stream", "backup"], "backup create"),
+    (&["stream", "restore"], "backup restore"),
+    (&["account", "backup"], "backup create --all"),
+    (&["account", "restore"], "backup restore --all"),
+    (&["server", "cluster", "step-down"], "meta step-down"),
+    (&["server", "cluster", "peer-remove"], "meta peer-remove"),
+    (&["server", "cluster", "evacuate"], "meta evacuate"),
+    (&["server", "cluster", "cancel-move"], "meta cancel-move"),
+];
+
+/// Removes the duplicates from lists of commands. They still run, and their own help names the other command.
+pub(crate) fn hide_duplicates(root: Command) -> Command {
+    DUPLICATES.iter().fold(root, |root, (path, shown)| hide(root, path, shown))
+}
+
+fn hide(command: Command, path: &[&str], shown: &str) -> Command {
+    let Some((name, rest)) = path.split_first() else {
+        return command.hide(true).about(format!("The same as 'nats-rs {shown}'"));
+    };
+    // `mut_subcommand` would move the command to the end of its list.
+    command.mut_subcommands(|child| if child.get_name() == *name { hide(child, rest, shown) } else { child })
+}
 
 /// The heading of commands that have no topic.
 const OTHERS: &str = "Other commands";
@@ -59,6 +84,16 @@ fn summary(command: &Command) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_duplicate_is_hidden_and_names_a_listed_command() {
+        let root = crate::cli::command();
+        let find = |path: &[&str]| path.iter().try_fold(&root, |command, name| command.find_subcommand(name)).unwrap();
+        for (path, shown) in DUPLICATES {
+            assert!(find(path).is_hide_set(), "{path:?}");
+            assert!(!find(&shown.split(' ').take(2).collect::<Vec<_>>()).is_hide_set(), "{shown}");
+        }
+    }
 
     #[test]
     fn each_command_is_listed_once_even_without_a_topic() {

@@ -94,7 +94,7 @@ fn decode_config<C: Configuration>(text: &str, source: &str) -> Result<C, Comman
 
 impl EditFlags {
     /// Settles what is wanted, shows the differences, and lets `change` make them unless the user says no. In a dry run, `check`
-    /// finds out whether the server would accept them.
+    /// finds out whether the server would accept them, and returns what it could not check.
     ///
     /// # Errors
     /// The status [`DIFFERENT`] of a dry run; `Refused` when the user does not agree; what `check` or `change` fails with.
@@ -102,7 +102,7 @@ impl EditFlags {
         self,
         mut edit: Edit<C, V>,
         invocation: &mut Invocation,
-        check: impl AsyncFnOnce(&C) -> Result<(), client::Error>,
+        check: impl AsyncFnOnce(&C) -> Result<Option<String>, client::Error>,
         change: impl AsyncFnOnce(C) -> Result<V, CommandError>,
     ) -> Result<(), CommandError> {
         if self.interactive {
@@ -117,7 +117,9 @@ impl EditFlags {
             if changes.is_empty() {
                 return Ok(());
             }
-            check(&edit.wanted).await?;
+            if let Some(unchecked) = check(&edit.wanted).await? {
+                invocation.remark(&unchecked);
+            }
             return Err(CommandError::status(DIFFERENT));
         }
         if changes.is_empty() {

@@ -40,7 +40,7 @@ impl Plan {
         (stream, peer): (Option<&str>, &str),
         evacuate: bool,
     ) -> Result<bool, CommandError> {
-        let request = PlanRequest { peer: peer.to_owned(), evacuate };
+        let request = PlanRequest { peer: peer.to_owned(), evacuate, update: None };
         let Some(plan) = jetstream.plan_removal(stream, &request).await? else { return Ok(false) };
         let (mut arrivals, mut remarks) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
         for step in &plan.steps {

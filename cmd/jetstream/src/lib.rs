@@ -11,6 +11,7 @@ pub mod counter;
 pub mod errors;
 pub mod kv;
 mod leaders;
+mod message_hash;
 pub mod object;
 mod official;
 pub mod schema;

@@ -94,12 +94,12 @@ pub(crate) enum Command {
     Diff(apply::DiffArgs),
     /// Export streams and consumers as a file for 'apply'
     ExportConfig(apply::ExportArgs),
-    /// Show account usage and limits; back up and restore all streams
+    /// Show the usage, limits and connections of the account
     #[command(subcommand, visible_alias = "a")]
     Account(account::Command),
     /// Find what is wrong with servers, streams and consumers
     Doctor(doctor::Args),
-    /// Monitor a server in the terminal, like nats-top
+    /// Monitor servers in the terminal, like nats-top
     Top(Box<top::Args>),
     /// Manage saved connection settings
     #[command(subcommand, visible_alias = "ctx")]

@@ -34,6 +34,25 @@ fn tool_with_stream(server: &Server) -> Tool {
 }
 
 #[test]
+fn an_archive_of_our_server_has_metrics_and_the_configuration_but_no_profiles() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let server = start(Implementation::NatsRs, folder.path());
+    let path = folder.path().join("audit.zip");
+    let line = "audit gather --trace --user sys --password sys -o {}";
+    let gathered = tool_with_stream(&server).run(line, &[path.to_str().expect("a plain path")]);
+    gathered.succeeds();
+    let is_requested = |name| gathered.stderr.lines().any(|line| line.starts_with(">>>") && line.contains(name));
+    assert!(is_requested("VARZ") && !is_requested("PROFILEZ"), "{gathered:?}");
+    let archive = client::Archive::open(&path).expect("an archive");
+    let [metrics, config] = ["metrics", "configuration"].map(|kind| {
+        let bytes = archive.read_bytes(&format!("capture/clusters/unclustered/n1/{kind}/0001.txt")).expect(kind);
+        String::from_utf8(bytes).expect("text")
+    });
+    assert!(metrics.contains(r#"consumer_name="C""#), "{metrics}");
+    assert!(config.contains("accounts.A.users[0].password: [hidden]\naccounts.A.users[0].user: \"a\"\n"), "{config}");
+}
+
+#[test]
 fn an_archive_can_be_analysed_and_asked() {
     let folder = tempfile::tempdir().expect("a folder");
     for implementation in [Implementation::NatsServer, Implementation::NatsRs] {

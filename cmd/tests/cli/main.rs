@@ -7,6 +7,7 @@ mod connecting;
 mod contexts;
 mod every_store;
 mod help;
+mod installation;
 mod logins;
 mod measuring;
 mod messaging;

@@ -1,11 +1,13 @@
 //! Dry runs: whether a server would accept a change, found out without making it.
 //!
 //! The rules are those of `jetstream-api`, which the server follows too, and errors are those of the catalogue, so that a dry run
-//! ends as the change itself would. What depends on the free space of the server only shows when the change is made.
+//! ends as the change itself would. The meta leader of nats-rs plans where the replicas of a changed stream go. Anything
+//! else that depends on free space only shows when the change is made.
 
 use std::collections::BTreeMap;
 
 use jetstream_api::api_subjects::ConsumerCreateSubject;
+use jetstream_api::plan::{PlanRequest, PlannedUpdate};
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest, MsgGetRequest, PurgeRequest, StreamConfigRequest};
 use jetstream_api::{
     AccountInfo, AccountLimits, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, ServerLimits,
@@ -51,12 +53,44 @@ impl JetStream {
         check_purge(&self.stream(stream).await?.config, request).map_err(refused)
     }
 
-    /// Whether a stream could get another configuration.
+    /// Whether a stream could get another configuration. Returns what could not be checked, as a sentence.
     ///
     /// # Errors
     /// As of [`JetStream::dry_run_delete_message`].
-    pub async fn dry_run_update_stream(&self, config: &StreamConfig) -> Result<(), Error> {
-        DryRun::of(self).await?.update_stream(config).await
+    pub async fn dry_run_update_stream(&self, config: &StreamConfig) -> Result<Option<String>, Error> {
+        let mut dry_run = DryRun::of(self).await?;
+        let old = dry_run.stream(&config.name)?.clone();
+        dry_run.update_stream(config).await?;
+        self.check_placement(&old, dry_run.stream(&config.name)?).await
+    }
+
+    /// Lets the meta leader find servers for a changed stream. Returns why that was needed but not possible.
+    async fn check_placement(&self, old: &StreamConfig, new: &StreamConfig) -> Result<Option<String>, Error> {
+        let is_same =
+            (old.num_replicas, &old.placement, old.max_bytes) == (new.num_replicas, &new.placement, new.max_bytes);
+        if is_same || self.is_single_server() {
+            return Ok(None);
+        }
+        let update = PlannedUpdate {
+            num_replicas: new.num_replicas,
+            placement: new.placement.clone(),
+            max_bytes: new.max_bytes,
+            stored_bytes: self.stream(&new.name).await?.state.bytes,
+        };
+        let request = PlanRequest { update: Some(update), ..PlanRequest::default() };
+        // Older builds reject the subject or the field, or look for a server without a name.
+        let unknown = [ErrorCode::UnknownApiSubject, ErrorCode::InvalidJson, ErrorCode::ClusterPeerNotMember];
+        let reason = match self.plan_removal(Some(&new.name), &request).await {
+            Ok(Some(_)) => return Ok(None),
+            Err(Error::Api { error }) if error.is(ErrorCode::ClusterRequired) => return Ok(None),
+            Ok(None) => "nats-server has no request for that".to_owned(),
+            Err(Error::Api { error }) if unknown.iter().any(|code| error.is(*code)) => {
+                "the meta leader has an older build".to_owned()
+            }
+            Err(error @ Error::Api { .. }) => return Err(error),
+            Err(error) => error.to_string(),
+        };
+        Ok(Some(format!("It was not checked whether the servers can take the replicas: {reason}")))
     }
 
     /// Whether a consumer could get another configuration.

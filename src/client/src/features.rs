@@ -29,6 +29,8 @@ pub(crate) const GET_BY_TIME: Feature = Feature { name: "gets by time", level: 1
 const NAMED_CONSUMER: Feature = Feature { name: "the consumers of mirrors and sources", level: 4 };
 /// `STREAM.SNAPSHOT` of a stream in memory.
 pub(crate) const MEMORY_BACKUP: Feature = Feature { name: "backups of streams in memory", level: 5 };
+/// `STREAM.SNAPSHOT` sends messages, and not the files of the store.
+pub const MESSAGE_BACKUP: Feature = Feature { name: "snapshots as a series of messages", level: 5 };
 /// Fast batches.
 pub(crate) const FAST_BATCH: Feature = Feature { name: "fast batches", level: 4 };
 

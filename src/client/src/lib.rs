@@ -51,6 +51,7 @@ pub mod survey;
 mod system;
 mod tls;
 mod unfinished;
+mod user_info;
 
 pub use ack_window::{AckWindow, NumberedAck};
 pub use archive::{Archive, ArchiveWriter, Tags as ArchiveTags, artifact};
@@ -68,7 +69,7 @@ pub use dry_run::DryRun;
 pub use error::{ConnectFailure, Error, LoginKind};
 pub use expression::{Expression, ExpressionError};
 pub use fast_publisher::FastPublisher;
-pub use features::MIRROR_PROMOTION;
+pub use features::{MESSAGE_BACKUP, MIRROR_PROMOTION};
 pub use gather::{Patience, gather};
 pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed};

@@ -6,6 +6,7 @@ use crate::json::{JsonProblem, decode_fields};
 use crate::omit::is_empty;
 use crate::request::Request;
 use crate::response::ResponseBody;
+use crate::stream_config::Placement;
 
 /// `STREAM.PEER.PLAN.<stream>` and `SERVER.PLAN`: asks what removing or evacuating a server would do. It changes nothing.
 ///
@@ -18,6 +19,23 @@ pub struct PlanRequest {
     /// Whether the plan is that of `EVACUATE` and not of `REMOVE`.
     #[serde(skip_serializing_if = "is_empty")]
     pub evacuate: bool,
+    /// Asks for the plan of an update of the stream instead; `peer` is then empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub update: Option<PlannedUpdate>,
+}
+
+/// The parts of a stream's update that decide which servers can have its replicas.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PlannedUpdate {
+    /// The new number of replicas.
+    pub num_replicas: i64,
+    /// The new placement.
+    pub placement: Option<Placement>,
+    /// The new limit, which servers reserve.
+    pub max_bytes: i64,
+    /// The bytes that the stream has, which a new replica needs room for.
+    pub stored_bytes: u64,
 }
 
 impl Request for PlanRequest {

@@ -11,6 +11,21 @@ use crate::go_time::nanos;
 use crate::omit::is_empty;
 use crate::ordered_json::OrderedJson;
 
+/// The body of `EXPVARZ`. nats-server has no such options, and ignores them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ExpvarzOptions {
+    /// Adds [`Expvarz::metrics`].
+    pub metrics: bool,
+    /// Adds [`Expvarz::config`].
+    pub config: bool,
+}
+
+impl ExpvarzOptions {
+    /// The limit of series in [`Expvarz::metrics`]. The response is one message, which must not fill the buffer of a route.
+    pub const ASSET_SERIES_MAX: usize = 20_000;
+}
+
 /// The answer to `EXPVARZ`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -19,6 +34,12 @@ pub struct Expvarz {
     pub memstats: OrderedJson,
     /// The command line.
     pub cmdline: Vec<String>,
+    /// The text of `/metrics`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub metrics: Option<String>,
+    /// The settings of the configuration file as it was last loaded, one per line, without secrets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub config: Option<String>,
 }
 
 impl Expvarz {
@@ -26,7 +47,7 @@ impl Expvarz {
     #[must_use]
     pub fn new(memory: &BTreeMap<&str, u64>, command_line: Vec<String>) -> Self {
         let figures = memory.iter().map(|(name, value)| ((*name).to_owned(), OrderedJson::Number((*value).into())));
-        Self { memstats: OrderedJson::Object(figures.collect()), cmdline: command_line }
+        Self { memstats: OrderedJson::Object(figures.collect()), cmdline: command_line, ..Self::default() }
     }
 
     /// The body of `/debug/vars`: one variable a line.

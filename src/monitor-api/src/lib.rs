@@ -58,7 +58,7 @@ pub use connz::{
 };
 pub use endpoint::{BodyKind, Endpoint, NOT_FOUND, REFUSAL_CONTENT_TYPE, straight_path};
 pub use error::{Error, NumberFault};
-pub use expvarz::{Expvarz, Profilez, ProfilezOptions};
+pub use expvarz::{Expvarz, ExpvarzOptions, Profilez, ProfilezOptions};
 pub use gatewayz::{AccountGateway, Gatewayz, GatewayzOptions, RemoteGateway};
 pub use go_json::{to_compact_json, to_pretty_json, to_wide_json};
 pub use go_time::{parse_uptime, rtt_text, uptime_text};

@@ -16,6 +16,7 @@ mod error;
 mod exports;
 mod field;
 mod flags;
+mod flatten;
 mod gateway;
 mod jetstream;
 mod jetstream_limits;
@@ -58,6 +59,7 @@ pub use conf::{ConfigInputs, Position};
 pub use error::{Errors, Problem, ProblemKind, Warning};
 pub use field::FieldKind;
 pub use flags::{AuthFlags, ClusterFlags, FlagConflict, FlagOverrides, LoggingFlags, ServerFlags, TlsFlags};
+pub use flatten::{Setting, flatten};
 pub use gateway::{GatewayOptions, RemoteGatewayOptions};
 pub use jetstream::{
     AccountJetStreamOptions, EncryptionOptions, JetStreamOptions, ScrubOptions, StoreCipher, SyncOptions, TpmOptions,

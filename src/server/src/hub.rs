@@ -256,7 +256,7 @@ impl Hub {
     /// A hub that does nothing yet. Its ports are taken, but still closed.
     fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<Self, StartError> {
         // A configuration may be large: where its settings are in the file is of no use any more.
-        let Start { loaded: Loaded { options, digest, warnings, .. }, file, reload } = start;
+        let Start { loaded: Loaded { options, digest, redacted, warnings, .. }, file, reload } = start;
         crate::log::configure(&options.logging)?;
         let clock = Clock::real();
         let options = Arc::new(options);
@@ -326,7 +326,7 @@ impl Hub {
         let reports = Reports::new(
             Arc::clone(&shared),
             identity.clone(),
-            digest,
+            crate::report::ConfigFile { digest, redacted },
             Arc::clone(&options),
             readiness.subscribe(),
             Arc::clone(&jetstream),

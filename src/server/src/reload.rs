@@ -22,7 +22,7 @@ impl Hub {
             );
         }
         let read = self.reload.as_ref().ok_or("no configuration file to reload")?;
-        let Loaded { mut options, digest, origins, .. } = read()?;
+        let Loaded { mut options, digest, redacted, origins, .. } = read()?;
         self.keep_open_ports(&mut options);
         let options = Arc::new(options);
         let plan = ReloadPlan::between(&self.options, &options).map_err(|refused| refused.to_string())?;
@@ -54,7 +54,8 @@ impl Hub {
         self.operator.reloads.send_replace(Arc::clone(&self.options));
         self.jetstream.reload(&self.jetstream_options(), &self.shared.published, &self.shared.clock);
         self.shared.tls.publish(tls);
-        self.reports.reloaded(digest.clone(), Arc::clone(&self.options));
+        self.reports
+            .reloaded(crate::report::ConfigFile { digest: digest.clone(), redacted }, Arc::clone(&self.options));
         self.shared.peering.configure(peers);
         crate::tls::close_unpinned(&self.shared, &self.options);
         self.shared.mqtt.configure(Arc::clone(&self.options));

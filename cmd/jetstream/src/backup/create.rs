@@ -34,6 +34,10 @@ pub struct CreateArgs {
     /// All streams of the account, each into its own directory
     #[arg(long, visible_alias = "account")]
     all: bool,
+    /// Back up a whole installation, with one context for each account. With a context of the system account among
+    /// them, the command fails if any stream is left out
+    #[arg(long, value_name = "CONTEXT,...", value_delimiter = ',')]
+    contexts: Vec<String>,
     #[command(flatten)]
     how: HowArgs,
 }
@@ -83,7 +87,7 @@ pub(crate) struct HowArgs {
     #[arg(long, value_name = "SIZE", value_parser = argument::size, default_value = "8M")]
     window_size: u64,
     #[command(flatten)]
-    progress: ProgressFlags,
+    pub(super) progress: ProgressFlags,
     /// Maximum time without a chunk
     #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "30s")]
     idle_timeout: Duration,
@@ -92,7 +96,7 @@ pub(crate) struct HowArgs {
     retry: u32,
     /// Skip streams that have an up-to-date backup
     #[arg(long)]
-    resume: bool,
+    pub(super) resume: bool,
 }
 
 /// What became of a stream's backup.
@@ -101,7 +105,7 @@ pub(crate) struct Taken {
     stream: String,
     backup: String,
     /// `written`, `unchanged` or `failed`.
-    result: &'static str,
+    pub(super) result: &'static str,
     messages: u64,
     bytes: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,6 +119,12 @@ pub(super) async fn create(args: &CreateArgs, invocation: &mut Invocation) -> Re
     };
     let target = Path::new(target);
     match streams {
+        [] if !args.contexts.is_empty() => {
+            super::installation::create(target, &args.contexts, &args.how, invocation).await
+        }
+        _ if !args.contexts.is_empty() => {
+            Err(CommandError::usage("--contexts backs up all streams; name only the directory"))
+        }
         [] if args.all => all(target, &[], false, &args.how, invocation).await,
         [] => Err(CommandError::usage("name a stream, followed by the directory to write")
             .hint("back up all streams with --all")),
@@ -204,7 +214,7 @@ impl HowArgs {
     }
 
     /// Takes a backup beside its place and moves it there when it is complete.
-    async fn take(
+    pub(super) async fn take(
         &self,
         jetstream: &JetStream,
         name: &str,

@@ -1,6 +1,7 @@
 //! `nats-rs backup`: backups of streams in both forms: taken and put back over the network, looked into without a server.
 
 mod create;
+mod installation;
 mod restore;
 
 use clap::Subcommand;
@@ -16,10 +17,12 @@ pub use self::restore::{AccountArgs as AccountRestoreArgs, RestoreArgs, account 
 /// Backup subcommands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Back up streams over the network
+    /// Back up streams, an account or all accounts over the network
     Create(Box<create::CreateArgs>),
-    /// Restore streams over the network
+    /// Restore streams, an account or all accounts over the network
     Restore(Box<RestoreArgs>),
+    /// Compare the streams of all accounts with their backup; exit status 4 if they differ
+    Compare(installation::CompareArgs),
     #[command(flatten)]
     /// What needs no server
     Offline(cmd_store::backup::Command),
@@ -33,6 +36,7 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
     match command {
         Command::Create(args) => create::create(&args, invocation).await,
         Command::Restore(args) => restore(&args, invocation).await,
+        Command::Compare(args) => installation::compare(&args, invocation).await,
         Command::Offline(command) => cmd_store::backup::run(command, invocation),
     }
 }

@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use store_inspect::backup::BackupFormat;
 
 use super::create::hash_file;
+use super::installation;
 use crate::object::ProgressFlags;
 
 /// The most that is read of a backup's head.
@@ -32,6 +33,10 @@ pub struct RestoreArgs {
     /// Restore all backups in the directory
     #[arg(long)]
     all: bool,
+    /// Restore a whole installation, with one context for each account, and compare it with the backup; ACCOUNT=CONTEXT
+    /// restores an account of the backup into another one
+    #[arg(long, value_name = "CONTEXT,...", value_delimiter = ',', conflicts_with_all = ["rename", "config"])]
+    contexts: Vec<String>,
     #[command(flatten)]
     how: HowArgs,
     #[command(flatten)]
@@ -51,7 +56,7 @@ pub struct AccountArgs {
 
 /// How backups are put back.
 #[derive(Clone, Debug, clap::Args)]
-struct HowArgs {
+pub(super) struct HowArgs {
     #[command(flatten)]
     progress: ProgressFlags,
     /// Maximum time for the server to accept a chunk, or to finish
@@ -59,10 +64,10 @@ struct HowArgs {
     idle_timeout: Duration,
     /// With several backups: skip streams that already exist
     #[arg(long)]
-    resume: bool,
+    pub(super) resume: bool,
     /// Only print what would be restored
     #[arg(long)]
-    dry_run: bool,
+    pub(super) dry_run: bool,
 }
 
 /// Where streams are put.
@@ -81,7 +86,7 @@ struct PlaceArgs {
 
 /// What is changed on the way.
 #[derive(Clone, Debug, Default, clap::Args)]
-struct EditArgs {
+pub(super) struct EditArgs {
     #[command(flatten)]
     place: PlaceArgs,
     /// JSON file with the stream configuration to use
@@ -97,7 +102,7 @@ struct EditArgs {
 
 /// What became of a backup.
 #[derive(Debug, Serialize)]
-struct Put {
+pub(super) struct Put {
     stream: String,
     backup: String,
     /// `restored`, `planned`, `skipped` or `failed`.
@@ -109,6 +114,10 @@ struct Put {
 
 /// Puts back what is named.
 pub async fn restore(args: &RestoreArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    if !args.contexts.is_empty() {
+        return installation::restore(&args.backup, &args.contexts, (&args.how, &args.edits), invocation).await;
+    }
+    installation::refuse_without_contexts(&args.backup)?;
     if args.all {
         if args.edits.rename.is_some() || args.edits.config.is_some() {
             return Err(CommandError::usage("--rename and --config apply to a single backup"));
@@ -176,7 +185,12 @@ async fn all(
     CommandError::of_many(failures, rows.len(), "nothing was restored", "backups could not be restored")
 }
 
-async fn one(path: &Path, how: &HowArgs, edits: &EditArgs, invocation: &Invocation) -> Result<Put, CommandError> {
+pub(super) async fn one(
+    path: &Path,
+    how: &HowArgs,
+    edits: &EditArgs,
+    invocation: &Invocation,
+) -> Result<Put, CommandError> {
     verify_manifest(path)?;
     let head = head(path, edits)?;
     let name = name_of(&head);
@@ -272,7 +286,7 @@ fn data_file(path: &Path) -> PathBuf {
 }
 
 /// What the stream is to be: what was written beside the backup, with the changes that are asked for.
-fn head(path: &Path, edits: &EditArgs) -> Result<SnapshotHead, CommandError> {
+pub(super) fn head(path: &Path, edits: &EditArgs) -> Result<SnapshotHead, CommandError> {
     let beside = if path.is_dir() { path.join(HEAD_FILE) } else { path.with_file_name(HEAD_FILE) };
     let kept: Option<Value> = match File::open(&beside) {
         Ok(file) => {
@@ -323,12 +337,12 @@ impl EditArgs {
     }
 }
 
-fn name_of(head: &SnapshotHead) -> String {
+pub(super) fn name_of(head: &SnapshotHead) -> String {
     head.config["name"].as_str().unwrap_or_default().to_owned()
 }
 
 /// Compares the files of a backup with their hashes, where there are some.
-fn verify_manifest(path: &Path) -> Result<(), CommandError> {
+pub(super) fn verify_manifest(path: &Path) -> Result<(), CommandError> {
     let Ok(text) = std::fs::read(path.join(MANIFEST_FILE)) else { return Ok(()) };
     let manifest: Value = serde_json::from_slice(&text).map_err(std::io::Error::other)?;
     for file in manifest["files"].as_array().into_iter().flatten() {

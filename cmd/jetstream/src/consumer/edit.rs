@@ -52,6 +52,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let change = async |wanted: ConsumerConfig| {
         Ok(ConsumerView(jetstream.create_consumer(&args.stream, &wanted, ConsumerAction::Update).await?))
     };
-    let check = async |wanted: &ConsumerConfig| jetstream.dry_run_update_consumer(&args.stream, wanted).await;
+    let check =
+        async |wanted: &ConsumerConfig| jetstream.dry_run_update_consumer(&args.stream, wanted).await.map(|()| None);
     args.edit.run(edit, invocation, check, change).await
 }

@@ -7,9 +7,10 @@ use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
 use jetstream_api::StreamInfo;
 use serde::Serialize;
-use store_inspect::digest::{MessageParts, RangeHasher};
+use store_inspect::digest::RangeDigest;
 
 use super::replica_hashes::{self, ReplicaHash};
+use crate::message_hash::MessageHash;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -51,7 +52,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut problems = problems(&info);
     let (mut hashes, mut replicas) = (Vec::new(), Vec::new());
     if args.hash {
-        hashes = hash(args, &jetstream, &info, invocation).await?;
+        let hash = MessageHash { last_seq: info.state.last_seq, range_len: args.ranges, includes: |_| true };
+        hashes = hash.of(&jetstream, &args.name, invocation).await?.into_iter().map(HashRow::from).collect();
         let read: u64 = hashes.iter().map(|row| row.messages).sum();
         let now = jetstream.stream(&args.name).await?.state;
         // A stream that changes meanwhile cannot be counted.
@@ -105,45 +107,10 @@ fn problems(info: &StreamInfo) -> Vec<String> {
     problems
 }
 
-async fn hash(
-    args: &Args,
-    jetstream: &client::JetStream,
-    info: &StreamInfo,
-    invocation: &Invocation,
-) -> Result<Vec<HashRow>, CommandError> {
-    let mut hasher = RangeHasher::new(args.ranges);
-    let progress = invocation.progress(true);
-    let bar = progress.bar("hash", info.state.last_seq);
-    // One request for each message, since headers count byte for byte.
-    let mut seq = info.state.first_seq;
-    while seq <= info.state.last_seq {
-        let request = jetstream_api::request::MsgGetRequest {
-            seq,
-            next_by_subj: ">".to_owned(),
-            ..jetstream_api::request::MsgGetRequest::default()
-        };
-        let Some(message) = jetstream.message(&args.name, &request).await? else { break };
-        if message.seq > info.state.last_seq {
-            break;
-        }
-        hasher.add(&MessageParts {
-            seq: message.seq,
-            timestamp: message.time,
-            subject: message.subject.as_bytes(),
-            headers: &message.headers,
-            payload: &message.data,
-        });
-        bar.set_position(message.seq);
-        seq = message.seq.saturating_add(1);
+impl From<RangeDigest> for HashRow {
+    fn from(digest: RangeDigest) -> Self {
+        Self { first_seq: digest.first_seq, last_seq: digest.last_seq, messages: digest.msgs, sha256: digest.sha256 }
     }
-    progress.clear();
-    let row = |digest: store_inspect::digest::RangeDigest| HashRow {
-        first_seq: digest.first_seq,
-        last_seq: digest.last_seq,
-        messages: digest.msgs,
-        sha256: digest.sha256,
-    };
-    Ok(hasher.finish().into_iter().map(row).collect())
 }
 
 impl View for Checked {

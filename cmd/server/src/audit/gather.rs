@@ -1,6 +1,6 @@
 //! `nats-rs audit gather`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -14,7 +14,9 @@ use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use data_encoding::BASE64;
 use monitor_api::server_subject::{AccountRequest, ServerRequest};
-use monitor_api::{Accountz, NoOptions, OrderedJson, Profilez, ProfilezOptions, ServerApiResponse, ServerInfo};
+use monitor_api::{
+    Accountz, Expvarz, ExpvarzOptions, NoOptions, OrderedJson, Profilez, ProfilezOptions, ServerApiResponse, ServerInfo,
+};
 use serde_json::{Value, json};
 
 use crate::audit::analysis::Metadata;
@@ -62,9 +64,12 @@ pub struct Args {
     /// Omit the monitoring data of servers
     #[arg(long)]
     no_server_endpoints: bool,
-    /// Omit profiles of server processes
+    /// Omit the Go profiles of nats-server
     #[arg(long)]
     no_server_profiles: bool,
+    /// Omit the configuration of nats-rs servers, which never includes their secrets
+    #[arg(long)]
+    no_server_config: bool,
     /// Omit the monitoring data of accounts
     #[arg(long)]
     no_account_endpoints: bool,
@@ -119,6 +124,8 @@ struct Gathering<'a> {
     archive: ArchiveWriter,
     log: String,
     artifacts: u64,
+    /// The IDs of the servers that are nats-rs.
+    ours: BTreeSet<String>,
     invocation: &'a Invocation,
 }
 
@@ -129,8 +136,15 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let path = args.output_file.clone().unwrap_or_else(in_temporary);
     let connection = invocation.connect().await?;
     let archive = ArchiveWriter::create(&path, now)?;
-    let mut gathering =
-        Gathering { args, connection, archive, log: String::new(), artifacts: 0, invocation: &*invocation };
+    let mut gathering = Gathering {
+        args,
+        connection,
+        archive,
+        log: String::new(),
+        artifacts: 0,
+        ours: BTreeSet::new(),
+        invocation: &*invocation,
+    };
     let servers = gathering.servers().await?;
     gathering.gather(&servers).await?;
     let metadata = metadata(&gathering.connection, now.to_string(), invocation)?;
@@ -173,6 +187,9 @@ impl Gathering<'_> {
             let made = CommandError::from(error);
             if is_unheard { made.hint("this needs a system account user (--user, --creds or --context)") } else { made }
         })?;
+        let ours =
+            answers.iter().filter(|it| it.report.as_ref().is_ok_and(|stats| stats.get("implementation").is_some()));
+        self.ours = ours.map(|answer| answer.server.id.clone()).collect();
         let mut servers: Vec<ServerInfo> = answers.into_iter().map(|answer| answer.server).collect();
         servers.retain(|server| self.args.cluster.as_ref().is_none_or(|cluster| server.cluster == *cluster));
         if servers.is_empty() {
@@ -192,7 +209,9 @@ impl Gathering<'_> {
                     }
                 }
             }
-            if !self.args.no_server_profiles {
+            if self.ours.contains(&server.id) {
+                self.metrics_and_config(server).await?;
+            } else if !self.args.no_server_profiles {
                 self.profiles(server).await?;
             }
             if !self.args.no_streams && server.jetstream {
@@ -206,7 +225,12 @@ impl Gathering<'_> {
     }
 
     fn add(&mut self, tags: ArchiveTags, value: &impl serde::Serialize) -> Result<(), CommandError> {
-        match self.archive.add(tags, value) {
+        let added = self.archive.add(tags, value);
+        self.count(added)
+    }
+
+    fn count(&mut self, added: Result<(), client::Error>) -> Result<(), CommandError> {
+        match added {
             Ok(()) => self.artifacts += 1,
             // A name that no file can have; the rest is still worth having.
             Err(error @ client::Error::Setting { .. }) => self.note(&format!("Left out: {error}")),
@@ -248,6 +272,25 @@ impl Gathering<'_> {
             self.add(ArchiveTags::of_server(server, report.artifact), &ServerApiResponse::report(from, data))?;
             if !is_full {
                 break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn metrics_and_config(&mut self, server: &ServerInfo) -> Result<(), CommandError> {
+        let options = ExpvarzOptions { metrics: !self.args.no_server_endpoints, config: !self.args.no_server_config };
+        let Some((_, report)) = self.ask::<Expvarz>(server, ServerRequest::Expvarz, &options).await else {
+            return Ok(());
+        };
+        for (kind, is_wanted, text) in [
+            (artifact::METRICS, options.metrics, report.metrics),
+            (artifact::CONFIGURATION, options.config, report.config),
+        ] {
+            if let Some(text) = text {
+                let added = self.archive.add_bytes(ArchiveTags::of_server(server, kind), "txt", text.as_bytes());
+                self.count(added)?;
+            } else if is_wanted {
+                self.note(&format!("{} has an older build, which does not report its {kind}", server.name));
             }
         }
         Ok(())

@@ -52,7 +52,7 @@ pub enum Command {
     /// Check servers and connections, for monitoring systems
     #[command(subcommand_value_name = "CHECK")]
     Check(check::Args),
-    /// Elect a meta leader, remove or evacuate a server, spread connections (system account)
+    /// Spread client connections; 'nats-rs meta' manages leaders and members (system account)
     #[command(subcommand, visible_aliases = ["r", "raft"])]
     Cluster(cluster::Command),
     /// Check that all groups keep their quorum without a server; exit status 4 if not (system account)

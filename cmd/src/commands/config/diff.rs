@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::Block;
+use options::{Setting, flatten};
 use serde::Serialize;
 
-use super::flatten::{Setting, flatten};
 use super::inputs;
 
 /// Arguments of the command.
@@ -92,12 +92,7 @@ impl Difference {
 
 impl Side {
     fn of(setting: &Setting) -> Self {
-        let value = match &setting.value {
-            _ if setting.is_secret => "[hidden]".to_owned(),
-            url if url.contains("://") => client::redact_servers(url),
-            value => value.clone(),
-        };
-        Self { value, file: setting.position.file.to_string(), line: setting.position.line }
+        Self { value: setting.redacted(), file: setting.position.file.to_string(), line: setting.position.line }
     }
 }
 

@@ -3,7 +3,6 @@
 mod check;
 mod diff;
 mod explain;
-mod flatten;
 mod fmt;
 
 use std::fs::File;

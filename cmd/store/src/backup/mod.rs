@@ -30,6 +30,8 @@ pub const DATA_FILE_NEWER: &str = "stream.arc.s2";
 pub const HEAD_FILE: &str = "backup.json";
 /// The file with the hashes of both.
 pub const MANIFEST_FILE: &str = "nats-rs-manifest.json";
+/// The manifest of a whole installation, beside the directories of its accounts.
+pub const INSTALLATION_FILE: &str = "nats-rs-installation.json";
 
 /// Offline backup subcommands.
 #[derive(Debug, Subcommand)]

@@ -16,7 +16,7 @@ use store_inspect::InspectError;
 use store_inspect::backup::{Backup, BackupFormat, BackupSummary};
 use store_inspect::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
 
-use super::{DATA_FILE, DATA_FILE_NEWER, read};
+use super::{DATA_FILE, DATA_FILE_NEWER, INSTALLATION_FILE, read};
 use crate::store::{FindingsView, fail_on_findings, inspect_error};
 
 /// Arguments of `info`.
@@ -63,6 +63,9 @@ fn format_text(format: BackupFormat) -> &'static str {
 
 /// Shows one backup.
 pub(super) fn info(args: &InfoArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
+    if args.backup.join(INSTALLATION_FILE).exists() {
+        return ls(&LsArgs { backups: vec![args.backup.clone()] }, invocation);
+    }
     let backup = read(&args.backup)?;
     let summary = Some(backup.summary().map_err(inspect_error)?);
     let name = args.backup.display().to_string();
@@ -128,6 +131,11 @@ fn backups_at(path: &Path) -> Result<Vec<PathBuf>, CommandError> {
         return Ok(vec![path.to_owned()]);
     }
     let mut below: Vec<PathBuf> = std::fs::read_dir(path)?.flatten().map(|entry| entry.path()).collect();
+    if path.join(INSTALLATION_FILE).exists() {
+        for account in std::mem::take(&mut below).into_iter().filter(|path| path.is_dir()) {
+            below.extend(std::fs::read_dir(account)?.flatten().map(|entry| entry.path()));
+        }
+    }
     below.retain(|path| looks_like_a_backup(path));
     below.sort();
     Ok(below)

@@ -56,6 +56,10 @@ pub mod artifact {
     pub const ACCOUNT_QUEUES: &str = "account_ipqueues";
     /// A stream of an account on a server, with its consumers.
     pub const STREAM: &str = "stream_info";
+    /// `/metrics` of a server, as text. Only nats-rs reports it.
+    pub const METRICS: &str = "metrics";
+    /// The configuration of a server without its secrets, as text. Only nats-rs reports it.
+    pub const CONFIGURATION: &str = "configuration";
     /// A profile of a server's process.
     pub const PROFILE: &str = "profile";
 }

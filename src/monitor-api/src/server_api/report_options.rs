@@ -2,8 +2,8 @@
 
 use super::NoOptions;
 use crate::{
-    AccountzOptions, AccstatzOptions, ConnzOptions, GatewayzOptions, HealthzOptions, IpqueueszOptions, JszOptions,
-    LeafzOptions, ProfilezOptions, RaftzOptions, RoutezOptions, SubszOptions,
+    AccountzOptions, AccstatzOptions, ConnzOptions, ExpvarzOptions, GatewayzOptions, HealthzOptions, IpqueueszOptions,
+    JszOptions, LeafzOptions, ProfilezOptions, RaftzOptions, RoutezOptions, SubszOptions,
 };
 
 /// The options of a report.
@@ -32,6 +32,7 @@ named! {
     JszOptions => "JszEventOptions",
     HealthzOptions => "HealthzEventOptions",
     ProfilezOptions => "ProfilezEventOptions",
+    ExpvarzOptions => "ExpvarzEventOptions",
     IpqueueszOptions => "IpqueueszEventOptions",
     RaftzOptions => "RaftzEventOptions",
 }

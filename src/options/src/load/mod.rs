@@ -43,6 +43,8 @@ pub struct Loaded {
     pub origins: Origins,
     /// `sha256:…` over what the file says, for `-t` and `config_digest`.
     pub digest: String,
+    /// The settings of the file and its includes, one per line, without secrets.
+    pub redacted: String,
     /// What should be looked at.
     pub warnings: Vec<Warning>,
     /// A file contains a password or token in plain text; variables of the environment do not count.
@@ -88,6 +90,7 @@ fn load_map(name: &str, map: &Map, inputs: ConfigInputs<'_>) -> Result<Loaded, E
         options,
         origins: reader.origins,
         digest: conf::digest(map),
+        redacted: crate::flatten::redacted_text(map),
         warnings: reader.warnings,
         has_plain_secret: reader.has_plain_secret,
     })

@@ -190,7 +190,8 @@ impl SystemTask {
             ServerRequest::Profilez => {
                 self.report(message, |_, options: ProfilezOptions| Ok(Some(Profilez::not_found(&options))));
             }
-            ServerRequest::Expvarz => self.report(message, |reports, _: NoOptions| Ok(Some(reports.expvarz()))),
+            ServerRequest::Expvarz => self
+                .report_aside(Endpoint::Metrics, message, |reports, options| Ok(Some(reports.expvarz_with(options)))),
             ServerRequest::Ipqueuesz => {
                 self.report(message, |reports, options: IpqueueszOptions| Ok(Some(reports.ipqueuesz(&options))));
             }

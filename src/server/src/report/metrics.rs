@@ -11,6 +11,20 @@ use jetstream_server::ScrubCounts;
 impl Reports {
     /// The text for a scraper; series of single accounts, streams and consumers are capped.
     pub(crate) fn metrics(&self, prefix: Option<&MetricPrefix>, series_max: usize) -> String {
+        let mut metrics = self.exposition(series_max);
+        let dropped = metrics.dropped();
+        if !self.drops_series.swap(dropped > 0, Ordering::Relaxed) && dropped > 0 {
+            tracing::warn!(
+                "/metrics omits {dropped} series above its limit of {series_max}; raise --max_metrics_series"
+            );
+        }
+        if let Some(prefix) = prefix {
+            metrics.rename(prefix);
+        }
+        metrics.into_text()
+    }
+
+    pub(super) fn exposition(&self, series_max: usize) -> Exposition {
         let varz = self.varz();
         // Sums over all connections, hence all of them on one page.
         let connz = self.connz(&ConnzOptions { limit: i64::MAX, ..ConnzOptions::default() }).ok();
@@ -46,12 +60,6 @@ impl Reports {
             ..MetricsSource::new(&varz)
         };
         let mut metrics = exposition(&source, series_max);
-        let dropped = metrics.dropped();
-        if !self.drops_series.swap(dropped > 0, Ordering::Relaxed) && dropped > 0 {
-            tracing::warn!(
-                "/metrics omits {dropped} series above its limit of {series_max}; raise --max_metrics_series"
-            );
-        }
         let labels = [("server_id", varz.identity.server_id.as_str())];
         #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
         let faults = threads::fault::reported() as f64;
@@ -64,10 +72,7 @@ impl Reports {
             add_losses(&mut metrics, &labels, jetstream.scrub_counts(), jsz.as_ref());
             jetstream.add_cluster_metrics(&mut metrics, &labels);
         }
-        if let Some(prefix) = prefix {
-            metrics.rename(prefix);
-        }
-        metrics.into_text()
+        metrics
     }
 
     #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]

@@ -24,9 +24,9 @@ use std::sync::atomic::AtomicBool;
 use arc_swap::ArcSwap;
 use clock::Timestamp;
 use monitor_api::{
-    AccountDetail, Error, Expvarz, HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions,
-    HealthzSource, Ipqueuesz, IpqueueszOptions, JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe, ProbeSource,
-    QueueStatus, Raftz, RaftzOptions,
+    AccountDetail, Error, Expvarz, ExpvarzOptions, HealthFinding, HealthFindingKind, HealthScope, Healthz,
+    HealthzOptions, HealthzSource, Ipqueuesz, IpqueueszOptions, JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe,
+    ProbeSource, QueueStatus, Raftz, RaftzOptions,
 };
 use options::Options;
 use parking_lot::Mutex;
@@ -53,11 +53,18 @@ const REMOVED: &str = "this server was removed from the JetStream cluster";
 /// Why a server that does not accept clients is unhealthy, in nats-server's words.
 const NOT_ACCEPTING: &str = "failed to be ready for connections after 1ms: server";
 
+/// What reports show of the configuration file; see [`options::Loaded`].
+#[derive(Clone, Debug)]
+pub(crate) struct ConfigFile {
+    pub(crate) digest: String,
+    pub(crate) redacted: String,
+}
+
 /// What a configuration says; exchanged as a whole when it is read again.
 #[derive(Debug)]
 struct Configured {
     options: Arc<Options>,
-    digest: String,
+    file: ConfigFile,
     loaded_at: Timestamp,
     /// When the certificates of the ports for clients expire, in the order of [`ClientPort::ALL`].
     certificate_expiry: [Option<Timestamp>; ClientPort::ALL.len()],
@@ -66,12 +73,12 @@ struct Configured {
 }
 
 impl Configured {
-    fn new(digest: String, options: Arc<Options>, loaded_at: Timestamp, tls: &PublishedTls) -> Self {
+    fn new(file: ConfigFile, options: Arc<Options>, loaded_at: Timestamp, tls: &PublishedTls) -> Self {
         let certificate_expiry =
             ClientPort::ALL.map(|port| certificate::port_expiry(tls.of_clients(port).as_deref(), port.tls(&options)));
         let peer_certificate_expiry = server_links::PortKind::ALL
             .map(|kind| certificate::port_expiry(tls.of_port(kind).as_deref(), kind.tls(&options)));
-        Self { options, digest, loaded_at, certificate_expiry, peer_certificate_expiry }
+        Self { options, file, loaded_at, certificate_expiry, peer_certificate_expiry }
     }
 }
 
@@ -91,17 +98,17 @@ pub(crate) struct Reports {
 }
 
 impl Reports {
-    /// Reports about a server that has just read `options` from a configuration with `digest`.
+    /// Reports about a server that has just read `options` from `file`.
     pub(crate) fn new(
         shared: Arc<Shared>,
         identity: Identity,
-        digest: String,
+        file: ConfigFile,
         options: Arc<Options>,
         readiness: watch::Receiver<Readiness>,
         jetstream: Arc<JetStreamSwitch>,
     ) -> Self {
         let process = ProcessStats::new(shared.clock.mono());
-        let configured = ArcSwap::from_pointee(Configured::new(digest, options, identity.start, &shared.tls));
+        let configured = ArcSwap::from_pointee(Configured::new(file, options, identity.start, &shared.tls));
         let (requests, drops_series) = (Mutex::default(), AtomicBool::new(false));
         Self {
             shared,
@@ -122,15 +129,15 @@ impl Reports {
     }
 
     /// Takes note of a configuration that was read again.
-    pub(crate) fn reloaded(&self, digest: String, options: Arc<Options>) {
-        self.configured.store(Arc::new(Configured::new(digest, options, self.now(), &self.shared.tls)));
+    pub(crate) fn reloaded(&self, file: ConfigFile, options: Arc<Options>) {
+        self.configured.store(Arc::new(Configured::new(file, options, self.now(), &self.shared.tls)));
     }
 
     /// Takes note of certificates that were renewed without a reload.
     pub(crate) fn certificates_renewed(&self) {
         let old = self.configured.load_full();
         self.configured.store(Arc::new(Configured::new(
-            old.digest.clone(),
+            old.file.clone(),
             Arc::clone(&old.options),
             old.loaded_at,
             &self.shared.tls,
@@ -308,6 +315,15 @@ impl Reports {
         let usage = self.process.usage(self.shared.clock.mono());
         let program = std::env::args_os().next().map(|program| program.to_string_lossy().into_owned());
         Expvarz::new(&BTreeMap::from([("Sys", usage.resident_bytes)]), program.into_iter().collect())
+    }
+
+    /// The same with what only the system account can request.
+    pub(crate) fn expvarz_with(&self, options: ExpvarzOptions) -> Expvarz {
+        Expvarz {
+            metrics: options.metrics.then(|| self.exposition(ExpvarzOptions::ASSET_SERIES_MAX).into_text()),
+            config: options.config.then(|| self.configured.load().file.redacted.clone()),
+            ..self.expvarz()
+        }
     }
 }
 

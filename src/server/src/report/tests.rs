@@ -79,7 +79,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         Arc::new(Reports::new(
             shared,
             identity,
-            loaded.digest,
+            super::ConfigFile { digest: loaded.digest, redacted: loaded.redacted },
             options,
             readiness.subscribe(),
             Arc::new(jetstream_server::JetStreamSwitch::new(|_| ())),
@@ -188,7 +188,7 @@ fn a_new_configuration_shows_at_once() {
     let (reports, _readiness) = reports("max_payload: 1KB");
     let before = reports.varz();
     let loaded = loaded("max_payload: 2KB\nserver_tags: [x]");
-    reports.reloaded(loaded.digest, Arc::new(loaded.options));
+    reports.reloaded(super::ConfigFile { digest: loaded.digest, redacted: loaded.redacted }, Arc::new(loaded.options));
     let after = reports.varz();
     assert_eq!((before.limits.payload_bytes_max, after.limits.payload_bytes_max), (1024, 2048));
     assert_ne!(before.configuration.config_digest, after.configuration.config_digest);

@@ -124,7 +124,7 @@ impl Reports {
         VarzConfiguration {
             http_req_stats: self.requests.lock().iter().map(|(path, count)| ((*path).to_owned(), *count)).collect(),
             config_load_time: configured.loaded_at,
-            config_digest: configured.digest.clone(),
+            config_digest: configured.file.digest.clone(),
             tags: server.tags.clone(),
             metadata: server.metadata.clone(),
             feature_flags: feature_flags(&configured.options),

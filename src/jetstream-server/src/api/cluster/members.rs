@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use jetstream_api::advisory::Event;
 use jetstream_api::api_subjects::SystemVerb;
-use jetstream_api::plan::{Plan, PlanRequest};
+use jetstream_api::plan::{Plan, PlanRequest, PlannedUpdate};
 use jetstream_api::recovery::{MetaBootstrapped, MetaUpgradeRequest, MetaUpgraded, StreamRescueRequest, StreamRescued};
 use jetstream_api::request::{
-    MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest, StreamMoveRequest,
+    MetaRescueRequest, RemovePeerRequest, ServerRemoveRequest, StepDownRequest, StreamConfigRequest, StreamMoveRequest,
 };
 use jetstream_api::response::{
     ConsumerSteppedDown, MetaRescued, MetaSteppedDown, ResponseBody, ServerEvacuated, ServerRemoved,
     StreamMoveCancelled, StreamSteppedDown, StreamUpdated,
 };
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::{Done, Request};
 use jetstream_node::successors;
 use raft_group::Refusal;
@@ -105,16 +105,33 @@ pub(in crate::api) fn move_stream(
 pub(in crate::api) fn plan_peer(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Result<(), ApiError> {
     let (account, stream) = (call.admit()?.name().to_owned(), name.to_owned());
     let request = match call.decode()? {
-        PlanRequest { peer, evacuate: true } => Request::EvacuatePeer { account, stream, peer },
-        PlanRequest { peer, evacuate: false } => Request::RemovePeer { account, stream, peer },
+        PlanRequest { update: Some(update), .. } => planned_update(call, cluster, name, update)?,
+        PlanRequest { peer, evacuate: true, .. } => Request::EvacuatePeer { account, stream, peer },
+        PlanRequest { peer, evacuate: false, .. } => Request::RemovePeer { account, stream, peer },
     };
     respond_with_plan(call, cluster, request);
     Ok(())
 }
 
+fn planned_update(
+    call: &mut Call<'_>,
+    cluster: &Cluster,
+    name: &str,
+    update: PlannedUpdate,
+) -> Result<Request, ApiError> {
+    let (account, metadata) = (call.account()?, cluster.metadata());
+    let old = &metadata.find(account.name(), name).ok_or_else(not_found)?.config;
+    let PlannedUpdate { num_replicas, placement, max_bytes, stored_bytes } = update;
+    account.check_scaling(old, num_replicas.max(1), stored_bytes)?;
+    let config = StreamConfig { num_replicas, placement, max_bytes, ..(**old).clone() };
+    let mut request = call.stream_request(account, name, StreamConfigRequest { config, pedantic: false });
+    request.stored_bytes = stored_bytes;
+    Ok(Request::Update(request))
+}
+
 /// `SERVER.PLAN`.
 fn plan_server(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
-    let PlanRequest { peer, evacuate } = call.decode()?;
+    let PlanRequest { peer, evacuate, .. } = call.decode()?;
     let server = ServerRemoveRequest { peer, peer_id: String::new() };
     respond_with_plan(
         call,

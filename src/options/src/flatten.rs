@@ -3,30 +3,58 @@
 use std::collections::BTreeMap;
 
 use conf::{Map, Position, Value, ValueKind};
-use options::KeyHelp;
+
+use crate::keys::{KeyHelp, known_keys};
+
+/// Stands for a secret.
+const HIDDEN: &str = "[hidden]";
 
 /// One setting.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Setting {
+pub struct Setting {
     /// Its value as text; what it really is, also for secrets, since values are compared.
-    pub(super) value: String,
-    pub(super) position: Position,
+    pub value: String,
+    /// Where it is set.
+    pub position: Position,
     /// Whether the value must not be shown.
-    pub(super) is_secret: bool,
+    is_secret: bool,
+}
+
+impl Setting {
+    /// Returns the value without secrets, which include the login and the query of a URL.
+    #[must_use]
+    pub fn redacted(&self) -> String {
+        match self.value.split_once("://") {
+            _ if self.is_secret => HIDDEN.to_owned(),
+            Some((_, rest)) if rest.contains('?') => HIDDEN.to_owned(),
+            Some((scheme, rest)) if let Some((_, host)) = rest.rsplit_once('@') => format!("{scheme}://xxxxx@{host}"),
+            Some(_) | None => self.value.clone(),
+        }
+    }
+}
+
+/// Returns one line for each setting, without secrets.
+pub(crate) fn redacted_text(map: &Map) -> String {
+    flatten(map).iter().map(|(path, setting)| format!("{}: {}\n", path.escape_debug(), setting.redacted())).collect()
 }
 
 /// All settings by path: `cluster.port`, `authorization.users[0].user`.
 ///
 /// Keys that the server knows are told by their first name, however they are written; names of the user's choice, such as
 /// those of accounts, stay as they are.
-pub(super) fn flatten(map: &Map) -> BTreeMap<String, Setting> {
-    let mut flattening = Flattening { known: options::known_keys(), settings: BTreeMap::new() };
+#[must_use]
+pub fn flatten(map: &Map) -> BTreeMap<String, Setting> {
+    let mut flattening = Flattening { known: BTreeMap::new(), settings: BTreeMap::new() };
+    for key in known_keys() {
+        flattening.known.entry(key.block.clone()).or_default().push(key);
+    }
     flattening.map("", "", map, false);
     flattening.settings
 }
 
 struct Flattening {
-    known: Vec<KeyHelp>,
+    /// By block.
+    known: BTreeMap<String, Vec<KeyHelp>>,
     settings: BTreeMap<String, Setting>,
 }
 
@@ -39,6 +67,8 @@ impl Flattening {
             let hides = is_secret_so_far
                 || entry.is_used_as_variable
                 || is_secret(&name)
+                // The nkey of a remote is a seed; all others are public.
+                || (block.starts_with("leafnodes.remotes") && name.eq_ignore_ascii_case("nkey"))
                 || is_secret(&entry.key.to_lowercase());
             self.add(&below(path, &name), &below(block, &inner), &entry.value, hides);
         }
@@ -47,7 +77,7 @@ impl Flattening {
     /// The name of a key in a block, and how the block below it is called.
     fn name(&self, block: &str, key: &str) -> (String, String) {
         let mut is_free = true;
-        for known in self.known.iter().filter(|known| known.block == block) {
+        for known in self.known.get(block).into_iter().flatten() {
             is_free = false;
             if let (Some(first), true) =
                 (known.names.first(), known.names.iter().any(|name| name.eq_ignore_ascii_case(key)))
@@ -74,7 +104,10 @@ impl Flattening {
             }
             ValueKind::Map(map) => return self.map(path, block, map, is_secret_so_far),
         };
-        let setting = Setting { value: text, position: value.position.clone(), is_secret: is_secret_so_far };
+        let is_url = ["url", "urls", "routes"].iter().any(|key| block.trim_end_matches("[]").ends_with(key));
+        let has_bare_login = is_url && text.split("://").next().is_some_and(|start| start.contains('@'));
+        let is_secret = is_secret_so_far || has_bare_login;
+        let setting = Setting { value: text, position: value.position.clone(), is_secret };
         self.settings.insert(path.to_owned(), setting);
     }
 }
@@ -99,6 +132,9 @@ fn is_secret(key: &str) -> bool {
         "prev_encryption_key",
         "xkey",
         "nkey_seed",
+        "default_sentinel",
+        "resolver_preload",
+        "headers",
     ];
     names.contains(&key) || key.contains("password")
 }
@@ -135,6 +171,18 @@ mod tests {
         let shown: Vec<&String> =
             found.iter().filter(|(_, setting)| !setting.is_secret).map(|(path, _)| path).collect();
         assert_eq!((shown, found.len()), (vec![&"operator".to_owned()], 4));
+    }
+
+    #[test]
+    fn seeds_bearer_tokens_and_the_logins_of_urls_are_redacted() {
+        let found = settings(
+            r#"PW: SECRET, default_sentinel: SECRET, resolver: "URL(https://h/jwt?key=SECRET)"
+            cluster { routes: ["nats://u:SECRET,SECRET@SECRET@h:1"], authorization { user: u, password: $PW } }
+            leaf { remotes: [{NKEY: SECRET, urls: ["u:SECRET@h:1"]}] }, websocket { headers { X-Key: SECRET } }
+            authorization { users: [{nkey: UPUBLIC}, {user: "a@b"}] }"#,
+        );
+        let shown: Vec<String> = found.values().map(Setting::redacted).filter(|value| value != HIDDEN).collect();
+        assert_eq!(shown.join(" "), r#""UPUBLIC" "a@b" "u" "nats://xxxxx@h:1""#);
     }
 
     #[test]

@@ -1,0 +1,123 @@
+//! Hashes the messages of a stream on a server, as `store hash` does on disk.
+//!
+//! Headers count byte for byte, and the client library reorders those of delivered messages. So the messages come as a
+//! snapshot, which is hashed while it arrives. A snapshot also leaves work queues as they are.
+
+use std::io::Write;
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use client::{JetStream, MESSAGE_BACKUP, SnapshotOptions};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::progress::Progress;
+use jetstream_api::request::MsgGetRequest;
+use store_backup::{BackupItem, BackupVersion, read_backup};
+use store_inspect::digest::{MessageParts, RangeDigest, RangeHasher};
+
+/// The window is small, since the server gives up if hashing it takes more than 5 s.
+const SNAPSHOT: SnapshotOptions = SnapshotOptions {
+    no_consumers: true,
+    is_checked: false,
+    chunk_len: 128 << 10,
+    window_len: 1 << 20,
+    idle: Duration::from_secs(15),
+};
+
+/// Which messages are hashed, and how.
+#[derive(Clone, Copy)]
+pub(crate) struct MessageHash {
+    /// Later messages are left out.
+    pub(crate) last_seq: u64,
+    /// See [`RangeHasher::new`].
+    pub(crate) range_len: u64,
+    pub(crate) includes: fn(&MessageParts<'_>) -> bool,
+}
+
+impl MessageHash {
+    /// Hashes the leader's messages. Without a snapshot, which the login or the server may refuse, it requests each one.
+    pub(crate) async fn of(
+        self,
+        jetstream: &JetStream,
+        stream: &str,
+        invocation: &Invocation,
+    ) -> Result<Vec<RangeDigest>, CommandError> {
+        let progress = invocation.progress(true);
+        let mut hashed = self.of_snapshot(jetstream, stream, &progress).await;
+        if let Err(error) = &hashed {
+            progress.clear();
+            invocation.remark(&format!("Requesting each message of {stream}, which is slow: {}", error.summary()));
+            hashed = self.of_single_messages(jetstream, stream, &progress).await;
+        }
+        progress.clear();
+        hashed
+    }
+
+    fn add(self, hasher: &mut RangeHasher, message: &MessageParts<'_>) {
+        if message.seq <= self.last_seq && (self.includes)(message) {
+            hasher.add(message);
+        }
+    }
+
+    async fn of_snapshot(
+        self,
+        jetstream: &JetStream,
+        stream: &str,
+        progress: &Progress,
+    ) -> Result<Vec<RangeDigest>, CommandError> {
+        jetstream.require([MESSAGE_BACKUP]).await?;
+        let (reader, mut writer) = std::io::pipe()?;
+        let bar = progress.bar("hash", self.last_seq);
+        let hashing = tokio::task::spawn_blocking(move || {
+            let mut hasher = RangeHasher::new(self.range_len);
+            let read = read_backup(reader, &mut |item| {
+                match item {
+                    BackupItem::Message(it) => {
+                        let (subject, headers, payload) = (&it.subject[..], &it.headers[..], &it.payload[..]);
+                        self.add(
+                            &mut hasher,
+                            &MessageParts { seq: it.seq, timestamp: it.timestamp, subject, headers, payload },
+                        );
+                        bar.set_position(it.seq);
+                    }
+                    BackupItem::File { .. } => return Ok(ControlFlow::Break(())),
+                    BackupItem::State(_) | BackupItem::Consumer { .. } => {}
+                }
+                Ok(ControlFlow::Continue(()))
+            });
+            bar.finish_and_clear();
+            match read.map_err(|error| CommandError::new(CommandErrorKind::Failed, error))? {
+                BackupVersion::Messages => Ok(hasher.finish()),
+                BackupVersion::Files => {
+                    Err(CommandError::message(CommandErrorKind::Failed, "the server's snapshots have the older format"))
+                }
+            }
+        });
+        let sent = jetstream.snapshot(stream, SNAPSHOT, |_| {}, move |chunk| writer.write_all(chunk)).await;
+        let hashed = hashing.await.map_err(std::io::Error::other)?;
+        match sent {
+            // The pipe fails if its reader has, which knows the reason.
+            Ok(_) | Err(client::Error::Output { .. }) => hashed,
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn of_single_messages(
+        self,
+        jetstream: &JetStream,
+        stream: &str,
+        progress: &Progress,
+    ) -> Result<Vec<RangeDigest>, CommandError> {
+        let (mut hasher, bar) = (RangeHasher::new(self.range_len), progress.bar("hash", self.last_seq));
+        let mut request = MsgGetRequest { seq: 1, next_by_subj: ">".to_owned(), ..MsgGetRequest::default() };
+        while request.seq <= self.last_seq
+            && let Some(it) = jetstream.message(stream, &request).await?
+        {
+            let (subject, headers, payload) = (it.subject.as_bytes(), &it.headers[..], &it.data[..]);
+            self.add(&mut hasher, &MessageParts { seq: it.seq, timestamp: it.time, subject, headers, payload });
+            bar.set_position(it.seq);
+            request.seq = it.seq.saturating_add(1);
+        }
+        Ok(hasher.finish())
+    }
+}
