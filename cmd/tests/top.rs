@@ -7,7 +7,8 @@ mod terminal;
 use std::os::unix::process::ExitStatusExt;
 
 use run::{run, run_as, start};
-use support::{Implementation, Launch, Server};
+use serde_json::{Value, json};
+use support::{Cluster, Implementation, Launch, Server};
 use terminal::Terminal;
 
 #[test]
@@ -155,6 +156,80 @@ fn the_dashboard_goes_from_a_stream_to_its_consumers() {
     terminal.wait_for(&["Streams: 2", "sort: msgs"]);
     terminal.press("q");
     assert_eq!(terminal.wait_for_end().code(), Some(0), "{}", terminal.screen());
+}
+
+/// Starts a cluster with the stream `S`, whose consumer `C` takes one of its two messages.
+fn cluster_with_consumer(implementation: Implementation) -> Cluster {
+    let cluster = Cluster::launch(implementation, 3).start().expect("started");
+    let leader = cluster.create_stream(&json!({"name": "S", "subjects": ["s.*"], "num_replicas": 3})).expect("created");
+    let consumer =
+        json!({"stream_name": "S", "config": {"durable_name": "C", "filter_subject": "s.b", "ack_policy": "explicit"}});
+    cluster.api("CONSUMER.DURABLE.CREATE.S.C", &consumer).expect("created");
+    for (subject, text) in [("s.a", "apple"), ("s.b", "berry")] {
+        let published = run_as("app", cluster.server(leader), &["pub", "-J", subject, text]);
+        assert_eq!(published.status, 0, "{published:?}");
+    }
+    cluster.wait_current("S").expect("replicated");
+    cluster
+}
+
+fn dashboard_as(user: &str, cluster: &Cluster, more: &[&str]) -> Terminal {
+    let url = format!("nats://{user}:{user}@{}", cluster.server(0).address());
+    let terminal = Terminal::of_size(&[&["top", "-s", &url, "--view", "streams"], more].concat(), (80, 24));
+    terminal.wait_for(&["Streams: 1"]);
+    terminal
+}
+
+fn pauses_and_resumes(terminal: &mut Terminal, cluster: &Cluster) {
+    let is_paused = || cluster.api("CONSUMER.INFO.S.C", &Value::Null).expect("it exists")["paused"] == true;
+    terminal.press("4");
+    terminal.wait_for(&["Consumers: 1"]);
+    terminal.press("P2h\r");
+    terminal.wait_for(&["Pause consumer APP > S > C for 2h"]);
+    assert!(!is_paused());
+    terminal.press("y");
+    terminal.wait_for(&["Paused consumer"]);
+    assert!(is_paused());
+    terminal.press("Ry");
+    terminal.wait_for(&["Resumed consumer"]);
+    assert!(!is_paused());
+}
+
+#[test]
+fn the_system_user_steers_and_only_the_accounts_user_reads_messages() {
+    let cluster = cluster_with_consumer(Implementation::NatsRs);
+    let mut system = dashboard_as("sys", &cluster, &[]);
+    system.press("i");
+    system.wait_for(&["LATENCY", "stored/s", "replica lag", "write latency"]);
+    system.press("m");
+    system.wait_for(&["needs a user of the account APP"]);
+    pauses_and_resumes(&mut system, &cluster);
+    system.press("3Ly");
+    system.wait_for(&["now leads stream APP > S"]);
+    system.press("a");
+    system.wait_for(&[&format!("APP > S: {} leads", Cluster::name(cluster.stream_leader("S").expect("elected")))]);
+    system.press("5");
+    system.wait_for(&["Servers: 3", "SYNC", "DELAY"]);
+
+    let mut own = dashboard_as("app", &cluster, &["--read-only"]);
+    own.press("mL");
+    own.wait_for(&["only the account APP", "apple", "berry", "started with --read-only"]);
+}
+
+#[test]
+fn a_context_adds_the_messages_advisories_and_changes_of_its_account() {
+    let cluster = cluster_with_consumer(Implementation::NatsServer);
+    let folder = tempfile::tempdir().expect("a folder");
+    let context = folder.path().join("app.json");
+    std::fs::write(&context, json!({"url": format!("nats://{}", cluster.server(0).address())}).to_string())
+        .expect("written");
+    let mut terminal = dashboard_as("sys", &cluster, &["--contexts", context.to_str().expect("text")]);
+    pauses_and_resumes(&mut terminal, &cluster);
+    terminal.press("m");
+    terminal.wait_for(&["berry"]);
+    assert!(!terminal.screen().contains("apple"), "{}", terminal.screen());
+    terminal.press("a");
+    terminal.wait_for(&["APP > S > C: resumed"]);
 }
 
 #[test]

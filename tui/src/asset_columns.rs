@@ -55,6 +55,10 @@ const STREAM_LAG: Kind<StreamRow, StreamKey> = number("LAG", 1, Some(StreamKey::
 const STREAM_LEADER: Kind<StreamRow, StreamKey> = text("LEADER", 1, None, |_, row| {
     row.stream.leader.as_deref().filter(|leader| !leader.is_empty()).unwrap_or("none").to_owned()
 });
+const STREAM_LATENCY: Kind<StreamRow, StreamKey> = number("LATENCY", 2, None, |_, row| latency(row.latency));
+const STREAM_BEHIND: Kind<StreamRow, StreamKey> = number("BEHIND", 1, None, |_, row| {
+    row.stream.writes.lag.filter(|(_, time)| !time.is_zero()).map_or_else(String::new, |(_, time)| span(time))
+});
 const STREAM_LOST: Kind<StreamRow, StreamKey> =
     number("LOST", 1, None, |shown, row| count(row.stream.lost(), shown.is_raw));
 
@@ -112,6 +116,12 @@ const ID_CHARS: usize = 10;
 const SERVER_STATE: Kind<ServerRow, ServerKey> =
     text("STATE", 0, None, |_, row| if row.is_silent { "no response" } else { "" }.to_owned());
 
+const SERVER_LATENCIES: [Kind<ServerRow, ServerKey>; 3] = [
+    number("SYNC", 2, None, |_, row| latency(row.report.latency.and_then(|it| it.sync))),
+    number("COMMIT", 2, None, |_, row| latency(row.report.latency.and_then(|it| it.commit))),
+    number("DELAY", 1, None, |_, row| latency(row.report.latency.and_then(|it| it.delay))),
+];
+
 /// The columns that every list of servers has.
 const SERVERS: [Kind<ServerRow, ServerKey>; 17] = [
     text("SERVER", 0, Some(ServerKey::Name), |shown, row| {
@@ -148,6 +158,9 @@ const SERVERS: [Kind<ServerRow, ServerKey>; 17] = [
 pub(crate) fn server_columns(app: &App, rows: &[&ServerRow]) -> Vec<Column> {
     let mut kinds: Vec<&Kind<ServerRow, ServerKey>> = SERVERS.iter().collect();
     kinds.extend(app.board().servers.rows.iter().any(|row| row.is_silent).then_some(&SERVER_STATE));
+    if app.board().servers.rows.iter().any(|row| row.report.latency.is_some()) {
+        kinds.extend(&SERVER_LATENCIES);
+    }
     fill(app, &kinds, rows, |key| key == app.lists().server_sort)
 }
 
@@ -181,6 +194,8 @@ pub(crate) fn stream_columns(app: &App, rows: &[&StreamRow]) -> Vec<Column> {
     kinds.extend(all.iter().any(|row| row.stream.leader.is_some()).then_some(&STREAM_LEADER));
     kinds.extend(all.iter().any(|row| row.stream.lag.is_some()).then_some(&STREAM_LAG));
     kinds.extend(all.iter().any(|row| row.stream.lost() > 0).then_some(&STREAM_LOST));
+    kinds.extend(all.iter().any(|row| row.stream.writes.latency.is_some()).then_some(&STREAM_LATENCY));
+    kinds.extend(all.iter().any(|row| row.stream.writes.lag.is_some()).then_some(&STREAM_BEHIND));
     fill(app, &kinds, rows, |key| key == app.lists().stream_sort)
 }
 
@@ -208,6 +223,10 @@ fn fill<R, K: Copy>(app: &App, kinds: &[&Kind<R, K>], rows: &[&R], is_sorted: im
         texts: rows.iter().map(|row| (kind.text)(&shown, row)).collect(),
     });
     columns.collect()
+}
+
+fn latency(time: Option<Duration>) -> String {
+    time.map_or_else(String::new, round_trip)
 }
 
 fn rate(rate: Option<f64>, shown: &Shown) -> String {

@@ -1,4 +1,4 @@
-//! Where samples come from: the monitoring port or the system account of one server.
+//! Where samples come from: the monitoring port or the system account of one server, or the JetStream API.
 //!
 //! A [`Source`] answers one [`Query`] with one [`Sample`]. [`collect`] repeats that on a schedule and whenever
 //! the query changes, and hands the results over through a bounded channel: a reader that is busy delays the
@@ -11,6 +11,7 @@ use monitor_api::{Connz, Jsz, JszOptions, ServerInfo, Varz};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout};
 
+use crate::account::AccountSource;
 use crate::error::Error;
 use crate::findings::Findings;
 use crate::http::HttpSource;
@@ -18,7 +19,7 @@ use crate::options::Options;
 use crate::state::assets::{Assets, sampling_interval_min};
 use crate::state::connection::{ConnectionState, Connections};
 use crate::state::server::Server;
-use crate::state::servers::{ServerReport, ServersSample};
+use crate::state::servers::{Latencies, ServerReport, ServersSample};
 use crate::state::sort::SortKey;
 use crate::system::SystemSource;
 
@@ -51,7 +52,15 @@ impl AssetDepth {
             Self::Consumers => true,
         };
         let limit = ACCOUNTS_MAX;
-        Some(JszOptions { accounts: true, streams: true, consumer, config: true, limit, ..JszOptions::default() })
+        Some(JszOptions {
+            accounts: true,
+            streams: true,
+            consumer,
+            config: true,
+            latency: true,
+            limit,
+            ..JszOptions::default()
+        })
     }
 }
 
@@ -143,13 +152,15 @@ impl JetStreamReports {
     }
 }
 
-/// One server, asked in one of two ways.
+/// One server or one account.
 #[derive(Clone, Debug)]
 pub enum Source {
     /// `/varz`, `/connz` and `/jsz` of the monitoring port.
     Http(HttpSource),
     /// `$SYS.REQ.SERVER.<id>.VARZ`, `.CONNZ` and `.JSZ` over a connection of the system account.
     System(SystemSource),
+    /// The JetStream API of one account.
+    Account(AccountSource),
 }
 
 impl Source {
@@ -161,6 +172,7 @@ impl Source {
         let readings = match self {
             Self::Http(source) => source.readings(&query).await?,
             Self::System(source) => source.readings(&query).await?,
+            Self::Account(source) => return source.sample(query.assets, clock).await,
         };
         let assets = readings.jsz.as_ref().map(Assets::try_from).transpose();
         let assets =
@@ -182,14 +194,18 @@ impl Source {
             Self::Http(source) => {
                 let start = clock.mono();
                 let varz: Varz = source.get("/varz").await?;
-                let report = ServerReport { server: Server::from(&varz), links: None, rtt: clock.mono().since(start) };
-                (vec![report], if has_groups { Some(source.groups(&varz.identity.server_name).await?) } else { None })
+                let rtt = clock.mono().since(start);
+                let latency = source.get::<Jsz>("/jsz?latency=1").await.ok().as_ref().and_then(Latencies::of);
+                let report = ServerReport { server: Server::from(&varz), links: None, rtt, latency };
+                let groups = if has_groups { Some(source.groups(&report).await?) } else { None };
+                (vec![report], groups)
             }
             Self::System(source) => {
                 let reports = source.server_reports().await?;
-                let groups = if has_groups { Some(source.groups(reports.len()).await?) } else { None };
+                let groups = if has_groups { Some(source.groups(&reports).await?) } else { None };
                 (reports, groups)
             }
+            Self::Account(_) => (Vec::new(), None),
         };
         Ok(ServersSample { reports, groups, is_local: matches!(self, Self::Http(_)), at: clock.mono() })
     }
@@ -200,7 +216,7 @@ impl Source {
         }
         let sample = self.sample(query, clock).await?;
         let name = match self {
-            Self::Http(_) => self.name(),
+            Self::Http(_) | Self::Account(_) => self.name(),
             Self::System(_) => SystemSource::name_for(&sample.server.identity.name),
         };
         Ok(Update::Server(Box::new(sample), name))
@@ -212,6 +228,7 @@ impl Source {
         match self {
             Self::Http(source) => source.address().to_owned(),
             Self::System(source) => source.name(),
+            Self::Account(source) => format!("only the account {}", source.name),
         }
     }
 }
@@ -244,6 +261,9 @@ pub async fn collect(
             && let Some(assets) = &sample.assets
         {
             due = due.max(Instant::now() + sampling_interval_min(assets.streams.len() + assets.consumers.len()));
+        }
+        if let Ok(Update::Servers(ServersSample { groups: Some(groups), .. })) = &update {
+            due = due.max(Instant::now() + sampling_interval_min(groups.len()));
         }
         if results.send(update).await.is_err() {
             return;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::diagnosis::{Diagnosis, Examiner, Observation, Scope, ServerReports, diagnose};
+use client::diagnosis::{Diagnosis, Examiner, Observation, Scope, ServerReports, diagnose, observe_account};
 use monitor_api::{Healthz, Jsz, Leafz, ServerInfo, Varz};
 use tokio::sync::mpsc;
 
@@ -29,12 +29,14 @@ pub struct Findings {
 pub(crate) enum Diagnoser {
     Http(HttpSource, Option<Box<Observation>>),
     System(Box<Examiner>),
+    Account(Box<client::JetStream>, Option<Box<Observation>>),
 }
 
 impl Diagnoser {
     pub(crate) fn new(source: &Source) -> Self {
         match source {
             Source::Http(source) => Self::Http(source.clone(), None),
+            Source::Account(source) => Self::Account(Box::new(source.jetstream.clone()), None),
             Source::System(source) => Self::System(Box::new(Examiner::new(source.connection().clone()))),
         }
     }
@@ -46,6 +48,14 @@ impl Diagnoser {
                 let examined = examiner.examine(interval).await.map_err(|error| error.to_string());
                 let diagnosis = examined.and_then(|found| found.ok_or_else(|| "no server responded".to_owned()));
                 Findings { diagnosis, is_partial: false }
+            }
+            Self::Account(jetstream, earlier) => {
+                let diagnosis = observe_account(jetstream).await.map(|now| {
+                    let diagnosis = diagnose(&now, earlier.as_deref());
+                    *earlier = Some(Box::new(now));
+                    diagnosis
+                });
+                Findings { diagnosis: diagnosis.map_err(|error| error.to_string()), is_partial: false }
             }
             Self::Http(source, earlier) => match reports(source).await {
                 Ok(reports) => {

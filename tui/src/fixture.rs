@@ -73,7 +73,7 @@ pub(crate) fn servers(second: u64) -> ServersSample {
         server.traffic = traffic(second, number * 1_000);
         let peers = peer.into_iter().map(str::to_owned).collect();
         let links = ServerLinks { peers, gateways: [gateway.to_owned()].into(), pending_bytes: 0 };
-        ServerReport { server, links: Some(links), rtt: Duration::from_millis(number) }
+        ServerReport { server, links: Some(links), rtt: Duration::from_millis(number), latency: None }
     };
     let reports = vec![
         report(1, "east-1", "east", Some("east-2"), "west"),
@@ -119,7 +119,11 @@ fn connection(cid: u64, second: u64, now: Timestamp) -> Connection {
 /// What its JetStream says `second` seconds after its start.
 pub(crate) fn assets(second: u64) -> Assets {
     let now = Timestamp::from_nanos(START_NANOS) + Duration::from_secs(second);
-    let id = |account: &str, name: &str| StreamId { account: account.to_owned(), name: name.to_owned() };
+    let id = |account: &str, name: &str| StreamId {
+        account: account.to_owned(),
+        name: name.to_owned(),
+        account_id: account.to_owned(),
+    };
     let stream = |id: StreamId, step: u64, removed: u64, max_bytes: i64| Stream {
         config: StreamConfig {
             name: id.name.clone(),
@@ -140,6 +144,9 @@ pub(crate) fn assets(second: u64) -> Assets {
             ..StreamState::default()
         },
         lag: None,
+        domain: String::new(),
+        created: None,
+        writes: crate::Writes::default(),
         leader: None,
         id,
     };

@@ -53,6 +53,12 @@ pub(crate) fn span(span: Duration) -> String {
     }
 }
 
+/// The time of day in UTC.
+pub(crate) fn time_of_day(time: clock::Timestamp) -> String {
+    let seconds = time.nanos().div_euclid(1_000_000_000).rem_euclid(86_400);
+    format!("{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
+}
+
 /// Replaces control characters, since names come from clients and could otherwise steer the terminal.
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {
     if text.chars().any(is_unsafe) {

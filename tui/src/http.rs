@@ -98,8 +98,10 @@ impl HttpSource {
     }
 
     /// Asks for the Raft groups of this server, whose name is `name`.
-    pub(crate) async fn groups(&self, name: &str) -> Result<Vec<RaftGroup>, Error> {
-        let jsz: Jsz = self.get(&format!("{}&raft=1", jsz_path(&Survey::group_options()))).await?;
+    pub(crate) async fn groups(&self, report: &crate::ServerReport) -> Result<Vec<RaftGroup>, Error> {
+        let name = &report.server.identity.name;
+        let options = JszOptions { consumer: report.may_have_consumer_groups(), ..Survey::group_options() };
+        let jsz: Jsz = self.get(&format!("{}&raft=1", jsz_path(&options))).await?;
         if jsz.meta_cluster.is_none() {
             return Ok(Vec::new());
         }
@@ -225,7 +227,7 @@ fn connz_path(query: &Query) -> String {
 /// The path that asks for the streams, and perhaps consumers, of all accounts.
 pub(crate) fn jsz_path(options: &JszOptions) -> String {
     let consumers = if options.consumer { "&consumers=1" } else { "" };
-    format!("/jsz?accounts=1&streams=1{consumers}&config=1&limit={}", options.limit)
+    format!("/jsz?accounts=1&streams=1{consumers}&config=1&latency=1&limit={}", options.limit)
 }
 
 #[cfg(test)]
@@ -283,6 +285,6 @@ mod tests {
         };
         assert_eq!(connz_path(&query), "/connz?auth=1&limit=5&sort=cid&state=all&subs=1");
         let path = query.assets.options().map(|options| jsz_path(&options));
-        assert_eq!(path.as_deref(), Some("/jsz?accounts=1&streams=1&consumers=1&config=1&limit=65536"));
+        assert_eq!(path.as_deref(), Some("/jsz?accounts=1&streams=1&consumers=1&config=1&latency=1&limit=65536"));
     }
 }

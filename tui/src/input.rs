@@ -54,6 +54,16 @@ pub enum Action {
     Enter,
     /// Show everything about the selected row.
     Detail,
+    /// Show or hide the advisories.
+    Advisories,
+    /// Show or hide messages of the selected stream or consumer.
+    Messages,
+    /// Ask whether to pause the selected consumer.
+    PauseConsumer,
+    /// Ask whether to resume it.
+    ResumeConsumer,
+    /// Ask whether the leader of the selected row should step down.
+    StepDown,
     /// Leave a panel, drop the filter, or go back to the streams.
     Back,
     /// Move the selection.
@@ -77,40 +87,28 @@ pub enum Motion {
     Last,
 }
 
-/// One line of help.
-pub(crate) struct Binding {
-    pub(crate) keys: &'static str,
-    pub(crate) what: &'static str,
-    /// Short form for the bar at the bottom; empty when not shown there.
-    pub(crate) short: &'static str,
-}
-
-const fn binding(keys: &'static str, short: &'static str, what: &'static str) -> Binding {
-    Binding { keys, what, short }
-}
-
-/// All keys in the order of the help screen.
-pub(crate) const BINDINGS: [Binding; 20] = [
-    binding("q, Ctrl-C", "quit", "quit"),
-    binding("?, h", "help", "this help; any key closes it"),
-    binding("1-6, Tab", "view", "overview, conns, streams, consumers, servers, Raft; next"),
-    binding("o", "sort", "sort by a field: type its name or the beginning of it, then Enter"),
-    binding("S", "", "reverse the order"),
-    binding("/", "filter", "filter: words, !word, field=text, field>number; Esc clears it"),
-    binding("n", "limit", "maximum number of connections to query"),
-    binding("s", "subs", "show the subjects of subscriptions"),
-    binding("space", "rates", "connections: show rates instead of totals"),
-    binding("d", "", "look up host names"),
-    binding("b", "", "exact numbers"),
-    binding("x", "", "open, closed or all connections"),
-    binding("p, f", "pause", "freeze the screen (sampling continues)"),
-    binding("r", "", "refresh now"),
-    binding("Enter", "", "open a stream's consumers or a server; elsewhere like i"),
-    binding("i", "", "details of the selected row; Esc closes them"),
-    binding("Up, Down, k, j", "", "move the selection"),
-    binding("PgUp, PgDn", "", "move it by a page"),
-    binding("Home, End, g, G", "", "move it to the first or last row"),
-    binding("Esc", "", "close a panel, clear the filter, return to the streams"),
+/// All keys with what they do, in the order of the help screen.
+pub(crate) const BINDINGS: [(&str, &str); 20] = [
+    ("q, Ctrl-C", "quit"),
+    ("?, h", "this help; any key closes it"),
+    ("1-6, Tab", "overview, conns, streams, consumers, servers, Raft; next"),
+    ("Up, Down, k, j", "move the selection; also PgUp, PgDn, Home, End, g, G"),
+    ("Enter", "open a stream's consumers or a server; elsewhere like i"),
+    ("i", "details and graphs of the selected row"),
+    ("m", "messages of the selected stream or consumer"),
+    ("a", "recent advisories"),
+    ("Esc", "close a panel, clear the filter, return to the streams"),
+    ("P, R", "pause or resume the selected consumer, after a question"),
+    ("L", "let the leader of the row step down, after a question"),
+    ("o, S", "sort by a field (type its first letters); reverse"),
+    ("/", "filter: words, !word, field=text, field>number"),
+    ("n", "connections: maximum number to query"),
+    ("s, d", "connections: show subjects; look up host names"),
+    ("space", "connections: show rates instead of totals"),
+    ("x", "connections: open, closed or all"),
+    ("b", "exact numbers"),
+    ("p, f", "freeze the screen (sampling continues)"),
+    ("r", "refresh now"),
 ];
 
 /// What `key` asks for when no prompt is open.
@@ -135,6 +133,11 @@ fn letter_action(letter: char) -> Option<Action> {
         '5' => Action::Servers,
         '6' => Action::Raft,
         'i' => Action::Detail,
+        'a' => Action::Advisories,
+        'm' => Action::Messages,
+        'P' => Action::PauseConsumer,
+        'R' => Action::ResumeConsumer,
+        'L' => Action::StepDown,
         'o' => Action::Sort,
         'S' => Action::Reverse,
         'n' => Action::Limit,

@@ -6,7 +6,11 @@
 //! draws that state into a frame. [`terminal`] is the only part that owns a terminal, and [`snapshot`]
 //! writes one sample as text for scripts. What a screen shows can therefore be tested without a terminal
 //! and without a server.
+//!
+//! Previews and confirmed changes leave the [`App`] as requests, which a task performs with the [`Logins`].
 
+mod account;
+mod advisories;
 mod asset_columns;
 pub mod conn;
 mod dns;
@@ -17,8 +21,10 @@ mod fixture;
 mod format;
 mod http;
 mod input;
+mod logins;
 mod options;
 mod readings;
+mod requests;
 mod secret;
 pub mod snapshot;
 mod state;
@@ -28,20 +34,22 @@ pub mod terminal;
 pub mod view;
 mod warnings;
 
+pub use account::AccountSource;
 pub use conn::{AssetDepth, Query, Sample, Source};
 pub use error::Error;
 pub use findings::Findings;
 pub use http::HttpSource;
 pub use input::{Action, Key};
+pub use logins::Logins;
 pub use options::{Options, StartView};
 pub use secret::read_secret;
 pub use state::app::App;
 pub use state::asset_sort::{ConsumerKey, StreamKey, UnknownAssetKey};
-pub use state::assets::{Assets, Consumer, ConsumerId, ConsumerRates, Stream, StreamId, StreamRates, Totals};
+pub use state::assets::{Assets, Consumer, ConsumerId, ConsumerRates, Stream, StreamId, StreamRates, Totals, Writes};
 pub use state::connection::{Connection, ConnectionState, Connections};
 pub use state::groups::GroupKey;
 pub use state::server::{Identity, Load, Server};
-pub use state::servers::{ServerKey, ServerLinks, ServerReport, ServersSample};
+pub use state::servers::{Latencies, ServerKey, ServerLinks, ServerReport, ServersSample};
 pub use state::sort::{SortKey, UnknownSortKey};
 pub use state::traffic::{Rates, Traffic};
 pub use style::{ColorChoice, Theme};

@@ -48,6 +48,8 @@ pub struct Options {
     pub view: StartView,
     /// Whether colours are used.
     pub color: ColorChoice,
+    /// Forbids pauses, resumes and step-downs.
+    pub is_read_only: bool,
 }
 
 impl Default for Options {
@@ -69,6 +71,7 @@ impl Default for Options {
             filter: String::new(),
             view: StartView::Overview,
             color: ColorChoice::Auto,
+            is_read_only: false,
         }
     }
 }

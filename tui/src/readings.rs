@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
-use client::survey::led_streams;
+use client::survey::{LedStream, led_streams};
 use clock::{Timestamp, parse_duration};
 use monitor_api::{ConnectionInfo, Connz, Jsz, ServerStats, Varz};
 
 use crate::conn::JetStreamReports;
-use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals};
+use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals, Writes};
 use crate::state::connection::{Client, Connection, Connections};
 use crate::state::server::{Identity, Load, Server};
-use crate::state::servers::ServerLinks;
+use crate::state::servers::{Latencies, ServerLinks};
 use crate::state::traffic::Traffic;
 
 impl From<&Varz> for Server {
@@ -131,18 +131,58 @@ impl TryFrom<&JetStreamReports> for Assets {
         let mut assets = Self { is_disabled, totals: own.map(totals).unwrap_or_default(), ..Self::default() };
         for stream in led_streams(&reports.servers) {
             let stream = stream?;
-            let (id, info) =
-                (StreamId { account: stream.account_name, name: stream.info.config.name.clone() }, stream.info);
-            assets.consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {
-                id: ConsumerId { stream: id.clone(), name: consumer.info.name.clone() },
-                is_follower: !consumer.is_led,
-                info: consumer.info,
-            }));
-            let lag = info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).max();
-            let leader = stream.is_clustered.then_some(stream.leader);
-            assets.streams.push(Stream { id, config: info.config, state: info.state, lag, leader });
+            let leader = reports.servers.iter().find(|(server, _)| server.name == stream.leader).map(|(_, jsz)| jsz);
+            let leader = if stream.is_clustered { leader } else { own };
+            assets.add(stream, leader);
         }
         Ok(assets)
+    }
+}
+
+impl Assets {
+    /// Adds a stream with its consumers; `leader` is the report of the server that leads it.
+    pub(crate) fn add(&mut self, stream: LedStream, leader: Option<&Jsz>) {
+        let (writes, info) = (writes(&stream, leader), stream.info);
+        let id = StreamId { account: stream.account_name, name: info.config.name.clone(), account_id: stream.account };
+        self.consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {
+            id: ConsumerId { stream: id.clone(), name: consumer.info.name.clone() },
+            is_follower: !consumer.is_led,
+            info: consumer.info,
+        }));
+        self.streams.push(Stream {
+            id,
+            lag: info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).max(),
+            leader: stream.is_clustered.then_some(stream.leader),
+            domain: leader.map_or(stream.place, |jsz| jsz.config.domain.clone()),
+            created: info.created,
+            config: info.config,
+            state: info.state,
+            writes,
+        });
+    }
+}
+
+fn writes(stream: &LedStream, leader: Option<&Jsz>) -> Writes {
+    if let Some(replication) = &stream.replication {
+        return Writes {
+            latency: (replication.commits > 0).then_some(replication.commit_latency),
+            count: replication.commits,
+            lag: Some(replication.lag_max()),
+            lagging: replication.lagging.iter().map(|replica| replica.server.clone()).collect(),
+        };
+    }
+    let config = &stream.info.config;
+    let server = leader.filter(|_| config.num_replicas <= 1 && config.storage == jetstream_api::StorageType::File);
+    let latency = server.and_then(|jsz| jsz.latency.as_ref()?.store_sync.recent.mean());
+    Writes { latency, count: stream.info.state.last_seq, ..Writes::default() }
+}
+
+impl Latencies {
+    pub(crate) fn of(jsz: &Jsz) -> Option<Self> {
+        let all = jsz.latency.as_ref()?;
+        let [log, store, commit, delay] =
+            [&all.log_sync, &all.store_sync, &all.commit, &all.timer_delay].map(|it| it.recent.percentile(99));
+        Some(Self { sync: log.max(store), commit, delay })
     }
 }
 

@@ -7,14 +7,14 @@ use client::diagnosis::RollCall;
 use client::survey::{RaftGroup, Survey};
 use client::{ServerAnswer, ServerSelection, ServerSource, ask_servers};
 use monitor_api::server_subject::ServerRequest;
-use monitor_api::{Connz, ConnzOptions, JszOptions, NoOptions, ServerFilter, ServerStats, Varz};
+use monitor_api::{Connz, ConnzOptions, Jsz, JszOptions, NoOptions, ServerFilter, ServerStats, Varz};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::conn::{JetStreamReports, Query, Readings};
 use crate::error::Error;
 use crate::state::server::Server;
-use crate::state::servers::{ServerLinks, ServerReport};
+use crate::state::servers::{Latencies, ServerLinks, ServerReport};
 
 /// One server, asked over a connection whose user belongs to the system account.
 ///
@@ -51,6 +51,15 @@ impl SystemSource {
         Ok(Self { connection, wanted: Some(wanted.to_owned()), server_name: found.server.name })
     }
 
+    /// Whether the user is outside the system account, or may not query servers.
+    pub async fn is_refused(&self) -> bool {
+        let asked = self.report::<Varz>(&self.target(), ServerRequest::Varz, &NoOptions {}).await;
+        matches!(
+            asked,
+            Err(Error::Request { source: client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. } })
+        )
+    }
+
     pub(crate) const fn connection(&self) -> &client::Connection {
         &self.connection
     }
@@ -70,27 +79,41 @@ impl SystemSource {
     /// Queries all servers. It waits for a pause in the responses, so that a hung server does not delay the others.
     pub(crate) async fn server_reports(&self) -> Result<Vec<ServerReport>, Error> {
         let all = ServerSelection::Matching(ServerFilter::default());
-        let (varz, statsz) = tokio::try_join!(
+        let with_latency = JszOptions { latency: true, ..JszOptions::default() };
+        let (varz, statsz, jsz) = tokio::join!(
             ask_servers::<Varz>(&self.connection, ServerRequest::Varz, &NoOptions {}, &all, None),
             ask_servers::<ServerStats>(&self.connection, ServerRequest::Statsz, &NoOptions {}, &all, None),
-        )?;
+            ask_servers::<Jsz>(&self.connection, ServerRequest::Jsz, &with_latency, &all, None),
+        );
+        let (varz, statsz) = (varz?, statsz?);
         if varz.is_empty() {
             let millis = self.connection.timeout().as_millis();
             return Err(Error::TimedOut { address: ServerRequest::Varz.ping_subject(), millis });
         }
         let mut links: HashMap<String, ServerLinks> =
             statsz.into_iter().filter_map(|answer| Some((answer.server.id, answer.report.ok()?.into()))).collect();
+        // The list is also of use without latencies, for a user who may not request them.
+        let answers = jsz.unwrap_or_default().into_iter();
+        let mut latencies: HashMap<String, Latencies> =
+            answers.filter_map(|answer| Some((answer.server.id, Latencies::of(&answer.report.ok()?)?))).collect();
         let report = |answer: ServerAnswer<Varz>| {
             let server = Server::from(&answer.report.ok()?);
-            Some(ServerReport { server, links: links.remove(&answer.server.id), rtt: answer.rtt })
+            Some(ServerReport {
+                server,
+                links: links.remove(&answer.server.id),
+                rtt: answer.rtt,
+                latency: latencies.remove(&answer.server.id),
+            })
         };
         Ok(varz.into_iter().filter_map(report).collect())
     }
 
     /// Queries the Raft groups of the `servers` that have just responded.
-    pub(crate) async fn groups(&self, servers: usize) -> Result<Vec<RaftGroup>, Error> {
+    pub(crate) async fn groups(&self, servers: &[ServerReport]) -> Result<Vec<RaftGroup>, Error> {
+        let consumer = servers.iter().any(ServerReport::may_have_consumer_groups);
+        let options = JszOptions { consumer, ..Survey::group_options() };
         let (source, all) = (ServerSource::Connection(self.connection.clone()), ServerSelection::All);
-        let survey = Survey::new(source.ask(ServerRequest::Jsz, &Survey::group_options(), &all, Some(servers)).await?);
+        let survey = Survey::new(source.ask(ServerRequest::Jsz, &options, &all, Some(servers.len())).await?);
         Ok(survey.query_groups(&source, None).await?)
     }
 

@@ -9,21 +9,24 @@ use clock::Clock;
 use crossterm::event::{self, Event, KeyEventKind};
 use ratatui::DefaultTerminal;
 use tokio::sync::{mpsc, watch};
-use tokio::task::JoinHandle;
+use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::conn::{Query, Source, Update, collect};
 use crate::dns;
 use crate::error::Error;
+use crate::logins::Logins;
 use crate::options::Options;
+use crate::state::advisories::Advisory;
 use crate::state::app::App;
+use crate::state::steering::{Request, Response};
 use crate::style::Theme;
 use crate::view;
 
 /// How long the reader of keys waits before it looks whether it should end.
 const KEY_WAIT: Duration = Duration::from_millis(50);
 /// Ages on the screen are renewed this often.
-const TICK: Duration = Duration::from_millis(500);
+const TICK: Duration = Duration::from_secs(1);
 /// Keys and results that wait; whoever sends more waits, too.
 const EVENTS_MAX: usize = 64;
 const RESULTS_MAX: usize = 1;
@@ -44,9 +47,15 @@ pub fn is_available() -> bool {
 /// # Errors
 /// When the first sample fails, or the terminal does. Later failures are shown on the screen. A filter that cannot
 /// be read is [`Error::Filter`].
-pub async fn run(source: Source, options: &Options, ending: impl Future<Output = ()>) -> Result<bool, Error> {
+pub async fn run(
+    source: Source,
+    logins: Logins,
+    options: &Options,
+    ending: impl Future<Output = ()>,
+) -> Result<bool, Error> {
     let clock = Clock::real();
     let mut app = App::new(options, source.name()).map_err(|reason| Error::Filter { reason })?;
+    app.set_reach(matches!(source, Source::Account(_)), logins.system.is_some() || !logins.accounts.is_empty());
     let first = source.sample(app.query(), &clock).await?;
     app.handle_sample(first);
     if app.query().is_for_all_servers {
@@ -54,7 +63,7 @@ pub async fn run(source: Source, options: &Options, ending: impl Future<Output =
     }
     let mut screen = Screen::open()?;
     tokio::select! {
-        result = show(&mut screen.terminal, &mut app, source, options, clock) => result?,
+        result = show(&mut screen.terminal, &mut app, source, logins, options, clock) => result?,
         () = ending => {}
     }
     Ok(app.is_interrupted())
@@ -79,18 +88,14 @@ impl Drop for Screen {
 
 /// What runs beside the loop, and is ended with it.
 struct Background {
-    collector: JoinHandle<()>,
-    diagnoser: JoinHandle<()>,
-    resolver: JoinHandle<()>,
+    tasks: JoinSet<()>,
     is_done: Arc<AtomicBool>,
 }
 
 impl Drop for Background {
     fn drop(&mut self) {
         self.is_done.store(true, Ordering::Relaxed);
-        self.collector.abort();
-        self.diagnoser.abort();
-        self.resolver.abort();
+        self.tasks.abort_all();
     }
 }
 
@@ -99,6 +104,9 @@ struct Inbox {
     events: mpsc::Receiver<Event>,
     results: mpsc::Receiver<Result<Update, Error>>,
     hosts: mpsc::Receiver<(String, Option<String>)>,
+    advisories: mpsc::Receiver<Vec<Advisory>>,
+    responses: mpsc::Receiver<Response>,
+    requests: mpsc::Sender<Request>,
     queries: watch::Sender<Query>,
     lookups: mpsc::Sender<String>,
 }
@@ -107,11 +115,12 @@ async fn show(
     terminal: &mut DefaultTerminal,
     app: &mut App,
     source: Source,
+    logins: Logins,
     options: &Options,
     clock: Clock,
 ) -> Result<(), Error> {
     let theme = Theme::new(options.color.is_on());
-    let (mut inbox, _background) = start(app.query(), source, options.interval, clock.clone())?;
+    let (mut inbox, _background) = start(app.query(), source, logins, options.interval, clock.clone())?;
     let mut tick = interval(TICK);
     tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
     while !app.is_finished() {
@@ -128,6 +137,8 @@ async fn show(
                 Err(error) => app.handle_failure(error.to_string()),
             },
             Some((ip, name)) = inbox.hosts.recv() => app.handle_host(ip, name),
+            Some(batch) = inbox.advisories.recv() => app.handle_advisories(batch),
+            Some(response) = inbox.responses.recv() => app.handle_response(response),
             _ = tick.tick() => {}
         }
         inbox.send_requests(app);
@@ -144,9 +155,13 @@ fn handle_event(app: &mut App, event: &Event) {
 }
 
 impl Inbox {
-    /// Passes on what the state asks for: another query, names of hosts.
+    /// Passes on what the state asks for: another query, a change or a preview, names of hosts.
     fn send_requests(&self, app: &mut App) {
         self.queries.send_if_modified(|query| std::mem::replace(query, app.query()) != app.query());
+        if let Some(request) = app.poll_request() {
+            // There is room: the request before has its response.
+            let _ = self.requests.try_send(request);
+        }
         for ip in app.take_lookups(self.lookups.capacity()) {
             // There is room: only this loop sends.
             let _ = self.lookups.try_send(ip);
@@ -154,19 +169,34 @@ impl Inbox {
     }
 }
 
-fn start(query: Query, source: Source, interval: Duration, clock: Clock) -> Result<(Inbox, Background), Error> {
+fn start(
+    query: Query,
+    source: Source,
+    logins: Logins,
+    interval: Duration,
+    clock: Clock,
+) -> Result<(Inbox, Background), Error> {
     let (event_sender, events) = mpsc::channel(EVENTS_MAX);
     let (result_sender, results) = mpsc::channel(RESULTS_MAX);
     let (host_sender, hosts) = mpsc::channel(LOOKUPS_MAX);
     let (lookups, lookup_receiver) = mpsc::channel(LOOKUPS_MAX);
     let (queries, query_receiver) = watch::channel(query);
+    let (advisory_sender, advisories) = mpsc::channel(RESULTS_MAX);
+    let (response_sender, responses) = mpsc::channel(RESULTS_MAX);
+    let (requests, request_receiver) = mpsc::channel(1);
     let is_done = Arc::new(AtomicBool::new(false));
     let reader_done = Arc::clone(&is_done);
     std::thread::Builder::new().name("keys".to_owned()).spawn(move || read_keys(&event_sender, &reader_done))?;
-    let diagnoser = tokio::spawn(crate::findings::watch(source.clone(), result_sender.clone()));
-    let collector = tokio::spawn(collect(source, clock, interval, query_receiver, result_sender));
-    let resolver = tokio::spawn(dns::resolve(lookup_receiver, host_sender));
-    Ok((Inbox { events, results, hosts, queries, lookups }, Background { collector, diagnoser, resolver, is_done }))
+    let mut tasks = JoinSet::new();
+    tasks.spawn(crate::advisories::watch(logins.clone(), advisory_sender));
+    tasks.spawn(crate::requests::serve(logins, request_receiver, response_sender));
+    tasks.spawn(crate::findings::watch(source.clone(), result_sender.clone()));
+    tasks.spawn(collect(source, clock, interval, query_receiver, result_sender));
+    tasks.spawn(dns::resolve(lookup_receiver, host_sender));
+    Ok((
+        Inbox { events, results, hosts, advisories, responses, requests, queries, lookups },
+        Background { tasks, is_done },
+    ))
 }
 
 /// Hands over what the terminal reports, until told to end or the terminal is gone.

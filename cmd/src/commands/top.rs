@@ -16,8 +16,8 @@ use cmd_base::invocation::Invocation;
 use cmd_base::output::{self, OutputFormat};
 use tui::snapshot::{self, Snapshot};
 use tui::{
-    ColorChoice, ConnectionState, ConsumerKey, GroupKey, HttpSource, Options, ServerKey, SortKey, Source, StartView,
-    StreamKey, SystemSource, UnknownAssetKey, UnknownSortKey,
+    AccountSource, ColorChoice, ConnectionState, ConsumerKey, GroupKey, HttpSource, Logins, Options, ServerKey,
+    SortKey, Source, StartView, StreamKey, SystemSource, UnknownAssetKey, UnknownSortKey,
 };
 
 use crate::nats_top;
@@ -25,11 +25,11 @@ use crate::nats_top;
 /// The monitoring port that servers usually have.
 const PORT: u16 = 8222;
 
-const LONG_ABOUT: &str = "Monitor a server in the terminal, like nats-top
+const LONG_ABOUT: &str = "Monitor servers in the terminal, like nats-top
 
-Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given. Only the system account shows the streams and consumers of a whole cluster.
+Reads the monitoring port of the host given with -s, at -m; default: http://127.0.0.1:8222. Uses the system account instead if a server name or --context is given, or if -s or NATS_URL is the URL of a NATS server and no port is given. Only the system account shows a whole cluster. For a user of another account, the dashboard shows its streams and consumers.
 
-In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one; 6 shows the Raft groups. If standard output is not a terminal, the command prints one snapshot.";
+In the dashboard, press ? for a list of keys: 3 shows the streams, Enter opens the consumers of one; 5 shows all servers, Enter switches to one; 6 shows the Raft groups. i shows graphs of the selected row, m its messages, a the advisories. After a confirmation, P pauses a consumer, R resumes it, and L elects another leader. If standard output is not a terminal, the command prints one snapshot.";
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -41,6 +41,12 @@ pub(crate) struct Args {
     place: PlaceArgs,
     #[command(flatten)]
     look: LookArgs,
+    /// Contexts of accounts, for their messages and advisories, which the system account cannot read
+    #[arg(long, value_name = "CONTEXT,...", value_delimiter = ',')]
+    contexts: Vec<String>,
+    /// Forbid the keys that change something: pause, resume and step-down
+    #[arg(long)]
+    read_only: bool,
     /// Print one snapshot as text and exit; with -o json, yaml or jsonl in that format
     #[arg(long)]
     once: bool,
@@ -230,19 +236,33 @@ pub(crate) fn translate_arguments(arguments: Vec<OsString>) -> Vec<OsString> {
 
 /// Shows the dashboard, or prints a snapshot when that is asked for or nobody could see the dashboard.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let options = options(args, invocation)?;
-    let source = source(args, invocation).await?;
+    let mut options = options(args, invocation)?;
+    let mut source = source(args, invocation).await?;
     let is_dashboard = !args.once
         && args.snapshot.is_none()
         && args.delimiter.is_none()
         && invocation.output.is_table()
         && tui::terminal::is_available();
     if is_dashboard {
+        if let Source::System(system) = &source
+            && matches!(args.look.view, View::Overview | View::Streams | View::Consumers)
+            && system.is_refused().await
+        {
+            source = Source::Account(AccountSource::new(invocation.jetstream().await?).await?);
+            if options.view == StartView::Overview {
+                options.view = StartView::Streams;
+            }
+        }
+        let mut accounts = Vec::new();
+        for context in &args.contexts {
+            accounts.push(AccountSource::new(invocation.jetstream_of(Some(context)).await?).await?);
+        }
+        let logins = Logins::new(&source, accounts);
         let interrupted = invocation.interrupted();
         let ending = async move {
             interrupted.await;
         };
-        let is_interrupted = tui::terminal::run(source, &options, ending).await.map_err(top_error)?;
+        let is_interrupted = tui::terminal::run(source, logins, &options, ending).await.map_err(top_error)?;
         return if is_interrupted { Err(interrupt_all()) } else { Ok(()) };
     }
     let mut app = snapshot::take(&source, &options).await.map_err(top_error)?;
@@ -303,6 +323,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
         refreshes_max: args.refreshes.and_then(|times| u32::try_from(times).ok()).filter(|times| *times > 0),
         has_lookup: look.lookup,
         is_raw: look.is_raw,
+        is_read_only: args.read_only,
         has_subscriptions: look.subscriptions,
         filter: look.filter.clone(),
         view: match look.view {

@@ -47,6 +47,12 @@ struct StreamSnapshot {
     full_percent: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     leader: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    write_latency_ns: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replica_lag_bytes: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replica_lag_ns: Option<u64>,
     rates: Option<StreamRatesSnapshot>,
 }
 
@@ -130,6 +136,9 @@ fn stream(row: &StreamRow) -> StreamSnapshot {
         lag: stream.lag,
         full_percent: stream.full_percent(),
         leader: stream.leader.clone(),
+        write_latency_ns: row.latency.map(super::nanos),
+        replica_lag_bytes: stream.writes.lag.map(|(bytes, _)| bytes),
+        replica_lag_ns: stream.writes.lag.map(|(_, time)| super::nanos(time)),
         rates: row.rates.map(|rates| StreamRatesSnapshot {
             stored: rates.stored,
             removed: rates.removed,

@@ -351,6 +351,12 @@ struct ListedServerSnapshot {
     gateways: Option<BTreeSet<String>>,
     leafnodes: u64,
     rtt_ns: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sync_p99_ns: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    commit_p99_ns: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    delay_p99_ns: Option<u64>,
 }
 
 #[derive(Debug, Serialize)]
@@ -467,8 +473,15 @@ fn listed_server_snapshot(row: &ServerRow) -> ListedServerSnapshot {
         peers: report.links.as_ref().map(|links| links.peers.clone()),
         gateways: report.links.as_ref().map(|links| links.gateways.clone()),
         leafnodes: report.server.load.leafnodes,
-        rtt_ns: u64::try_from(report.rtt.as_nanos()).unwrap_or(u64::MAX),
+        rtt_ns: nanos(report.rtt),
+        sync_p99_ns: report.latency.and_then(|it| it.sync).map(nanos),
+        commit_p99_ns: report.latency.and_then(|it| it.commit).map(nanos),
+        delay_p99_ns: report.latency.and_then(|it| it.delay).map(nanos),
     }
+}
+
+fn nanos(time: Duration) -> u64 {
+    u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
 }
 
 fn server_snapshot(server: &Server, rates: Option<Rates>) -> ServerSnapshot {

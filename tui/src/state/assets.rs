@@ -7,6 +7,7 @@ use client::diagnosis::{full_percent, is_at_ack_limit};
 use jetstream_api::{ConsumerInfo, StorageType, StreamConfig, StreamState};
 
 use super::list::Keyed;
+use super::trends::Trends;
 
 /// Returns the shortest time between two samples of this many streams and consumers. Reading them is work for the servers and
 /// for the dashboard.
@@ -55,6 +56,8 @@ pub struct StreamId {
     pub account: String,
     /// Its name.
     pub name: String,
+    /// The ID of its account. In operator mode, two accounts can have one name.
+    pub account_id: String,
 }
 
 /// What stays the same of a consumer from reading to reading.
@@ -79,6 +82,25 @@ pub struct Stream {
     pub lag: Option<u64>,
     /// Its leader, which is empty if it has none; none outside a cluster.
     pub leader: Option<String>,
+    /// Its JetStream domain.
+    pub domain: String,
+    /// When it was created.
+    pub created: Option<clock::Timestamp>,
+    /// How its writes are doing; nats-server does not report that.
+    pub writes: Writes,
+}
+
+/// How long a stream takes to make a write durable, and how far its replicas are behind.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Writes {
+    /// The mean time of a commit; with one replica, that of a sync on its server.
+    pub latency: Option<Duration>,
+    /// Changes with each write. While it does not, `latency` is out of date.
+    pub count: u64,
+    /// The largest lag of a replica, in bytes and in time.
+    pub lag: Option<(u64, Duration)>,
+    /// The servers whose replicas are behind.
+    pub lagging: Vec<String>,
 }
 
 impl Stream {
@@ -189,6 +211,8 @@ pub struct ConsumerRates {
 pub(crate) struct StreamRow {
     pub(crate) stream: Stream,
     pub(crate) rates: Option<StreamRates>,
+    /// [`Writes::latency`], unless nothing was written since the reading before.
+    pub(crate) latency: Option<Duration>,
 }
 
 /// A consumer with its rates, once it has been seen twice.
@@ -196,6 +220,8 @@ pub(crate) struct StreamRow {
 pub(crate) struct ConsumerRow {
     pub(crate) consumer: Consumer,
     pub(crate) rates: Option<ConsumerRates>,
+    /// That of its stream.
+    pub(crate) latency: Option<Duration>,
 }
 
 impl ConsumerRow {
@@ -213,6 +239,10 @@ impl Keyed for StreamRow {
     fn key(&self) -> StreamId {
         self.stream.id.clone()
     }
+
+    fn has_key(&self, key: &StreamId) -> bool {
+        self.stream.id == *key
+    }
 }
 
 impl Keyed for ConsumerRow {
@@ -220,6 +250,10 @@ impl Keyed for ConsumerRow {
 
     fn key(&self) -> ConsumerId {
         self.consumer.id.clone()
+    }
+
+    fn has_key(&self, key: &ConsumerId) -> bool {
+        self.consumer.id == *key
     }
 }
 
@@ -232,6 +266,8 @@ pub(crate) struct AssetBoard {
     pub(crate) api_rate: Option<f64>,
     pub(crate) streams: Vec<StreamRow>,
     pub(crate) consumers: Vec<ConsumerRow>,
+    pub(crate) stream_trends: Trends<StreamId>,
+    pub(crate) consumer_trends: Trends<ConsumerId>,
 }
 
 impl AssetBoard {
@@ -246,18 +282,31 @@ impl AssetBoard {
             before.streams.iter().map(|row| (&row.stream.id, &row.stream)).collect();
         let streams = assets.streams.into_iter().map(|stream| {
             let rates = earlier.get(&stream.id).and_then(|earlier| stream_rates(&stream, earlier, passed));
-            StreamRow { stream, rates }
+            let is_idle = earlier.get(&stream.id).is_some_and(|earlier| earlier.writes.count == stream.writes.count);
+            StreamRow { latency: stream.writes.latency.filter(|_| !is_idle), stream, rates }
         });
-        let streams = streams.collect();
+        let streams: Vec<StreamRow> = streams.collect();
+        let latencies: HashMap<_, _> = streams.iter().filter_map(|row| Some((&row.stream.id, row.latency?))).collect();
         let earlier: HashMap<&ConsumerId, &Consumer> =
             before.consumers.iter().map(|row| (&row.consumer.id, &row.consumer)).collect();
         let consumers = assets.consumers.into_iter().map(|consumer| {
             let rates = earlier.get(&consumer.id).filter(|earlier| earlier.is_follower == consumer.is_follower);
             let rates = rates.and_then(|earlier| consumer_rates(&consumer.info, &earlier.info, passed));
-            ConsumerRow { consumer, rates }
+            ConsumerRow { latency: latencies.get(&consumer.id.stream).copied(), consumer, rates }
         });
-        let consumers = consumers.collect();
-        Self { is_disabled: assets.is_disabled, totals: assets.totals, api_rate, streams, consumers }
+        let consumers: Vec<ConsumerRow> = consumers.collect();
+        let Self { mut stream_trends, mut consumer_trends, .. } = before;
+        stream_trends.add(&streams, Some(passed));
+        consumer_trends.add(&consumers, Some(passed));
+        Self {
+            is_disabled: assets.is_disabled,
+            totals: assets.totals,
+            api_rate,
+            streams,
+            consumers,
+            stream_trends,
+            consumer_trends,
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clock::Moment;
 
+use super::advisories::Advisories;
 use super::assets::AssetBoard;
 use super::connection::Connection;
 use super::history::History;
@@ -12,6 +13,7 @@ use super::list::Keyed;
 use super::server::Server;
 use super::servers::ServerBoard;
 use super::traffic::{Rates, Traffic};
+use super::trends::Trends;
 use crate::conn::Sample;
 use crate::findings::Findings;
 use crate::format::whole;
@@ -67,6 +69,7 @@ pub(crate) struct Board {
     /// Connections of the server, of which `rows` may be a part.
     pub(crate) total: u64,
     pub(crate) rows: Vec<Row>,
+    pub(crate) trends: Trends<u64>,
     pub(crate) rates: Option<Rates>,
     pub(crate) history: RateHistory,
     pub(crate) growth: Growth,
@@ -76,6 +79,7 @@ pub(crate) struct Board {
     pub(crate) servers: ServerBoard,
     /// The newest diagnosis, which is made separately, too.
     pub(crate) findings: Option<Findings>,
+    pub(crate) advisories: Advisories,
     /// When the newest sample arrived.
     pub(crate) taken: Option<Moment>,
     /// When a sample first came from another run of the server than the one before.
@@ -96,12 +100,14 @@ impl Board {
         let is_same_run = self.taken.is_some() && server.identity.is_same_run(&self.server.identity);
         if self.taken.is_some() && !is_same_run {
             self.restarted = Some(at);
+            self.trends = Trends::default();
         }
         let comparable = passed.filter(|_| is_same_run);
         self.rates = comparable.and_then(|span| server.traffic.rates_since(&self.server.traffic, span));
         self.growth = if is_same_run { growth(&self.server, &server) } else { Growth::default() };
         self.remember_rates();
         self.rows = rows(connections.list, comparable, &std::mem::take(&mut self.rows));
+        self.trends.add(&self.rows, comparable);
         let before = self.assets.take().zip(comparable);
         self.assets = assets.map(|assets| AssetBoard::new(assets, before));
         self.total = connections.total;
@@ -115,6 +121,7 @@ impl Board {
             server,
             servers: std::mem::take(&mut self.servers),
             findings: self.findings.take(),
+            advisories: std::mem::take(&mut self.advisories),
             ..Self::default()
         };
     }

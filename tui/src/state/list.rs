@@ -10,6 +10,11 @@ pub(crate) trait Keyed {
     type Key: PartialEq + Clone;
 
     fn key(&self) -> Self::Key;
+
+    /// Rows of long lists implement this without copying their key.
+    fn has_key(&self, key: &Self::Key) -> bool {
+        self.key() == *key
+    }
 }
 
 /// The state of a list of rows whose key is `K` and whose filter is `F`.
@@ -47,7 +52,7 @@ impl<K: PartialEq + Clone, F> List<K, F> {
     /// Position of the selected row among `rows`; the place where it was when it is gone.
     pub(crate) fn position<R: Keyed<Key = K>>(&self, rows: &[&R]) -> Option<usize> {
         let last = rows.len().checked_sub(1)?;
-        let by_key = self.selected.as_ref().and_then(|key| rows.iter().position(|row| row.key() == *key));
+        let by_key = self.selected.as_ref().and_then(|key| rows.iter().position(|row| row.has_key(key)));
         Some(by_key.unwrap_or_else(|| self.index.min(last)))
     }
 

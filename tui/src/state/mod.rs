@@ -1,5 +1,6 @@
 //! What the screens show: pure state, changed by samples and keys, without clock, socket or terminal.
 
+pub(crate) mod advisories;
 pub(crate) mod app;
 pub(crate) mod asset_sort;
 pub(crate) mod assets;
@@ -13,4 +14,6 @@ pub(crate) mod prompt;
 pub(crate) mod server;
 pub(crate) mod servers;
 pub(crate) mod sort;
+pub(crate) mod steering;
 pub(crate) mod traffic;
+pub(crate) mod trends;

@@ -13,6 +13,7 @@ pub(crate) enum PromptKind {
     Sort,
     Limit,
     Filter,
+    Pause,
 }
 
 /// An open prompt.

@@ -13,6 +13,7 @@ use super::list::Keyed;
 use super::server::Server;
 use super::sort::named;
 use super::traffic::Rates;
+use super::trends::Trends;
 
 /// A server that no longer responds stays in the list for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(300);
@@ -39,6 +40,26 @@ pub struct ServerReport {
     pub links: Option<ServerLinks>,
     /// How long its response took.
     pub rtt: Duration,
+    /// The latencies of its JetStream; nats-server reports none.
+    pub latency: Option<Latencies>,
+}
+
+impl ServerReport {
+    /// Only nats-rs reports latencies, and its consumers share the groups of their streams. Listing them would be costly.
+    pub(crate) const fn may_have_consumer_groups(&self) -> bool {
+        self.server.identity.has_jetstream && self.latency.is_none()
+    }
+}
+
+/// The 99th percentiles of the last seconds; `None` if nothing was measured in that time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Latencies {
+    /// Syncs of the Raft log or of the stores, whichever are slower.
+    pub sync: Option<Duration>,
+    /// Commits in the groups that the server leads.
+    pub commit: Option<Duration>,
+    /// How late its timers are, which reveals a paused or starved server.
+    pub delay: Option<Duration>,
 }
 
 /// The connections of a server to other servers.
@@ -86,6 +107,8 @@ pub(crate) struct ServerBoard {
     pub(crate) rows: Vec<ServerRow>,
     /// The Raft groups, if the newest sample has them.
     pub(crate) groups: Option<Vec<RaftGroup>>,
+    pub(crate) trends: Trends<String>,
+    pub(crate) group_trends: Trends<[String; 3]>,
     pub(crate) is_local: bool,
     /// When the newest sample arrived.
     pub(crate) taken: Option<Moment>,
@@ -115,6 +138,9 @@ impl ServerBoard {
         self.rows.extend(missed.map(|row| ServerRow { rates: None, is_silent: true, ..row }));
         self.rows.sort_by(|a, b| ServerKey::Cluster.compare(a, b));
         self.groups = sample.groups;
+        let passed = self.taken.map(|taken| sample.at.since(taken));
+        self.trends.add(&self.rows, passed);
+        self.group_trends.add(self.groups.as_deref().unwrap_or_default(), passed);
         self.is_local = sample.is_local;
         self.taken = Some(sample.at);
     }

@@ -21,7 +21,7 @@ pub(super) fn stream_lines(app: &App, row: &StreamRow, theme: Theme) -> Vec<Line
     ];
     let mut limit_line = labelled(theme, &limits);
     limit_line.spans.insert(0, "limits: ".into());
-    vec![
+    let mut lines = vec![
         labelled(theme, &[("account ", text(&stream.id.account)), ("subjects ", text(&config.subjects.join(", ")))]),
         labelled(
             theme,
@@ -50,7 +50,15 @@ pub(super) fn stream_lines(app: &App, row: &StreamRow, theme: Theme) -> Vec<Line
             ],
         ),
         labelled(theme, &[("description ", text(&config.description))]),
-    ]
+    ];
+    if let (Some(leader), Some((size, time))) = (&stream.leader, stream.writes.lag) {
+        let behind = match stream.writes.lagging.as_slice() {
+            [] => "none".to_owned(),
+            servers => format!("{}, by up to {}B and {}", text(&servers.join(", ")), bytes(size, is_raw), span(time)),
+        };
+        lines.insert(2, labelled(theme, &[("leader ", text(leader)), ("replicas behind ", behind)]));
+    }
+    lines
 }
 
 pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<Line<'static>> {

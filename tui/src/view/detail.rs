@@ -12,9 +12,11 @@ use super::{groups, servers};
 use crate::format::{bytes, clean, count};
 use crate::state::app::{App, Screen};
 use crate::state::board::Row;
+use crate::state::trends::Series;
 use crate::style::Theme;
 
 const PANEL_ROWS: u16 = 9;
+const GRAPH_ROWS_MAX: u16 = 3;
 /// The panel is left out when it would not leave this many rows to the screen.
 const REST_ROWS_MIN: u16 = 4;
 
@@ -23,37 +25,60 @@ pub(super) fn draw_if_open(frame: &mut Frame<'_>, area: Rect, app: &App, theme: 
     if !app.is_detail_open() || area.height < PANEL_ROWS + REST_ROWS_MIN {
         return area;
     }
-    let Some((title, lines)) = content(app, theme) else { return area };
-    let [rest, panel] = Layout::vertical([Constraint::Min(1), Constraint::Length(PANEL_ROWS)]).areas(area);
+    let Some((title, lines, graphs)) = content(app, theme) else { return area };
+    let (spare, count) = (area.height - PANEL_ROWS - REST_ROWS_MIN, graphs.len() as u16);
+    // Higher graphs take at most half of the spare rows.
+    let graph_rows = if spare < count { 0 } else { count * (spare / 2 / count.max(1)).clamp(1, GRAPH_ROWS_MAX) };
+    let [rest, panel] = Layout::vertical([Constraint::Min(1), Constraint::Length(PANEL_ROWS + graph_rows)]).areas(area);
     let block = Block::bordered().title(format!(" {title} ")).title_style(theme.title());
-    frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: false }).block(block), panel);
+    let [facts, charts] =
+        Layout::vertical([Constraint::Min(0), Constraint::Length(graph_rows)]).areas(block.inner(panel));
+    frame.render_widget(block, panel);
+    frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: false }), facts);
+    super::graphs::draw(frame, charts, &graphs, theme);
     rest
 }
 
-/// Title and lines about the selected row of the list on the screen.
-fn content(app: &App, theme: Theme) -> Option<(String, Vec<Line<'static>>)> {
+/// Title, lines and graphs of the selected row of the list on the screen.
+fn content(app: &App, theme: Theme) -> Option<(String, Vec<Line<'static>>, Vec<Series>)> {
+    let board = app.board();
     match app.screen() {
         Screen::Overview | Screen::Connections => {
             let rows = app.visible_rows();
             let row = app.selected_index(&rows).and_then(|index| rows.get(index))?;
-            Some((format!("connection {}", row.connection.cid), lines(app, row, theme)))
+            Some((format!("connection {}", row.connection.cid), lines(app, row, theme), board.trends.of(*row)))
         }
         Screen::Servers => {
             let row = app.selected_server()?;
-            Some((format!("server {}", clean(row.name())), servers::detail_lines(app, row, theme)))
+            Some((
+                format!("server {}", clean(row.name())),
+                servers::detail_lines(app, row, theme),
+                board.servers.trends.of(row),
+            ))
         }
         Screen::Raft => {
-            let rows = app.visible_groups();
-            let group = app.lists().groups.position(&rows).and_then(|index| rows.get(index))?;
-            Some((format!("group {}", clean(&group.group)), groups::detail_lines(app, group, theme)))
+            let group = app.selected_group()?;
+            Some((
+                format!("group {}", clean(&group.group)),
+                groups::detail_lines(app, group, theme),
+                board.servers.group_trends.of(group),
+            ))
         }
         Screen::Streams => {
             let row = app.selected_stream()?;
-            Some((format!("stream {}", clean(&row.stream.id.name)), stream_lines(app, row, theme)))
+            Some((
+                format!("stream {}", clean(&row.stream.id.name)),
+                stream_lines(app, row, theme),
+                board.assets.as_ref()?.stream_trends.of(row),
+            ))
         }
         Screen::Consumers => {
             let row = app.selected_consumer()?;
-            Some((format!("consumer {}", clean(&row.consumer.id.name)), consumer_lines(app, row, theme)))
+            Some((
+                format!("consumer {}", clean(&row.consumer.id.name)),
+                consumer_lines(app, row, theme),
+                board.assets.as_ref()?.consumer_trends.of(row),
+            ))
         }
     }
 }

@@ -11,7 +11,7 @@ use super::assets::{draw_above_table, list_line};
 use super::header::labelled;
 use super::table::draw_page;
 use crate::asset_columns::group_columns;
-use crate::format::{clean, count};
+use crate::format::{bytes, clean, count, span};
 use crate::state::app::App;
 use crate::style::Theme;
 
@@ -32,12 +32,15 @@ pub(super) fn detail_lines(app: &App, group: &RaftGroup, theme: Theme) -> Vec<Li
     let number = |value: Option<u64>| value.map_or_else(|| "-".to_owned(), |value| count(value, app.settings().is_raw));
     let members = group.members.iter().map(|member| {
         let state = format!("{} {} {}", member.server, member.state, member.condition);
+        let behind = member.lag_bytes.zip(member.lag_ns).filter(|(size, _)| *size > 0).map(|(size, nanos)| {
+            format!(" ({}B, {})", bytes(size, app.settings().is_raw), span(std::time::Duration::from_nanos(nanos)))
+        });
         let parts = [
             ("", clean(state.trim_end()).into_owned()),
             ("term ", number(member.term)),
             ("last entry ", number(member.last_index)),
             ("applied ", number(member.applied)),
-            ("lag ", number(Some(member.lag))),
+            ("lag ", number(Some(member.lag)) + &behind.unwrap_or_default()),
         ];
         labelled(theme, &parts)
     });

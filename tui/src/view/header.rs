@@ -34,6 +34,9 @@ pub(super) fn draw_title(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Th
     if app.screen() == Screen::Raft || area.width >= FULL_TITLE_COLUMNS {
         spans.push(tab(Screen::Raft, " 6 Raft "));
     }
+    if app.link().is_one_account {
+        spans = spans.drain(2..4).collect();
+    }
     spans.push(Span::raw(" "));
     if app.is_paused() {
         spans.push(Span::styled("PAUSED ", theme.title()));

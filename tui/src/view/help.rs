@@ -19,9 +19,9 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, theme: Theme) {
         Span::styled("Keys", theme.title()),
         Span::styled("  Press any key to return.", theme.label()),
     ])];
-    for binding in &BINDINGS {
-        let keys = format!("  {:KEYS_COLUMNS$}", binding.keys);
-        lines.push(Line::from(vec![Span::styled(keys, theme.key()), Span::raw(binding.what)]));
+    for (keys, what) in BINDINGS {
+        let keys = format!("  {keys:KEYS_COLUMNS$}");
+        lines.push(Line::from(vec![Span::styled(keys, theme.key()), Span::raw(what)]));
     }
     lines.push(Line::styled("Sort keys", theme.title()));
     lines.push(Line::from(format!("  connections: {}", SortKey::ALL.map(SortKey::name).join(" "))));

@@ -3,16 +3,20 @@
 //! Pure functions of the state and the size of the frame. When there is little room, panels are dropped in the
 //! order of their weight, then columns; nothing here can fail on a small frame.
 
+mod advisories;
 mod asset_detail;
 mod assets;
 mod columns;
 mod connections;
 mod detail;
+mod dialog;
 mod footer;
+mod graphs;
 mod groups;
 mod header;
 mod help;
 mod overview;
+mod preview;
 mod servers;
 mod table;
 
@@ -45,8 +49,11 @@ pub fn draw(frame: &mut Frame<'_>, app: &App, theme: Theme) {
     let [top, body, bottom] =
         Layout::vertical([Constraint::Length(1), Constraint::Min(1), Constraint::Length(1)]).areas(area);
     header::draw_title(frame, top, app, theme);
+    let body = dialog::draw_if_open(frame, body, app, theme);
+    let body = preview::draw_if_open(frame, body, app, theme);
     let body = detail::draw_if_open(frame, body, app, theme);
     match app.screen() {
+        _ if let Overlay::Advisories { first } = app.overlay() => advisories::draw(frame, body, app, theme, first),
         Screen::Overview => overview::draw(frame, body, app, theme),
         Screen::Connections => connections::draw(frame, body, app, theme),
         Screen::Streams => assets::draw_streams(frame, body, app, theme),

@@ -1,4 +1,4 @@
-//! The server as a whole: facts, traffic over time, problems, and the first connections.
+//! The server as a whole: facts, traffic over time, problems, advisories, and the first connections.
 
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
@@ -18,35 +18,40 @@ const FACT_ROWS: u16 = 6;
 /// Four lines of sparklines and a border.
 const TRAFFIC_ROWS: u16 = 6;
 const PROBLEM_ROWS_MAX: u16 = 5;
+const ADVISORY_ROWS_MAX: usize = 5;
 const TABLE_ROWS_MIN: u16 = 4;
 /// Columns for the name and values in front of a sparkline.
 const TRAFFIC_LABEL_COLUMNS: u16 = 40;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let found = u16::try_from(app.warnings().len()).unwrap_or(u16::MAX).clamp(1, PROBLEM_ROWS_MAX) + 2;
-    let [facts, problems, traffic, list] = heights(area.height, found);
-    let [facts, problems, traffic, list] = Layout::vertical([
+    let [facts, problems, traffic] = heights(area.height, found);
+    let rest = area.height - facts - problems - traffic;
+    let advisories = app.board().advisories.iter().len().min(ADVISORY_ROWS_MAX) as u16;
+    let advisories = if advisories > 0 && rest > 2 { rest.min(advisories + 2) } else { 0 };
+    let list = if rest - advisories > TABLE_ROWS_MIN { rest - advisories } else { 0 };
+    let [facts, problems, advisories, traffic, list] = Layout::vertical([
         Constraint::Length(facts),
         Constraint::Length(problems),
+        Constraint::Length(advisories),
         Constraint::Length(traffic),
         Constraint::Length(list),
     ])
     .areas(area);
     draw_facts(frame, facts, app, theme);
     draw_problems(frame, problems, app, theme);
+    super::advisories::draw(frame, advisories, app, theme, 0);
     draw_traffic(frame, traffic, app, theme);
     draw_connections(frame, list, app, theme);
 }
 
-/// Rows of facts, problems, traffic and connections: problems come first when room is short, then facts.
-fn heights(rows: u16, problems_wanted: u16) -> [u16; 4] {
+/// Rows of facts, problems and traffic: problems come first when room is short, then facts.
+fn heights(rows: u16, problems_wanted: u16) -> [u16; 3] {
     let problems = problems_wanted.min(rows);
     let facts = if rows - problems >= FACT_ROWS { FACT_ROWS } else { 0 };
     let rest = rows - problems - facts;
     let traffic = if rest >= TRAFFIC_ROWS { TRAFFIC_ROWS } else { 0 };
-    let rest = rest - traffic;
-    let list = if rest > TABLE_ROWS_MIN { rest } else { 0 };
-    [facts, problems, traffic, list]
+    [facts, problems, traffic]
 }
 
 fn draw_facts(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {

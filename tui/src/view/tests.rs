@@ -8,7 +8,9 @@ use super::*;
 use crate::conn::Update;
 use crate::fixture::{app, moment, press, sample, servers};
 use crate::options::{Options, StartView};
+use crate::state::advisories::Advisory;
 use crate::state::app::App;
+use crate::state::steering::{PreviewMessage, Request, Response};
 
 fn drawn(app: &App, columns: u16, rows: u16, has_color: bool) -> Buffer {
     let mut terminal = Terminal::new(TestBackend::new(columns, rows)).expect("a test backend cannot fail");
@@ -252,10 +254,29 @@ fn ten_thousand_connections_are_drawn_a_page_at_a_time() {
     assert!(text(&app, 120, 40).contains("9999"));
 }
 
+#[test]
+fn messages_and_advisories_cannot_steer_the_terminal() {
+    let mut app = app(&Options::default());
+    let (time, hostile) = (app.board().server.identity.now.unwrap(), "a\u{1b}[2J\u{202e}\r\nb".to_owned());
+    let json = serde_json::json!({"stream": hostile}).to_string();
+    app.handle_advisories(vec![Advisory::decode(
+        "A",
+        "$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.S",
+        json.as_bytes(),
+        time,
+    )]);
+    insta::assert_snapshot!("overview_with_advisory", text(&app, 80, 24));
+    press(&mut app, "3mL");
+    let Some(Request::Preview(target)) = app.poll_request() else { panic!("no preview is requested") };
+    let message = PreviewMessage { seq: 7, time, subject: hostile.clone(), bytes: 11, text: hostile };
+    app.handle_response(Response::Preview(target, Ok(vec![message])));
+    insta::assert_snapshot!("preview_and_question", text(&app, 80, 24));
+}
+
 proptest! {
     #[test]
     fn no_size_and_no_key_breaks_a_frame(
-        columns in 0u16..250, rows in 0u16..80, keys in "[qo?hsn/dbxSpf12345i \\n\u{1b}\u{8}jkgGa>=1-9]{0,24}",
+        columns in 0u16..250, rows in 0u16..80, keys in "[qo?hsn/dbxSpf12345iamPRLy \\n\u{1b}\u{8}jkgGa>=1-9]{0,24}",
     ) {
         let mut app = app(&Options::default());
 app.handle_servers(servers(63));

@@ -158,6 +158,12 @@ impl App {
         self.lists.servers.position(&rows).and_then(|index| rows.get(index).copied())
     }
 
+    /// The selected Raft group.
+    pub(crate) fn selected_group(&self) -> Option<&RaftGroup> {
+        let rows = self.visible_groups();
+        self.lists.groups.position(&rows).and_then(|index| rows.get(index).copied())
+    }
+
     /// The selected consumer.
     pub(crate) fn selected_consumer(&self) -> Option<&ConsumerRow> {
         let rows = self.visible_consumers();
@@ -223,7 +229,12 @@ impl App {
 
     pub(super) fn move_selection(&mut self, motion: Motion) {
         let page = usize::from(self.rows_visible.saturating_sub(FRAME_ROWS).max(1));
-        self.select(|at, length| moved(motion, at, length, page));
+        if let Overlay::Advisories { first } = self.overlay {
+            let length = self.board().advisories.iter().len();
+            self.overlay = Overlay::Advisories { first: moved(motion, first, length, page) };
+        } else {
+            self.select(|at, length| moved(motion, at, length, page));
+        }
     }
 
     /// Selects the row that `target` names, given the selected position and the number of rows.

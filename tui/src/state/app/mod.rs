@@ -1,6 +1,7 @@
 //! The whole state of the dashboard: what was received, how it is shown, what is being typed.
 
 mod lists;
+mod targets;
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -11,12 +12,14 @@ use crate::conn::{AssetDepth, Query, Sample, Update};
 use crate::findings::Findings;
 use crate::input::{self, Action, Key};
 use crate::options::{LIMIT_MAX, Options};
+use crate::state::advisories::Advisory;
 use crate::state::assets::sampling_interval_min;
 use crate::state::board::{Board, Row};
 use crate::state::connection::ConnectionState;
 use crate::state::prompt::{Prompt, PromptEvent, PromptKind};
 use crate::state::servers::ServersSample;
 use crate::state::sort::SortKey;
+use crate::state::steering::{Change, PAUSE_DEFAULT, Steering};
 use crate::system::SystemSource;
 use crate::warnings::{self, Warning};
 
@@ -71,6 +74,11 @@ pub(crate) enum Overlay {
     None,
     Help,
     Detail,
+    Messages,
+    /// `first` is the index of the one at the top.
+    Advisories {
+        first: usize,
+    },
 }
 
 /// How things are shown; keys toggle these.
@@ -93,6 +101,10 @@ pub(crate) struct Link {
     pub(crate) failure: Option<String>,
     /// Samples so far.
     pub(crate) refreshes: u32,
+    /// Whether the source knows only the streams and consumers of one account.
+    pub(crate) is_one_account: bool,
+    /// Whether there is a login, which receives advisories.
+    pub(crate) has_login: bool,
 }
 
 /// A host that was or is being looked up.
@@ -115,6 +127,7 @@ pub struct App {
     overlay: Overlay,
     prompt: Option<Prompt>,
     lists: Lists,
+    steering: Steering,
     hosts: HashMap<String, Host>,
     refreshes_max: Option<u32>,
     rows_visible: u16,
@@ -151,6 +164,7 @@ impl App {
             overlay: Overlay::None,
             prompt: None,
             lists: Lists::new(options)?,
+            steering: Steering::new(options.is_read_only),
             hosts: HashMap::new(),
             refreshes_max: options.refreshes_max,
             rows_visible: 0,
@@ -174,6 +188,15 @@ impl App {
         }
     }
 
+    /// Notes what the source and the logins can show; see [`Link`].
+    pub(crate) const fn set_reach(&mut self, is_one_account: bool, has_login: bool) {
+        (self.link.is_one_account, self.link.has_login) = (is_one_account, has_login);
+    }
+
+    pub(crate) fn handle_advisories(&mut self, batch: Vec<Advisory>) {
+        batch.into_iter().for_each(|advisory| self.live.advisories.add(advisory));
+    }
+
     /// Takes in a new diagnosis.
     pub fn handle_findings(&mut self, findings: Findings) {
         self.live.findings = Some(findings);
@@ -193,6 +216,11 @@ impl App {
             self.count_refresh(sample.at);
         }
         self.live.apply(sample);
+        // Each frame sorts the rows that it lists, which takes only one pass if they are in order.
+        if let Some(assets) = &mut self.live.assets {
+            assets.streams.sort_unstable_by(|a, b| self.lists.stream_sort.compare(a, b));
+            assets.consumers.sort_unstable_by(|a, b| self.lists.consumer_sort.compare(a, b));
+        }
         self.want_hosts();
     }
 
@@ -230,16 +258,20 @@ impl App {
 
     /// Does what a key asks for.
     pub fn handle_key(&mut self, key: Key) {
+        if self.steering.handle_key(key) {
+            return;
+        }
         if let Some(mut prompt) = self.prompt.take() {
             let event = prompt.handle_key(key);
             self.continue_prompt(prompt, event);
-            return;
+            return self.update_preview();
         }
         let action = input::action_for(key);
         if self.overlay == Overlay::Help && !matches!(action, Some(Action::Quit | Action::Interrupt)) {
             self.overlay = Overlay::None;
         } else if let Some(action) = action {
             self.perform(action);
+            self.update_preview();
         }
     }
 
@@ -297,7 +329,8 @@ impl App {
     /// The time between two samples.
     fn interval(&self) -> Duration {
         let assets = self.live.assets.as_ref().map_or(0, |assets| assets.streams.len() + assets.consumers.len());
-        self.settings.interval.max(sampling_interval_min(assets))
+        let groups = self.live.servers.groups.as_ref().map_or(0, Vec::len);
+        self.settings.interval.max(sampling_interval_min(assets.max(groups)))
     }
 
     /// Age of the newest sample.
@@ -353,6 +386,9 @@ impl App {
             Action::Quit => self.is_finished = true,
             Action::Interrupt => (self.is_finished, self.is_interrupted) = (true, true),
             Action::Help => self.overlay = Overlay::Help,
+            Action::NextScreen if self.link.is_one_account && self.screen == Screen::Consumers => {
+                self.leave_for(Screen::Streams)
+            }
             Action::NextScreen => self.leave_for(self.screen.next()),
             Action::Overview => self.leave_for(Screen::Overview),
             Action::Connections => self.leave_for(Screen::Connections),
@@ -370,7 +406,16 @@ impl App {
             Action::Rates => self.settings.has_rates = !self.settings.has_rates,
             Action::Pause => self.toggle_pause(),
             Action::State => self.set_state(self.query.state.next()),
-            Action::Refresh => self.query.serial = self.query.serial.wrapping_add(1),
+            Action::Refresh => {
+                self.query.serial = self.query.serial.wrapping_add(1);
+                self.steering.show(None);
+            }
+            Action::Advisories if matches!(self.overlay, Overlay::Advisories { .. }) => self.overlay = Overlay::None,
+            Action::Advisories => self.overlay = Overlay::Advisories { first: 0 },
+            Action::Messages => self.toggle_preview(),
+            Action::PauseConsumer => self.propose(Change::Pause(PAUSE_DEFAULT)),
+            Action::ResumeConsumer => self.propose(Change::Resume),
+            Action::StepDown => self.propose(Change::StepDown),
             Action::Enter => self.enter(),
             Action::Detail => self.open_detail(),
             Action::Back => self.back(),
@@ -404,6 +449,12 @@ impl App {
 
     /// Shows a screen, of everything; a sample for it is asked for at once where the last one lacks it.
     fn leave_for(&mut self, screen: Screen) {
+        if self.link.is_one_account && screen.depth() == AssetDepth::None {
+            return self.steering.refuse("this view needs a user of the system account, or the monitoring port (-m)");
+        }
+        if self.overlay != Overlay::Detail {
+            self.overlay = Overlay::None;
+        }
         self.lists.scope = None;
         self.show(screen);
     }
@@ -445,11 +496,8 @@ impl App {
 
     fn open_detail(&mut self) {
         self.select_current();
-        self.overlay = match self.overlay {
-            Overlay::Detail => Overlay::None,
-            Overlay::None | Overlay::Help if self.has_selection() => Overlay::Detail,
-            other @ (Overlay::None | Overlay::Help) => other,
-        };
+        self.overlay =
+            if self.overlay != Overlay::Detail && self.has_selection() { Overlay::Detail } else { Overlay::None };
     }
 
     /// One step back: a panel, then the filter, then the stream whose consumers are shown.
@@ -484,6 +532,8 @@ impl App {
     fn accept(&mut self, prompt: &Prompt) -> Result<(), String> {
         match prompt.kind {
             PromptKind::Filter => self.set_filter(&prompt.text),
+            // Its dialog reads this prompt.
+            PromptKind::Pause => Ok(()),
             PromptKind::Sort if prompt.text.trim().is_empty() => Ok(()),
             PromptKind::Sort => self.sort_by(&prompt.text),
             PromptKind::Limit if prompt.text.trim().is_empty() => Ok(()),

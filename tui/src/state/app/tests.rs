@@ -1,6 +1,7 @@
 use super::*;
 use crate::fixture::{app, moment, press, sample};
 use crate::state::sort::ServerKey;
+use crate::state::steering::{Request, Response};
 
 fn cids(app: &App) -> Vec<u64> {
     app.visible_rows().iter().map(|row| row.connection.cid).collect()
@@ -167,4 +168,45 @@ fn findings_stay_on_all_screens_until_the_next_diagnosis() {
     press(&mut app, "1");
     app.handle_findings(crate::Findings { diagnosis: Err("no server responded".to_owned()), is_partial: true });
     assert!(!warns(&app, "is stalled") && warns(&app, "not checked") && warns(&app, "one server"));
+}
+
+#[test]
+fn a_change_needs_a_yes_and_is_forbidden_when_read_only() {
+    let request = |is_read_only, keys| {
+        let mut app = app(&Options { is_read_only, ..Options::default() });
+        press(&mut app, keys);
+        app.poll_request()
+    };
+    for keys in ["4P\ny", "4Ry", "4Ly", "3Ly"] {
+        assert!(request(false, keys).is_some() && request(true, keys).is_none(), "{keys}");
+    }
+    for keys in ["4R", "4R\n", "4Rny", "4P\n\n", "4P0s\ny", "4Psoon\ny", "4P\u{1b}y", "3Ry", "2Ly", "3aLy"] {
+        assert_eq!(request(false, keys), None, "{keys:?}");
+    }
+}
+
+#[test]
+fn a_change_concerns_the_row_that_the_question_names_and_is_requested_once() {
+    let mut app = app(&Options::default());
+    press(&mut app, "4P10m\n");
+    let (asked, mut next) = (app.selected_consumer().unwrap().consumer.id.clone(), sample(64));
+    next.assets.as_mut().unwrap().consumers.retain(|consumer| consumer.id != asked);
+    app.handle_sample(next);
+    press(&mut app, "yRy");
+    let Some(Request::Change(target, change)) = app.poll_request() else { panic!("no change is requested") };
+    assert_eq!((target.consumer, change), (Some(asked.name), Change::Pause(Duration::from_secs(600))));
+    app.handle_response(Response::Changed(Ok(String::new())));
+    assert_eq!(app.poll_request(), None);
+}
+
+#[test]
+fn a_late_preview_is_not_shown_for_another_stream() {
+    let mut app = app(&Options::default());
+    press(&mut app, "3m");
+    let Some(Request::Preview(first)) = app.poll_request() else { panic!("no preview is requested") };
+    press(&mut app, "jj");
+    assert_eq!(app.poll_request(), None);
+    app.handle_response(Response::Preview(first, Ok(Vec::new())));
+    assert_eq!(app.steering().preview().unwrap().messages, None);
+    assert!(matches!(app.poll_request(), Some(Request::Preview(target)) if target.stream.name == "ORDERS"));
 }
