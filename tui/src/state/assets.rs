@@ -12,7 +12,7 @@ use super::trends::Trends;
 /// Returns the shortest time between two samples of this many streams and consumers. Reading them is work for the servers and
 /// for the dashboard.
 pub(crate) fn sampling_interval_min(assets: usize) -> Duration {
-    Duration::from_secs((assets as u64 / 1000).min(60))
+    Duration::from_secs((assets as u64 / 700).min(60))
 }
 
 /// What one reading of `jsz` says, on one server or on all of a cluster.
