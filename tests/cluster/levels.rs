@@ -217,9 +217,9 @@ fn consumers_with_unknown_settings_stay_offline_alone_and_survive_scaling() {
     stop_all(&mut cluster);
     let (mark, store) = (own_file(&cluster, 0, "APP/streams/S/mark"), cluster.server(0).folder().join("store"));
     let known = fs::read(&mark).unwrap();
-    forge(&mark, &[("M\x01", "M\x02")], checksum);
+    forge(&mark, &[("M\x01", "M\x09")], checksum);
     let (_, printed) = store_command(&["verify"], &store, &[]);
-    assert!(printed.contains("later server version: version 2") && !printed.contains("damaged"), "{printed}");
+    assert!(printed.contains("later server version: version 9") && !printed.contains("damaged"), "{printed}");
     fs::write(&mark, known).unwrap();
     for index in 0..3 {
         forge(&own_file(&cluster, index, "APP/streams/S/mark"), &[(edits[0].1, edits[0].0)], checksum);

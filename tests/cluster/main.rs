@@ -15,6 +15,7 @@ mod life;
 mod links;
 mod load;
 mod monitoring;
+mod planned_changes;
 mod races;
 mod raft_log;
 mod reading;

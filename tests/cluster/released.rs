@@ -215,7 +215,8 @@ fn servers_are_replaced_one_by_one_under_load_forwards_and_back() {
     let released = env::var_os("NATS_RS_RELEASED").map(PathBuf::from);
     let (old, replaced) = released.map_or((new.clone(), 1), |program| (program, 3));
     let (program, pause_max) = (old.clone(), env::var("PAUSE_MAX_MS").ok().map(|millis| millis.parse().unwrap()));
-    let launch = Cluster::launch(Implementation::NatsRs, 3).adjust(move |_, launch| launch.program(&program));
+    let launch = Cluster::launch(Implementation::NatsRs, 3)
+        .adjust(move |_, launch| launch.program(&program).environment("NATS_RS_TEST_LEVEL", "1"));
     let launch =
         (0..3).fold(launch, |it, index| it.config_of(index, format!("server_tags: [{}]", Cluster::name(index))));
     let mut cluster = launch.start().unwrap();

@@ -33,6 +33,12 @@ pub trait Host {
     /// Returns what is known of all servers now.
     fn servers(&self) -> Self::Servers;
 
+    /// Whether a server is in the same cluster as this one, and not behind a gateway or leafnode.
+    fn is_near(&self, server: ServerId) -> bool;
+
+    /// Whether the other servers have confirmed the last [`Sharing::Join`] or [`Sharing::Leave`].
+    fn is_sharing_known(&self) -> bool;
+
     /// Returns the settings of a stream's replica.
     fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings>;
 
@@ -54,6 +60,8 @@ pub enum Effect {
     Unsubscribe,
     /// Have other servers stop sending to its subjects, or send again. Messages under way still get a response.
     Withdraw(bool),
+    /// Change how it shares its subjects with the previous or the next leader.
+    Share(Sharing),
     /// A mirror or source subscribes or unsubscribes.
     Subscription(SubscriptionChange),
     /// End all subscriptions of its mirror or sources.
@@ -97,6 +105,27 @@ pub enum Effect {
     Event(Event),
 }
 
+/// A step in sharing the subjects of a stream between two servers. They form a queue group, which a token names. The sender of
+/// a message chooses one member, although both may get a copy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sharing {
+    /// Become a member.
+    Join {
+        /// The group.
+        token: u64,
+        /// Whether senders should prefer this server.
+        is_successor: bool,
+    },
+    /// Stop being one.
+    Leave,
+    /// Take no copy.
+    TakeNone,
+    /// Take only the copies for which this server was chosen in that group.
+    TakeChosen(u64),
+    /// Leave, and also take all copies that are routed from now on.
+    End,
+}
+
 /// Whose files are synced.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SyncTarget {
@@ -128,7 +157,7 @@ pub enum Event {
 pub enum Availability {
     /// It takes messages and requests.
     Serving,
-    /// It finishes what is in flight, and then lets another server lead.
+    /// It leads, but requests wait: it is about to let another server lead, or still gets messages from the previous leader.
     HandingOver,
     /// It follows a leader and lags by less than a second.
     Current,
@@ -143,6 +172,12 @@ impl Availability {
     #[must_use]
     pub fn unless_retired(self, is_retired: bool) -> Self {
         if is_retired { Self::Ended } else { self }
+    }
+
+    /// Whether this server runs the stream.
+    #[must_use]
+    pub fn leads(self) -> bool {
+        matches!(self, Self::Serving | Self::HandingOver)
     }
 
     /// Whether the stream has all messages here, or lags by less than a second.

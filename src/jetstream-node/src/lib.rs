@@ -8,9 +8,12 @@
 //!   [`Settling`] and [`Receipt`] decide what its response waits for.
 //! - [`Storage`] creates the files of standalone streams, and decides whether those on disk may be opened.
 
+mod balancer;
 mod file_jobs;
+mod hand_over;
 mod host;
 mod losses;
+mod open_pulls;
 mod quorum_watch;
 mod reconciler;
 mod replicated;
@@ -22,9 +25,11 @@ mod standalone;
 mod storage;
 mod waiters;
 
+pub use balancer::{Balancer, LedGroup};
 pub use file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
-pub use host::{Availability, Effect, Event, Host, SyncTarget};
+pub use host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 pub use losses::describe_loss;
+pub use open_pulls::{Holder, OpenPulls, Pull, Puller, end_lost_pulls};
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
     Action, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound, Reconciler, Reconciliation,

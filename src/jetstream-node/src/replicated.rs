@@ -5,14 +5,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
-use jetstream::{Delivered, Stream};
+use jetstream::{Delivered, Input, Stream};
 use jetstream_api::StreamConfig;
 use jetstream_meta::StreamReport;
 use jetstream_replica::{
     Applied, LocalFault, Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, StreamLeader, StreamReplica, StreamSpec,
 };
-use raft_group::{HostEffect, ReadId};
+use raft_group::{HostEffect, HostInput, ReadId, ServerId};
 
+use crate::hand_over::HandOver;
 use crate::host::{Availability, Effect, Event, Host};
 use crate::runner::{Tenure, not_leading};
 use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
@@ -34,6 +35,11 @@ pub(crate) struct Replicated {
     pub(crate) awaits_lead_until: Option<Moment>,
     /// The versions of the applied and of the wanted configuration, and whether it led, when the configuration was last compared.
     compared: Option<(Option<u64>, u64, bool)>,
+    pub(crate) hand_over: Option<Box<HandOver>>,
+    /// Whether a client has asked for the step-down that begins in this round.
+    pub(crate) is_step_down_requested: bool,
+    /// Whether it leads because of such a request.
+    pub(crate) leads_on_request: bool,
 }
 
 impl Replicated {
@@ -57,6 +63,9 @@ impl Replicated {
             next_reads,
             awaits_lead_until,
             compared: None,
+            hand_over: None,
+            is_step_down_requested: false,
+            leads_on_request: false,
         }))
     }
 
@@ -84,7 +93,26 @@ impl Replicated {
     pub(crate) fn is_accepting(&mut self, host: &mut impl Host) -> bool {
         self.is_started
             && self.awaits_lead_until.is_none()
+            && !self.hand_over.as_ref().is_some_and(|it| it.holds_messages())
             && self.replica.is_accepting(&host.servers(), host.context().now.mono)
+    }
+
+    /// Takes something from the links or the log.
+    pub(crate) fn handle_host(&mut self, input: HostInput, host: &mut impl Host) {
+        if let HostInput::Control(from, control) = &input
+            && HandOver::handle_control(&mut self.hand_over, (*from, control), &mut self.replica, host)
+        {
+            return;
+        }
+        self.replica.handle_host(input, &host.servers(), host.context().now.mono);
+    }
+
+    /// Takes a message of a client.
+    #[inline]
+    pub(crate) fn handle_message(&mut self, input: &Input<'_>, host: &mut impl Host) {
+        if !self.hand_over.as_mut().is_some_and(|it| it.pass_on(input, host)) {
+            self.replica.handle(input, &mut host.context());
+        }
     }
 
     /// Lets the replica take a step. Its outputs wait for [`Self::perform_outputs`].
@@ -95,7 +123,35 @@ impl Replicated {
             let waiting = std::mem::take(&mut self.next_reads);
             self.reading = self.replica.request_read(&servers, host.context().now.mono).ok().map(|it| (it, waiting));
         }
-        self.replica.advance(&servers, &mut host.context())
+        self.hand_over.iter_mut().for_each(|it| it.feed(&mut self.replica, host));
+        let delivered = self.replica.advance(&servers, &mut host.context());
+        if self.review_hand_over(host) { Delivered::More } else { delivered }
+    }
+
+    /// Begins, continues or ends a planned change of leader. Returns whether another round is due.
+    pub(crate) fn review_hand_over(&mut self, host: &mut impl Host) -> bool {
+        let mut is_due = false;
+        if let Some(hand_over) = &mut self.hand_over {
+            hand_over.review(&self.replica, host);
+            self.leads_on_request |= hand_over.was_requested();
+            is_due = hand_over.is_over() || hand_over.can_feed(&mut self.replica, host);
+            if !hand_over.is_over() {
+                return is_due;
+            }
+            self.replica.set_taking_over(false);
+        }
+        self.hand_over = HandOver::begin(&self.replica, std::mem::take(&mut self.is_step_down_requested), host);
+        is_due
+    }
+
+    /// Hands the leadership to a server for the sake of balance, if that voter is current and no client has chosen this leader.
+    pub(crate) fn yield_to(&mut self, server: ServerId, host: &mut impl Host) -> bool {
+        let (servers, now) = (host.servers(), host.context().now.mono);
+        let status = self.replica.status(&servers, now).raft;
+        !self.leads_on_request
+            && HandOver::is_possible(&self.replica, host)
+            && status.is_some_and(|group| group.next_in_turn(|it| it == server).is_some())
+            && self.replica.step_down(&servers, now, |it| it == server).is_ok()
     }
 
     pub(crate) fn has_due_reads(&self) -> bool {
@@ -104,7 +160,8 @@ impl Replicated {
 
     pub(crate) fn next_deadline(&mut self, host: &mut impl Host) -> Option<Timestamp> {
         let now = host.context().now;
-        let waits = self.awaits_lead_until.map(|until| now.wall + until.since(now.mono));
+        let hand_over = self.hand_over.as_ref().and_then(|it| it.next_deadline(now.mono));
+        let waits = self.awaits_lead_until.into_iter().chain(hand_over).map(|until| now.wall + until.since(now.mono));
         self.replica.next_deadline(now).into_iter().chain(waits).min()
     }
 
@@ -144,7 +201,7 @@ impl Replicated {
                 }
                 ReplicaOutput::Resigned { has_quorum } => {
                     tenure.end(host);
-                    self.reading = None;
+                    (self.reading, self.leads_on_request) = (None, false);
                     if has_quorum {
                         continue;
                     }
@@ -178,9 +235,11 @@ impl Replicated {
     /// A leader is shown only after its subscriptions exist, and anything else before they end. Otherwise a client could learn of
     /// a leader from a response, and then find no responder for its message.
     fn follow_role(&mut self, host: &mut impl Host) {
-        let group = self.replica.local_peer().and_then(|local_peer| local_peer.group());
+        let hand_over = self.hand_over.as_deref();
+        let (is_sharing, is_giving) = hand_over.map_or((false, false), |it| (it.is_active(), it.is_giving()));
+        let is_transferring = self.replica.group().is_some_and(|group| group.is_handing_over());
         let availability = match self.replica.role() {
-            ReplicaRole::Leading if group.is_some_and(|group| group.is_handing_over()) => Availability::HandingOver,
+            ReplicaRole::Leading if is_transferring || is_sharing => Availability::HandingOver,
             ReplicaRole::Leading => Availability::Serving,
             ReplicaRole::Following { is_current: true } => Availability::Current,
             ReplicaRole::Following { is_current: false } => Availability::Behind,
@@ -192,7 +251,7 @@ impl Replicated {
             host.perform(Effect::Show(availability));
         }
         if leads {
-            host.perform(Effect::Withdraw(availability == Availability::HandingOver));
+            host.perform(Effect::Withdraw(is_transferring && !is_sharing));
         }
         let applied = self.replica.applied().and_then(Applied::config_version);
         let state = Some((applied, self.replica.spec().config_version, leads));
@@ -201,7 +260,7 @@ impl Replicated {
             host.perform(Effect::Configure(Arc::clone(&config)));
             if leads {
                 host.perform(Effect::Subscribe(config));
-            } else if self.awaits_lead_until.is_none() {
+            } else if self.awaits_lead_until.is_none() && !is_giving {
                 host.perform(Effect::Unsubscribe);
             }
         }

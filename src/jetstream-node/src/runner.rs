@@ -26,7 +26,7 @@ use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
 use store::{Position, ScrubStep, StoreDirectory, SyncOutcome};
 
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
-use crate::host::{Availability, Effect, Event, Host, SyncTarget};
+use crate::host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 use crate::replicated::Replicated;
 use crate::response::Receipt;
 use crate::standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
@@ -215,9 +215,7 @@ impl StreamRunner {
     pub fn handle_input(&mut self, input: RunnerInput, host: &mut impl Host) {
         match (input, &mut self.role) {
             (RunnerInput::Synced(target, outcome), Role::Standalone(it)) => it.handle_synced(target, outcome, host),
-            (RunnerInput::Host(input), Role::Replicated(it)) => {
-                it.replica.handle_host(input, &host.servers(), host.context().now.mono);
-            }
+            (RunnerInput::Host(input), Role::Replicated(it)) => it.handle_host(input, host),
             (RunnerInput::Done(done), Role::Replicated(it)) => it.replica.handle_done(*done, host.context().now.mono),
             _ => {}
         }
@@ -239,7 +237,7 @@ impl StreamRunner {
                 standalone.count_message(input);
                 standalone.stream.handle(input, &mut host.context());
             }
-            Role::Replicated(replicated) => replicated.replica.handle(input, &mut host.context()),
+            Role::Replicated(replicated) => replicated.handle_message(input, host),
             Role::Ended(Reason::Failed) if input.kind == InputKind::Publish && !input.reply.is_empty() => {
                 let body = json::encode(&PubAckResponse::refused(host.names().1, Reason::Failed.error()));
                 host.context().outputs.send(input.reply, b"", b"", &body);
@@ -263,6 +261,9 @@ impl StreamRunner {
             }
             Role::Replicated(replicated) => match replicated.leader(host) {
                 Some(leader) => return leader.stream().handle_traced(input, is_only, &mut host.context()),
+                None if !is_only && replicated.hand_over.as_mut().is_some_and(|it| it.pass_on(input, host)) => {
+                    return TraceResult::default();
+                }
                 None => not_leading(),
             },
             &mut Role::Ended(reason) => {
@@ -542,7 +543,13 @@ impl StreamRunner {
         let (servers, now) = (host.servers(), host.context().now.mono);
         let is_willing = |server| successors.contains(&server) && !servers.avoids_leadership(server);
         let next = replicated.replica.status(&servers, now).raft.and_then(|group| group.next_in_turn(is_willing));
-        replicated.replica.step_down(&servers, now, |it| next.map_or(successors.contains(&it), |next| next == it))
+        let qualifies = |it| next.map_or(successors.contains(&it), |next| next == it);
+        replicated.replica.step_down(&servers, now, qualifies).inspect(|_| replicated.is_step_down_requested = true)
+    }
+
+    /// Begins a move that the [`Balancer`](crate::Balancer) proposes. Returns whether it does.
+    pub fn yield_to(&mut self, server: ServerId, host: &mut impl Host) -> bool {
+        if let Role::Replicated(replicated) = &mut self.role { replicated.yield_to(server, host) } else { false }
     }
 }
 
@@ -656,6 +663,7 @@ impl StreamRunner {
                 } else {
                     replicated.replica.stop(&mut host.context());
                 }
+                replicated.review_hand_over(host);
                 drop(replicated.perform_outputs((&mut self.tenure, &mut self.waiters), host));
                 self.leave_group(host);
             }
@@ -707,6 +715,7 @@ impl StreamRunner {
     fn leave_group(&self, host: &mut impl Host) {
         host.perform(Effect::Show(Availability::Ended));
         host.perform(Effect::Unsubscribe);
+        host.perform(Effect::Share(Sharing::End));
         host.perform(Effect::Count(self.storage, Footprint::default()));
         host.perform(Effect::Unregister);
     }

@@ -14,6 +14,7 @@ mod applied;
 mod change;
 mod error;
 mod files;
+mod hand_over_message;
 mod in_flight;
 mod last_state;
 mod leader;
@@ -31,6 +32,7 @@ pub use applied::{Applied, AppliedConsumer, Digest, EntryId, FoundSnapshot, Grou
 pub use change::{Change, ConsumerChange, ENTRY_LEN_MAX, StreamEntry};
 pub use error::LocalFault;
 pub use files::{FoundFiles, ReplicaFiles, can_replicate, log_problems};
+pub use hand_over_message::{HandOverMessage, HandOverStep};
 pub use last_state::LastState;
 pub use leader::{LeaderParts, StreamLeader};
 pub use leader_store::LeaderStore;

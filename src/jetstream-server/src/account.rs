@@ -10,12 +10,12 @@ use arc_swap::ArcSwap;
 use clock::Timestamp;
 use jetstream_api::{AccountLimits, ApiError, ErrorCode, StorageType, StreamConfig};
 pub(crate) use jetstream_node::OfflineStream;
+use jetstream_node::OpenPulls;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use server_core::{AccountState, InternalReceiver, Receiver, Subscription, SubscriptionRef};
 use subject::overlap::filters_overlap;
 
 use super::context::JetStreamContext;
-use super::open_pulls::OpenPulls;
 use super::quota::Scalings;
 use super::stored_subjects::StoredSubjects;
 use super::stream_owner::{Mirrors, StreamOwner};

@@ -208,6 +208,7 @@ mod tests {
                 may_command: true,
                 others: OtherReceivers::None,
                 arrival: server_core::Arrival::First,
+                copies: Default::default(),
                 trace: None,
             };
             inbox.push(InputKind::Publish, &message);

@@ -19,7 +19,6 @@ mod context;
 mod disabled_responders;
 mod host;
 mod inbox;
-mod open_pulls;
 mod pool;
 mod quota;
 mod receivers;

@@ -25,7 +25,10 @@ impl JsAccount {
     ) -> bool {
         let find = |name: &str| match kind {
             InputKind::DirectGet => self.direct_getter(name),
-            InputKind::Publish | InputKind::Ack | InputKind::Pull | InputKind::FlowReply | InputKind::Heard(_) => {
+            InputKind::Ack | InputKind::FlowReply => self
+                .stream(name)
+                .filter(|it| !self.context().is_clustered() || it.is_serving() || it.subjects().is_open()),
+            InputKind::Publish | InputKind::Pull | InputKind::Heard(_) => {
                 self.stream(name).filter(|owner| !self.context().is_clustered() || owner.is_serving())
             }
         };

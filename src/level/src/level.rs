@@ -10,8 +10,11 @@ impl Level {
     /// The formats of the first release with JetStream clusters.
     pub const FIRST: Self = Self(1);
 
+    /// Adds the messages of a planned change of leader.
+    pub const SECOND: Self = Self(2);
+
     /// The highest level that this build reads and writes.
-    pub const SUPPORTED: Self = Self::FIRST;
+    pub const SUPPORTED: Self = Self::SECOND;
 
     /// Whether a build that supports this level reads bytes of the level `found`.
     #[must_use]

@@ -6,6 +6,7 @@
 //! | Level | Adds |
 //! |---|---|
 //! | 1 | the formats of commit 7e798bbd |
+//! | 2 | `HandOverMessage` between replicas |
 //!
 //! # Adding a format
 //!

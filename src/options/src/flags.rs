@@ -25,6 +25,8 @@ pub struct FlagOverrides {
     pub jetstream: Option<bool>,
     /// `-sd`.
     pub store_dir: Option<String>,
+    /// `--balance_delay`.
+    pub balance_delay: Option<Duration>,
     /// `--scrub_interval`.
     pub scrub_interval: Option<Duration>,
     /// `--recovery_wait`.
@@ -187,6 +189,7 @@ impl FlagOverrides {
         if let Some(store_dir) = &self.store_dir {
             options.jetstream.store_dir = text(store_dir);
         }
+        options.jetstream.balance_delay = self.balance_delay.unwrap_or(options.jetstream.balance_delay);
         let wait = &mut options.jetstream.recovery_wait;
         *wait = self.recovery_wait.unwrap_or(*wait);
         let scrub = &mut options.jetstream.scrub;

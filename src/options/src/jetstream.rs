@@ -124,6 +124,8 @@ pub struct JetStreamOptions {
     pub sync: SyncOptions,
     /// How stores are verified.
     pub scrub: ScrubOptions,
+    /// How long after the return of a server the leaders of streams are spread again; zero for never.
+    pub balance_delay: Duration,
     /// How long clients wait for JetStream at startup. After that they can connect while it continues to recover.
     pub recovery_wait: Duration,
     /// Bytes in memory; `None` is chosen by the machine.
@@ -161,6 +163,7 @@ impl Default for JetStreamOptions {
             store_dir: None,
             sync: SyncOptions::default(),
             scrub: ScrubOptions::default(),
+            balance_delay: Duration::from_secs(60),
             recovery_wait: RECOVERY_WAIT,
             memory_bytes_max: None,
             store_bytes_max: None,

@@ -35,6 +35,10 @@ pub enum Bug {
     DeletedStreamRuns,
     ConsumerAddedInEarlierRole,
     PositionZeroIsNoState,
+    SuccessorTakesAllCopies,
+    SuccessorOvertakes,
+    HandOverEndsEarly,
+    LostPullsForgotten,
 }
 
 impl Bug {

@@ -14,7 +14,7 @@ use crate::imports::{ImportChain, ImportingSubscription, send_request};
 use crate::interest::Matches;
 use crate::internal::{InternalDelivery, InternalReceiver, OtherReceivers, Traced};
 use crate::outbound::{Appended, Line, SHARED_BODY_MIN};
-use crate::peer::{Arrival, Ingress, SERVER_QUEUE};
+use crate::peer::{Arrival, Copies, Ingress, SERVER_QUEUE};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 use crate::trace::{Trace, disable};
 use crate::translator::{Offer, translate};
@@ -424,6 +424,7 @@ impl Delivery<'_> {
             may_command: self.from.may_command,
             others: self.others(subscription),
             arrival: self.from.ingress.map_or(Arrival::First, Ingress::arrival),
+            copies: Copies(Some((self.from, &self.matches.remote))),
             trace: None,
         };
         if let Some(trace) = self.from.trace {

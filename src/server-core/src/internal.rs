@@ -8,7 +8,7 @@ use monitor_api::message_trace::TraceEvent;
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::connection::Connection;
-use crate::peer::Arrival;
+use crate::peer::{Arrival, Copies};
 use crate::trace::Trace;
 
 /// Who may answer a request besides the part of this server that has received it.
@@ -69,6 +69,8 @@ pub struct InternalDelivery<'a> {
     pub others: OtherReceivers,
     /// Whether other servers have seen it.
     pub arrival: Arrival,
+    /// Which other servers have a copy.
+    pub copies: Copies<'a>,
     /// The trace that goes with it, where [`Traced::Followed`] was said.
     pub trace: Option<&'a Trace>,
 }
@@ -116,6 +118,7 @@ impl InternalMessage {
             may_command: true,
             others: self.others,
             arrival: self.arrival,
+            copies: Copies::default(),
             trace: None,
         }
     }

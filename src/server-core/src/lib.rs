@@ -52,8 +52,9 @@ pub use outbound::{
     Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
 };
 pub use peer::{
-    Arrival, Destination, Fence, Gateways, Ingress, NameHash, OriginSupport, Peer, PeerContext, PeerKind,
-    PeerPublisher, PeerTraffic, PeerTraits, Ping, PublishDenied, SERVER_QUEUE, is_link_subject, name_hash, relay,
+    Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, NameHash, OriginSupport,
+    Peer, PeerContext, PeerKind, PeerPublisher, PeerTraffic, PeerTraits, Ping, PublishDenied, SERVER_QUEUE,
+    is_link_subject, name_hash, relay,
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;

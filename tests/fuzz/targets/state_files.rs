@@ -1,7 +1,7 @@
 //! The small files of a store: what is read and written again is read the same.
 
 use clock::Timestamp;
-use jetstream_replica::{Applied, RepairMessage, StreamEntry};
+use jetstream_replica::{Applied, HandOverMessage, RepairMessage, StreamEntry};
 use store::{MemoryStore, StoreConfig};
 use store_format::checksum::Hasher;
 use store_format::consumer::ConsumerState;
@@ -41,6 +41,9 @@ pub fn run_entry(input: &[u8]) {
 
 /// A control message of a transfer, a comparison or a repair between two replicas.
 pub fn run_sync_note(input: &[u8]) {
+    if let Some(message) = HandOverMessage::decode(input) {
+        assert_eq!(message.encode().as_deref(), Some(input), "the message comes back");
+    }
     let Ok(control) = RepairMessage::decode(input) else { return };
     assert_eq!(RepairMessage::decode(&control.encode()).as_ref(), Ok(&control), "the note comes back");
 }

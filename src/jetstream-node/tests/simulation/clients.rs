@@ -8,8 +8,8 @@ use serde_json::Value;
 use crate::api::Command;
 use crate::consumers::BUSY;
 use crate::history::Condition;
+use crate::leader_changes::SILENT;
 use crate::owner::OwnerId;
-use crate::server::Input;
 use crate::trials::Trial;
 use crate::world::{MS, World};
 
@@ -30,7 +30,7 @@ pub(crate) struct ClientMessage {
     pub(crate) consumer: Option<(&'static str, usize)>,
 }
 
-fn message(kind: InputKind, subject: String, reply: String, payload: &str) -> ClientMessage {
+pub(crate) fn message(kind: InputKind, subject: String, reply: String, payload: &str) -> ClientMessage {
     ClientMessage { kind, subject, reply, headers: String::new(), payload: payload.to_owned(), consumer: None }
 }
 
@@ -74,16 +74,8 @@ impl World {
     pub(crate) fn send_to_leaders(&mut self, stream: StreamId, messages: Vec<ClientMessage>) {
         let (mut leaders, epoch) = (self.leaders_of(stream), |slot: &usize| self.servers[*slot].owner(stream)?.epoch);
         let newest = leaders.iter().filter_map(epoch).max();
-        leaders.retain(|slot| !messages.is_empty() && (self.profile.reaches_old_leaders || epoch(slot) == newest));
-        for slot in leaders {
-            let history = self.history(stream);
-            for message in messages.iter().filter(|message| message.kind == InputKind::Publish) {
-                let number = history.number_of(message.payload.as_bytes());
-                history.publishes[number].attempts += 1;
-            }
-            let delay = self.between(100, 2 * MS);
-            self.schedule_input(slot, delay, Input::Client(stream, messages.clone()));
-        }
+        leaders.retain(|slot| self.profile.reaches_old_leaders || epoch(slot) == newest);
+        self.send_copies(stream, (None, leaders), &messages);
     }
 
     /// Lets a stream take a message without the delay of the network.
@@ -134,7 +126,13 @@ impl World {
         (1..=len).map(part).collect()
     }
 
-    fn encode_publish(&mut self, record: &StreamRecord, number: usize, inbox: &str, more: &str) -> ClientMessage {
+    pub(crate) fn encode_publish(
+        &mut self,
+        record: &StreamRecord,
+        number: usize,
+        inbox: &str,
+        more: &str,
+    ) -> ClientMessage {
         let history = self.history(record.id);
         let publish = &history.publishes[number];
         let condition = match publish.condition {
@@ -211,6 +209,9 @@ impl World {
         ));
         self.mix_bytes(sent.body);
         let words: Vec<&str> = to.split('.').collect();
+        if words.last() == Some(&SILENT) {
+            *if reply.is_empty() { &mut self.worker.has_status } else { &mut self.worker.has_message } = true;
+        }
         let number = |place: usize| words[place].parse::<u64>().expect("our own inbox");
         let (now, history) = (self.now, self.histories.entry(stream).or_default());
         let name = match words[0] {

@@ -34,7 +34,7 @@ pub(crate) struct Publish {
     floor: u64,
     /// Attempts that were not rejected.
     pub(crate) attempts: u64,
-    seq: Option<u64>,
+    pub(crate) seq: Option<u64>,
 }
 
 /// The result of a read of a key's last message.

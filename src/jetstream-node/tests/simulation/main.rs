@@ -9,8 +9,10 @@ mod bugs;
 mod clients;
 mod commands;
 mod consumers;
+mod copies;
 mod faults;
 mod history;
+mod leader_changes;
 mod manager;
 mod network;
 mod operator;
@@ -38,7 +40,7 @@ const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 34] = [
+const PATHS: [&str; 37] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -50,6 +52,7 @@ const PATHS: [&str; 34] = [
     "consumers created again",
     "consumers deleted",
     "consumers updated",
+    "copies for another leader",
     "deletions of streams that have left their group",
     "doubts",
     "duplicates",
@@ -64,10 +67,12 @@ const PATHS: [&str; 34] = [
     "new leaders with consumers of memory streams",
     "orphans",
     "overdue requests",
+    "planned changes without a loss",
     "reads of old entries",
     "relayed requests",
     "replicas deleted",
     "restores",
+    "silent workers after a kill",
     "snapshots installed",
     "standalone streams opened",
     "stopped replicas",

@@ -16,6 +16,7 @@ use store::SyncRequest;
 
 use crate::clients::ClientMessage;
 use crate::consumers::number_of_consumer;
+use crate::copies::Shared;
 use crate::history::Epoch;
 use crate::server::{Input, Task};
 use crate::shell::Shell;
@@ -33,6 +34,7 @@ pub(crate) struct Owner {
     /// Whether requests find it.
     pub(crate) is_entered: bool,
     pub(crate) is_subscribed: bool,
+    pub(crate) shared: Shared,
     pub(crate) is_retired: bool,
     /// Whether it was opened after its deletion, by a server with old metadata. Faults may have taken all copies by then, so
     /// its history promises nothing.
@@ -93,6 +95,7 @@ impl World {
             tenure: Tenure::default(),
             is_entered: false,
             is_subscribed: false,
+            shared: Shared::default(),
             is_retired: false,
             is_obsolete,
             has_closed_files: false,

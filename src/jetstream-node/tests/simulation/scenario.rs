@@ -95,6 +95,9 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     world.heal();
     let failover = world.one_in(4).then(|| world.fail_over()).flatten();
     world.examine();
+    if seed % 5 < 2 && world.change_leader(seed.is_multiple_of(5)).is_some() {
+        world.examine();
+    }
     if profile.upgrades && !profile.is_short {
         world.finish_upgrade();
         world.examine();

@@ -25,7 +25,7 @@ use store::{CreationJournal, StoreDirectory};
 
 use crate::api::{Call, Requester};
 use crate::backups::{Backup, Brought, Placed};
-use crate::clients::ClientMessage;
+use crate::copies::Copies;
 use crate::owner::{Alarm, Owner, OwnerId};
 use crate::reconciler::Driver;
 use crate::shell::storage;
@@ -131,7 +131,7 @@ pub(crate) enum Input {
     Job(OwnerId, u64),
     Alarm(OwnerId, Alarm),
     Events(OwnerId, Vec<jetstream_node::Event>),
-    Client(StreamId, Vec<ClientMessage>),
+    Client(Copies),
     Route(Box<Call>),
     Handle(Box<Call>),
     /// A consumer was checked in this tenure, and is created now.
@@ -376,11 +376,7 @@ impl World {
             Input::Job(id, number) => self.run_job(slot, id, number),
             Input::Alarm(id, alarm) => self.ring(slot, id, alarm),
             Input::Events(id, events) => events.into_iter().for_each(|event| self.handle_event(slot, id, event)),
-            Input::Client(stream, messages) => {
-                if let Some(id) = process.running(stream).filter(|id| process.owners[id.0].has_interest()) {
-                    self.enqueue(slot, id, messages);
-                }
-            }
+            Input::Client(copies) => self.take_copies(slot, copies),
             Input::Route(call) => self.route(slot, call),
             Input::Handle(call) => self.handle_call(slot, call),
             Input::AddConsumer(id, name, tenure, call) => {

@@ -8,9 +8,12 @@ use clock::{Now, Rng};
 use jetstream::{Environment, Outputs, StreamContext};
 use jetstream_node::{Effect, Event, Host, Storage, StreamRunner, name_of};
 use jetstream_replica::ReplicaSettings;
-use raft_group::{HostEffect, HostInput, Liveness, LogState, LogTrust, MemoryLog, RaftLog, StoredLog, StreamId};
+use raft_group::{
+    HostEffect, HostInput, Liveness, LogState, LogTrust, MemoryLog, RaftLog, ServerId, StoredLog, StreamId,
+};
 use store::Durability;
 
+use crate::copies::WAY_MAX;
 use crate::operator::ACCOUNT;
 use crate::owner::{Alarm, Job, OwnerId};
 use crate::server::{Input, Process};
@@ -20,6 +23,7 @@ pub(crate) struct Shell<'a> {
     now: Now,
     rng: &'a mut Rng,
     name: &'a str,
+    is_sharing_known: bool,
     settings: &'a Arc<ReplicaSettings>,
     liveness: &'a Liveness,
     log_trust: &'a LogTrust,
@@ -61,6 +65,7 @@ impl<'a> Host for Shell<'a> {
     }
 
     fn perform(&mut self, effect: Effect) {
+        self.is_sharing_known &= !matches!(effect, Effect::Share(_));
         if matches!(effect, Effect::Publish) {
             self.effects.extend((!self.outputs.is_empty()).then(|| (effect, Some(std::mem::take(self.outputs)))));
         } else if !matches!(effect, Effect::Count(..)) {
@@ -78,6 +83,14 @@ impl<'a> Host for Shell<'a> {
 
     fn servers(&self) -> &'a Liveness {
         self.liveness
+    }
+
+    fn is_near(&self, _server: ServerId) -> bool {
+        true
+    }
+
+    fn is_sharing_known(&self) -> bool {
+        self.is_sharing_known
     }
 
     fn replica_settings(&self, _stream: StreamId) -> Arc<ReplicaSettings> {
@@ -110,6 +123,7 @@ impl World {
             now,
             rng: &mut self.rng,
             name: owner.record.name(),
+            is_sharing_known: self.now > owner.shared.changed_at + WAY_MAX,
             settings,
             liveness,
             log_trust,
@@ -154,8 +168,9 @@ impl World {
             self.log_line(format_args!("s{slot} {} {:.150}", self.oracle.name(stream), format!("{effect:?}")));
         }
         let is_registered = self.process(slot).registered.get(&stream) == Some(&id);
-        let owner = self.owner(slot, id);
+        let (now, owner) = (self.now, self.owner(slot, id));
         match effect {
+            Effect::Share(step) => owner.shared.apply(step, now),
             Effect::Subscribe(_) => owner.is_subscribed = true,
             Effect::Unsubscribe => owner.is_subscribed = false,
             Effect::Show(availability) => owner.shown = availability,

@@ -12,6 +12,7 @@ use raft_group::{ServerId, StreamId};
 use crate::backups::Backup;
 use crate::commands::Promise;
 use crate::history::{Epoch, History};
+use crate::leader_changes::Worker;
 use crate::network::Link;
 use crate::operator::Operator;
 use crate::oracle::Oracle;
@@ -98,6 +99,7 @@ pub(crate) struct World {
     pub(crate) backups: BTreeMap<&'static str, Arc<Backup>>,
     pub(crate) oracle: Oracle,
     pub(crate) operator: Operator,
+    pub(crate) worker: Worker,
     /// The longest time between two requests; `None` while the clients rest.
     pub(crate) load: Option<u64>,
     /// Faults happen only in this span.
@@ -131,6 +133,7 @@ impl World {
             backups: BTreeMap::new(),
             oracle: Oracle::default(),
             operator: Operator::default(),
+            worker: Worker::default(),
             load: None,
             chaos: 0..0,
             restarts: false,

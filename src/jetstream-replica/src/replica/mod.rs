@@ -435,6 +435,11 @@ impl StreamReplica {
             .transfer_leadership(raft_group::RaftContext { now, servers }, qualifies)
     }
 
+    /// See [`RaftGroup::set_taking_over`].
+    pub fn set_taking_over(&mut self, is_taking_over: bool) {
+        self.group_mut().into_iter().for_each(|group| group.set_taking_over(is_taking_over));
+    }
+
     /// Returns what the replica does for clients.
     #[must_use]
     pub fn role(&self) -> ReplicaRole {
@@ -519,7 +524,9 @@ impl StreamReplica {
         self.works > 0
     }
 
-    fn group(&self) -> Option<&RaftGroup> {
+    /// Returns its peer of the current group.
+    #[must_use]
+    pub fn group(&self) -> Option<&RaftGroup> {
         self.local_peer.as_ref()?.group()
     }
 

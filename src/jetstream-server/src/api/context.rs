@@ -1,9 +1,12 @@
 //! [`ApiContext`]: what requests need of the server.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use jetstream_node::Balancer;
 use parking_lot::Mutex;
+use raft_group::ServerId;
 
 use super::queue::RequestQueue;
 use crate::cluster::Cluster;
@@ -17,6 +20,10 @@ pub(crate) struct ApiContext {
     cluster: Option<Arc<Cluster>>,
     /// Whether a look for lost pull requests is scheduled.
     pub(super) has_pull_review: AtomicBool,
+    /// With the servers that were draining at its last review. Only a review takes the lock, before the claims of streams.
+    pub(super) balancer: Mutex<(Balancer, BTreeSet<ServerId>)>,
+    /// Whether such a review is scheduled.
+    pub(super) has_balance_review: AtomicBool,
     /// Held while accounts open or close, and while the files of one that is not open are deleted.
     pub(crate) opening: Mutex<()>,
 }
@@ -25,7 +32,15 @@ impl ApiContext {
     /// Returns a context in which no request waits.
     pub(crate) fn new(streams: Arc<JetStreamContext>, cluster: Option<Arc<Cluster>>) -> Self {
         let requests = RequestQueue::new(streams.queues);
-        Self { requests, streams, cluster, has_pull_review: AtomicBool::new(false), opening: Mutex::default() }
+        Self {
+            requests,
+            streams,
+            cluster,
+            has_pull_review: AtomicBool::new(false),
+            balancer: Mutex::default(),
+            has_balance_review: AtomicBool::new(false),
+            opening: Mutex::default(),
+        }
     }
 
     /// What streams need of the server.

@@ -74,6 +74,7 @@ pub(crate) struct Cluster {
     listener: Weak<dyn ClusterListener>,
     is_draining: AtomicBool,
     removal: OnceLock<Removal>,
+    balance_delay: OnceLock<Duration>,
     threads: Mutex<Threads>,
 }
 
@@ -96,6 +97,7 @@ impl Cluster {
             listener,
             is_draining: AtomicBool::new(false),
             removal: OnceLock::new(),
+            balance_delay: OnceLock::new(),
             threads: Mutex::default(),
         })
     }
@@ -111,6 +113,7 @@ impl Cluster {
         accounts: &Arc<RwLock<JsAccounts>>,
     ) -> std::io::Result<()> {
         tracing::info!("Starting JetStream cluster");
+        self.balance_delay.get_or_init(|| options.jetstream.balance_delay);
         let mut threads = self.threads.lock();
         threads.push(meta_owner::start(self, context, options)?);
         threads.push(reconciler::start(self, context, accounts)?);
@@ -213,6 +216,11 @@ impl Cluster {
         self.is_draining.load(Ordering::Relaxed)
     }
 
+    /// Returns `--balance_delay`.
+    pub(crate) fn balance_delay(&self) -> Duration {
+        self.balance_delay.get().copied().unwrap_or_default()
+    }
+
     /// Returns `None` unless the cluster has removed this server.
     pub(crate) fn removal(&self) -> Option<Removal> {
         self.removal.get().copied()
@@ -246,14 +254,17 @@ impl Cluster {
         }
     }
 
-    /// Counts the groups that this server leads and that have another voter which is willing to lead.
+    /// Counts the groups that this server leads and that have another voter which is willing to lead. A group counts until
+    /// its messages go to the successor.
     fn transferable(&self) -> usize {
         let (own, metadata, liveness) = (self.node.id(), self.metadata(), self.node.liveness());
         let is_willing =
             |server: &ServerId| *server != own && self.node.is_live(*server) && !liveness.avoids_leadership(*server);
-        let records: Vec<_> = self.owners.read().values().map(|(_, record)| Arc::clone(record)).collect();
-        let streams = records.iter().filter(|record| {
-            self.node.leader_of(record.id) == Some(own) && record.assignment.voters.iter().any(is_willing)
+        let followed: Vec<_> = self.owners.read().values().cloned().collect();
+        let streams = followed.iter().filter(|(owner, record)| {
+            let passes_on = !record.is_standalone && owner.subjects().is_subscribed();
+            (passes_on || self.node.leader_of(record.id) == Some(own))
+                && record.assignment.voters.iter().any(is_willing)
         });
         let has_meta_successor = metadata.servers().any(|server| server.is_voter && is_willing(&server.id));
         streams.count() + usize::from(has_meta_successor && self.node.leader_of(StreamId::META) == Some(own))

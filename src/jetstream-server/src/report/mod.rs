@@ -86,7 +86,7 @@ impl Looking<'_> {
 
     fn stream(&mut self, owner: &StreamOwner) -> Option<StreamDetail> {
         let options = self.options;
-        if options.stream_leader_only && !owner.is_serving() {
+        if options.stream_leader_only && !owner.availability().leads() {
             return None;
         }
         let (info, consumers) = self.contents(owner);

@@ -236,7 +236,7 @@ impl StreamOwner {
     /// Takes a message in, or rejects it if too much waits. The thread that fills an empty inbox runs the stream at the end of
     /// its turn.
     pub(crate) fn take(&self, kind: InputKind, batch: &mut Batch, message: &InternalDelivery<'_>) {
-        if kind == InputKind::Publish && self.subjects.is_stale(message) {
+        if self.subjects.is_for_other(kind, message) {
             return;
         }
         let queues = self.context.queues;

@@ -15,7 +15,7 @@ use jetstream_replica::{ReplicaSettings, SyncSettings};
 use monitor_api::message_trace::TraceJetStream;
 use raft_group::{HostEffect, Lane, Liveness, LogTrust, ServerId, StoredLog, StreamId};
 use raft_node::{GroupOwner, LogKind, Node, Registration};
-use server_core::{Batch, Message, publish_all};
+use server_core::{Batch, HandOverMember, Message, publish_all};
 use threads::fault::{self, Fault};
 
 use super::StreamOwner;
@@ -37,6 +37,7 @@ pub(super) struct Workspace {
     /// What is passed on when the claim is released.
     events: Vec<Event>,
     registration: Option<Box<Registration>>,
+    hand_over: Option<Box<HandOverMember>>,
     /// Whether messages wait in the inbox until the runner accepts them.
     is_holding: bool,
     /// The latest time of any thread that has held the claim.
@@ -271,6 +272,7 @@ impl Host for Shell<'_> {
             Effect::Subscribe(config) => owner.subjects.subscribe(owner, &config.subjects),
             Effect::Unsubscribe => owner.subjects.unsubscribe(owner),
             Effect::Withdraw(is_withdrawn) => owner.subjects.set_withdrawn(owner, is_withdrawn),
+            Effect::Share(step) => owner.subjects.share(owner, step, &mut self.workspace.hand_over),
             Effect::Subscription(change) => owner.listening.apply(owner, change),
             Effect::StopListening => owner.listening.clear(),
             Effect::Configure(config) => self.configure(config),
@@ -323,6 +325,21 @@ impl Host for Shell<'_> {
 
     fn servers(&self) -> Servers {
         Servers(self.node().liveness())
+    }
+
+    fn is_near(&self, server: ServerId) -> bool {
+        self.owner.context.membership().is_some_and(|cluster| {
+            let metadata = cluster.metadata();
+            let cluster_of = |server| metadata.server(server).map(|server| &server.info.cluster);
+            cluster_of(server).is_none_or(|name| Some(name) == cluster_of(cluster.node().id()))
+        })
+    }
+
+    fn is_sharing_known(&self) -> bool {
+        let Some((cluster, member)) = self.owner.context.membership().zip(self.workspace.hand_over.as_ref()) else {
+            return true;
+        };
+        member.is_known(|name| cluster.metadata().server_named(name).is_some_and(|it| !cluster.node().is_live(it.id)))
     }
 
     fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings> {

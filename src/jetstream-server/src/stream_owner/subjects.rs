@@ -8,10 +8,11 @@ use ::account::{ImportedStream, ShadowSubscription};
 use arc_swap::ArcSwapOption;
 use clock::Timestamp;
 use jetstream::InputKind;
+use jetstream_node::Sharing;
 use parking_lot::Mutex;
 use server_core::{
-    AccountState, Batch, Fence, InternalDelivery, InternalReceiver, Receiver, Scope, Subscription, SubscriptionRef,
-    Traced,
+    AccountState, Batch, Fence, HandOverMember, HandOverQueue, InternalDelivery, InternalReceiver, Receiver, Scope,
+    Subscription, SubscriptionRef, Traced,
 };
 
 use super::StreamOwner;
@@ -28,8 +29,18 @@ pub(crate) struct Subjects {
     is_retired: AtomicBool,
     /// What it has announced to other servers for its consumers.
     announced: Mutex<Option<Box<[String; 4]>>>,
-    /// Raised when it began to serve in a cluster.
-    fence: ArcSwapOption<Fence>,
+    /// Which copies it takes in a cluster; `None` for all.
+    intake: ArcSwapOption<Intake>,
+    /// Whether that also concerns the messages of this server's clients.
+    is_shared: AtomicBool,
+}
+
+/// Which of the messages that reach the subscriptions are meant for this server.
+enum Intake {
+    /// Those that were routed after it began to serve, or for which it was chosen while it took over.
+    Fenced(Fence, Option<HandOverQueue>),
+    Chosen(HandOverQueue),
+    Nothing,
 }
 
 /// One subscription in an exporting account.
@@ -80,7 +91,9 @@ impl Subjects {
     pub(crate) fn subscribe(&self, owner: &StreamOwner, subjects: &[String]) {
         let mut announced = self.announced.lock();
         if announced.is_none() && !self.is_retired() {
-            self.raise_fence(owner, subjects);
+            if !self.is_shared.load(Ordering::Acquire) {
+                self.raise_fence(owner, subjects, None);
+            }
             let wanted =
                 consumer_subjects(owner.context.settings().domain.as_deref(), owner.account.name(), &owner.name);
             wanted.iter().for_each(|subject| owner.account.state().interest.announce(subject, Scope::AllPeers));
@@ -91,7 +104,7 @@ impl Subjects {
     }
 
     /// Keeps out the copies of messages that other servers have routed before this one served the stream, see [`Fence`].
-    fn raise_fence(&self, owner: &StreamOwner, subjects: &[String]) {
+    fn raise_fence(&self, owner: &StreamOwner, subjects: &[String], queue: Option<HandOverQueue>) {
         if !owner.context.is_clustered() {
             return;
         }
@@ -101,14 +114,66 @@ impl Subjects {
                 subjects.iter().flat_map(|subject| entry.view.shadow_subscriptions(subject.as_bytes()))
             });
         let exporters = imported.filter_map(|shadow| Some(&view.accounts.get(&shadow.import.account)?.state));
-        self.fence.store(Fence::raise(exporters.chain([own])).map(Arc::new));
+        self.intake.store(Fence::raise(exporters.chain([own])).map(|fence| Arc::new(Intake::Fenced(fence, queue))));
     }
 
-    /// Whether a published message was meant for an earlier leader, which may have stored it.
+    /// Whether a message is meant for another leader, which may store it or have stored it.
     #[inline]
-    pub(super) fn is_stale(&self, message: &InternalDelivery<'_>) -> bool {
+    pub(super) fn is_for_other(&self, kind: InputKind, message: &InternalDelivery<'_>) -> bool {
         let peer = message.from.filter(|from| from.kind.peer_index().is_some());
-        peer.is_some_and(|peer| self.fence.load().as_ref().is_some_and(|fence| fence.stops(peer)))
+        let follows_interest = matches!(kind, InputKind::Publish | InputKind::Ack | InputKind::FlowReply);
+        if !follows_interest || (peer.is_none() && !self.is_shared.load(Ordering::Acquire)) {
+            return false;
+        }
+        let chooses = |queue: &HandOverQueue| queue.chooses(message.copies, message.subject);
+        match self.intake.load().as_deref() {
+            None => false,
+            Some(Intake::Fenced(fence, queue)) => {
+                kind == InputKind::Publish
+                    && peer.is_some_and(|it| fence.stops(it))
+                    && !queue.as_ref().is_some_and(chooses)
+            }
+            Some(Intake::Chosen(queue)) => !chooses(queue),
+            Some(Intake::Nothing) => true,
+        }
+    }
+
+    /// Takes a step in sharing the subjects with another leader. The caller keeps `member` between the steps.
+    pub(super) fn share(&self, owner: &StreamOwner, step: Sharing, member: &mut Option<Box<HandOverMember>>) {
+        let restrict = |intake| {
+            self.intake.store(Some(Arc::new(intake)));
+            self.is_shared.store(true, Ordering::Release);
+        };
+        match step {
+            Sharing::Join { token, is_successor } => {
+                let own = |subject: &str| (Arc::clone(owner.account.state()), subject.to_owned());
+                let imported = |it: &ImportedSubject| (Arc::clone(&it.exporter), it.subscription.subject().to_owned());
+                let mut subjects: Vec<_> = self.subscriptions.lock().iter().map(|it| own(it.subject())).collect();
+                subjects.extend(self.announced.lock().iter().flat_map(|all| all.iter()).map(|subject| own(subject)));
+                subjects.extend(self.imported.lock().iter().map(imported));
+                *member = Some(Box::new(HandOverQueue::new(token).join(subjects, 1 + u32::from(is_successor))));
+            }
+            Sharing::Leave => member.iter_mut().for_each(|member| member.leave()),
+            Sharing::TakeNone => restrict(Intake::Nothing),
+            Sharing::TakeChosen(token) => restrict(Intake::Chosen(HandOverQueue::new(token))),
+            Sharing::End => {
+                // The fence comes first, so that all that is sent without the queue group follows its PONG.
+                match self.intake.load().as_deref().filter(|_| self.is_subscribed()) {
+                    Some(Intake::Chosen(queue)) => {
+                        self.raise_fence(owner, &owner.config().subjects, Some(queue.clone()))
+                    }
+                    Some(Intake::Nothing) => self.raise_fence(owner, &owner.config().subjects, None),
+                    Some(Intake::Fenced(..)) | None => {}
+                }
+                self.is_shared.store(false, Ordering::Release);
+                *member = None;
+            }
+        }
+    }
+
+    /// Whether its subjects lead here, and what arrives will be handled: by this server, or by the next leader.
+    pub(crate) fn is_open(&self) -> bool {
+        self.is_subscribed() && !self.is_withdrawn.load(Ordering::Relaxed)
     }
 
     /// Whether its subjects lead here.
@@ -125,8 +190,8 @@ impl Subjects {
         }
     }
 
-    /// Has other servers stop sending to the stream's subjects, or send again. A leader that hands over does this first, so that
-    /// messages under way still find its subscriptions and get a response.
+    /// Has other servers stop sending to the stream's subjects, or send again. A leader that hands over and cannot pass messages
+    /// on does this first, so that those under way still find its subscriptions and get a response.
     pub(super) fn set_withdrawn(&self, owner: &StreamOwner, is_withdrawn: bool) {
         if self.is_withdrawn.load(Ordering::Relaxed) == is_withdrawn {
             return;

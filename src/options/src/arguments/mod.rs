@@ -338,6 +338,7 @@ const FLAGS: &[Flag] = &[
     boolean_flag(&["js", "jetstream"], |d, on| d.serve.overrides.jetstream = Some(on)),
     text_flag(&["sd", "store_dir"], |d, value| d.serve.overrides.store_dir = Some(value)),
     boolean_flag(&["adopt"], |d, on| d.serve.adopts = on),
+    Flag { names: &["balance_delay"], set: Set::Duration(|d, span| d.serve.overrides.balance_delay = Some(span)) },
     Flag { names: &["scrub_interval"], set: Set::Duration(|d, span| d.serve.overrides.scrub_interval = Some(span)) },
     Flag { names: &["recovery_wait"], set: Set::Duration(|d, span| d.serve.overrides.recovery_wait = Some(span)) },
     Flag { names: &["scrub_cpu"], set: Set::Percent(|d, percent| d.serve.overrides.scrub_cpu = Some(percent)) },

@@ -255,7 +255,7 @@ impl RaftLeader {
         &mut self,
         driver: &mut Driver,
         assignment: &Assignment,
-        last_copy: LastCopy,
+        (last_copy, is_taking_over): (LastCopy, bool),
         context: RaftContext<'_>,
     ) {
         debug_assert!(driver.is_leader() && self.term == driver.node.raft.term, "this state ends with its term");
@@ -281,6 +281,7 @@ impl RaftLeader {
         }
         if !self.is_gathering(driver, assignment, context)
             && has_own_term
+            && !is_taking_over
             && self.hand_over.is_none()
             && !driver.node.raft.has_pending_conf()
             && !self.reconfigure(driver, assignment, last_copy, context)

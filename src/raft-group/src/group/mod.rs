@@ -132,6 +132,7 @@ pub struct RaftGroup {
     /// Whether the store has content that does not belong to this log.
     needs_snapshot: bool,
     last_copy: LastCopy,
+    is_taking_over: bool,
 }
 
 impl fmt::Debug for RaftGroup {
@@ -237,6 +238,11 @@ impl RaftGroup {
         self.leader.iter_mut().for_each(|leader| leader.commit_wanted = last);
     }
 
+    /// Sets whether the previous leader still passes messages on. A leader then keeps its leadership and its members.
+    pub fn set_taking_over(&mut self, is_taking_over: bool) {
+        self.is_taking_over = is_taking_over;
+    }
+
     /// Sets what the group waits for before it shrinks to one voter.
     pub fn set_last_copy(&mut self, last_copy: LastCopy) {
         self.last_copy = last_copy;
@@ -313,7 +319,12 @@ impl RaftGroup {
         qualifies: impl Fn(ServerId) -> bool,
     ) -> Result<ServerId, Refusal> {
         self.record_role();
-        self.leader.as_mut().ok_or(Refusal::NotLeader)?.hand_over(&self.driver, context, qualifies)
+        let leader = self.leader.as_mut().ok_or(Refusal::NotLeader)?;
+        if self.is_taking_over {
+            Err(Refusal::Transferring)
+        } else {
+            leader.hand_over(&self.driver, context, qualifies)
+        }
     }
 
     /// Returns the snapshot for the store as it is now; `None` while outputs wait, or before this peer knows its group.
@@ -431,6 +442,7 @@ impl RaftGroup {
             fetched: None,
             needs_snapshot,
             last_copy: LastCopy::default(),
+            is_taking_over: false,
         }
     }
 
@@ -711,7 +723,7 @@ impl RaftGroup {
         let driver = &mut self.driver;
         let (is_waiting, needed) = match &mut self.leader {
             Some(leader) => {
-                leader.review(driver, &self.assignment, self.last_copy, context);
+                leader.review(driver, &self.assignment, (self.last_copy, self.is_taking_over), context);
                 leader.timeline.review(driver, context.now);
                 leader.needed = leader.first_needed(driver, context);
                 (leader.is_waiting(driver, context), leader.needed)

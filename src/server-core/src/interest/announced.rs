@@ -15,7 +15,9 @@ use smallvec::SmallVec;
 use super::InterestKey;
 use crate::batch::Batch;
 use crate::outbound::BufferPool;
-use crate::peer::{Destination, LOOP_DETECTION_PREFIX, OriginSupport, Peer, PeerKind, is_link_subject};
+use crate::peer::{
+    Destination, HAND_OVER_PREFIX, LOOP_DETECTION_PREFIX, OriginSupport, Peer, PeerKind, is_link_subject,
+};
 use crate::wire_trace;
 
 /// Keys that a new peer receives at a time.
@@ -126,7 +128,9 @@ impl Audience {
 
     fn allows(&self, rules: &PeerRules, key: InterestKey<'_>) -> bool {
         let (subject, queue) = (key.subject.as_bytes(), key.queue.map(str::as_bytes));
-        if self.peer.kind.is_leafnode() {
+        if !self.peer.kind.sends_copies() && key.queue.is_some_and(|queue| queue.starts_with(HAND_OVER_PREFIX)) {
+            false
+        } else if self.peer.kind.is_leafnode() {
             is_link_subject(key.subject) || rules.allow_part_of(subject, queue)
         } else {
             rules.allow_interest(subject, queue)

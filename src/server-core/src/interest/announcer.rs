@@ -41,6 +41,8 @@ pub(super) struct Announcer {
     announced: Option<Box<AnnouncedInterest>>,
     /// Subjects that are wanted without a subscription, and by how many.
     standing: BTreeMap<(Box<str>, Scope), u32>,
+    /// The weights in queue groups that have no subscription, by subject and group.
+    members: BTreeMap<(Box<str>, Box<str>), i64>,
 }
 
 impl Announcer {
@@ -92,6 +94,14 @@ impl Interest {
         announcer.change(None, InterestKey { subject, queue: None }, &scope.into(), -1);
     }
 
+    /// Changes the weight of this server in a queue group in which it does not subscribe.
+    pub(crate) fn announce_member(&self, subject: &str, queue: &str, difference: i64) {
+        let (mut announcer, key) = (self.announcer.lock(), (subject.into(), queue.into()));
+        let weight = announcer.members.remove(&key).unwrap_or(0) + difference;
+        announcer.members.extend((weight > 0).then_some((key, weight)));
+        announcer.change(None, InterestKey { subject, queue: Some(queue) }, &Source::Local, difference);
+    }
+
     /// Lets a peer receive the interest of `account` that `rules` allow. [`Interest::announce_page`] sends what exists.
     pub fn add_audience(&self, peer: &Arc<Peer>, account: &AccountName, rules: &PeerRules) {
         let announcer = &mut *self.announcer.lock();
@@ -99,6 +109,9 @@ impl Interest {
             let announced = announcer.announced.insert(Box::default());
             for ((subject, scope), count) in &announcer.standing {
                 announced.change(None, InterestKey { subject, queue: None }, &(*scope).into(), (*count).into());
+            }
+            for ((subject, queue), weight) in &announcer.members {
+                announced.change(None, InterestKey { subject, queue: Some(queue) }, &Source::Local, *weight);
             }
             self.fill_from_peers(announced, true);
             for subscription in self.collect(|_| true) {

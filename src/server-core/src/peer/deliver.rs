@@ -9,6 +9,7 @@ use protocol::{PeerMessage, Queues, QueuesBuf, Word};
 use smallvec::SmallVec;
 use subject::subject::token_at;
 
+use super::hand_over_queue::{self, HAND_OVER_PREFIX};
 use super::mqtt_topics::without_qos;
 use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
 use crate::batch::Batch;
@@ -46,14 +47,16 @@ impl<'a> Delivery<'a> {
         }
         let mut chosen = Chosen::new();
         for (queue, local, remote) in matches.groups() {
-            if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
-                continue;
-            }
-            if queue == SERVER_QUEUE && !local.is_empty() {
-                delivered |= self.to_queue(batch, local);
-                continue;
-            }
-            match self.serve_group(batch, local, remote) {
+            let member = if queue.starts_with(HAND_OVER_PREFIX) {
+                hand_over_queue::choose(from, self.message.subject, queue, remote.iter()).map(Member::Remote)
+            } else if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
+                None
+            } else if queue == SERVER_QUEUE && !local.is_empty() {
+                self.to_queue(batch, local).then_some(Member::Local)
+            } else {
+                self.serve_group(batch, local, remote)
+            };
+            match member {
                 None => {}
                 Some(Member::Local) => delivered = true,
                 Some(Member::Remote(member)) => {

@@ -13,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
-use super::{Peer, PeerKind};
+use super::Peer;
 use crate::account_state::AccountState;
 use crate::connection::{Connection, ConnectionId};
 use crate::outbound::BufferPool;
@@ -77,10 +77,7 @@ impl Fence {
     /// A spoke or a gateway sends one copy for the whole cluster, so dropping it would lose the message. A connection that
     /// joins later has no earlier interest of this server, and needs no PING.
     pub fn raise<'a>(accounts: impl Iterator<Item = &'a Arc<AccountState>>) -> Option<Self> {
-        let sends_copies = |peer: &Peer| matches!(peer.kind, PeerKind::Route | PeerKind::Hub);
-        let mut peers: Vec<_> = accounts.flat_map(|account| account.interest.audiences(sends_copies)).collect();
-        peers.sort_unstable_by_key(|peer| peer.connection.id);
-        peers.dedup_by_key(|peer| peer.connection.id);
+        let peers = senders_of_copies(accounts);
         (!peers.is_empty()).then(|| Self(peers.iter().map(|peer| (peer.connection.id, peer.ping())).collect()))
     }
 
@@ -90,4 +87,12 @@ impl Fence {
     pub fn stops(&self, from: &Connection) -> bool {
         self.0.iter().any(|(connection, ping)| *connection == from.id && !ping.is_answered())
     }
+}
+
+/// Returns the routes and hubs that receive the interest of `accounts`.
+pub(super) fn senders_of_copies<'a>(accounts: impl Iterator<Item = &'a Arc<AccountState>>) -> Vec<Arc<Peer>> {
+    let mut peers: Vec<_> = accounts.flat_map(|it| it.interest.audiences(|peer| peer.kind.sends_copies())).collect();
+    peers.sort_unstable_by_key(|peer| peer.connection.id);
+    peers.dedup_by_key(|peer| peer.connection.id);
+    peers
 }

@@ -4,6 +4,7 @@ mod deliver;
 mod domain;
 mod fence;
 mod gateway_reply;
+mod hand_over_queue;
 mod ingress;
 mod mqtt_topics;
 mod publisher;
@@ -23,6 +24,8 @@ pub(crate) use deliver::{append_to_peer, to_peer, wire_message};
 pub use fence::{Fence, Ping};
 pub(crate) use gateway_reply::{GATEWAY_REPLIES, GATEWAY_REPLY_INTEREST, GatewayReplies, Redirect, without_prefix};
 pub use gateway_reply::{Gateways, NameHash, name_hash};
+pub(crate) use hand_over_queue::HAND_OVER_PREFIX;
+pub use hand_over_queue::{Copies, HandOverMember, HandOverQueue};
 pub use ingress::Ingress;
 pub use publisher::{PeerContext, PeerPublisher, PublishDenied};
 pub use server_queue::{Arrival, SERVER_QUEUE, relay};
@@ -57,6 +60,11 @@ impl PeerKind {
     #[must_use]
     pub const fn gets_imports_back(self) -> bool {
         matches!(self, Self::Spoke)
+    }
+
+    /// Whether it sends a message to each server of this cluster that has interest, and not to one for all.
+    pub(crate) const fn sends_copies(self) -> bool {
+        matches!(self, Self::Route | Self::Hub)
     }
 
     /// Its place in counters by kind: routes, gateways, leafnodes.

@@ -10,7 +10,7 @@ use super::{ClientSession, LogLine, Shadow};
 use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::imports::{ImportingSubscription, end_unwanted, reuse};
-use crate::peer::SERVER_QUEUE;
+use crate::peer::{HAND_OVER_PREFIX, SERVER_QUEUE};
 use crate::subscription::{Receiver, Subscription, SubscriptionRef};
 
 impl ClientSession {
@@ -42,7 +42,9 @@ impl ClientSession {
         added: usize,
     ) -> Result<SubscribeVerdict, ServerError> {
         let verdict = self.may_subscribe(subject, queue);
-        if verdict == SubscribeVerdict::Denied || queue == Some(SERVER_QUEUE.as_bytes()) {
+        let is_reserved =
+            |name: &[u8]| name == SERVER_QUEUE.as_bytes() || name.starts_with(HAND_OVER_PREFIX.as_bytes());
+        if verdict == SubscribeVerdict::Denied || queue.is_some_and(is_reserved) {
             return Err(self.refuse_subscribe(subject, queue, sid));
         }
         if let Some(max) = self.view.settings.subscription_tokens_max

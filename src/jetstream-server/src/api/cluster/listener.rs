@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_group::ServerId;
 use server_core::Batch;
 
-use super::{advisories, pulls, survey};
+use super::{advisories, balancing, pulls, survey};
 use crate::api::context::ApiContext;
 use crate::cluster::ClusterListener;
 use crate::stream_owner::StreamOwner;
@@ -34,6 +34,7 @@ impl ClusterListener for ApiContext {
 
     fn handle_servers_changed(&self) {
         pulls::schedule_review(self);
+        balancing::schedule_review(self);
     }
 
     fn handle_control(&self, from: ServerId, control: Bytes) {

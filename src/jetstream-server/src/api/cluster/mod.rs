@@ -4,6 +4,7 @@
 
 pub(super) mod acknowledgements;
 pub(super) mod advisories;
+mod balancing;
 pub(super) mod envelope;
 pub(super) mod hash;
 pub(super) mod info;

@@ -1,10 +1,9 @@
 //! Ends the pull requests that were lost with a leader, so that their clients pull again.
 //!
-//! The server that relays a request remembers it in [`OpenPulls`](crate::open_pulls::OpenPulls). If the leader's server goes
+//! The server that relays a request remembers it in [`OpenPulls`](jetstream_node::OpenPulls). If the leader's server goes
 //! offline or restarts, it sends `409 Leadership Change` as soon as the stream has another leader. Sent earlier, the status would
 //! only earn the client "no responders". A leader that steps down sends the status itself.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -12,15 +11,14 @@ use std::time::Duration;
 use jetstream_api::Nanos;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb};
 use jetstream_api::pull::decode_next;
-use jetstream_node::{ClusterView, visible};
-use raft_group::{ServerId, StreamId};
+use jetstream_node::{ClusterView, Holder, Pull, Puller, end_lost_pulls, visible};
+use raft_group::ServerId;
 use server_core::{Batch, InternalDelivery};
 
 use crate::account::JsAccount;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::cluster::Cluster;
-use crate::open_pulls::{Holder, Pull, Puller};
 
 const STATUS: &[u8] = b"NATS/1.0 409 Leadership Change\r\n\r\n";
 
@@ -29,9 +27,6 @@ const REVIEW_PAUSE: Duration = Duration::from_millis(50);
 
 /// How long a request is remembered if it expires later, or never.
 const AGE_MAX: Duration = Duration::from_hours(1);
-
-/// How long a status waits for interest in its reply subject. A leafnode of the lost server must first connect to another one.
-const INTEREST_WAIT_MAX: Duration = Duration::from_secs(10);
 
 /// Remembers a message if it is a pull request that may wait. `holder` is where it does; `None` if it has found no leader.
 pub(super) fn remember(
@@ -80,35 +75,16 @@ fn review(api: &Api, batch: &mut Batch) {
     let running: Vec<_> = cluster.node().servers().iter().filter_map(|server| process_of(cluster, server.id)).collect();
     for account in accounts {
         let mut lost = account.open_pulls.lock().take_lost(|holder| running.contains(&holder));
-        end_lost(api, cluster, &account, &mut lost, batch);
+        let (known, state): ((&Cluster, _), _) = ((cluster, &*cluster.metadata()), account.state());
+        for reply in
+            end_lost_pulls(&mut lost, known, batch.now.mono, |it| process_of(cluster, it), |it| state.has_receiver(it))
+        {
+            api.publish(batch, state, (&reply, b""), STATUS, b"");
+        }
         if !lost.is_empty() {
             account.open_pulls.lock().keep_lost(lost);
             schedule_review(&context);
         }
-    }
-}
-
-/// Sends the status to the requests whose streams have a new leader, and leaves those in `lost` that still wait.
-fn end_lost(api: &Api, cluster: &Cluster, account: &JsAccount, lost: &mut Vec<Pull>, batch: &mut Batch) {
-    let (metadata, now) = (cluster.metadata(), batch.now.mono);
-    let mut leaders: BTreeMap<StreamId, Option<Holder>> = BTreeMap::new();
-    let mut ended = BTreeSet::new();
-    lost.retain_mut(|pull| {
-        let Some(record) = metadata.stream(pull.stream).filter(|_| now < pull.until) else { return false };
-        let leader = *leaders.entry(record.id).or_insert_with(|| process_of(cluster, cluster.leader_of(record)?));
-        // A leader that was only silent for a while still has the request.
-        if leader.is_none() || leader == pull.holder {
-            return true;
-        }
-        if !account.state().has_receiver(&pull.reply) {
-            pull.until = pull.until.min(now + INTEREST_WAIT_MAX);
-            return true;
-        }
-        ended.insert(std::mem::take(&mut pull.reply));
-        false
-    });
-    for reply in ended {
-        api.publish(batch, account.state(), (&reply, b""), STATUS, b"");
     }
 }
 

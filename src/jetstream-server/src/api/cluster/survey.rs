@@ -152,7 +152,7 @@ impl Api {
         }
         if let Some(account) = self.account(&question.account).filter(|_| question.wants_counts) {
             let has_tiers = !account.policy().tiers.is_empty();
-            for owner in account.streams().iter().filter(|owner| owner.is_serving()) {
+            for owner in account.streams().iter().filter(|owner| owner.availability().leads()) {
                 let counts = owner.read_stream(batch, |stream| {
                     if has_tiers {
                         account.consumers_by_tier(stream.config(), stream.consumers().map(jetstream::Consumer::config))

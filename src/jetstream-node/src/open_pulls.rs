@@ -4,11 +4,14 @@
 //! heartbeats. So another server remembers each request. It does not see the responses, and therefore also keeps requests that
 //! have ended: each until it would expire, and only the latest ones of a connection.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use clock::Moment;
-use raft_group::{Incarnation, ServerId, StreamId};
+use jetstream_meta::ClusterMetadata;
+use raft_group::{Bug, Incarnation, ServerId, StreamId};
+
+use crate::ClusterView;
 
 /// The requests of an account that wait, and those that are lost. The clients of further ones rely on their heartbeats.
 const PULLS_MAX: usize = 65_536;
@@ -21,31 +24,39 @@ const OF_PEER_MAX: usize = 1024;
 /// How often expired requests are removed.
 const SWEEP_PAUSE: Duration = Duration::from_secs(10);
 
+/// How long a status waits for interest in its reply subject. A leafnode of the lost server must first connect to another one.
+const INTEREST_WAIT_MAX: Duration = Duration::from_secs(10);
+
 /// The process in which a request waits.
-pub(crate) type Holder = (ServerId, Incarnation);
+pub type Holder = (ServerId, Incarnation);
 
 /// One pull request.
 #[derive(Debug)]
-pub(crate) struct Pull {
-    pub(crate) stream: StreamId,
-    pub(crate) reply: Box<[u8]>,
+pub struct Pull {
+    /// Its stream.
+    pub stream: StreamId,
+    /// Its reply subject.
+    pub reply: Box<[u8]>,
     /// `None` if it has found no leader.
-    pub(crate) holder: Option<Holder>,
-    pub(crate) until: Moment,
+    pub holder: Option<Holder>,
+    /// When it is forgotten.
+    pub until: Moment,
 }
 
 /// A connection that pulls from one consumer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Puller {
-    pub(crate) connection: u64,
-    pub(crate) is_peer: bool,
+pub struct Puller {
+    /// The ID of the connection.
+    pub connection: u64,
+    /// Whether it comes from another server.
+    pub is_peer: bool,
     /// Consumers whose subjects have the same hash only share a limit.
-    pub(crate) subject_hash: u64,
+    pub subject_hash: u64,
 }
 
 /// The requests of one account.
 #[derive(Debug, Default)]
-pub(crate) struct OpenPulls {
+pub struct OpenPulls {
     /// Oldest first.
     waiting: BTreeMap<Puller, VecDeque<Pull>>,
     waiting_count: usize,
@@ -58,7 +69,7 @@ pub(crate) struct OpenPulls {
 
 impl OpenPulls {
     /// Adds a request. It replaces an earlier one with its reply subject, since one status makes a client pull again.
-    pub(crate) fn insert(&mut self, puller: Puller, pull: Pull, now: Moment, has_receiver: impl Fn(&[u8]) -> bool) {
+    pub fn insert(&mut self, puller: Puller, pull: Pull, now: Moment, has_receiver: impl Fn(&[u8]) -> bool) {
         if now >= self.sweep_at {
             self.sweep_at = now + SWEEP_PAUSE;
             self.extract(|pull| pull.until <= now);
@@ -86,7 +97,7 @@ impl OpenPulls {
     }
 
     /// Takes out the requests that are lost, now or since an earlier call.
-    pub(crate) fn take_lost(&mut self, is_running: impl Fn(Holder) -> bool) -> Vec<Pull> {
+    pub fn take_lost(&mut self, is_running: impl Fn(Holder) -> bool) -> Vec<Pull> {
         let gone: Vec<_> = self.holders.extract_if(.., |holder| !is_running(*holder)).collect();
         if !gone.is_empty() {
             let lost = self.extract(|pull| pull.holder.is_some_and(|holder| gone.contains(&holder)));
@@ -96,7 +107,7 @@ impl OpenPulls {
     }
 
     /// Keeps lost requests for the next call of [`Self::take_lost`].
-    pub(crate) fn keep_lost(&mut self, pulls: impl IntoIterator<Item = Pull>) {
+    pub fn keep_lost(&mut self, pulls: impl IntoIterator<Item = Pull>) {
         let room = PULLS_MAX.saturating_sub(self.lost.len());
         self.lost.extend(pulls.into_iter().take(room));
     }
@@ -114,6 +125,34 @@ impl OpenPulls {
         self.waiting_count -= taken.len();
         taken
     }
+}
+
+/// Returns the reply subjects of the requests whose streams have a new leader, which must get `409 Leadership Change`. It leaves
+/// those in `lost` that still wait. `process_of` returns the present process of a live server.
+pub fn end_lost_pulls(
+    lost: &mut Vec<Pull>,
+    (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
+    now: Moment,
+    process_of: impl Fn(ServerId) -> Option<Holder>,
+    has_receiver: impl Fn(&[u8]) -> bool,
+) -> BTreeSet<Box<[u8]>> {
+    let mut leaders: BTreeMap<StreamId, Option<Holder>> = BTreeMap::new();
+    let mut ended = BTreeSet::new();
+    lost.retain_mut(|pull| {
+        let Some(record) = metadata.stream(pull.stream).filter(|_| now < pull.until) else { return false };
+        let leader = *leaders.entry(record.id).or_insert_with(|| process_of(cluster.leader_of(record)?));
+        // A leader that was only silent for a while still has the request.
+        if leader.is_none() || leader == pull.holder {
+            return !Bug::LostPullsForgotten.is_on();
+        }
+        if !has_receiver(&pull.reply) {
+            pull.until = pull.until.min(now + INTEREST_WAIT_MAX);
+            return true;
+        }
+        ended.insert(std::mem::take(&mut pull.reply));
+        false
+    });
+    ended
 }
 
 #[cfg(test)]

@@ -1,0 +1,143 @@
+//! [`Balancer`]: gives a server that returns its share of the stream leaders.
+//!
+//! Each server decides about the groups that it leads, from the leaders that all have announced. It does so only for a while
+//! after another server has returned, so leaders never move in a cluster whose servers keep running.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{Incarnation, ServerId, StreamId};
+
+/// The pause after moves, in which their elections end.
+const MOVE_PAUSE: Duration = Duration::from_millis(250);
+/// How often, and for how long after the last move, refused moves are tried again. Their replicas may still be catching up.
+const RETRY_PAUSE: Duration = Duration::from_secs(2);
+const RETRY_SPAN: Duration = Duration::from_mins(10);
+/// Moves that one server begins together.
+const MOVES_MAX: usize = 32;
+
+/// Decides when and where this server hands leaderships over.
+#[derive(Debug, Default)]
+pub struct Balancer {
+    /// The process of each server when it was last willing to lead, and whether it still is.
+    servers: BTreeMap<ServerId, (Incarnation, bool)>,
+    /// The next round, and the last one.
+    rounds: Option<(Moment, Moment)>,
+}
+
+/// A replicated stream that has a leader.
+#[derive(Clone, Copy, Debug)]
+pub struct LedGroup<'a> {
+    /// The stream.
+    pub stream: StreamId,
+    /// Its leader.
+    pub leader: ServerId,
+    /// The servers that could lead it.
+    pub voters: &'a [ServerId],
+}
+
+impl Balancer {
+    /// Takes the servers that are live and willing to lead. A server that returns gets leaders after `delay`, in which a rolling
+    /// restart may continue, or at once if `was_drained` and has kept running. A delay of zero turns balancing off.
+    pub fn handle_servers(
+        &mut self,
+        willing: &BTreeMap<ServerId, Incarnation>,
+        was_drained: impl Fn(ServerId) -> bool,
+        (now, delay): (Moment, Duration),
+    ) {
+        self.servers.iter_mut().for_each(|(server, (_, is_willing))| *is_willing &= willing.contains_key(server));
+        for (&server, &incarnation) in willing {
+            let before = self.servers.insert(server, (incarnation, true));
+            if let Some((earlier, _)) = before.filter(|before| *before != (incarnation, true) && !delay.is_zero()) {
+                let first = if earlier == incarnation && was_drained(server) { now } else { now + delay };
+                self.rounds = Some((first, first + RETRY_SPAN));
+            }
+        }
+    }
+
+    /// Returns when [`Self::run`] is due.
+    #[must_use]
+    pub fn next_deadline(&self) -> Option<Moment> {
+        self.rounds.map(|(next, _)| next)
+    }
+
+    /// Proposes moves from `own` to servers that lead at least two streams less. `begin` returns whether it has begun one.
+    pub fn run(
+        &mut self,
+        (own, now): (ServerId, Moment),
+        groups: &[LedGroup<'_>],
+        mut begin: impl FnMut(StreamId, ServerId) -> bool,
+    ) {
+        let Some((_, last)) = self.rounds.take_if(|(next, _)| *next <= now) else { return };
+        let willing = self.servers.iter().filter(|(_, (_, is_willing))| *is_willing);
+        let mut counts: BTreeMap<ServerId, usize> = willing.map(|(server, _)| (*server, 0)).collect();
+        groups.iter().for_each(|group| counts.get_mut(&group.leader).into_iter().for_each(|count| *count += 1));
+        let (Some(led), mut moves, mut is_uneven) = (counts.remove(&own), 0, false) else { return };
+        // All other servers may give to the same one at this moment, so each move counts for all of them.
+        let givers = counts.len();
+        for group in groups.iter().filter(|group| group.leader == own) {
+            let fewest = group.voters.iter().filter_map(|server| Some((*counts.get(server)?, *server))).min();
+            if let Some((count, server)) = fewest.filter(|(count, _)| count + 2 <= led - moves && moves < MOVES_MAX) {
+                is_uneven = true;
+                if begin(group.stream, server) {
+                    counts.insert(server, count + givers);
+                    moves += 1;
+                }
+            }
+        }
+        if moves > 0 {
+            self.rounds = Some((now + MOVE_PAUSE, now + RETRY_SPAN));
+        } else if is_uneven && now < last {
+            self.rounds = Some((now + RETRY_PAUSE, last));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DELAY: Duration = Duration::from_secs(30);
+    const VOTERS: [ServerId; 3] = [ServerId(0), ServerId(1), ServerId(2)];
+
+    /// Returns a balancer that has seen these incarnations of the last server; `None` while that is absent.
+    fn after(incarnations: &[Option<u64>], was_drained: bool, delay: Duration) -> Balancer {
+        let mut balancer = Balancer::default();
+        for last in incarnations {
+            let willing = VOTERS.into_iter().zip([1, 1].into_iter().chain(*last).map(Incarnation)).collect();
+            balancer.handle_servers(&willing, |_| was_drained, (Moment::default(), delay));
+        }
+        balancer
+    }
+
+    #[test]
+    fn only_a_return_starts_it() {
+        let (start, returned) = (Moment::default(), [Some(1), None, Some(1)]);
+        assert_eq!(after(&[None, Some(1), Some(1), None], false, DELAY).next_deadline(), None);
+        assert_eq!(after(&[Some(1), Some(2)], true, DELAY).next_deadline(), Some(start + DELAY));
+        assert_eq!(after(&returned, false, DELAY).next_deadline(), Some(start + DELAY));
+        assert_eq!(after(&returned, true, DELAY).next_deadline(), Some(start));
+        assert_eq!(after(&returned, true, Duration::ZERO).next_deadline(), None);
+    }
+
+    #[test]
+    fn servers_that_decide_at_the_same_time_reach_even_shares_and_stop() {
+        for (first, all) in [(1, 1), (3, 3), (5, 9), (150, 300), (290, 300)] {
+            let group = |n| LedGroup { stream: StreamId(n), leader: ServerId((n >= first).into()), voters: &VOTERS };
+            let mut groups: Vec<_> = (0..all).map(group).collect();
+            let mut balancers = [(); 2].map(|()| after(&[Some(1), Some(2)], false, DELAY));
+            while let Some(now) = balancers.iter().filter_map(Balancer::next_deadline).min() {
+                let seen = groups.clone();
+                for (balancer, own) in balancers.iter_mut().zip(VOTERS) {
+                    balancer.run((own, now), &seen, |stream, to| {
+                        groups.iter_mut().filter(|it| it.stream == stream).for_each(|it| it.leader = to);
+                        true
+                    });
+                }
+            }
+            let counts = VOTERS.map(|server| groups.iter().filter(|group| group.leader == server).count() as u64);
+            assert!(counts.iter().all(|count| count.abs_diff(all / 3) <= 1), "{counts:?}");
+        }
+    }
+}

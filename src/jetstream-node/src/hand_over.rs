@@ -1,0 +1,296 @@
+//! [`HandOver`]: moves the messages of clients from a leader to its successor, each once and in order.
+//!
+//! The old leader keeps its subjects until the successor has them, so no publisher finds them without interest. Both may then
+//! get a copy of a message. A queue group decides which copy counts, see [`Sharing`].
+//!
+//! | old leader | sends | successor |
+//! |---|---|---|
+//! | `Giving`: joins the group; messages wait | `Begin` → | `Expecting`, like all other members |
+//! | passes on all that it takes from now on | ← `Leading` | `Closed`: has won the next term, and takes no copy |
+//! | `Restricted`, when all servers know the group | `Restricted` → | `Joining`: its own copies wait |
+//! | `Leaving` the group | ← `Joined` | `Joined`, when all servers know that |
+//! | unsubscribes, when all servers know that | `End` → | `Ended`: stores what was passed on, then its own copies |
+//!
+//! Only the leader of the next term accepts passed messages, and only until it takes all copies. Any other leader may have
+//! stored its own copies of them. Either side ends the hand-over if the other is offline or a step takes too long. The rest is
+//! then as after any election: the old leader turns away what it still has.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use clock::Moment;
+use jetstream::Input;
+use jetstream_replica::{HandOverMessage, HandOverStep, ReplicaRole, StreamReplica};
+use raft_group::{Bug, GroupId, HostEffect, Lane, RaftGroup, ServerId, Term};
+
+use crate::host::{Effect, Host, Sharing};
+use crate::request::HOLD_TIMEOUT;
+
+/// What a leader passes on at most, which also bounds what waits on its successor. It turns away the rest.
+const PASSED_BYTES_MAX: usize = 64 << 20;
+
+/// How long a step waits for a server that does not confirm a change of the queue group.
+const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(750);
+const CONFIRMATION_POLL_MIN: Duration = Duration::from_millis(1);
+
+/// One thread of a server confirms a change while another may still send a message that it has routed before. The old leader
+/// waits this long for such messages.
+const GRACE: Duration = Duration::from_millis(20);
+
+/// One replica's part in a planned change of leader.
+pub(crate) struct HandOver {
+    token: u64,
+    /// The leadership that ends.
+    of: (GroupId, Term),
+    is_requested: bool,
+    /// The old leader; on that one, the successor once it leads.
+    partner: Option<ServerId>,
+    stage: Stage,
+    since: Moment,
+    /// When the other servers had confirmed what this stage has changed.
+    confirmed: Option<Moment>,
+    passed_bytes: usize,
+    /// Encoded messages that wait until the successor accepts them.
+    passed: VecDeque<Box<[u8]>>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Stage {
+    Giving,
+    Restricted,
+    Leaving,
+    Expecting,
+    Closed,
+    Joining,
+    Joined,
+    Ended,
+}
+
+impl HandOver {
+    /// Whether the group of a replica can change its leader this way. The queue group does not reach other clusters.
+    pub(crate) fn is_possible(replica: &StreamReplica, host: &impl Host) -> bool {
+        replica.spec().level >= HandOverMessage::LEVEL && members(replica).all(|server| host.is_near(server))
+    }
+
+    /// Begins one if the replica transfers its leadership. It must precede the replica's outputs, which start the election.
+    pub(crate) fn begin(replica: &StreamReplica, is_requested: bool, host: &mut impl Host) -> Option<Box<Self>> {
+        let group = replica.group().filter(|group| group.is_handing_over() && leads(replica))?;
+        if !Self::is_possible(replica, host) {
+            return None;
+        }
+        let (token, (group, term)) = (host.context().rng.next_u64(), leadership(group));
+        let begun = Self::new(token, (group, term), is_requested, None, host.context().now.mono);
+        host.perform(Effect::Share(Sharing::Join { token, is_successor: false }));
+        begun.send_to_members(replica, HandOverStep::Begin { group, term, is_requested }, host);
+        Some(begun)
+    }
+
+    fn new(token: u64, of: (GroupId, Term), is_requested: bool, partner: Option<ServerId>, since: Moment) -> Box<Self> {
+        let (stage, passed) = (if partner.is_some() { Stage::Expecting } else { Stage::Giving }, VecDeque::new());
+        Box::new(Self { token, of, is_requested, partner, stage, since, confirmed: None, passed_bytes: 0, passed })
+    }
+
+    /// Takes a control message of another replica. Returns false if it is of another kind.
+    pub(crate) fn handle_control(
+        current: &mut Option<Box<Self>>,
+        (from, control): (ServerId, &[u8]),
+        replica: &mut StreamReplica,
+        host: &mut impl Host,
+    ) -> bool {
+        let Some(HandOverMessage { token, step }) = HandOverMessage::decode(control) else { return false };
+        if let HandOverStep::Begin { group, term, is_requested } = step {
+            if leads(replica) || current.as_ref().is_some_and(|it| it.is_active()) {
+                send(from, HandOverMessage { token, step: HandOverStep::End }, host);
+            } else {
+                *current = Some(Self::new(token, (group, term), is_requested, Some(from), host.context().now.mono));
+                replica.set_taking_over(true);
+            }
+        } else if let Some(it) = current.as_mut().filter(|it| it.token == token && it.partner.unwrap_or(from) == from) {
+            match (step, it.stage) {
+                (HandOverStep::Leading, Stage::Giving) => it.partner = Some(from),
+                (HandOverStep::Passed(_), Stage::Closed | Stage::Joining | Stage::Joined) => {
+                    it.passed_bytes += control.len();
+                    it.passed.extend((it.passed_bytes <= PASSED_BYTES_MAX).then(|| control.into()));
+                }
+                (HandOverStep::Restricted, Stage::Closed) => {
+                    host.perform(Effect::Share(Sharing::TakeChosen(token)));
+                    host.perform(Effect::Share(Sharing::Join { token, is_successor: true }));
+                    it.enter(Stage::Joining, host);
+                }
+                (HandOverStep::Joined, Stage::Restricted) => {
+                    host.perform(Effect::Share(Sharing::Leave));
+                    it.enter(Stage::Leaving, host);
+                }
+                // A leader that still serves would begin again at once. It learns from Raft if it has been replaced.
+                (HandOverStep::End, Stage::Giving) if it.partner.is_none() && leads(replica) => {}
+                (HandOverStep::End, _) => it.end(replica, host),
+                _ => {}
+            }
+        }
+        true
+    }
+
+    /// Whether this is the old leader, which keeps its subjects.
+    pub(crate) fn is_giving(&self) -> bool {
+        matches!(self.stage, Stage::Giving | Stage::Restricted | Stage::Leaving)
+    }
+
+    /// Whether messages may be on their way between this replica and its partner. Requests wait meanwhile, or they would
+    /// overtake them.
+    pub(crate) fn is_active(&self) -> bool {
+        self.stage != Stage::Expecting && !self.is_over()
+    }
+
+    /// Whether nothing is left to do.
+    pub(crate) fn is_over(&self) -> bool {
+        self.stage == Stage::Ended && self.passed.is_empty()
+    }
+
+    /// Whether this replica has just become the leader because a client asked for a change.
+    pub(crate) fn was_requested(&self) -> bool {
+        self.is_requested && self.stage == Stage::Closed
+    }
+
+    /// Whether the messages in the inbox must wait.
+    pub(crate) fn holds_messages(&self) -> bool {
+        match self.stage {
+            Stage::Giving => self.partner.is_none(),
+            Stage::Restricted | Stage::Leaving | Stage::Expecting | Stage::Closed => false,
+            Stage::Joining | Stage::Joined => !Bug::SuccessorOvertakes.is_on(),
+            Stage::Ended => !self.passed.is_empty(),
+        }
+    }
+
+    /// Sends a message of a client to the successor. Returns false if it is left to this replica.
+    pub(crate) fn pass_on(&mut self, input: &Input<'_>, host: &mut impl Host) -> bool {
+        let Some(successor) = self.partner.filter(|_| self.is_giving()) else { return false };
+        let message = HandOverMessage { token: self.token, step: HandOverStep::Passed(*input) };
+        let Some(bytes) = message.encode() else { return false };
+        self.passed_bytes += bytes.len();
+        let fits = self.passed_bytes <= PASSED_BYTES_MAX;
+        if fits {
+            host.perform(Effect::Raft(HostEffect::Control(successor, Lane::Log, bytes.into())));
+        }
+        fits
+    }
+
+    /// Whether [`Self::feed`] would do anything.
+    pub(crate) fn can_feed(&self, replica: &mut StreamReplica, host: &mut impl Host) -> bool {
+        !self.passed.is_empty() && replica.is_accepting(&host.servers(), host.context().now.mono)
+    }
+
+    /// Gives the replica the messages that were passed to it, if it accepts them.
+    pub(crate) fn feed(&mut self, replica: &mut StreamReplica, host: &mut impl Host) {
+        if self.can_feed(replica, host) {
+            for bytes in self.passed.drain(..) {
+                if let Some(HandOverMessage { step: HandOverStep::Passed(input), .. }) = HandOverMessage::decode(&bytes)
+                {
+                    replica.handle(&input, &mut host.context());
+                }
+            }
+        }
+    }
+
+    /// Takes the step that the role and the time call for. It must precede the subscriptions of a new leader.
+    pub(crate) fn review(&mut self, replica: &StreamReplica, host: &mut impl Host) {
+        let now = host.context().now.mono;
+        let is_alone = self.partner.is_some_and(|partner| !host.servers().is_live(partner, now));
+        if is_alone || now >= self.since + HOLD_TIMEOUT || !self.fits(replica) {
+            return self.end(replica, host);
+        }
+        if self.awaits_confirmation() && (host.is_sharing_known() || now >= self.since + CONFIRMATION_WAIT_MAX) {
+            self.confirmed = Some(now);
+        }
+        let is_quiet = self.confirmed.is_some_and(|confirmed| now >= confirmed + GRACE);
+        let Some(partner) = self.partner else { return };
+        let (stage, step) = match self.stage {
+            Stage::Expecting if leads(replica) => {
+                if !Bug::SuccessorTakesAllCopies.is_on() {
+                    host.perform(Effect::Share(Sharing::TakeNone));
+                }
+                (Stage::Closed, HandOverStep::Leading)
+            }
+            Stage::Giving if is_quiet => {
+                host.perform(Effect::Share(Sharing::TakeChosen(self.token)));
+                (Stage::Restricted, HandOverStep::Restricted)
+            }
+            Stage::Joining if self.confirmed.is_some() => (Stage::Joined, HandOverStep::Joined),
+            Stage::Leaving if is_quiet || Bug::HandOverEndsEarly.is_on() => return self.end(replica, host),
+            Stage::Giving
+            | Stage::Restricted
+            | Stage::Leaving
+            | Stage::Expecting
+            | Stage::Closed
+            | Stage::Joining
+            | Stage::Joined
+            | Stage::Ended => return,
+        };
+        send(partner, HandOverMessage { token: self.token, step }, host);
+        self.enter(stage, host);
+    }
+
+    /// Returns when [`Self::review`] is due without an input.
+    pub(crate) fn next_deadline(&self, now: Moment) -> Option<Moment> {
+        if self.awaits_confirmation() {
+            return Some(now + CONFIRMATION_POLL_MIN.max(now.since(self.since) / 2));
+        }
+        let quiet = self.confirmed.map(|confirmed| confirmed + GRACE).filter(|quiet| *quiet > now);
+        (self.stage != Stage::Ended).then(|| quiet.unwrap_or(self.since + HOLD_TIMEOUT))
+    }
+
+    fn awaits_confirmation(&self) -> bool {
+        self.confirmed.is_none() && matches!(self.stage, Stage::Giving | Stage::Joining | Stage::Leaving)
+    }
+
+    /// Whether the term and the role of the replica are what this stage expects.
+    fn fits(&self, replica: &StreamReplica) -> bool {
+        let Some(group) = replica.group() else { return false };
+        let (current, next) = (leadership(group), (self.of.0, self.of.1.saturating_add(1)));
+        match (self.is_giving(), leads(replica)) {
+            (true, true) => current == self.of && group.is_handing_over(),
+            (true, false) => current <= next,
+            (false, true) => current == next,
+            (false, false) => current <= next && self.stage == Stage::Expecting,
+        }
+    }
+
+    fn end(&mut self, replica: &StreamReplica, host: &mut impl Host) {
+        if matches!(self.stage, Stage::Expecting | Stage::Ended) {
+            return self.enter(Stage::Ended, host);
+        }
+        if !leads(replica) {
+            host.perform(Effect::Unsubscribe);
+        }
+        host.perform(Effect::Share(Sharing::End));
+        self.send_to_members(replica, HandOverStep::End, host);
+        self.enter(Stage::Ended, host);
+    }
+
+    fn enter(&mut self, stage: Stage, host: &mut impl Host) {
+        (self.stage, self.since, self.confirmed) = (stage, host.context().now.mono, None);
+    }
+
+    fn send_to_members(&self, replica: &StreamReplica, step: HandOverStep<'_>, host: &mut impl Host) {
+        let own = host.servers().server();
+        let others = members(replica).filter(|server| *server != own && Some(*server) != self.partner);
+        others.chain(self.partner).for_each(|to| send(to, HandOverMessage { token: self.token, step }, host));
+    }
+}
+
+fn send(to: ServerId, message: HandOverMessage<'_>, host: &mut impl Host) {
+    if let Some(bytes) = message.encode() {
+        host.perform(Effect::Raft(HostEffect::Control(to, Lane::Log, bytes.into())));
+    }
+}
+
+fn leads(replica: &StreamReplica) -> bool {
+    replica.role() == ReplicaRole::Leading
+}
+
+fn leadership(group: &RaftGroup) -> (GroupId, Term) {
+    (group.identity().group, group.term())
+}
+
+fn members(replica: &StreamReplica) -> impl Iterator<Item = ServerId> {
+    replica.group().into_iter().flat_map(|group| &group.membership().members).map(|member| member.server)
+}

@@ -1,0 +1,103 @@
+//! Which servers get a copy of a message, and which of them take it while two leaders share the subjects of a stream.
+
+use jetstream::InputKind;
+use jetstream_node::Sharing;
+use raft_group::StreamId;
+
+use crate::clients::ClientMessage;
+use crate::server::Input;
+use crate::world::{MS, World};
+
+/// The longest way of a message to a server. Senders know all interest at once, so a change is confirmed after this time.
+pub(crate) const WAY_MAX: u64 = 2 * MS;
+
+/// What an owner has done about [`Sharing`].
+#[derive(Default)]
+pub(crate) struct Shared {
+    pub(crate) is_active: bool,
+    /// Its queue group, and whether it is the successor.
+    member: Option<(u64, bool)>,
+    pub(crate) changed_at: u64,
+    /// It takes the copies that are routed from this time on, and those for which it is chosen in this group.
+    takes: (u64, Option<u64>),
+}
+
+/// Messages on their way to one server.
+#[derive(Debug)]
+pub(crate) struct Copies {
+    stream: StreamId,
+    messages: Vec<ClientMessage>,
+    routed_at: u64,
+    /// The queue group in which the sender has chosen this server.
+    chosen_in: Option<u64>,
+}
+
+impl Shared {
+    pub(crate) fn apply(&mut self, step: Sharing, now: u64) {
+        self.is_active = step != Sharing::End;
+        match step {
+            Sharing::Join { token, is_successor } => {
+                (self.member, self.changed_at) = (Some((token, is_successor)), now)
+            }
+            Sharing::Leave => (self.member, self.changed_at) = (None, now),
+            Sharing::TakeNone => self.takes = (u64::MAX, None),
+            Sharing::TakeChosen(token) => self.takes = (u64::MAX, Some(token)),
+            Sharing::End => (self.member, self.takes.0) = (None, self.takes.0.min(now)),
+        }
+    }
+}
+
+impl World {
+    /// Returns the servers that share the subjects of a stream.
+    pub(crate) fn sharers_of(&self, stream: StreamId) -> Vec<usize> {
+        let shares =
+            |slot: &usize| self.servers[*slot].owner(stream).is_some_and(|it| it.shared.is_active && it.has_interest());
+        self.slots().filter(shares).collect()
+    }
+
+    /// Sends a copy to each of `receivers` and of the sharers. Those of a client with a fixed `entry` keep their order.
+    pub(crate) fn send_copies(
+        &mut self,
+        stream: StreamId,
+        (entry, mut receivers): (Option<usize>, Vec<usize>),
+        messages: &[ClientMessage],
+    ) {
+        receivers.extend(self.sharers_of(stream));
+        receivers.sort_unstable();
+        receivers.dedup();
+        let member = |slot: &usize| Some((*slot, self.servers[*slot].owner(stream)?.shared.member?));
+        let members: Vec<_> = receivers.iter().filter_map(member).collect();
+        let chosen = |token| {
+            let group = members.iter().filter(|(_, (other, _))| *other == token);
+            group.max_by_key(|(slot, (_, is_successor))| (Some(*slot) != entry, *is_successor)).map(|it| it.0)
+        };
+        for slot in receivers.into_iter().filter(|_| !messages.is_empty()) {
+            self.count_attempts(stream, messages, 1);
+            let delay = entry.map_or_else(|| self.between(100, WAY_MAX), |it| if it == slot { 10 } else { WAY_MAX });
+            let chosen_in = members.iter().map(|(_, (token, _))| *token).find(|token| chosen(*token) == Some(slot));
+            let copies = Copies { stream, messages: messages.to_vec(), routed_at: self.now, chosen_in };
+            self.schedule_input(slot, delay, Input::Client(copies));
+        }
+    }
+
+    pub(crate) fn take_copies(&mut self, slot: usize, Copies { stream, messages, routed_at, chosen_in }: Copies) {
+        let process = self.process(slot);
+        let Some(id) = process.running(stream).filter(|id| process.owners[id.0].has_interest()) else { return };
+        let (since, group) = process.owners[id.0].shared.takes;
+        if routed_at >= since || (group.is_some() && group == chosen_in) {
+            self.enqueue(slot, id, messages);
+        } else {
+            self.count("copies for another leader");
+            self.count_attempts(stream, &messages, -1);
+        }
+    }
+
+    fn count_attempts(&mut self, stream: StreamId, messages: &[ClientMessage], more: i64) {
+        let history = self.history(stream);
+        for message in messages.iter().filter(|message| message.kind == InputKind::Publish) {
+            let number = history.number_of(message.payload.as_bytes());
+            let attempts = &mut history.publishes[number].attempts;
+            *attempts = attempts.saturating_add_signed(more);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! [`HandOverQueue`]: gives each message to exactly one of two servers that subscribe for the same stream.
+//!
+//! While a stream changes its leader, both servers have plain interest in its subjects, and may get a copy of each message. They
+//! also announce a queue group, without subscribing in it. The server at which a message enters the cluster chooses one member,
+//! and names the group in the line to that one. Only that copy counts. Any server can be the sender, because all of them treat
+//! queue groups so. This one chooses the member with the highest weight, so that a publisher changes over once.
+//!
+//! Spokes and gateways do not learn of the group. They send one copy for the whole cluster, and its receiver chooses.
+
+use std::sync::Arc;
+
+use protocol::queue_names;
+
+use super::{Peer, PeerKind, Ping};
+use crate::account_state::AccountState;
+use crate::deliver::Publisher;
+use crate::interest::RemoteMatch;
+
+/// What the names of these groups start with. Clients may not use it.
+pub(crate) const HAND_OVER_PREFIX: &str = "_sys_hand_over_";
+
+/// The name of the queue group for one change of leader.
+#[derive(Clone, Debug)]
+pub struct HandOverQueue(Box<str>);
+
+/// The other servers that a message has come from or goes to.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Copies<'a>(pub(crate) Option<(&'a Publisher<'a>, &'a [RemoteMatch])>);
+
+/// This server as a member of a [`HandOverQueue`]. It leaves when this is dropped.
+#[derive(Debug)]
+pub struct HandOverMember {
+    queue: HandOverQueue,
+    subjects: Vec<(Arc<AccountState>, String)>,
+    weight: u32,
+    /// Sent after the last change of the weight.
+    pings: Vec<(Arc<Peer>, Ping)>,
+}
+
+impl HandOverQueue {
+    /// Returns the group with this random number.
+    #[must_use]
+    pub fn new(token: u64) -> Self {
+        Self(format!("{HAND_OVER_PREFIX}{token:x}").into())
+    }
+
+    /// Whether the copy on this server is the one that counts.
+    #[must_use]
+    pub fn chooses(&self, Copies(copies): Copies<'_>, subject: &[u8]) -> bool {
+        let Some((from, remote)) = copies else { return true };
+        let members = remote.iter().filter(|found| found.queue.as_deref() == Some(&self.0));
+        may_choose(from, &self.0) && choose(from, subject, &self.0, members).is_none()
+    }
+
+    /// Announces this server as a member for each subject in its account.
+    #[must_use]
+    pub fn join(self, subjects: Vec<(Arc<AccountState>, String)>, weight: u32) -> HandOverMember {
+        let mut member = HandOverMember { queue: self, subjects, weight: 0, pings: Vec::new() };
+        member.announce(weight);
+        member.ping();
+        member
+    }
+}
+
+impl HandOverMember {
+    /// Has the other servers stop choosing this one.
+    pub fn leave(&mut self) {
+        self.announce(0);
+        self.ping();
+    }
+
+    /// Whether the other servers know that this one has joined or left, and all that they sent before has arrived.
+    /// `is_offline` takes the name of a server of this cluster.
+    pub fn is_known(&self, is_offline: impl Fn(&str) -> bool) -> bool {
+        self.pings.iter().all(|(peer, ping)| {
+            ping.is_answered() || peer.is_closed() || peer.kind == PeerKind::Route && is_offline(&peer.traits.name)
+        })
+    }
+
+    fn announce(&mut self, weight: u32) {
+        let difference = i64::from(weight) - i64::from(std::mem::replace(&mut self.weight, weight));
+        for (account, subject) in self.subjects.iter().filter(|_| difference != 0) {
+            account.interest.announce_member(subject, &self.queue.0, difference);
+        }
+    }
+
+    fn ping(&mut self) {
+        let peers = super::fence::senders_of_copies(self.subjects.iter().map(|(account, _)| account));
+        self.pings = peers.iter().map(|peer| (Arc::clone(peer), peer.ping())).collect();
+    }
+}
+
+impl Drop for HandOverMember {
+    fn drop(&mut self) {
+        self.announce(0);
+    }
+}
+
+/// Returns the other server whose copy counts, if this one has to choose it.
+pub(super) fn choose<'a>(
+    from: &Publisher<'_>,
+    subject: &[u8],
+    queue: &str,
+    members: impl Iterator<Item = &'a RemoteMatch>,
+) -> Option<&'a RemoteMatch> {
+    let usable = members.filter(|member| member.is_permitted && from.reaches(&member.destination, subject));
+    usable.max_by_key(|member| member.weight).filter(|_| may_choose(from, queue))
+}
+
+/// Whether the message enters the cluster here, or its sender has chosen this server.
+fn may_choose(from: &Publisher<'_>, queue: &str) -> bool {
+    from.ingress.is_none_or(|ingress| {
+        ingress.is_redirected
+            || !ingress.peer.kind.sends_copies()
+            || queue_names(ingress.queues.unwrap_or_default()).any(|name| name == queue.as_bytes())
+    })
+}

@@ -1,0 +1,124 @@
+//! Planned changes of leader as publishers see them, and the leaders of a server that returns.
+
+use std::net::SocketAddr;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::thread;
+
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, Launch, ReservedPort, retry};
+
+use crate::application::{Application, move_leader, text};
+use crate::life::wait_readyz;
+use crate::load::Finish;
+
+/// Only the last message of so many has a reply subject.
+const BURST: u64 = 4;
+
+/// Runs `changes` while clients publish to `S` without IDs and never repeat, and checks that it has each message once and in order.
+/// `changes` gets a function that waits until all of them have continued.
+fn publish_during(cluster: &mut Cluster, logins: &[(SocketAddr, &str)], changes: impl FnOnce(&mut Cluster, &dyn Fn())) {
+    let (is_finished, counts) = (AtomicBool::new(false), logins.iter().map(|_| AtomicU64::new(0)).collect::<Vec<_>>());
+    let publish = |at: usize| {
+        let (mut client, _finish) = (Client::connect(logins[at].0, logins[at].1).unwrap(), Finish(&is_finished));
+        let (subject, next) = (format!("s.{at}"), || counts[at].fetch_add(1, Ordering::Relaxed).to_string());
+        while !is_finished.load(Ordering::Relaxed) {
+            (1..BURST).for_each(|_| client.publish(&subject, "", &[], next().as_bytes()).unwrap());
+            let response = client.request(&subject, &[], next().as_bytes()).unwrap();
+            assert!(response.status().is_none() && response.json()["error"].is_null(), "{subject}: {response:?}");
+        }
+    };
+    let progress = || {
+        for count in &counts {
+            let goal = count.load(Ordering::Relaxed) + 2 * BURST;
+            let is_reached = || count.load(Ordering::Relaxed) >= goal || is_finished.load(Ordering::Relaxed);
+            retry("more messages", || is_reached().then_some(()).ok_or("not yet".into())).unwrap();
+        }
+    };
+    for (address, user) in logins {
+        let mut client = Client::connect(*address, user).unwrap();
+        let mut probe = || client.request("s.probe", &[("Nats-Expected-Stream", "none")], b"");
+        retry("the interest", || probe()?.status().is_none().then_some(()).ok_or("not yet".into())).unwrap();
+    }
+    thread::scope(|scope| {
+        let _finish = Finish(&is_finished);
+        (0..logins.len()).for_each(|at| _ = scope.spawn(move || publish(at)));
+        progress();
+        changes(cluster, &progress);
+        progress();
+    });
+    let (mut app, mut seen) = (Application::connect(cluster, 0), vec![0; logins.len()]);
+    app.client = cluster.client(cluster.stream_leader("S").unwrap()).unwrap();
+    let sid = app.client.subscribe("all").unwrap();
+    app.add_consumer("S", "ALL", json!({"deliver_subject": "all", "ack_policy": "none"}));
+    for _ in 0..app.state("S")[0] {
+        let message = app.client.next(&sid).unwrap();
+        let at: usize = message.subject[2..].parse().unwrap();
+        assert_eq!(text(&message), seen[at].to_string(), "publisher {at}");
+        seen[at] += 1;
+    }
+    assert_eq!(seen, counts.into_iter().map(AtomicU64::into_inner).collect::<Vec<u64>>());
+}
+
+fn stream() -> Value {
+    json!({"name": "S", "subjects": ["s.*"], "num_replicas": 3})
+}
+
+#[test]
+fn step_downs_store_each_message_once_and_in_order_wherever_it_enters() {
+    let port = ReservedPort::new().unwrap();
+    let launch = Cluster::launch(Implementation::NatsRs, 4).without_jetstream(3);
+    let mut cluster = launch.config_of(0, format!("leafnodes {{ listen: \"{}\" }}", port.address())).start().unwrap();
+    let remote = format!("leafnodes {{ remotes: [{{ url: \"nats://app:app@{}\" }}] }}", port.address());
+    let leaf = Launch::new(Implementation::NatsServer).config(remote).start().unwrap();
+    cluster.create_stream(&stream()).unwrap();
+    let mut subscriber = cluster.client(1).unwrap();
+    let mut logins: Vec<_> = cluster.servers().iter().map(|server| (server.address(), "app")).collect();
+    logins.push((leaf.address(), ""));
+    publish_during(&mut cluster, &logins, |cluster, progress| {
+        // With a subscriber, a server gets copies whether it leads or not.
+        subscriber.subscribe("s.*").unwrap();
+        for to in [0, 1, 2, 1, 0] {
+            move_leader(cluster, "S", to);
+            progress();
+        }
+    });
+}
+
+#[test]
+fn a_clean_stop_and_the_removal_of_the_leader_fail_no_publisher() {
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    cluster.create_stream(&stream()).unwrap();
+    move_leader(&cluster, "S", 2);
+    let logins = [0, 1].map(|index| (cluster.server(index).address(), "app"));
+    publish_during(&mut cluster, &logins, |cluster, progress| {
+        cluster.stop(2).unwrap();
+        progress();
+        cluster.restart(2).unwrap();
+        let added = cluster.grow().unwrap();
+        (0..=added).for_each(|index| wait_readyz(cluster, index));
+        let leader = cluster.stream_leader("S").unwrap();
+        cluster.api("STREAM.PEER.EVACUATE.S", &json!({"peer": Cluster::name(leader)})).unwrap();
+        crate::life::wait_deleted(cluster, leader, "S");
+    });
+}
+
+#[test]
+fn a_server_that_returns_gets_leaders_except_those_that_an_operator_has_placed() {
+    let launch = Cluster::launch(Implementation::NatsRs, 3);
+    let mut cluster = launch.adjust(|_, it| it.argument("--balance_delay").argument("100ms")).start().unwrap();
+    let names = ["A", "B", "C", "D", "E", "F"];
+    for name in names {
+        cluster.create_stream(&json!({"name": name, "num_replicas": 3})).unwrap();
+    }
+    for name in &names[..4] {
+        [1, 0].into_iter().for_each(|to| move_leader(&cluster, name, to));
+    }
+    names[4..].iter().for_each(|name| move_leader(&cluster, name, 2));
+    cluster.stop(2).unwrap();
+    cluster.restart(2).unwrap();
+    let spread = || match names.map(|name| cluster.stream_leader(name).unwrap()) {
+        [0, 0, 0, 0, 1, 2] | [0, 0, 0, 0, 2, 1] => Ok(()),
+        leaders => Err(format!("{leaders:?}").into()),
+    };
+    retry("the leaders", spread).unwrap();
+}
