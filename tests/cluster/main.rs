@@ -10,6 +10,7 @@ mod failover;
 mod features;
 mod hanging_disk;
 mod healing;
+mod kept_consumers;
 mod levels;
 mod life;
 mod links;

@@ -6,6 +6,7 @@
 use std::borrow::Borrow;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use level::Level;
 use raft_group::{Assignment, GroupId, ServerId, StreamId};
 use store_format::FormatError;
@@ -35,6 +36,12 @@ pub(crate) enum Change {
     DropStream(Arc<Dropped>),
     /// Removes all that is known of a stream, so that any files of it become orphans.
     Forget(StreamId),
+    /// Sets or removes the definition of a durable consumer, which has the form of its `meta.inf`.
+    Consumer {
+        stream: StreamId,
+        name: String,
+        definition: Option<Bytes>,
+    },
 }
 
 /// The metadata of the cluster as a whole.
@@ -85,6 +92,7 @@ impl Change {
             | Self::MembershipChange(_)
             | Self::DropStream(_)
             | Self::Forget(_) => Level::FIRST,
+            Self::Consumer { .. } => Level::SECOND,
         }
     }
 
@@ -95,7 +103,11 @@ impl Change {
             Self::MembershipChange(place) => Some(place.assignment.stream),
             Self::DropStream(dropped) => Some(dropped.id),
             Self::Forget(stream) => Some(*stream),
-            Self::Head(_) | Self::Counters { .. } | Self::PutServer(_) | Self::DropServer { .. } => None,
+            Self::Head(_)
+            | Self::Counters { .. }
+            | Self::PutServer(_)
+            | Self::DropServer { .. }
+            | Self::Consumer { .. } => None,
         }
     }
 }
@@ -156,4 +168,5 @@ variants! { Change:
     6 => MembershipChange(place),
     7 => DropStream(dropped),
     8 => Forget(stream),
+    9 => Consumer { stream, name, definition },
 }

@@ -288,4 +288,5 @@ variants! { StreamReport:
     1 => Serving { config_version },
     2 => Restored,
     3 => Failed(error),
+    4 => Consumers(definitions),
 }

@@ -75,6 +75,9 @@ impl MetaMessage {
     /// Returns the lowest level that has this control message. The entry in a piece has a level of its own.
     pub(crate) fn level(&self) -> Level {
         match self {
+            Self::Reports { reports, .. } if reports.iter().any(|(_, it)| matches!(it, StreamReport::Consumers(_))) => {
+                Level::SECOND
+            }
             Self::Hello { .. }
             | Self::MayBootstrap { .. }
             | Self::Agreed { .. }

@@ -8,6 +8,7 @@ use std::fmt;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use clock::Timestamp;
 use jetstream_api::json::go_quote;
 use jetstream_api::{ApiError, ErrorCode, Placement, StorageType};
@@ -35,6 +36,8 @@ pub struct ClusterMetadata {
     accounts: Map<Arc<str>, Account>,
     dropped: Map<StreamId, Arc<Dropped>>,
     dropped_by_creation: Set<(Timestamp, StreamId)>,
+    /// No inner map is empty.
+    consumers: Map<StreamId, Map<String, Bytes>>,
 }
 
 #[derive(Clone, Default, PartialEq)]
@@ -122,6 +125,17 @@ impl ClusterMetadata {
     /// Returns the streams of an account, ordered by name.
     pub fn streams_of<'a>(&'a self, account: &str) -> impl Iterator<Item = &'a Arc<StreamRecord>> + use<'a> {
         self.accounts.get(account).into_iter().flat_map(|account| account.streams.values())
+    }
+
+    /// Returns the names and definitions of the consumers that are [kept](StreamRecord::keeps_consumers) for a stream.
+    pub fn consumers(&self, stream: StreamId) -> impl Iterator<Item = (&String, &Bytes)> {
+        self.consumers.get(&stream).into_iter().flatten()
+    }
+
+    /// Returns one of these definitions.
+    #[must_use]
+    pub fn consumer(&self, stream: StreamId, name: &str) -> Option<&Bytes> {
+        self.consumers.get(&stream)?.get(name)
     }
 
     /// Returns the number of all streams.
@@ -289,21 +303,39 @@ impl ClusterMetadata {
                 debug_assert!(self.dropped.size() == self.dropped_by_creation.size(), "each dropped stream is indexed");
             }
             Change::Forget(id) => self.forget(id),
+            Change::Consumer { stream, name, definition } => {
+                let mut all = self.consumers.get(&stream).cloned().unwrap_or_default();
+                self.consumers.remove_mut(&stream);
+                match definition {
+                    Some(definition) => all.insert_mut(name, definition),
+                    None => _ = all.remove_mut(&name),
+                }
+                if !all.is_empty() && self.stream(stream).is_some() {
+                    self.consumers.insert_mut(stream, all);
+                }
+            }
         }
     }
 
     /// Returns changes that build this metadata from an empty one, starting after `position`.
     pub(crate) fn changes_after(&self, position: Position) -> impl Iterator<Item = (Position, Change)> {
-        let (streams, dropped) = match position {
-            Position::Start => (Some(Bound::Unbounded), Bound::Unbounded),
-            Position::Stream(id) => (Some(Bound::Excluded(id)), Bound::Unbounded),
-            Position::Dropped(id) => (None, Bound::Excluded(id)),
+        let (streams, dropped, (first, written)) = match position {
+            Position::Start => (Some(Bound::Unbounded), Some(Bound::Unbounded), (StreamId(0), 0)),
+            Position::Stream(id) => (Some(Bound::Excluded(id)), Some(Bound::Unbounded), (StreamId(0), 0)),
+            Position::Dropped(id) => (None, Some(Bound::Excluded(id)), (StreamId(0), 0)),
+            Position::Consumers(id, written) => (None, None, (id, written)),
         };
         let streams = streams.into_iter().flat_map(|start| self.streams.range((start, Bound::Unbounded)));
-        let dropped = self.dropped.range((dropped, Bound::Unbounded));
+        let dropped = dropped.into_iter().flat_map(|start| self.dropped.range((start, Bound::Unbounded)));
+        let consumers = self.consumers.range(first..).flat_map(|(id, all)| all.iter().zip(1..).map(|it| (*id, it)));
+        let consumers = consumers.skip(written).map(|(stream, ((name, definition), count))| {
+            let (name, definition) = (name.clone(), Some(definition.clone()));
+            (Position::Consumers(stream, count), Change::Consumer { stream, name, definition })
+        });
         streams
             .map(|(id, record)| (Position::Stream(*id), Change::PutStream(record.clone())))
             .chain(dropped.map(|(id, dropped)| (Position::Dropped(*id), Change::DropStream(dropped.clone()))))
+            .chain(consumers)
     }
 
     /// Returns the changes that follow those of [`Self::changes_after`].
@@ -334,6 +366,9 @@ impl ClusterMetadata {
         if let Some(account) = self.accounts.get_mut(&record.account) {
             account.streams.insert_mut(record.name().to_owned(), record.clone());
         }
+        if !record.keeps_consumers(self.level()) {
+            self.consumers.remove_mut(&record.id);
+        }
         self.streams.insert_mut(record.id, record);
     }
 
@@ -344,6 +379,7 @@ impl ClusterMetadata {
             "each stream is indexed by its name"
         );
         self.streams.remove_mut(&id);
+        self.consumers.remove_mut(&id);
         self.count(&record, -1);
         if let Some(account) = self.accounts.get_mut(&record.account) {
             account.streams.remove_mut(record.name());
@@ -385,6 +421,8 @@ pub(crate) enum Position {
     Start,
     Stream(StreamId),
     Dropped(StreamId),
+    /// So many consumers of this stream.
+    Consumers(StreamId, usize),
 }
 
 impl Sums {

@@ -60,6 +60,8 @@ pub struct MetaStatus {
     pub refused: Vec<String>,
     /// On the leader: the streams that cannot be bootstrapped again, each with the servers that it waits for.
     pub stalled: Vec<(StreamId, Vec<ServerId>)>,
+    /// Whether this server has reported definitions of consumers that are not committed yet.
+    pub has_unkept_consumers: bool,
 }
 
 /// How far a server is in the meta group. It prints as a sentence for health checks.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use clock::Timestamp;
-use jetstream_api::{ApiError, ErrorCode, Placement, StreamConfig, short_hash};
+use jetstream_api::{ApiError, ErrorCode, Placement, StorageType, StreamConfig, short_hash};
 use level::Level;
 use raft_group::{Assignment, Role, ServerId, StreamId};
 
@@ -105,6 +105,13 @@ impl StreamRecord {
     /// 10194 with the reason.
     pub fn check_supported(&self) -> Result<(), ApiError> {
         self.unsupported.as_ref().map_or(Ok(()), |it| Err(ErrorCode::StreamOfflineReason.because(&it.reason)))
+    }
+
+    /// Whether the metadata has a copy of the definitions of its durable consumers, because a restart or the loss of one disk
+    /// can take them from the stream.
+    #[must_use]
+    pub fn keeps_consumers(&self, level: Level) -> bool {
+        level >= Level::SECOND && (self.replicas() == 1 || self.config.storage == StorageType::Memory)
     }
 
     /// Returns the server of a standalone stream.

@@ -180,4 +180,6 @@ pub enum StreamReport {
     Restored,
     /// The store of a new or restored stream cannot be made.
     Failed(ApiError),
+    /// The definitions of durable consumers by name, see [`StreamRecord::keeps_consumers`]; `None` for one that was deleted.
+    Consumers(Vec<(String, Option<bytes::Bytes>)>),
 }

@@ -62,6 +62,11 @@ impl ClusterMetadata {
                 stream = Some((&dropped.account, &dropped.name));
                 ("remove-stream", vec![("time", json::encode(&dropped.time.to_string()))])
             }
+            Change::Consumer { stream: id, name, definition } => {
+                stream = self.names_of(*id);
+                let fields = vec![("consumer", json::encode(name)), ("stream_id", json::encode(&id.0))];
+                (if definition.is_some() { "keep-consumer" } else { "forget-consumer" }, fields)
+            }
             Change::Forget(_) => ("forget-stream", Vec::new()),
         };
         fields.extend(change.stream().map(|id| ("stream_id", json::encode(&id.0))));

@@ -19,6 +19,8 @@ pub struct NewConsumer {
     pub(crate) config: ConsumerConfig,
     /// When the request was checked.
     pub(crate) checked_in: Tenure,
+    /// When it was first created, if it is created again after a loss.
+    pub(crate) created: Option<Timestamp>,
     pub(crate) files: Option<(Timestamp, FileConsumerStore)>,
 }
 
@@ -47,7 +49,7 @@ pub struct ConfigWritten(pub(crate) Arc<StreamConfig>);
 
 impl From<(ConsumerConfig, Tenure)> for NewConsumer {
     fn from((config, checked_in): (ConsumerConfig, Tenure)) -> Self {
-        Self { config, checked_in, files: None }
+        Self { config, checked_in, created: None, files: None }
     }
 }
 
@@ -66,9 +68,9 @@ impl ConsumerCreation {
         if consumer.files.is_some() || config.mem_storage || config.direct || stream.storage == StorageType::Memory {
             return None;
         }
-        let directory = host.storage().directory;
+        let (directory, created) = (host.storage().directory, consumer.created.unwrap_or(host.context().now.wall));
         let location = directory.consumer_location(host.names().0, &stream.name, &config.name);
-        Some(Self { directory, location, store: consumer.store_config(stream, host), created: host.context().now.wall })
+        Some(Self { directory, location, store: consumer.store_config(stream, host), created })
     }
 
     /// Creates the files. They are durable after the next commit of the journal.

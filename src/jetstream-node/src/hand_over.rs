@@ -69,7 +69,9 @@ enum Stage {
 impl HandOver {
     /// Whether the group of a replica can change its leader this way. The queue group does not reach other clusters.
     pub(crate) fn is_possible(replica: &StreamReplica, host: &impl Host) -> bool {
-        replica.spec().level >= HandOverMessage::LEVEL && members(replica).all(|server| host.is_near(server))
+        let Some(metadata) = host.metadata().filter(|it| it.level() >= HandOverMessage::LEVEL) else { return false };
+        let mut clusters = members(replica).filter_map(|server| Some(&metadata.server(server)?.info.cluster));
+        clusters.next().is_some_and(|first| clusters.all(|other| other == first))
     }
 
     /// Begins one if the replica transfers its leadership. It must precede the replica's outputs, which start the election.

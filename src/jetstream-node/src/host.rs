@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream::{ConsumerId, Footprint, StreamContext, SubscriptionChange};
 use jetstream_api::{StorageType, StreamConfig};
-use jetstream_meta::StreamReport;
+use jetstream_meta::{ClusterMetadata, StreamReport};
 use jetstream_replica::{ReplicaSettings, Work};
 use raft_group::{HostEffect, Liveness, LogTrust, Message, ServerId, StoredLog, StreamId};
 use store::SyncRequest;
@@ -33,8 +33,8 @@ pub trait Host {
     /// Returns what is known of all servers now.
     fn servers(&self) -> Self::Servers;
 
-    /// Whether a server is in the same cluster as this one, and not behind a gateway or leafnode.
-    fn is_near(&self, server: ServerId) -> bool;
+    /// Returns the latest cluster metadata; `None` on a single server.
+    fn metadata(&self) -> Option<Arc<ClusterMetadata>>;
 
     /// Whether the other servers have confirmed the last [`Sharing::Join`] or [`Sharing::Leave`].
     fn is_sharing_known(&self) -> bool;

@@ -12,6 +12,7 @@ mod balancer;
 mod file_jobs;
 mod hand_over;
 mod host;
+mod kept_consumers;
 mod losses;
 mod open_pulls;
 mod quorum_watch;

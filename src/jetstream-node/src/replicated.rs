@@ -15,6 +15,7 @@ use raft_group::{HostEffect, HostInput, ReadId, ServerId};
 
 use crate::hand_over::HandOver;
 use crate::host::{Availability, Effect, Event, Host};
+use crate::kept_consumers;
 use crate::runner::{Tenure, not_leading};
 use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
 use crate::waiters::{Waiter, Waiters};
@@ -75,7 +76,23 @@ impl Replicated {
             host.perform(Effect::Register(spec.assignment.stream, spec.config.storage));
             // A server heartbeat may have shown a loss since the replica was opened.
             self.replica.handle_log_trust(&host.log_trust());
+            self.find_first_consumers(host);
         }
+    }
+
+    /// Prepares the replica to begin a stream that has lost its state. One that was standalone until now has lost nothing.
+    pub(crate) fn find_first_consumers(&mut self, host: &impl Host) {
+        if self.awaits_lead_until.is_none() {
+            let created = self.replica.spec().created;
+            self.replica.set_first_consumers(|| kept_consumers::read(created, host));
+        }
+    }
+
+    /// See [`kept_consumers::report`]. Returns false on a follower.
+    pub(crate) fn report_consumers(&mut self, is_complete: bool, host: &mut impl Host) -> bool {
+        let Some(stream) = self.replica.led_stream() else { return false };
+        kept_consumers::report(stream, &self.offline_consumers, is_complete, host);
+        true
     }
 
     /// Returns the leader, if it may respond to requests.

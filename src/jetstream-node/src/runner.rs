@@ -29,7 +29,7 @@ use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer
 use crate::host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 use crate::replicated::Replicated;
 use crate::response::Receipt;
-use crate::standalone::{MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
+use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
 use crate::waiters::{Answer, Waiter, Waiters};
 
 /// Messages to clients are published in the middle of a round when they have so many bytes.
@@ -42,6 +42,8 @@ pub struct StreamRunner {
     /// The stream's ID while it has Raft logs on this server, also after it has ended.
     logged_as: Option<StreamId>,
     pub(crate) tenure: Tenure,
+    /// Whether it has reported all its consumers since the last change of its leadership or its record.
+    has_reported_consumers: bool,
     waiters: Waiters,
 }
 
@@ -147,6 +149,7 @@ impl StreamRunner {
         let mut standalone = Standalone::new(Box::new(stream));
         // Maintenance syncs its files.
         standalone.has_news = true;
+        standalone.lost = LostConsumers::All;
         Self { role: Role::Standalone(standalone), ..unopened }
     }
 
@@ -154,7 +157,14 @@ impl StreamRunner {
     #[must_use]
     pub fn unopened(storage: StorageType) -> Self {
         let (tenure, waiters) = Default::default();
-        Self { role: Role::Ended(Reason::Closed), storage, logged_as: None, tenure, waiters }
+        Self {
+            role: Role::Ended(Reason::Closed),
+            storage,
+            logged_as: None,
+            tenure,
+            has_reported_consumers: false,
+            waiters,
+        }
     }
 
     /// Opens a standalone stream from its files, with its consumers. Nothing leads to it before [`Self::start`]. A round must follow.
@@ -179,6 +189,7 @@ impl StreamRunner {
         log_problems(account, &opened);
         let mut standalone = Standalone::new(Box::new(opened.stream));
         standalone.offline_consumers = opened.offline_consumers;
+        standalone.lost = LostConsumers::InMemory;
         // What is not encrypted as configured is rewritten, also where no client publishes.
         if standalone.changing().next_consumer_maintenance().is_some() || storage.is_encrypted {
             let now = host.context().now.wall;
@@ -259,13 +270,15 @@ impl StreamRunner {
                 standalone.count_message(input);
                 return standalone.stream.handle_traced(input, is_only, &mut host.context());
             }
-            Role::Replicated(replicated) => match replicated.leader(host) {
-                Some(leader) => return leader.stream().handle_traced(input, is_only, &mut host.context()),
-                None if !is_only && replicated.hand_over.as_mut().is_some_and(|it| it.pass_on(input, host)) => {
+            Role::Replicated(replicated) => {
+                if !is_only && replicated.hand_over.as_mut().is_some_and(|it| it.pass_on(input, host)) {
                     return TraceResult::default();
                 }
-                None => not_leading(),
-            },
+                match replicated.leader(host) {
+                    Some(leader) => return leader.stream().handle_traced(input, is_only, &mut host.context()),
+                    None => not_leading(),
+                }
+            }
             &mut Role::Ended(reason) => {
                 self.handle_message(input, host);
                 reason.error()
@@ -309,6 +322,11 @@ impl StreamRunner {
                 self.waiters.finish(host.context().outputs, &Err(reason.error()));
                 (Delivered::Idle, None)
             }
+        };
+        self.has_reported_consumers = match &mut self.role {
+            Role::Standalone(standalone) => standalone.report_consumers(!self.has_reported_consumers, host),
+            Role::Replicated(replicated) => replicated.report_consumers(!self.has_reported_consumers, host),
+            Role::Ended(_) => false,
         };
         host.perform(Effect::Publish);
         if let Some(at) = deadline {
@@ -459,6 +477,7 @@ impl StreamRunner {
     /// # Errors
     /// 10051 if its files cannot be removed; 10008 if the replica does not serve.
     pub fn delete_offline_consumer(&mut self, name: &str, host: &mut impl Host) -> Result<Option<Receipt>, ApiError> {
+        self.has_reported_consumers &= !self.offline_consumers().contains_key(name);
         let is_deleted = match &mut self.role {
             Role::Standalone(standalone) => standalone.delete_offline_consumer(name, host)?,
             Role::Replicated(it) => {
@@ -566,9 +585,11 @@ impl StreamRunner {
     ///
     /// The error is a sentence: the configuration cannot be written, or a fault has ended the standalone stream.
     pub fn follow(&mut self, spec: &StreamSpec, host: &mut impl Host) -> Progress<Result<(), String>> {
+        self.has_reported_consumers = false;
         Progress::Done(match &mut self.role {
             Role::Replicated(replicated) => {
                 replicated.replica.handle_spec(spec.clone());
+                replicated.find_first_consumers(host);
                 Ok(())
             }
             Role::Standalone(standalone) if spec.is_standalone => {

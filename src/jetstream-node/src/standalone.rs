@@ -13,6 +13,7 @@ use store::{ConsumerStore, FileConsumerStore, MemoryConsumerStore, Position, Syn
 
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 use crate::host::{Effect, Event, Host, SyncTarget};
+use crate::kept_consumers;
 use crate::losses::LoggedLosses;
 use crate::runner::{forward_subscriptions, log_error};
 use crate::waiters::Waiters;
@@ -49,6 +50,8 @@ pub(crate) struct Standalone {
     pub(crate) written: Option<ConfigWritten>,
     /// Whether its subjects lead to it, and its mirror or sources run.
     is_started: bool,
+    /// Which consumers it creates again at its start.
+    pub(crate) lost: LostConsumers,
     syncs: Syncs,
     /// A version of the configuration that is reported when its position is durable.
     unreported: Option<Box<(Position, StreamId, u64)>>,
@@ -60,6 +63,14 @@ pub(crate) struct Standalone {
     /// When the stream counts as idle if it stays there; `None` once its memory is freed.
     rest_at: Option<Timestamp>,
     losses: LoggedLosses,
+}
+
+/// The consumers that a stream may have had before, and cannot know of.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LostConsumers {
+    None,
+    InMemory,
+    All,
 }
 
 /// The syncs of a stream that are under way or due.
@@ -141,6 +152,7 @@ impl Standalone {
             offline_consumers: BTreeMap::new(),
             written: None,
             is_started: false,
+            lost: LostConsumers::None,
             syncs: Syncs::default(),
             unreported: None,
             has_news: false,
@@ -156,12 +168,39 @@ impl Standalone {
         if std::mem::replace(&mut self.is_started, true) {
             return;
         }
+        if self.lost != LostConsumers::None {
+            self.create_lost_consumers(host);
+        }
         let config = Arc::clone(self.stream.shared_config());
         let has_origins = config.mirror.is_some() || !config.sources.is_empty();
         host.perform(Effect::Subscribe(config));
         if has_origins && let Err(error) = self.changing().start_sourcing(&mut host.context()) {
             log_error(host, error);
         }
+    }
+
+    /// One that fails stays offline, so that its definition is kept.
+    fn create_lost_consumers(&mut self, host: &mut impl Host) {
+        for (config, created) in kept_consumers::read(self.stream.created(), host) {
+            let (name, is_lost) = (config.name.clone(), self.lost == LostConsumers::All || config.mem_storage);
+            let exists = self.stream.consumer(&name).is_some() || self.offline_consumers.contains_key(&name);
+            let new = NewConsumer { config, checked_in: Default::default(), created: Some(created), files: None };
+            if is_lost
+                && !exists
+                && let Err(error) = self.add_consumer(new, host)
+            {
+                log_error(host, format_args!("cannot create the consumer {name:?} again: {error}"));
+                self.offline_consumers.insert(name, error.description);
+            }
+        }
+    }
+
+    /// See [`kept_consumers::report`]. Returns false before the start, when it may still lack consumers.
+    pub(crate) fn report_consumers(&mut self, is_complete: bool, host: &mut impl Host) -> bool {
+        if self.is_started {
+            kept_consumers::report(&mut self.stream, &self.offline_consumers, is_complete, host);
+        }
+        self.is_started
     }
 
     /// Returns the stream for a change, which the next round syncs.
@@ -332,7 +371,7 @@ impl Standalone {
             Some((created, files)) => (created, Box::new(files)),
             None => {
                 let in_memory = MemoryConsumerStore::new(new.store_config(self.stream.config(), host));
-                (host.context().now.wall, Box::new(in_memory))
+                (new.created.unwrap_or(host.context().now.wall), Box::new(in_memory))
             }
         };
         let (name, config) = (new.config.name.clone(), new.config);

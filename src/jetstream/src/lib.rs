@@ -24,5 +24,5 @@ pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, OpenedStream,
     Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange, TraceResult, WrittenStates,
-    store_config, store_state,
+    store_config, store_state, take_redefined,
 };

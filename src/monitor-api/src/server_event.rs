@@ -252,6 +252,9 @@ pub struct ServerTopology {
     /// The program's own version.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation_version: String,
+    /// Whether an operator has drained it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub drained: bool,
     /// The commit it was built from.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub git_commit: String,

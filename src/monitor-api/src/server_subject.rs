@@ -238,6 +238,12 @@ pub fn kick_request(server_id: &str) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.KICK")
 }
 
+/// Asks a server to give up its leaderships and reject new clients, or to end that. nats-server does not have it.
+#[must_use]
+pub fn drain_request(server_id: &str, is_drained: bool) -> String {
+    format!("$SYS.REQ.SERVER.{server_id}.{}", if is_drained { "DRAIN" } else { "UNDRAIN" })
+}
+
 /// Asks a server to tell a client that it should go elsewhere.
 #[must_use]
 pub fn lame_duck_client_request(server_id: &str) -> String {

@@ -39,6 +39,7 @@ pub enum Bug {
     SuccessorOvertakes,
     HandOverEndsEarly,
     LostPullsForgotten,
+    ConsumersNotKept,
 }
 
 impl Bug {

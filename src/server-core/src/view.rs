@@ -3,7 +3,7 @@
 //! The hub publishes a new [`ServerView`] whenever options or accounts change; connections notice it by the generation.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use account::{AccountLimits, AccountMap, AccountView, Authenticator, ConnectionType, TrustedProxies};
@@ -207,6 +207,7 @@ pub struct ServerCounters {
 pub struct Published {
     view: ArcSwap<ServerView>,
     generation: AtomicU64,
+    is_drained: AtomicBool,
     /// Counters of the whole server.
     pub counters: ServerCounters,
     /// What events begin with.
@@ -222,10 +223,21 @@ impl Published {
         Self {
             view: ArcSwap::from_pointee(view),
             generation: AtomicU64::new(1),
+            is_drained: AtomicBool::new(false),
             counters: ServerCounters::default(),
             event_source: Arc::default(),
             replication_host: parking_lot::Mutex::default(),
         }
+    }
+
+    /// Whether an operator has drained the server: it avoids leaderships, and accepts only clients of the system account.
+    pub fn is_drained(&self) -> bool {
+        self.is_drained.load(Ordering::SeqCst)
+    }
+
+    /// Sets that, and returns the previous value.
+    pub fn set_drained(&self, is_drained: bool) -> bool {
+        self.is_drained.swap(is_drained, Ordering::SeqCst)
     }
 
     /// Publishes a new state.

@@ -24,6 +24,7 @@ pub(super) fn heartbeat(varz: Varz, routes: Option<&Routez>, gateways: Option<&G
             thread_count: process.thread_count,
             implementation: implementation.implementation,
             implementation_version: implementation.implementation_version,
+            drained: false,
             git_commit: identity.git_commit,
         },
     }

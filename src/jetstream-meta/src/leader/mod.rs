@@ -186,6 +186,9 @@ impl MetaLeader {
                     }
                 }
                 StreamReport::Restored => {}
+                StreamReport::Consumers(definitions) => {
+                    self.draft.decide(context, |planner| planner.keep_consumers(&record, from, definitions));
+                }
             }
             self.review_waiting(context, stream);
         }

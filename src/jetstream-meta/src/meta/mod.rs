@@ -169,6 +169,7 @@ impl Meta {
                 .chain(self.leader.iter().flat_map(MetaLeader::refused).cloned())
                 .collect(),
             stalled: self.leader.as_ref().map(MetaLeader::stalled).unwrap_or_default(),
+            has_unkept_consumers: self.outbox.has_consumers(),
         }
     }
 

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use clock::Moment;
 use raft_group::{ServerId, StreamId};
 
@@ -16,10 +17,18 @@ const OFFERS_PAUSE: Duration = Duration::from_secs(1);
 /// Reports in one control message.
 const BATCH_MAX: usize = 4096;
 
+/// Definitions of consumers are collected for this long after a batch, so that many creations share a sync of the meta log.
+const CONSUMERS_PAUSE: Duration = Duration::from_millis(50);
+const CONSUMER_BATCH_BYTES: usize = 1 << 20;
+/// Consumers whose definitions wait. The next leader of their stream reports further ones again.
+const CONSUMERS_MAX: usize = 1 << 20;
+
 /// It holds the latest report of each kind for each stream, and the offers that have no response.
 #[derive(Default)]
 pub(super) struct Outbox {
     reports: BTreeMap<(StreamId, u8), StreamReport>,
+    consumers: BTreeMap<(StreamId, String), Option<Bytes>>,
+    consumers_due: Moment,
     /// The one batch that waits for the leader's response. The next one collects meanwhile.
     in_flight: Vec<(StreamId, StreamReport)>,
     batch: u64,
@@ -36,7 +45,21 @@ impl Outbox {
     }
 
     pub(super) fn add_report(&mut self, stream: StreamId, report: StreamReport) {
-        self.reports.insert((stream, kind_of(&report)), report);
+        let StreamReport::Consumers(definitions) = report else {
+            self.reports.insert((stream, kind_of(&report)), report);
+            return;
+        };
+        for (name, definition) in definitions {
+            let key = (stream, name);
+            if self.consumers.len() < CONSUMERS_MAX || self.consumers.contains_key(&key) {
+                self.consumers.insert(key, definition);
+            }
+        }
+    }
+
+    /// Whether definitions of consumers are not committed yet.
+    pub(super) fn has_consumers(&self) -> bool {
+        !self.consumers.is_empty() || matches!(self.in_flight.last(), Some((_, StreamReport::Consumers(_))))
     }
 
     /// Whether a report of this kind waits to be sent, or for the leader's response.
@@ -88,9 +111,18 @@ impl Outbox {
         if leader.is_none() {
             return controls;
         }
-        if self.in_flight.is_empty() && !self.reports.is_empty() {
+        let has_consumers = !self.consumers.is_empty() && now >= self.consumers_due;
+        if self.in_flight.is_empty() && (has_consumers || !self.reports.is_empty()) {
             let reports = std::iter::from_fn(|| self.reports.pop_first()).take(BATCH_MAX);
             self.in_flight = reports.map(|((stream, _), report)| (stream, report)).collect();
+            let mut bytes = 0;
+            while bytes < CONSUMER_BATCH_BYTES
+                && let Some(((stream, name), definition)) = self.consumers.pop_first()
+            {
+                bytes += name.len() + definition.as_ref().map_or(0, Bytes::len);
+                self.in_flight.push((stream, StreamReport::Consumers(vec![(name, definition)])));
+                self.consumers_due = now + CONSUMERS_PAUSE;
+            }
             (self.batch, self.reports_due) = (self.batch.wrapping_add(1), now);
         }
         if !self.in_flight.is_empty() && now >= self.reports_due {
@@ -107,7 +139,8 @@ impl Outbox {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        (self.leader.is_some() && !self.in_flight.is_empty()).then_some(self.reports_due)
+        let consumers = (!self.consumers.is_empty()).then_some(self.consumers_due);
+        self.leader.and(if self.in_flight.is_empty() { consumers } else { Some(self.reports_due) })
     }
 }
 
@@ -118,5 +151,6 @@ fn kind_of(report: &StreamReport) -> u8 {
         StreamReport::CommittedMembership(_) => 1,
         StreamReport::Serving { .. } => 2,
         StreamReport::Failed(_) => 3,
+        StreamReport::Consumers(_) => 4,
     }
 }

@@ -9,6 +9,7 @@ mod streams;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use bytes::Bytes;
 use clock::Rng;
 use jetstream_api::plan::{Plan, PlanStep};
 use jetstream_api::{ApiError, ErrorCode, StorageType, StreamConfig};
@@ -72,6 +73,20 @@ impl<'a> Planner<'a> {
             Some(_) | None => self.change(Change::PutStream(shared.clone())),
         }
         shared
+    }
+
+    /// Stores the definitions of consumers that a server reports. A late report of an earlier leader is ignored, because it
+    /// could undo one of its successor.
+    pub(crate) fn keep_consumers(&mut self, record: &StreamRecord, from: ServerId, all: Vec<(String, Option<Bytes>)>) {
+        let is_latest = record.involves(from) && self.leader_of(record).is_none_or(|leader| leader == from);
+        if !is_latest || !record.keeps_consumers(self.metadata.level()) {
+            return;
+        }
+        for (name, definition) in all {
+            if self.metadata.consumer(record.id, &name) != definition.as_ref() {
+                self.change(Change::Consumer { stream: record.id, name, definition });
+            }
+        }
     }
 
     pub(crate) fn drop_stream(&mut self, record: &StreamRecord) {

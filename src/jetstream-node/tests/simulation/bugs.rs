@@ -9,7 +9,7 @@ use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 32] = [
+const BUGS: [(Bug, u64, &[&str]); 33] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
@@ -42,6 +42,7 @@ const BUGS: [(Bug, u64, &[&str]); 32] = [
     (Bug::SuccessorOvertakes, 0, &["reorders messages"]),
     (Bug::HandOverEndsEarly, 0, &["acknowledgements after a step-down"]),
     (Bug::LostPullsForgotten, 1, &["silent worker"]),
+    (Bug::ConsumersNotKept, 0, &["consumer is lost"]),
 ];
 
 #[test]

@@ -267,14 +267,21 @@ impl World {
         Some(span)
     }
 
-    /// Kills all servers. Streams in memory must serve again, without their messages and consumers, and the others keep theirs.
+    /// Kills all servers. Streams in memory must serve again, with their consumers but without their messages.
     fn lose_memory(&mut self) {
         self.oracle.healthy_since = None;
+        // The meta group learns of consumers a moment after their clients.
+        self.run_for(SECOND);
+        let find = |it: &Arc<StreamRecord>| {
+            Some((it.id, consumers_of(self.servers[*self.leaders_of(it.id).first()?].applied(it.id)?)))
+        };
+        let consumers: BTreeMap<_, _> = self.records().iter().filter_map(find).collect();
         self.slots().for_each(|slot| self.kill(slot));
         self.count_fault("all replicas of a memory stream restarted", 0);
         for record in self.records().iter().filter(|record| record.config.storage == StorageType::Memory) {
             let history = self.history(record.id);
-            *history = history.successor([], &[]);
+            *history = history.successor([], &consumers[&record.id]);
+            history.consumers.iter_mut().for_each(|consumer| consumer.processed.clear());
             history.record_config(&record.config);
         }
         self.slots().for_each(|slot| self.start(slot));

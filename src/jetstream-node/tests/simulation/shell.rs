@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use clock::{Now, Rng};
 use jetstream::{Environment, Outputs, StreamContext};
+use jetstream_meta::ClusterMetadata;
 use jetstream_node::{Effect, Event, Host, Storage, StreamRunner, name_of};
 use jetstream_replica::ReplicaSettings;
-use raft_group::{
-    HostEffect, HostInput, Liveness, LogState, LogTrust, MemoryLog, RaftLog, ServerId, StoredLog, StreamId,
-};
+use raft_group::{HostEffect, HostInput, Liveness, LogState, LogTrust, MemoryLog, RaftLog, StoredLog, StreamId};
 use store::Durability;
 
 use crate::copies::WAY_MAX;
@@ -23,6 +22,7 @@ pub(crate) struct Shell<'a> {
     now: Now,
     rng: &'a mut Rng,
     name: &'a str,
+    metadata: &'a Option<Arc<ClusterMetadata>>,
     is_sharing_known: bool,
     settings: &'a Arc<ReplicaSettings>,
     liveness: &'a Liveness,
@@ -85,8 +85,8 @@ impl<'a> Host for Shell<'a> {
         self.liveness
     }
 
-    fn is_near(&self, _server: ServerId) -> bool {
-        true
+    fn metadata(&self) -> Option<Arc<ClusterMetadata>> {
+        self.metadata.clone()
     }
 
     fn is_sharing_known(&self) -> bool {
@@ -116,7 +116,7 @@ impl World {
     ) -> T {
         let server = &mut self.servers[slot];
         let (now, changes) = (server.clock(self.now), server.files.disk.changes());
-        let Process { owners, settings, liveness, log_trust, found_logs, .. } =
+        let Process { owners, settings, liveness, log_trust, found_logs, metadata, .. } =
             server.process.as_mut().expect("the server runs");
         let owner = &mut owners[id.0];
         let mut shell = Shell {
@@ -125,6 +125,7 @@ impl World {
             name: owner.record.name(),
             is_sharing_known: self.now > owner.shared.changed_at + WAY_MAX,
             settings,
+            metadata,
             liveness,
             log_trust,
             log: &server.files.log,

@@ -250,6 +250,7 @@ impl StreamReplica {
             return Ok(());
         };
         self.contents.open(&self.files, &self.spec.config, context)?.skip_to(id);
+        let (first_consumers, is_blank) = (std::mem::take(&mut self.first_consumers), self.is_blank());
         let Some(applied) = self.contents.take() else { return Ok(()) };
         let (created, account, domain) = (self.spec.created, self.spec.account.clone(), self.settings.domain.clone());
         let start = Position::after(self.position.count() + 1);
@@ -259,6 +260,13 @@ impl StreamReplica {
         leader.applied_mut().store_mut().set_allows_gaps(false);
         let mut leading = Leading::new(leader, start, context.now.wall);
         leading.configure(&self.spec, context)?;
+        if is_blank && leading.leader.stream().consumer_counts().all == 0 {
+            for (config, created) in first_consumers {
+                if let Err(error) = leading.leader.add_consumer(config, created, context) {
+                    tracing::error!("JetStream stream '{}' cannot create a consumer again: {error}", self.label());
+                }
+            }
+        }
         self.contents = Contents::Leading(Box::new(leading));
         self.outputs.push_back(ReplicaOutput::Leading);
         Ok(())

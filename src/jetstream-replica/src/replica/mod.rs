@@ -40,8 +40,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use clock::{Moment, Now, Rng, Timestamp};
-use jetstream::{Input, InputKind, StreamContext, store_config};
-use jetstream_api::{ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
+use jetstream::{Input, InputKind, Stream, StreamContext, store_config};
+use jetstream_api::{ConsumerConfig, ErrorCode, PubAckResponse, StorageType, StreamConfig, json};
 use level::Level;
 use raft_group::{
     Assignment, Body, HostEffect, HostInput, Liveness, LocalPeer, LogTrust, Message, RaftGroup, RaftMessage, ReadId,
@@ -135,6 +135,8 @@ pub struct StreamReplica {
     lacks_space: bool,
     /// Exists while this replica is about to be the only one.
     last_copy: Option<Box<LastCopyCheck>>,
+    /// See [`Self::set_first_consumers`].
+    first_consumers: Box<[(ConsumerConfig, Timestamp)]>,
     /// How many snapshots are being written.
     works: usize,
     outputs: VecDeque<ReplicaOutput>,
@@ -223,6 +225,7 @@ impl StreamReplica {
             position: Position::default(),
             lacks_space: false,
             last_copy: None,
+            first_consumers: Box::default(),
             works: 0,
             outputs,
         })
@@ -435,6 +438,17 @@ impl StreamReplica {
             .transfer_leadership(raft_group::RaftContext { now, servers }, qualifies)
     }
 
+    /// Sets the consumers that this replica creates if it becomes the first leader of a stream that has lost its state. They are
+    /// part of the first round, so no later leader finds the stream without them. `find` is called only if that can happen.
+    pub fn set_first_consumers(&mut self, find: impl FnOnce() -> Vec<(ConsumerConfig, Timestamp)>) {
+        self.first_consumers = if self.is_blank() { find().into() } else { Box::default() };
+    }
+
+    /// Returns the stream of a leader, even if it may not respond to requests.
+    pub fn led_stream(&mut self) -> Option<&mut Stream> {
+        self.contents.leading().map(|leading| leading.leader.stream())
+    }
+
     /// See [`RaftGroup::set_taking_over`].
     pub fn set_taking_over(&mut self, is_taking_over: bool) {
         self.group_mut().into_iter().for_each(|group| group.set_taking_over(is_taking_over));
@@ -532,6 +546,11 @@ impl StreamReplica {
 
     fn group_mut(&mut self) -> Option<&mut RaftGroup> {
         self.local_peer.as_mut()?.group_mut()
+    }
+
+    /// Whether no leader has written to the state.
+    fn is_blank(&self) -> bool {
+        self.applied().is_none_or(|applied| applied.config_version().is_none() && applied.store().held_bytes() == 0)
     }
 
     fn is_in_memory(&self) -> bool {

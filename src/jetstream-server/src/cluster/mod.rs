@@ -44,6 +44,9 @@ const DRAIN_MAX: Duration = Duration::from_secs(10);
 const DRAIN_STALL_MAX: Duration = Duration::from_secs(3);
 const DRAIN_POLL: Duration = Duration::from_millis(5);
 
+/// How long a stop waits for the meta group to store the definitions of consumers.
+const CONSUMERS_WAIT_MAX: Duration = Duration::from_secs(1);
+
 /// Receives the response to a request to the meta group. It must not wait.
 pub(crate) type Completion = Box<dyn FnOnce(Result<Done, ApiError>, &mut Batch) + Send>;
 
@@ -233,8 +236,13 @@ impl Cluster {
         }
     }
 
-    /// Hands the leaderships over, and waits for those that another server can take.
+    /// Hands the leaderships over, and waits for those that another server can take. Before that, the meta group gets the
+    /// last definitions of consumers.
     pub(crate) fn drain(&self, clock: &clock::Clock) {
+        let until = clock.mono() + CONSUMERS_WAIT_MAX;
+        while clock.mono() < until && self.meta_status().is_some_and(|it| it.has_unkept_consumers) {
+            std::thread::sleep(DRAIN_POLL);
+        }
         self.begin_drain();
         let began = clock.mono();
         let (mut left, mut progress_at) = (self.transferable(), began);

@@ -10,6 +10,7 @@ use jetstream::{
     TraceResult,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
+use jetstream_meta::ClusterMetadata;
 use jetstream_node::{Availability, Effect, Event, Host, Storage, StreamRunner, Tenure};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use monitor_api::message_trace::TraceJetStream;
@@ -327,12 +328,8 @@ impl Host for Shell<'_> {
         Servers(self.node().liveness())
     }
 
-    fn is_near(&self, server: ServerId) -> bool {
-        self.owner.context.membership().is_some_and(|cluster| {
-            let metadata = cluster.metadata();
-            let cluster_of = |server| metadata.server(server).map(|server| &server.info.cluster);
-            cluster_of(server).is_none_or(|name| Some(name) == cluster_of(cluster.node().id()))
-        })
+    fn metadata(&self) -> Option<Arc<ClusterMetadata>> {
+        self.owner.context.membership().map(|cluster| cluster.metadata())
     }
 
     fn is_sharing_known(&self) -> bool {

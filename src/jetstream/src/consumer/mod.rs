@@ -141,6 +141,8 @@ pub struct Consumer {
     failure: Option<store::Error>,
     /// Whether messages may be out that the filters don't stand for, because they were delivered under other ones.
     may_have_strays: bool,
+    /// Whether it has got another configuration that its stream has not noted yet.
+    pub(crate) is_updated: bool,
 }
 
 /// Memory that is used again and again.
@@ -196,6 +198,7 @@ impl Consumer {
             clock,
             failure: None,
             may_have_strays,
+            is_updated: false,
         };
         // What became overdue while the server was away is there for the first who asks.
         consumer.redelivery.check_by(now);

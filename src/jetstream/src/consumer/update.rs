@@ -29,6 +29,7 @@ impl Consumer {
         self.store.update_config(consumer_store_config(&config, durability), meta)?;
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
+        self.is_updated = true;
         if old.deliver_subject != self.config.deliver_subject {
             self.redeliver_all(upstream, context);
             self.push.end_watch();

@@ -63,6 +63,8 @@ pub(super) struct ConsumerSet {
     changed: Vec<ConsumerId>,
     /// Consumers with acknowledgements that wait for a sync.
     wanting_sync: Vec<ConsumerId>,
+    /// The durable consumers that were added, updated or removed since [`take_redefined`].
+    redefined: Vec<String>,
     deadlines: Deadlines<Moment>,
     maintenance: Deadlines<Timestamp>,
     counts: ConsumerCounts,
@@ -98,11 +100,22 @@ impl ConsumerCounts {
     }
 }
 
+/// Returns the names of the durable consumers that were added, updated or removed since the last call. Names may repeat.
+#[inline]
+pub fn take_redefined(stream: &mut super::Stream) -> Vec<String> {
+    std::mem::take(&mut stream.consumers.set.redefined)
+}
+
+fn durable_name(consumer: &Consumer) -> Option<String> {
+    consumer.config().is_durable().then(|| consumer.name().to_owned())
+}
+
 impl ConsumerSet {
     /// Adds a consumer; one of the same name is replaced.
     pub(super) fn insert(&mut self, consumer: Consumer) {
         self.remove(consumer.name());
         self.last_id += 1;
+        self.redefined.extend(durable_name(&consumer));
         let id = ConsumerId(self.last_id);
         self.filters.insert(id, consumer.config().filters());
         if consumer.has_strays() {
@@ -134,7 +147,13 @@ impl ConsumerSet {
         self.maintenance.replace(id, &mut slot.maintenance_at, None);
         self.counts.combine(ConsumerCounts::of(slot.consumer.config()), u64::saturating_sub);
         debug_assert!(self.counts.all == self.slots.len() as u64, "the counts follow the consumers");
+        self.redefined.extend(durable_name(&slot.consumer));
         Some(slot.consumer)
+    }
+
+    /// Notes that a consumer has got another configuration.
+    pub(super) fn record_update(&mut self, name: &str) {
+        self.redefined.extend(self.get(name).and_then(durable_name));
     }
 
     /// Takes the first consumer out, in the order of their names.

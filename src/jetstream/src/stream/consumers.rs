@@ -246,7 +246,12 @@ impl Stream {
         let acted = self.lend(context, |set, upstream, context| {
             let id = set.id(name)?;
             set.set_ready(id);
-            Some(act(set.give_out(id)?, upstream, context))
+            let consumer = set.give_out(id)?;
+            let acted = act(consumer, upstream, context);
+            if std::mem::take(&mut consumer.is_updated) {
+                set.record_update(name);
+            }
+            Some(acted)
         });
         self.handle_released(context);
         acted

@@ -62,7 +62,7 @@ use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
 pub use batch::BATCH_BYTES_MAX;
-pub use consumer_set::{ConsumerCounts, ConsumerId};
+pub use consumer_set::{ConsumerCounts, ConsumerId, take_redefined};
 pub use direct_get::DirectGets;
 pub use from_disk::{OpenedStream, StreamOnDisk};
 pub use hand_over::HandedOver;

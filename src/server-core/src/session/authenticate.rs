@@ -164,6 +164,14 @@ impl ClientSession {
             return;
         };
         let state = Arc::clone(&entry.state);
+        if self.published.is_drained() && self.phase != Phase::Active && !self.view.is_system_account(&state) {
+            // Clients know this error, and try another server.
+            return self.fail(
+                batch,
+                Some(ServerError::MaximumConnectionsExceeded),
+                ClosedReason::MaxConnectionsExceeded,
+            );
+        }
         let limits = entry.limits;
         self.leave_account();
         if !state.take_connection(limits.connections_max) {

@@ -34,6 +34,7 @@ impl Reports {
                 thread_count: process.thread_count,
                 implementation: IMPLEMENTATION.to_owned(),
                 implementation_version: IMPLEMENTATION_VERSION.to_owned(),
+                drained: self.shared.published.is_drained(),
                 git_commit: GIT_COMMIT.to_owned(),
             },
         };
