@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{ConnectionRow, ServerAnswer, ServerSelection, ServerSource, connection_rows, order_server};
+use client::{Connection, ConnectionRow, ServerAnswer, ServerSelection, ServerSource, connection_rows, order_server};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -11,7 +11,7 @@ use cmd_base::plan::Plan;
 use cmd_base::system_account::{no_answer, system_error};
 use cmd_base::{argument, quantity};
 use monitor_api::server_subject::{ServerRequest, kick_request};
-use monitor_api::{ConnectionRequest, ConnzOptions, NoOptions, ServerStats};
+use monitor_api::{ConnectionRequest, ConnzOptions, NoOptions, ServerInfo, ServerStats};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -59,21 +59,51 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let is_own = row.at.server_id == own.server_id && identity.cid == own.client_id;
         !is_own && args.kind.iter().any(|kind| kind.eq_ignore_ascii_case(&identity.kind))
     });
-    let mut clusters: BTreeMap<&str, BTreeMap<&str, Vec<&ConnectionRow>>> = BTreeMap::new();
-    for server in servers.iter().map(|answer| &answer.server) {
-        if !server.cluster.is_empty() && args.cluster.as_ref().is_none_or(|name| *name == server.cluster) {
-            let held = rows.iter().filter(|row| row.at.server_id == server.id).collect();
-            clusters.entry(&server.cluster).or_default().insert(&server.name, held);
-        }
+    let servers = servers.iter().filter(|answer| !is_drained(answer)).map(|answer| &answer.server);
+    let servers = servers.filter(|server| args.cluster.as_ref().is_none_or(|name| *name == server.cluster));
+    let may_close = |row: &ConnectionRow| {
+        args.server_name.as_ref().is_none_or(|name| *name == row.server.name)
+            && args.idle.is_none_or(|least| idle(row) >= least)
+    };
+    let mut plan = Plan::default();
+    let closing = plan_shares(servers, &rows, may_close, &mut plan);
+    if closing.is_empty() {
+        let sentence = "closed no connection: no server has matching ones beyond its share";
+        return plan.report(ChangeReport::new("balance", args.guard.is_dry(), sentence).with("closed", 0), invocation);
     }
-    let (mut plan, mut closing) = (Plan::default(), Vec::new());
+    plan.warn(format!("the clients reconnect to a server of their choice, within {}", quantity::span(args.duration)));
+    plan.warn("messages on their way to or from these clients may be lost");
+    let mut closed = closing.len() as u64;
+    if plan.is_approved(args.guard, &format!("Close {}?", quantity::counted(closed, "connection")), invocation).await? {
+        closed = close(&connection, &closing, args.duration).await?;
+    }
+    let sentence = format!("closed {}", quantity::counted(closed, "connection"));
+    plan.report(ChangeReport::new("balance", args.guard.is_dry(), sentence).with("closed", closed), invocation)
+}
+
+/// Whether a server rejects new clients.
+pub(super) fn is_drained(answer: &ServerAnswer<ServerStats>) -> bool {
+    answer.report.as_ref().is_ok_and(|stats| stats.topology.drained)
+}
+
+/// Returns the connections that servers have beyond their share in their cluster, and adds them to the plan.
+pub(super) fn plan_shares<'a, 's>(
+    servers: impl Iterator<Item = &'s ServerInfo>,
+    rows: &'a [ConnectionRow],
+    may_close: impl Fn(&ConnectionRow) -> bool,
+    plan: &mut Plan,
+) -> Vec<&'a ConnectionRow> {
+    let mut clusters: BTreeMap<&str, BTreeMap<&str, Vec<&ConnectionRow>>> = BTreeMap::new();
+    for server in servers.filter(|server| !server.cluster.is_empty()) {
+        let held = rows.iter().filter(|row| row.at.server_id == server.id).collect();
+        clusters.entry(&server.cluster).or_default().insert(&server.name, held);
+    }
+    let mut closing = Vec::new();
     for servers in clusters.values() {
         let share = servers.values().map(Vec::len).sum::<usize>().div_ceil(servers.len().max(1));
-        for (name, held) in servers.iter().filter(|(name, _)| args.server_name.as_deref().is_none_or(|it| it == **name))
-        {
-            let idle = |row: &ConnectionRow| row.server.time.since(row.connection.identity.last_activity);
+        for (name, held) in servers {
             let mut chosen = held.clone();
-            chosen.retain(|row| args.idle.is_none_or(|least| idle(row) >= least));
+            chosen.retain(|row| may_close(row));
             chosen.sort_by_key(|row| std::cmp::Reverse(idle(row)));
             chosen.truncate(held.len().saturating_sub(share));
             if !chosen.is_empty() {
@@ -86,26 +116,27 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             closing.extend(chosen);
         }
     }
-    if closing.is_empty() {
-        let sentence = "closed no connection: no server has matching ones beyond its share";
-        return plan.report(ChangeReport::new("balance", args.guard.is_dry(), sentence).with("closed", 0), invocation);
+    closing
+}
+
+/// Closes connections evenly over `span`, and returns how many were still open.
+pub(super) async fn close(
+    connection: &Connection,
+    rows: &[&ConnectionRow],
+    span: Duration,
+) -> Result<u64, CommandError> {
+    let (start, pause) = (tokio::time::Instant::now(), span / u32::try_from(rows.len().max(1)).unwrap_or(u32::MAX));
+    let mut closed = 0;
+    for (row, place) in rows.iter().zip(0_u32..) {
+        tokio::time::sleep_until(start + pause * place).await;
+        let request = ConnectionRequest { cid: row.connection.identity.cid };
+        let answer =
+            order_server(connection, &kick_request(&row.at.server_id), &request).await.map_err(system_error)?;
+        closed += u64::from(answer.report.is_ok());
     }
-    plan.warn(format!("the clients reconnect to a server of their choice, within {}", quantity::span(args.duration)));
-    plan.warn("messages on their way to or from these clients may be lost");
-    let mut closed = closing.len() as u64;
-    if plan.is_approved(args.guard, &format!("Close {}?", quantity::counted(closed, "connection")), invocation).await? {
-        let pause = args.duration / u32::try_from(closed).unwrap_or(u32::MAX);
-        for (index, row) in closing.iter().enumerate() {
-            if index > 0 {
-                tokio::time::sleep(pause).await;
-            }
-            let request = ConnectionRequest { cid: row.connection.identity.cid };
-            let answer =
-                order_server(&connection, &kick_request(&row.at.server_id), &request).await.map_err(system_error)?;
-            // The client may have left by itself.
-            closed -= u64::from(answer.report.is_err());
-        }
-    }
-    let sentence = format!("closed {}", quantity::counted(closed, "connection"));
-    plan.report(ChangeReport::new("balance", args.guard.is_dry(), sentence).with("closed", closed), invocation)
+    Ok(closed)
+}
+
+fn idle(row: &ConnectionRow) -> Duration {
+    row.server.time.since(row.connection.identity.last_activity)
 }
