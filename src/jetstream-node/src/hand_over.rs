@@ -30,12 +30,12 @@ use crate::request::HOLD_TIMEOUT;
 const PASSED_BYTES_MAX: usize = 64 << 20;
 
 /// How long a step waits for a server that does not confirm a change of the queue group.
-const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(750);
+const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(1500);
 const CONFIRMATION_POLL_MIN: Duration = Duration::from_millis(1);
 
-/// One thread of a server confirms a change while another may still send a message that it has routed before. The old leader
+/// A confirmation does not cover what a stream is republishing at that moment, nor all threads of a nats-server. The old leader
 /// waits this long for such messages.
-const GRACE: Duration = Duration::from_millis(20);
+const GRACE: Duration = Duration::from_millis(10);
 
 /// One replica's part in a planned change of leader.
 pub(crate) struct HandOver {

@@ -37,7 +37,7 @@ pub trait Host {
     fn metadata(&self) -> Option<Arc<ClusterMetadata>>;
 
     /// Whether the other servers have confirmed the last [`Sharing::Join`] or [`Sharing::Leave`].
-    fn is_sharing_known(&self) -> bool;
+    fn is_sharing_known(&mut self) -> bool;
 
     /// Returns the settings of a stream's replica.
     fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings>;

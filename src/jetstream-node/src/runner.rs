@@ -751,6 +751,11 @@ impl StreamRunner {
         if let Role::Replicated(replicated) = &self.role { Some(&replicated.replica) } else { None }
     }
 
+    /// Returns the stream that its replica leads.
+    pub fn led_stream(&mut self) -> Option<&mut Stream> {
+        if let Role::Replicated(replicated) = &mut self.role { replicated.replica.led_stream() } else { None }
+    }
+
     /// Returns its standalone stream.
     pub fn standalone(&mut self) -> Option<&mut Stream> {
         if let Role::Standalone(standalone) = &mut self.role { Some(&mut standalone.stream) } else { None }

@@ -33,6 +33,9 @@ pub struct Batch {
     pub pool: BufferPool,
     /// Random numbers for queue groups and weighted mappings.
     pub rng: Rng,
+    /// Set when a peer has joined or left a [`crate::HandOverQueue`]. Before its next read, all other threads must have sent
+    /// the messages that they have matched until now.
+    pub awaits_other_threads: bool,
     pub(crate) heads: MessageHeads,
     pub(crate) run: Run,
     /// The line of a message to another server.
@@ -127,6 +130,7 @@ impl Batch {
             now: Now::default(),
             pool: BufferPool::default(),
             rng,
+            awaits_other_threads: false,
             heads: MessageHeads::default(),
             run: Run::default(),
             peer_line: Vec::new(),
@@ -176,6 +180,12 @@ impl Batch {
     /// Has the producer wait after this batch, for a receiver that is not a connection.
     pub fn slow_down(&mut self, stall: Stall) {
         self.stall = self.stall.max(stall);
+    }
+
+    /// The number of its thread.
+    #[inline]
+    pub fn thread(&self) -> usize {
+        (self.number >> 48) as usize
     }
 
     /// How many waiting bytes make a queue worth writing before the batch ends.

@@ -382,7 +382,7 @@ impl Driver {
         #[cfg(test)]
         crate::tests::break_on_trigger(bytes);
         self.session.handle_mail(&mut batch);
-        self.session.handle_bytes(&mut batch, bytes);
+        crate::read_barrier::handle_read(&mut batch, |batch| self.session.handle_bytes(batch, bytes));
         if bytes.len() >= FLUSH_NOW_MIN {
             batch.flush();
         } else if batch.has_touched() {

@@ -332,7 +332,10 @@ impl World {
             if applied.is_exact() {
                 history.check_contents(epoch, |seq| applied.store().contains(seq));
             }
-            consumers_of(applied)
+            let (consumers, is_first) = (consumers_of(applied), applied.config_version().is_none());
+            // The first leader creates lost consumers in its first round, which is not applied yet.
+            let first = owner.runner.led_stream().filter(|_| is_first);
+            first.map_or(consumers, |stream| stream.consumers().map(|it| it.config().clone()).collect())
         };
         history.check_consumers(epoch, &consumers);
         let cases = [

@@ -89,7 +89,7 @@ impl<'a> Host for Shell<'a> {
         self.metadata.clone()
     }
 
-    fn is_sharing_known(&self) -> bool {
+    fn is_sharing_known(&mut self) -> bool {
         self.is_sharing_known
     }
 

@@ -332,8 +332,8 @@ impl Host for Shell<'_> {
         self.owner.context.membership().map(|cluster| cluster.metadata())
     }
 
-    fn is_sharing_known(&self) -> bool {
-        let Some((cluster, member)) = self.owner.context.membership().zip(self.workspace.hand_over.as_ref()) else {
+    fn is_sharing_known(&mut self) -> bool {
+        let Some((cluster, member)) = self.owner.context.membership().zip(self.workspace.hand_over.as_mut()) else {
             return true;
         };
         member.is_known(|name| cluster.metadata().server_named(name).is_some_and(|it| !cluster.node().is_live(it.id)))

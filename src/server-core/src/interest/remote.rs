@@ -111,6 +111,7 @@ impl Interest {
         if old == new {
             return (old, new);
         }
+        batch.awaits_other_threads |= key.queue.is_some_and(|queue| queue.starts_with(crate::peer::HAND_OVER_PREFIX));
         self.generations.bump(key.subject);
         if old == 0 && destination.peer.kind.is_leafnode() {
             self.gateway_replies.note_interest();

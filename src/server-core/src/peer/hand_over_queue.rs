@@ -33,8 +33,8 @@ pub struct HandOverMember {
     queue: HandOverQueue,
     subjects: Vec<(Arc<AccountState>, String)>,
     weight: u32,
-    /// Sent after the last change of the weight.
-    pings: Vec<(Arc<Peer>, Ping)>,
+    /// The peers that have not confirmed the last change, each with its PING, and whether that is the second one.
+    pings: Vec<(Arc<Peer>, Ping, bool)>,
 }
 
 impl HandOverQueue {
@@ -71,10 +71,20 @@ impl HandOverMember {
 
     /// Whether the other servers know that this one has joined or left, and all that they sent before has arrived.
     /// `is_offline` takes the name of a server of this cluster.
-    pub fn is_known(&self, is_offline: impl Fn(&str) -> bool) -> bool {
-        self.pings.iter().all(|(peer, ping)| {
-            ping.is_answered() || peer.is_closed() || peer.kind == PeerKind::Route && is_offline(&peer.traits.name)
-        })
+    ///
+    /// That takes two PINGs. When a server responds to the first one, another of its threads may still hold a message that it has
+    /// matched before the change. It waits for those threads before it reads the second one.
+    pub fn is_known(&mut self, is_offline: impl Fn(&str) -> bool) -> bool {
+        self.pings.retain_mut(|(peer, ping, is_second)| {
+            if ping.is_answered() {
+                if std::mem::replace(is_second, true) {
+                    return false;
+                }
+                *ping = peer.ping();
+            }
+            !(peer.is_closed() || peer.kind == PeerKind::Route && is_offline(&peer.traits.name))
+        });
+        self.pings.is_empty()
     }
 
     fn announce(&mut self, weight: u32) {
@@ -86,7 +96,7 @@ impl HandOverMember {
 
     fn ping(&mut self) {
         let peers = super::fence::senders_of_copies(self.subjects.iter().map(|(account, _)| account));
-        self.pings = peers.iter().map(|peer| (Arc::clone(peer), peer.ping())).collect();
+        self.pings = peers.iter().map(|peer| (Arc::clone(peer), peer.ping(), false)).collect();
     }
 }
 
