@@ -78,7 +78,8 @@ impl PeerPublisher {
     ) -> Result<(), PublishDenied> {
         let message = Message::new(sent.subject, sent.reply, sent.header_length, sent.body);
         self.received.add(1, message.size() as u64);
-        let is_plain = sent.reply.is_empty() && sent.origin.is_empty() && sent.queues.is_empty() && sent.header_length.is_none();
+        let is_plain =
+            sent.reply.is_empty() && sent.origin.is_empty() && sent.queues.is_empty() && sent.header_length.is_none();
         if is_plain
             && let Some(known) = self.cache.find(sent.subject, &self.account.interest)
             && known.allowed
