@@ -19,7 +19,9 @@ fn a_drained_server_has_no_leaders_and_clients_until_it_is_undrained() {
         move_leader(&cluster, name, 2);
     }
     let (mut client, mut admin) = (cluster.client(2).unwrap(), cluster.client_as(2, "sys").unwrap());
-    until(&cluster, "sys", "server drain N3 --dry-run", 0, |plan| plan["moved_leaders"].as_u64() >= Some(3) && plan["closed"] == 1);
+    until(&cluster, "sys", "server drain N3 --dry-run", 0, |plan| {
+        plan["moved_leaders"].as_u64() >= Some(3) && plan["closed"] == 1
+    });
     assert!(leaders() == [2; 3] && client.flush().is_ok() && cluster.client(2).is_ok());
     run("server drain N9 -f", 3);
 

@@ -5,6 +5,7 @@ mod catch_up;
 mod commands;
 mod conditions;
 mod diagnosis;
+mod draining;
 mod dry_runs;
 mod failover;
 mod features;

@@ -182,6 +182,36 @@ fn the_bytes_of_every_note_stay() {
 }
 
 #[test]
+fn the_bytes_of_kept_consumers_stay() {
+    let (stream, definition) = (StreamId(20), Some(Bytes::from_static(b"{}")));
+    let change = Change::Consumer { stream, name: "c".into(), definition: definition.clone() };
+    assert_eq!(EntryWriter::of([change]).bytes(), [2, 9, 20, 1, b'c', 1, 2, b'{', b'}']);
+    let report = StreamReport::Consumers(vec![("c".into(), definition), ("d".into(), None)]);
+    let control = MetaMessage::Reports { batch: 3, reports: vec![(stream, report)] };
+    assert_eq!(encode(&control), [8, 3, 1, 20, 4, 2, 1, b'c', 1, 2, b'{', b'}', 1, b'd', 0]);
+    assert_eq!(control.level(), Level::SECOND);
+}
+
+#[test]
+fn kept_consumers_are_transferred_in_pieces_and_end_with_their_stream() {
+    let (mut metadata, mut copy) = (ClusterMetadata::default(), ClusterMetadata::default());
+    for (stream, account) in [(StreamId(1), "A"), (StreamId(2), "B")] {
+        metadata.apply(Change::PutStream(StreamRecord { id: stream, account: account.into(), ..record() }.into()));
+        for name in ["a", "b", "c"] {
+            metadata.apply(Change::Consumer { stream, name: name.into(), definition: Some(Bytes::from(name)) });
+        }
+    }
+    let mut position = crate::metadata::Position::Start;
+    while let Some((next, change)) = metadata.changes_after(position).next() {
+        copy.apply(change);
+        position = next;
+    }
+    assert_eq!(copy, metadata);
+    copy.apply(Change::Forget(StreamId(1)));
+    assert_eq!([1, 2].map(|id| copy.consumers(StreamId(id)).count()), [0, 3]);
+}
+
+#[test]
 fn an_entry_has_the_highest_level_of_its_changes() {
     let mut entry = EntryWriter::of([Change::Forget(StreamId(1))]);
     assert_eq!(entry.bytes()[0], 1);

@@ -110,15 +110,16 @@ impl Node {
         state.health_monitor.handle_period(now.mono, longest_write, &clock_offsets);
         let (health_problem, eligibility) = (state.health_monitor.health_problem(), state.health_monitor.eligibility());
         let is_news = std::mem::replace(&mut state.logged, health_problem.clone()) != health_problem;
-        let avoids_leadership = eligibility.avoids_leadership || state.is_draining || state.is_over_limit;
+        let is_draining = state.is_draining || self.published.is_drained();
+        let avoids_leadership = eligibility.avoids_leadership || is_draining || state.is_over_limit;
         let eligibility = LeaderEligibility { avoids_leadership, ..eligibility };
         let steps_down = eligibility.avoids_leadership && now.mono >= state.step_down_due;
         if steps_down {
-            state.step_down_due = now.mono + if state.is_draining { HEARTBEAT_INTERVAL } else { STEP_DOWN_INTERVAL };
+            state.step_down_due = now.mono + if is_draining { HEARTBEAT_INTERVAL } else { STEP_DOWN_INTERVAL };
         }
         let disclaims = has_successor && (steps_down || !state.has_disclaimed);
         let reclaims = std::mem::replace(&mut state.has_disclaimed, has_successor) && !has_successor;
-        let (free_bytes, is_draining, has_failed) = (state.free_bytes, state.is_draining, self.has_failed());
+        let (free_bytes, has_failed) = (state.free_bytes, self.has_failed());
         drop(state);
 
         let stats =

@@ -182,12 +182,6 @@ impl Batch {
         self.stall = self.stall.max(stall);
     }
 
-    /// The number of its thread.
-    #[inline]
-    pub fn thread(&self) -> usize {
-        (self.number >> 48) as usize
-    }
-
     /// How many waiting bytes make a queue worth writing before the batch ends.
     #[inline]
     pub(crate) fn flush_at(&self) -> usize {

@@ -15,7 +15,7 @@ static READING: [Reading; 128] = [const { Reading(RwLock::new(())) }; 128];
 /// Handles one read, and then waits for the other threads if [`Batch::awaits_other_threads`]. `handle` must not wait.
 #[inline]
 pub(crate) fn handle_read(batch: &mut Batch, handle: impl FnOnce(&mut Batch)) {
-    let reading = READING[batch.thread() % READING.len()].0.read();
+    let reading = READING[usize::from(batch.thread()) % READING.len()].0.read();
     handle(batch);
     drop(reading);
     if std::mem::take(&mut batch.awaits_other_threads) {

@@ -64,7 +64,9 @@ pub(super) async fn drain(args: &Args, invocation: &mut Invocation) -> Result<()
     let (target, name) = (Target::find(&args.name, invocation).await?, &args.name);
     if target.others.is_empty() {
         let message = format!("no other server in the cluster of {name} accepts clients");
-        return Err(CommandError::message(CommandErrorKind::Refused, message).hint("start or undrain another server first"));
+        return Err(
+            CommandError::message(CommandErrorKind::Refused, message).hint("start or undrain another server first")
+        );
     }
     let mut cluster = match target.info.jetstream {
         true => Some(Cluster::survey(invocation, Survey::stream_options()).await?),
@@ -145,18 +147,30 @@ impl Target {
     async fn find(name: &str, invocation: &Invocation) -> Result<Self, CommandError> {
         let connection = invocation.connect().await?;
         let source = ServerSource::Connection(connection.clone());
-        let servers: Vec<client::ServerAnswer<ServerStats>> =
-            source.ask(ServerRequest::Statsz, &NoOptions {}, &ServerSelection::All, None).await.map_err(system_error)?;
+        let servers: Vec<client::ServerAnswer<ServerStats>> = source
+            .ask(ServerRequest::Statsz, &NoOptions {}, &ServerSelection::All, None)
+            .await
+            .map_err(system_error)?;
         let Some(found) = servers.iter().find(|it| it.server.name == name) else {
-            let error = CommandError::message(CommandErrorKind::NotFound, format!("no server named {name:?} responded"));
-            return Err(if servers.is_empty() { no_answer() } else { error.hint_command("list the servers", ["server", "ls"]) });
+            let error =
+                CommandError::message(CommandErrorKind::NotFound, format!("no server named {name:?} responded"));
+            return Err(if servers.is_empty() {
+                no_answer()
+            } else {
+                error.hint_command("list the servers", ["server", "ls"])
+            });
         };
         let info = found.server.clone();
-        let is_near = |other: &ServerInfo| other.id != info.id && !other.cluster.is_empty() && other.cluster == info.cluster;
+        let is_near =
+            |other: &ServerInfo| other.id != info.id && !other.cluster.is_empty() && other.cluster == info.cluster;
         Ok(Self {
             connection,
             is_nats_rs: found.report.as_ref().is_ok_and(|stats| !stats.topology.implementation.is_empty()),
-            others: servers.iter().filter(|it| is_near(&it.server) && !is_drained(it)).map(|it| it.server.clone()).collect(),
+            others: servers
+                .iter()
+                .filter(|it| is_near(&it.server) && !is_drained(it))
+                .map(|it| it.server.clone())
+                .collect(),
             drained: servers.iter().filter(|it| is_drained(it)).map(|it| it.server.name.clone()).collect(),
             info,
         })
@@ -216,9 +230,12 @@ impl Target {
         }
         let varz = order_server(&self.connection, &ServerRequest::Varz.subject(&self.info.id), &NoOptions {}).await;
         let varz: Value = varz.map_err(system_error)?.report.ok().flatten().ok_or_else(no_answer)?;
-        let (source, options) = (ServerSource::Connection(self.connection.clone()), ConnzOptions { auth: true, ..ConnzOptions::default() });
+        let (source, options) =
+            (ServerSource::Connection(self.connection.clone()), ConnzOptions { auth: true, ..ConnzOptions::default() });
         let mut rows = connection_rows(&source, &options, servers).await.map_err(system_error)?;
-        rows.retain(|row| row.connection.identity.kind == "Client" && varz["system_account"] != row.connection.access.account);
+        rows.retain(|row| {
+            row.connection.identity.kind == "Client" && varz["system_account"] != row.connection.access.account
+        });
         Ok(rows)
     }
 

@@ -7,6 +7,7 @@ mod balance;
 mod check;
 mod cluster;
 mod config;
+mod drain;
 mod generate;
 mod graph;
 mod info;
@@ -57,6 +58,10 @@ pub enum Command {
     Cluster(cluster::Command),
     /// Check that all groups keep their quorum without a server; exit status 4 if not (system account)
     OkToStop(ok_to_stop::Args),
+    /// Move the leaders and clients of a server to the others (system account)
+    Drain(drain::Args),
+    /// Give a drained server leaders and clients again (system account)
+    Undrain(drain::Args),
     /// Watch statistics live (system account)
     #[command(subcommand)]
     Watch(watch::Command),
@@ -97,6 +102,8 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Command::Check(args) => check::run(args, invocation).await,
         Command::Cluster(command) => cluster::run(&command, invocation).await,
         Command::OkToStop(args) => ok_to_stop::run(&args, invocation).await,
+        Command::Drain(args) => drain::drain(&args, invocation).await,
+        Command::Undrain(args) => drain::undrain(&args, invocation).await,
         Command::Watch(command) => watch::run(command, invocation).await,
         Command::Config(command) => config::run(command, invocation).await,
         Command::Graph(args) => graph::run(&args, invocation).await,

@@ -120,6 +120,8 @@ pub enum Rule {
     Upstream,
     /// A consumer does not advance.
     Consumer,
+    /// An operator has drained a server.
+    Drained,
     /// Servers run different builds.
     MixedBuilds,
     /// The servers of a cluster have different settings.

@@ -46,6 +46,15 @@ const EXPLAINED: [(&str, Rule); 9] = [
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for server in &now.servers {
         let before = earlier.and_then(|earlier| earlier.server(&server.info.name));
+        if server.topology.as_ref().is_some_and(|topology| topology.drained) {
+            let name = server.info.name.as_str();
+            let finding = Finding::new(Severity::Notice, Rule::Drained, format!("server {name} is drained"));
+            found.push(
+                finding
+                    .advise("It takes no clients and leaders until you undrain it.")
+                    .run(["server", "undrain", name]),
+            );
+        }
         if let Some(varz) = &server.varz {
             load(&server.info.name, varz, before.and_then(|before| before.varz.as_ref()), found);
             certificates(&server.info.name, varz, found);

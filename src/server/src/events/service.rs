@@ -23,6 +23,8 @@ pub(super) enum Service {
     Kick,
     /// Tell a client to go elsewhere.
     LameDuck,
+    /// Give up leaderships and reject new clients, or end that.
+    Drain(bool),
     /// Take over the claims of an account, which needs an operator.
     ClaimsUpdate,
     /// Not a request, but what another server reports.
@@ -45,6 +47,8 @@ pub(super) fn services(server_id: &str) -> Vec<(String, Service)> {
         (server_subject::reload_request(server_id), Service::Reload),
         (server_subject::kick_request(server_id), Service::Kick),
         (server_subject::lame_duck_client_request(server_id), Service::LameDuck),
+        (server_subject::drain_request(server_id, true), Service::Drain(true)),
+        (server_subject::drain_request(server_id, false), Service::Drain(false)),
     ];
     let claims = server_subject::account_claims_update_requests("*").map(|subject| (subject, Service::ClaimsUpdate));
     server.chain(account).chain(single).chain(claims).collect()

@@ -141,6 +141,7 @@ impl SystemTask {
         match request.service {
             Service::Peer(event) => self.handle_peer_event(event, message).unwrap_or_default(),
             Service::SubscriptionCount => self.answer_subscription_count(message),
+            Service::Drain(is_drained) => self.answer_drain(message, is_drained),
             Service::Kick => self.answer_connection_command(message, Self::kick),
             Service::LameDuck => self.answer_connection_command(message, Self::send_lame_duck),
             Service::Server(report) => self.answer_server(report, message),
@@ -436,6 +437,15 @@ impl SystemTask {
             Ok(_) => {}
             Err(error) => self.refuse(message, &error),
         }
+    }
+
+    fn answer_drain(&mut self, message: &InternalMessage, is_drained: bool) {
+        match (self.shared.published.set_drained(is_drained), is_drained) {
+            (false, true) => tracing::info!("Server is drained: it rejects new clients and avoids leaderships"),
+            (true, false) => tracing::info!("Server is no longer drained"),
+            (false, false) | (true, true) => {}
+        }
+        self.answer_done(message, Ok(()));
     }
 
     fn kick(&self, id: ConnectionId) -> Result<(), String> {

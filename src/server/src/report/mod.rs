@@ -248,7 +248,7 @@ impl Reports {
         let readiness = self.readiness();
         ProbeSource {
             is_recovered: readiness != Readiness::Starting && !self.is_recovering(),
-            is_accepting: readiness == Readiness::Accepting,
+            is_accepting: readiness == Readiness::Accepting && !self.shared.published.is_drained(),
             asset_faults,
         }
     }
