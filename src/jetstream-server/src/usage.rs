@@ -252,7 +252,8 @@ impl AccountUsage {
     pub(crate) fn left(&self, storage: StorageType, replicas: i64, limits: &Limits) -> Option<u64> {
         match limits.account_room(replicas.unsigned_abs()).of(storage) {
             u64::MAX => Some(u64::MAX),
-            max => max.checked_sub(self.everywhere(storage, limits.is_tier.then_some(replicas))),
+            // In a burst, the followers report less than they are about to store. That must not free the room again.
+            max => max.checked_sub(self.sum(storage, limits.is_tier.then_some(replicas), 0)),
         }
     }
 
@@ -301,11 +302,15 @@ impl AccountUsage {
 
     /// Returns the bytes of all replicas on all servers, in one tier or in all.
     pub(crate) fn everywhere(&self, storage: StorageType, tier: Option<i64>) -> u64 {
+        self.sum(storage, tier, i64::MIN)
+    }
+
+    fn sum(&self, storage: StorageType, tier: Option<i64>, offset_min: i64) -> u64 {
         let shares = (1..).zip(&self.shares).filter(|(replicas, _)| tier.is_none_or(|tier| tier == *replicas));
         shares.fold(0, |sum, (replicas, shares)| {
             let Share { own, offset, promised } = &shares[column(storage)];
             let here = own.load(Ordering::Relaxed) * replicas + promised.load(Ordering::Relaxed);
-            let bytes = offset.load(Ordering::Relaxed).saturating_add(here);
+            let bytes = offset.load(Ordering::Relaxed).max(offset_min).saturating_add(here);
             u64::try_from(bytes).unwrap_or(0).saturating_add(sum)
         })
     }
@@ -356,6 +361,15 @@ mod tests {
         assert_eq!((account.everywhere(FILE, Some(3)), account.server().bytes(FILE)), (900, 300));
         assert!(!resize(400));
         assert_eq!(account.tier_bytes(), TierBytes::default());
+    }
+
+    #[test]
+    fn followers_that_lag_free_no_room() {
+        let (account, stream) = (AccountUsage::new(Arc::default()), StreamUsage::default());
+        account.set_tier(&stream, &StreamConfig { num_replicas: 3, ..StreamConfig::default() });
+        account.count(&stream, FILE, Footprint::of_messages(300));
+        account.set_elsewhere(TierBytes::default());
+        assert_eq!(account.left(FILE, 3, &limits(1000, 1000)), Some(100));
     }
 
     #[test]
