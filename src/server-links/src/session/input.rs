@@ -299,7 +299,12 @@ impl PeerSession {
             Role::Gateway(gateway)
                 if weight > 0 && gateway.shows_nats_jetstream((&wire.settings, &wire.view), account, key) =>
             {
-                wire.peering.change(|topology| topology.note_nats_jetstream(wire.connection.id));
+                if wire.peering.change(|topology| topology.note_nats_jetstream(wire.connection.id))
+                    && !wire.view.accounts.contains_key(account)
+                {
+                    wire.outputs.push_back(server_core::SessionOutput::Log(LogLine::Error(format!(
+                        "The unknown account {account:?} behind a gateway counts as the system account of another JetStream; if it is a tenant, define it here too"))));
+                }
             }
             Role::Route(_) | Role::Gateway(_) | Role::ReplicationLink(_) => {}
         }

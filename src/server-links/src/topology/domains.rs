@@ -62,9 +62,11 @@ impl Topology {
     }
 
     /// Notes that the cluster behind a gateway connection runs the JetStream of nats-server. That holds until it closes.
-    pub(crate) fn note_nats_jetstream(&mut self, connection: ConnectionId) {
-        self.domains.gateways.entry(connection).and_modify(|server| server.jetstream = Some(JetStream::NatsServer));
+    /// Returns whether it is new.
+    pub(crate) fn note_nats_jetstream(&mut self, connection: ConnectionId) -> bool {
+        let before = self.domains.gateways.get_mut(&connection).map(|it| it.jetstream.replace(JetStream::NatsServer));
         self.compare_domains();
+        before.is_some_and(|before| before != Some(JetStream::NatsServer))
     }
 
     /// Notes that an outbound gateway connection has delivered the existing interest.
