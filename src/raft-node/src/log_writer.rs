@@ -154,6 +154,8 @@ impl LogWriter {
 
     /// Takes the turn and writes what waits. Returns the changes that are complete.
     fn write(&self, mut queue: MutexGuard<'_, Queue>, node: &Node) -> Written {
+        debug_assert!(!queue.is_turn_taken, "two writers could reorder the entries of a group");
+        debug_assert_eq!(queue.changes.len(), queue.owners.len(), "a write is confirmed to its own group");
         let (mut count, mut bytes) = (0, 0);
         while count < queue.changes.len() && bytes < WRITE_BYTES_MAX {
             bytes += queue.changes[count].len_bytes();
@@ -173,6 +175,7 @@ impl LogWriter {
         let mut queue = self.queue.lock();
         (queue.write_began, queue.longest_write) = (None, queue.longest_write.max(took));
         queue.ended += count as u64;
+        debug_assert!(queue.ended <= queue.submitted, "each change is written once");
         queue.status.writes += 1;
         if is_sync {
             self.sync_latency.record(began + took, took);
@@ -199,6 +202,7 @@ impl LogWriter {
     }
 
     fn end_turn(&self, mut queue: MutexGuard<'_, Queue>) {
+        debug_assert!(queue.is_turn_taken, "only its holder ends a turn");
         queue.is_turn_taken = false;
         let (is_wanted, has_work) = (queue.is_turn_wanted, !queue.changes.is_empty());
         drop(queue);
