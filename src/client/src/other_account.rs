@@ -115,15 +115,19 @@ impl JetStream {
         let domain = Some(&self.domain).filter(|domain| !domain.is_empty()).or(connected);
         let servers: Vec<&ServerInfo> =
             roll_call.servers().filter(|it| it.jetstream && domain.is_none_or(|domain| it.domain == *domain)).collect();
-        let mut reports = Vec::new();
+        let (mut reports, mut failure) = (Vec::new(), None);
         for server in servers {
-            let jsz = report(connection, server, ServerRequest::Jsz, options).await;
-            reports.push((
-                server.clone(),
-                jsz.map_err(|reason| Error::Unreported { server: server.name.clone(), reason })?,
-            ));
+            match report::<Jsz>(connection, server, ServerRequest::Jsz, options).await {
+                Ok(jsz) => reports.push((server.clone(), jsz)),
+                Err(reason) => failure = Some(Error::Unreported { server: server.name.clone(), reason }),
+            }
         }
-        if reports.is_empty() { Err(self.unavailable()) } else { Ok(reports) }
+        // A server whose disk hangs sends no report. The assignments of the others then name the streams that are missing.
+        match failure.filter(|_| reports.iter().all(|(_, jsz)| jsz.assignments.is_none())) {
+            Some(failure) => Err(failure),
+            None if reports.is_empty() => Err(self.unavailable()),
+            None => Ok(reports),
+        }
     }
 
     fn path_for(&self, account: &str, path: &str) -> Result<String, Error> {

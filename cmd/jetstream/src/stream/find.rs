@@ -72,7 +72,9 @@ pub(super) struct Criteria {
 
 /// Finds streams; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let streams = args.criteria.matching(args.accounts.streams(&args.criteria.subject, invocation).await?.items)?;
+    let listed = args.accounts.streams(&args.criteria.subject, invocation).await?;
+    super::report::remark_unlisted(&listed, "stream", invocation);
+    let streams = args.criteria.matching(listed.items)?;
     let names: Vec<String> = streams.iter().map(|info| info.qualified(&info.config.name)).collect();
     if args.names {
         invocation.output.show_names(&names)?;

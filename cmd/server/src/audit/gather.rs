@@ -428,7 +428,7 @@ fn server_reports(is_detailed: bool) -> Vec<ServerReport> {
             ServerRequest::Jsz,
             artifact::JETSTREAM,
             "account_details",
-            json!({"accounts": true, "streams": true, "consumer": true, "config": true, "raft": true}),
+            json!({"accounts": true, "streams": true, "consumer": true, "config": true, "raft": true, "latency": true}),
         ),
         report(ServerRequest::Accountz, artifact::ACCOUNTS, "", json!({})),
         report(ServerRequest::Healthz, artifact::HEALTH, "", json!({"details": true})),
