@@ -255,7 +255,7 @@ fn a_restore_does_not_drop_an_unknown_setting_of_a_consumer() {
 }
 
 #[test]
-fn neither_scaling_nor_a_backup_drops_a_damaged_consumer() {
+fn no_scaling_backup_or_move_drops_a_damaged_consumer() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     let mut config = json!({"name": "S", "num_replicas": 1, "retention": "interest"});
     let home = cluster.create_stream(&config).unwrap();
@@ -273,6 +273,10 @@ fn neither_scaling_nor_a_backup_drops_a_damaged_consumer() {
     config["num_replicas"] = json!(3);
     assert_refused(&cluster, "STREAM.UPDATE.S", &config, 10069);
     assert_refused(&cluster, "STREAM.SNAPSHOT.S", &json!({"deliver_subject": "backup"}), 10064);
+    cluster.api("STREAM.PEER.REMOVE.S", &json!({"peer": Cluster::name(home)})).unwrap();
+    crate::life::wait_deleted(&cluster, home, "S");
+    assert_eq!(cluster.wait_current("S").unwrap()["state"]["messages"], 1);
+    assert_refused(&cluster, "CONSUMER.INFO.S.C", &Value::Null, 10195);
     cluster.api("CONSUMER.DELETE.S.C", &Value::Null).unwrap();
     cluster.api("STREAM.UPDATE.S", &config).unwrap();
 }

@@ -139,6 +139,20 @@ impl JetStream {
         self.send(path, json::encode(body)).await
     }
 
+    /// The same for a request of the user's own account that takes long.
+    pub(crate) async fn ask_within<A: ResponseBody>(
+        &self,
+        path: &str,
+        body: &(impl Serialize + Sync),
+        patience: std::time::Duration,
+    ) -> Result<A, Error> {
+        let (subject, patience) = (self.subject(path), patience.max(self.connection.timeout()));
+        match self.connection.request_within(&subject, json::encode(body).into(), patience).await {
+            Err(Error::NoResponders { .. }) => Err(self.unavailable()),
+            response => self.decode(path, &response?.payload),
+        }
+    }
+
     /// Asks without a body.
     pub(crate) async fn ask_plainly<A: ResponseBody>(&self, path: &str) -> Result<A, Error> {
         self.send(path, Vec::new()).await

@@ -29,6 +29,7 @@ mod histogram;
 mod jetstream;
 mod key_value;
 mod leadership;
+mod leftovers;
 mod login;
 pub mod message_trace;
 #[cfg(test)]

@@ -20,6 +20,8 @@ pub enum ApiRequest<'a> {
     StreamNames,
     /// `STREAM.LIST`.
     StreamList,
+    /// `STREAM.DELETED`, which nats-server does not have.
+    DeletedStreams,
     /// A request about a stream.
     Stream(StreamVerb, &'a str),
     /// `CONSUMER.NAMES.<stream>`.
@@ -79,10 +81,12 @@ pub enum StreamVerb {
     Rescue,
     /// `STREAM.HASH`, which nats-server does not have.
     Hash,
+    /// `STREAM.UNDELETE`, which nats-server does not have.
+    Undelete,
 }
 
 impl StreamVerb {
-    const ALL: [(Self, &'static str); 16] = [
+    const ALL: [(Self, &'static str); 17] = [
         (Self::Create, "STREAM.CREATE"),
         (Self::Update, "STREAM.UPDATE"),
         (Self::Info, "STREAM.INFO"),
@@ -99,6 +103,7 @@ impl StreamVerb {
         (Self::PeerPlan, "STREAM.PEER.PLAN"),
         (Self::Rescue, "STREAM.RESCUE"),
         (Self::Hash, "STREAM.HASH"),
+        (Self::Undelete, "STREAM.UNDELETE"),
     ];
 
     /// The subject behind `$JS.API.`, without the stream.
@@ -171,6 +176,31 @@ pub enum SystemVerb {
     ServerEvacuate,
     /// `SERVER.PLAN`, which nats-server does not have.
     ServerPlan,
+    /// `SERVER.ORPHAN.*`, which nats-server does not have.
+    Orphan(OrphanVerb),
+}
+
+/// What the system account asks about the orphans of a server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OrphanVerb {
+    /// Lists them.
+    List,
+    /// Lists the sequences, times and sizes of the messages in one.
+    Messages,
+    /// Removes one.
+    Remove,
+}
+
+impl OrphanVerb {
+    /// The subject after `$JS.API.`.
+    #[must_use]
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::List => "SERVER.ORPHAN.LIST",
+            Self::Messages => "SERVER.ORPHAN.MESSAGES",
+            Self::Remove => "SERVER.ORPHAN.REMOVE",
+        }
+    }
 }
 
 /// A subject to create a consumer on.
@@ -253,6 +283,10 @@ impl<'a> ApiRequest<'a> {
             "INFO" => return Some(Self::AccountInfo),
             "STREAM.NAMES" => return Some(Self::StreamNames),
             "STREAM.LIST" => return Some(Self::StreamList),
+            "STREAM.DELETED" => return Some(Self::DeletedStreams),
+            "SERVER.ORPHAN.LIST" => return Some(Self::System(SystemVerb::Orphan(OrphanVerb::List))),
+            "SERVER.ORPHAN.MESSAGES" => return Some(Self::System(SystemVerb::Orphan(OrphanVerb::Messages))),
+            "SERVER.ORPHAN.REMOVE" => return Some(Self::System(SystemVerb::Orphan(OrphanVerb::Remove))),
             "META.LEADER.STEPDOWN" => return Some(Self::System(SystemVerb::MetaLeaderStepDown)),
             "META.RESCUE" => return Some(Self::System(SystemVerb::MetaRescue)),
             "META.BEGIN" => return Some(Self::System(SystemVerb::MetaBootstrap)),

@@ -22,6 +22,7 @@ pub mod for_account;
 pub mod headers;
 pub mod json;
 pub mod key_value;
+pub mod leftovers;
 mod metadata;
 mod names;
 mod nanos;

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::json::{JsonProblem, decode_fields};
+use crate::leftovers::{Leftovers, MessageStamps};
 use crate::omit::is_empty;
 use crate::request::Request;
 use crate::response::ResponseBody;
@@ -108,5 +109,7 @@ bodies! {
     StreamRescued = "stream_rescue_response",
     MetaBootstrapped = "meta_begin_response",
     MetaUpgraded = "meta_upgrade_response",
+    Leftovers = "leftovers_response",
+    MessageStamps = "orphan_messages_response",
     StreamHashed = "stream_hash_response",
 }

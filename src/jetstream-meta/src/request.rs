@@ -111,6 +111,8 @@ pub struct StreamRequest {
     pub client_cluster: String,
     /// The bytes of the stream's messages, for which a new replica needs room; 0 if they are unknown.
     pub stored_bytes: u64,
+    /// The server that has the messages of a restore already, and so must receive it.
+    pub stored_on: Option<ServerId>,
     /// `None` if the request is never repeated, and for an update.
     pub attempt: Option<Attempt>,
 }

@@ -9,6 +9,7 @@
 //! - [`Storage`] creates the files of standalone streams, and decides whether those on disk may be opened.
 
 mod balancer;
+mod eviction;
 mod file_jobs;
 mod hand_over;
 mod host;
@@ -27,6 +28,7 @@ mod storage;
 mod waiters;
 
 pub use balancer::{Balancer, LedGroup};
+pub use eviction::{Eviction, KeptSize};
 pub use file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 pub use host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 pub use losses::describe_loss;
@@ -44,7 +46,7 @@ pub use response::{
     ChangeKind, Receipt, Settling, confirms_restore, creation_failure, no_consumer_store, no_stream_store,
 };
 pub use route::{ClusterView, Responder, Routing, Stage, visible};
-pub use runner::{Ending, Fate, Progress, RunnerInput, StreamRunner, Tenure, not_leading};
+pub use runner::{Progress, RunnerInput, StreamRunner, Tenure, not_leading};
 pub use standalone::{MaintenanceJob, MaintenanceStep};
-pub use storage::{OfflineStream, Storage};
+pub use storage::{Ending, Fate, OfflineStream, Storage};
 pub use waiters::{Answer, Waiter};

@@ -351,7 +351,11 @@ fn stream_of(request: ApiRequest<'_>) -> Option<&str> {
         Request::ConsumerNames(stream) | Request::ConsumerList(stream) => Some(stream),
         Request::DirectGet(stream) | Request::DirectGetLast(stream, _) => Some(stream),
         Request::ConsumerCreate(subject) => Some(subject.stream()),
-        Request::AccountInfo | Request::StreamNames | Request::StreamList | Request::System(_) => None,
+        Request::AccountInfo
+        | Request::StreamNames
+        | Request::StreamList
+        | Request::DeletedStreams
+        | Request::System(_) => None,
         Request::AccountPurge(_) | Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => None,
     }
 }

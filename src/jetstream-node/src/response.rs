@@ -83,7 +83,11 @@ impl<'a> Settling<'a> {
             Request::Stream(..) | Request::Consumer(..) | Request::DirectGet(_) | Request::DirectGetLast(..) => {
                 return Self::Nothing;
             }
-            Request::AccountInfo | Request::StreamNames | Request::StreamList | Request::ConsumerNames(_) => {
+            Request::AccountInfo
+            | Request::StreamNames
+            | Request::StreamList
+            | Request::DeletedStreams
+            | Request::ConsumerNames(_) => {
                 return Self::Nothing;
             }
             Request::System(_)

@@ -7,7 +7,7 @@
 //! | create, update | `New` on the meta leader, `Done` on the stream's leader |
 //! | an update that depends on consumers or the size | `New`, `ChecksConsumers` on the stream's leader, `Checked` on the meta leader, `Done` |
 //! | delete | `New` on the meta leader, `Deleted` on the stream's last leader |
-//! | restore | `New` on the meta leader, `Restoring` on the server that receives the backup |
+//! | restore, undelete | `New` on the meta leader, `Restoring` on the server that receives the backup or has the files |
 //! | any other | `New` on the meta leader or the stream's leader |
 //!
 //! A request that finds no server in time becomes `Overdue`, unless it is `Deleted`.
@@ -173,14 +173,18 @@ impl<V: ClusterView> Routing<'_, V> {
             Request::AccountStreamMove(of, stream) if is_done => self.leader(of, stream),
             Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) if self.is_system => meta_leader,
             Request::System(SystemVerb::MetaRescue | SystemVerb::MetaBootstrap) => Responder::Anyone,
+            Request::System(SystemVerb::Orphan(_)) if self.is_system => self.named_server(),
             Request::System(_) | Request::AccountPurge(_) if self.is_system => meta_leader,
             // These get an error that needs no other server, or no response.
             Request::System(_) | Request::AccountPurge(_) => Responder::Anyone,
             _ if !self.has_jetstream => Responder::Anyone,
-            Request::AccountInfo | Request::StreamNames | Request::StreamList => meta_leader,
+            Request::AccountInfo | Request::StreamNames | Request::StreamList | Request::DeletedStreams => meta_leader,
             Request::AccountStreamMove(..) | Request::AccountStreamCancelMove(..) => meta_leader,
             Request::Stream(_, stream) if is_done || stage == Stage::ChecksConsumers => self.leader(account, stream),
-            Request::Stream(Verb::Create | Verb::Update | Verb::Delete | Verb::Restore | Verb::Rescue, _)
+            Request::Stream(
+                Verb::Create | Verb::Update | Verb::Delete | Verb::Restore | Verb::Undelete | Verb::Rescue,
+                _,
+            )
             | Request::Stream(Verb::PeerRemove | Verb::PeerEvacuate | Verb::PeerPlan | Verb::CancelMove, _) => {
                 meta_leader
             }

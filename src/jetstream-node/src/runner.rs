@@ -23,13 +23,14 @@ use jetstream::{
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig, json};
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone, log_problems};
 use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
-use store::{Position, ScrubStep, StoreDirectory, SyncOutcome};
+use store::{Deletion, Position, ScrubStep, SyncOutcome};
 
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
 use crate::host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 use crate::replicated::Replicated;
 use crate::response::Receipt;
 use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
+use crate::storage::{Ending, Fate};
 use crate::waiters::{Answer, Waiter, Waiters};
 
 /// Messages to clients are published in the middle of a round when they have so many bytes.
@@ -79,15 +80,6 @@ pub enum RunnerInput {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tenure(pub u32);
 
-/// What becomes of a stream that ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
-    /// Everything is made durable, and written so that a start need not read it all.
-    Stop,
-    /// Its consumers are dismissed, and its files and logs are removed.
-    Delete,
-}
-
 /// The result of a command that needs syncs or work to end first.
 #[derive(Debug)]
 #[must_use]
@@ -98,30 +90,10 @@ pub enum Progress<T> {
     Done(T),
 }
 
-/// What is left to do for a stream that has ended. It may take long, and does not need the runner.
-#[derive(Debug)]
-#[must_use]
-pub struct Ending {
-    result: Result<(), LocalFault>,
-    /// The directory, the account and the stream.
-    files: Option<(StoreDirectory, String, String)>,
-}
-
 impl Tenure {
     pub(crate) fn end(&mut self, host: &mut impl Host) {
         self.0 = self.0.wrapping_add(1);
         host.perform(Effect::Tenure(*self));
-    }
-}
-
-impl Ending {
-    /// Removes the files of a deleted stream.
-    ///
-    /// # Errors
-    /// They cannot be removed.
-    pub fn finish(self) -> Result<(), LocalFault> {
-        self.result?;
-        self.files.map_or(Ok(()), |(directory, account, name)| Ok(directory.delete_stream(&account, &name)?))
     }
 }
 
@@ -653,11 +625,13 @@ impl StreamRunner {
         host.perform(Effect::MaintainAt(at));
     }
 
-    /// Runs a last round and ends the stream. A stop waits for the syncs and snapshots under way, unless it `is_overdue`.
+    /// Runs a last round and ends the stream. If its files stay, it waits for the syncs and snapshots under way, unless it `is_overdue`.
     pub fn end(&mut self, fate: Fate, is_overdue: bool, host: &mut impl Host) -> Progress<Ending> {
         // A replica with inputs that no step has followed could take no snapshot.
         let _ = self.advance(host);
-        let must_wait = fate == Fate::Stop
+        let storage = host.storage();
+        let keeps = self.storage == StorageType::File && storage.keeps(fate);
+        let must_wait = (fate == Fate::Stop || keeps)
             && !is_overdue
             && match &mut self.role {
                 Role::Standalone(standalone) => !standalone.drain(),
@@ -669,18 +643,28 @@ impl StreamRunner {
         }
         if Bug::DeletedStreamRuns.is_on() && self.logged_as.is_none() && self.tenure != Tenure::default() {
             // The caller took it for the replica that it was a moment ago, and finds nothing to do.
-            return Progress::Done(Ending { result: Ok(()), files: None });
+            return Progress::Done(Ending { result: Ok(None), files: None });
         }
         host.perform(Effect::CloseFiles);
-        let (mut result, mut has_files) = (Ok(()), fate == Fate::Delete && self.storage == StorageType::File);
+        let (mut result, mut has_files) = (Ok(None), fate != Fate::Stop && self.storage == StorageType::File);
+        let mut deletion = Deletion { time: host.context().now.wall, applied: None };
         match std::mem::replace(&mut self.role, Role::Ended(Reason::Closed)) {
-            Role::Standalone(mut standalone) => self.end_standalone(&mut standalone, fate, host),
+            Role::Standalone(mut standalone) => {
+                self.end_standalone(&mut standalone, (fate, keeps), host);
+                deletion.applied = Some(0);
+            }
             Role::Replicated(mut replicated) => {
                 replicated.awaits_lead_until = None;
-                if fate == Fate::Delete {
+                if fate != Fate::Stop {
                     // A replica that a fault has stopped cannot remove its logs.
                     self.logged_as.take_if(|_| replicated.replica.local_peer().is_some());
-                    (result, has_files) = (replicated.replica.delete(&mut host.context()), false);
+                    has_files = false;
+                    result = if keeps {
+                        deletion.applied = replicated.replica.delete_logs(&mut host.context());
+                        storage.end_files(host.names(), fate, deletion).map_err(Into::into)
+                    } else {
+                        replicated.replica.delete(&mut host.context()).map(|()| None)
+                    };
                 } else {
                     replicated.replica.stop(&mut host.context());
                 }
@@ -692,17 +676,22 @@ impl StreamRunner {
         }
         host.perform(Effect::StopListening);
         host.perform(Effect::Show(Availability::Ended));
-        let files = has_files.then(|| {
-            let (storage, (account, name)) = (host.storage(), host.names());
-            (storage.directory.with_durability(storage.durability), account.to_owned(), name.to_owned())
-        });
+        let files = has_files.then(|| (storage, <[&str; 2]>::from(host.names()).map(str::to_owned), fate, deletion));
         Progress::Done(Ending { result, files })
     }
 
-    fn end_standalone(&mut self, standalone: &mut Standalone, fate: Fate, host: &mut impl Host) {
+    fn end_standalone(&mut self, standalone: &mut Standalone, (fate, keeps): (Fate, bool), host: &mut impl Host) {
         let stream = &mut standalone.stream;
-        if fate == Fate::Delete {
+        if fate != Fate::Stop {
             stream.leave_origins(&mut host.context());
+        }
+        if keeps {
+            // The consumers stay, so that their states are written and an interest stream keeps its messages.
+            for name in stream.consumers().map(|consumer| consumer.name().to_owned()).collect::<Vec<_>>() {
+                stream.with_consumer(&name, &mut host.context(), |it, upstream, context| it.dismiss(upstream, context));
+            }
+        }
+        if fate != Fate::Stop && !keeps {
             // Their files go with those of the stream, in one step.
             stream.dismiss_consumers(&mut host.context());
             // Without consumers, nothing is left to deliver.

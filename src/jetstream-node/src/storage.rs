@@ -1,4 +1,4 @@
-//! [`Storage`]: how the files of standalone streams are created, and whether those on disk may be opened.
+//! [`Storage`]: how the files of standalone streams are created and removed, and whether those on disk may be opened.
 //!
 //! [`StreamRunner::open_standalone`](crate::StreamRunner::open_standalone) opens them. All functions here wait for the disk.
 
@@ -9,8 +9,10 @@ use clock::Timestamp;
 use jetstream::{Stream, StreamParts, store_config};
 use jetstream_api::{StorageType, StoredConfig, StreamConfig, read_stored_stream};
 use jetstream_meta::StoredStream;
-use jetstream_replica::stream_meta;
-use store::{Durability, FileStore, FoundAsset, MemoryStore, StoreConfig, StoreDirectory, StreamStore};
+use jetstream_replica::{LocalFault, stream_meta};
+use store::{
+    Deletion, Durability, FileStore, FoundAsset, KeptStream, MemoryStore, StoreConfig, StoreDirectory, StreamStore,
+};
 
 use crate::StreamName;
 
@@ -30,8 +32,41 @@ pub struct Storage {
     pub durability: Durability,
     /// How often the state of a stream is written.
     pub checkpoint_interval: Duration,
+    /// Whether the files of deleted streams are kept, see [`Eviction`](crate::Eviction).
+    pub keeps_deleted: bool,
     /// The length of blocks; `None` lets the limits of each stream decide.
     pub block_len: Option<usize>,
+}
+
+/// What becomes of a stream that ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Fate {
+    /// Everything is made durable, and written so that a start need not read it all.
+    Stop,
+    /// Its consumers are dismissed, and its files and logs are removed.
+    Delete,
+    /// The same because a user has deleted it, and not because it has moved: [`Storage::keeps_deleted`] applies.
+    Drop,
+}
+
+/// What is left to do for a stream that has ended. It may take long, and does not need the runner.
+#[derive(Debug)]
+#[must_use]
+pub struct Ending {
+    pub(crate) result: Result<Option<KeptStream>, LocalFault>,
+    /// The arguments of [`Storage::end_files`].
+    pub(crate) files: Option<(Storage, [String; 2], Fate, Deletion)>,
+}
+
+impl Ending {
+    /// Removes the files of a deleted stream, or returns where they are kept.
+    ///
+    /// # Errors
+    /// They cannot be removed.
+    pub fn finish(self) -> Result<Option<KeptStream>, LocalFault> {
+        let Some((storage, [account, name], fate, deletion)) = self.files else { return self.result };
+        Ok(storage.end_files((&account, &name), fate, deletion)?)
+    }
 }
 
 /// A stream that has files and cannot run. They stay as they are.
@@ -127,6 +162,33 @@ impl Storage {
             None => {}
         }
         Ok((config, created))
+    }
+
+    /// Whether the files of a stream that ends in this way can be undeleted.
+    pub(crate) fn keeps(&self, fate: Fate) -> bool {
+        self.keeps_deleted && fate == Fate::Drop
+    }
+
+    /// Removes the files of a deleted stream that does not run, or returns where they are kept.
+    ///
+    /// Files that cannot be kept are removed, because a deletion is the way out of a full disk.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn end_files(
+        &self,
+        (account, name): (&str, &str),
+        fate: Fate,
+        deletion: Deletion,
+    ) -> Result<Option<KeptStream>, store::Error> {
+        debug_assert!(fate != Fate::Stop, "a stream that stops has its files");
+        let (directory, mut kept) = (&self.directory, None);
+        if self.keeps(fate) && directory.disk().exists(&directory.stream_location(account, name).dir)? {
+            let warn = |error| tracing::warn!("The deleted stream '{account} > {name}' cannot be kept: {error}");
+            kept = directory.keep_deleted(account, name, deletion).map_err(warn).ok();
+        }
+        directory.with_durability(self.durability).delete_stream(account, name)?;
+        Ok(kept)
     }
 
     /// Returns the files of a stream if one of our own clusters has written them as a replica.

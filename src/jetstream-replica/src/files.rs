@@ -10,7 +10,7 @@ use jetstream::{
     ConsumerParts, OpenedStream, Stream, StreamContext, StreamOnDisk, StreamParts, SubscriptionChange,
     consumer_store_config,
 };
-use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, read_stored_consumer};
+use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType, StreamConfig, read_stored_consumer};
 use store::{
     ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore, Purge,
     ReplicaStore, StoreConfig, StoreDirectory, StoreLocation,
@@ -261,6 +261,16 @@ impl ReplicaFiles {
         self.stop_with(applied, &Group::default(), |mut store| store.stop())
     }
 
+    /// Stops the replica of a deleted stream so that its files are complete and durable without its snapshot and its log.
+    pub(crate) fn complete(&self, mut applied: Applied, group: &Group, now: Timestamp) -> Result<(), LocalFault> {
+        finish_maintenance(&mut applied, group, now)?;
+        self.write_consumers(&applied, Durability::Synced, |mut store| store.stop())?;
+        let (directory, meta) =
+            (self.directory.with_durability(Durability::Synced), stream_meta(applied.config(), self.created));
+        directory.update_stream(&self.account, self.name(), &meta)?;
+        applied.stop(group)
+    }
+
     /// Deletes the files, durably. The replica's [`Applied`] must be dropped.
     ///
     /// # Errors
@@ -296,9 +306,11 @@ impl ReplicaFiles {
             self.location().map_or(Ok(Vec::new()), |_| self.directory.consumers(&self.account, self.name()))?;
         let mut consumers = Vec::new();
         for found in on_disk.into_iter().filter(|found| stream.consumer(&found.name).is_none()) {
+            let has_interest = stream.config().retention == RetentionPolicy::Interest;
             let (account, stream, name) = (&self.account, self.name(), found.name.clone());
             match read_unsupported(&self.directory, (account, stream), found)? {
                 Some(consumer) => consumers.push(consumer),
+                None if has_interest => consumers.push(placeholder(&name, self.created)),
                 None => tracing::error!(
                     "Stream '{account} > {stream}' continues without its consumer '{name}', whose files are damaged"
                 ),
@@ -381,6 +393,17 @@ pub fn log_problems(account: &str, opened: &OpenedStream) {
     for (consumer, reason) in &opened.offline_consumers {
         tracing::warn!("    Consumer '{account} > {name} > {consumer}' stays offline: {reason}");
     }
+}
+
+/// Stands for a damaged consumer of an interest stream that has to become a replica, for example to leave its server.
+///
+/// Without it, the stream would remove the messages that only this consumer needs. Its setting is unknown to every build, so it
+/// stays offline and keeps them until it is deleted.
+fn placeholder(name: &str, created: Timestamp) -> AppliedConsumer {
+    let rest = br#","ack_policy":"explicit","its_files_were_damaged":true}"#;
+    let json = [br#"{"durable_name":"#, &jetstream_api::json::encode(&name)[..], rest].concat();
+    let config = jetstream_api::read_consumer_config(&json).map(|(config, _)| config).unwrap_or_default();
+    AppliedConsumer { name: name.to_owned(), json, ..AppliedConsumer::of(&config, created, None) }
 }
 
 /// Reads an offline consumer as a replica would have it; `None` if it is offline because its files are damaged.

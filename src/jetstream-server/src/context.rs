@@ -6,11 +6,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use arc_swap::ArcSwap;
 use clock::{Clock, Now};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::{Event, Storage};
+use jetstream_node::{Event, Fate, Storage};
 use raft_node::Node;
 use server_core::Published;
-use store::{CreationJournal, StoreDirectory};
+use store::{CreationJournal, Deletion, StoreDirectory};
 
+use crate::leftovers::deleted::DeletedStreams;
+use crate::leftovers::erasures::Erasures;
 use crate::pool::Pool;
 use crate::settings::{Queues, Settings};
 use crate::stream_owner::StreamOwner;
@@ -57,6 +59,10 @@ pub(crate) struct JetStreamContext {
     pub(crate) workers: Arc<Pool>,
     pub(crate) timers: Arc<Timers>,
     pub(crate) maintenance: Arc<Timers>,
+    pub(crate) deleted: DeletedStreams,
+    pub(crate) erasures: Erasures,
+    /// Held while the files of a stream that was set aside are changed.
+    pub(crate) set_aside: parking_lot::Mutex<()>,
     /// Whether streams were recovered at the start.
     is_recovered: AtomicBool,
     membership: Option<Arc<dyn Membership>>,
@@ -86,6 +92,9 @@ impl JetStreamContext {
             workers: Pool::new(PoolPlan::workers()),
             timers: Arc::new(Timers::new(Duty::Deadlines)),
             maintenance: Arc::new(Timers::new(Duty::Maintenance)),
+            deleted: DeletedStreams::default(),
+            erasures: Erasures::default(),
+            set_aside: Default::default(),
             is_recovered: AtomicBool::new(false),
             membership,
         }
@@ -136,8 +145,19 @@ impl JetStreamContext {
             is_clustered: self.is_clustered(),
             durability: settings.durability,
             checkpoint_interval: settings.checkpoint_interval,
+            keeps_deleted: !settings.keep_deleted.is_zero(),
             block_len: None,
         }
+    }
+
+    /// Runs [`Storage::end_files`] for a stream that has not run until its deletion.
+    pub(crate) fn end_files(&self, names: (&str, &str), fate: Fate) -> store::Result<()> {
+        let deletion = Deletion { time: self.stream_clock()().wall, applied: None };
+        self.storage()
+            .end_files(names, fate, deletion)?
+            .into_iter()
+            .for_each(|it| self.deleted.add(it, &self.directory));
+        Ok(())
     }
 
     /// Where streams are made, changed and deleted, as durably as the settings say.

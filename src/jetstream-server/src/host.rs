@@ -20,6 +20,7 @@ use crate::api::ApiContext;
 use crate::cluster::{AccountLoader, Cluster};
 use crate::context::{JetStreamContext, Membership};
 use crate::disabled_responders::DisabledResponders;
+use crate::leftovers::janitor::Janitor;
 use crate::report::ReportBatches;
 use crate::scrubber::{ScrubCounts, Scrubber};
 use crate::settings::{Settings, memory_of_machine};
@@ -110,6 +111,7 @@ pub struct JetStream {
     context: Arc<JetStreamContext>,
     api: Arc<ApiContext>,
     scrubber: Arc<Scrubber>,
+    janitor: Arc<Janitor>,
     accounts: Arc<RwLock<JsAccounts>>,
     disabled_responders: DisabledResponders,
     /// Where streams are run that are asked for a report.
@@ -209,6 +211,7 @@ impl JetStream {
             context: Arc::clone(api.streams()),
             api,
             scrubber: Arc::default(),
+            janitor: Arc::default(),
             accounts: Arc::default(),
             disabled_responders: DisabledResponders::default(),
             report_batch: ReportBatches::new(),
@@ -235,6 +238,8 @@ impl JetStream {
         for error in self.context.directory.sweep() {
             tracing::warn!("Cannot remove files that a crash has left: {error}");
         }
+        let janitor = self.janitor.start(&self.context, self.cluster().cloned(), &self.accounts);
+        self.threads.lock().push(janitor.map_err(JetStreamError::Thread)?);
         self.configure(options);
         if let Some(cluster) = self.cluster() {
             cluster.start(options, &self.context, &self.accounts).map_err(JetStreamError::Thread)?;
@@ -411,6 +416,7 @@ impl JetStream {
         context.timers.stop();
         context.maintenance.stop();
         self.scrubber.wake(true);
+        self.janitor.stop();
         self.disabled_responders.close();
         self.close(|_| true);
         self.cluster().into_iter().for_each(|cluster| cluster.close());

@@ -19,6 +19,7 @@ mod context;
 mod disabled_responders;
 mod host;
 mod inbox;
+mod leftovers;
 mod pool;
 mod quota;
 mod receivers;

@@ -8,9 +8,12 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream::{ConsumerCounts, ConsumerParts, Stream, StreamParts, consumer_store_config};
 use jetstream_api::json;
-use jetstream_api::{ApiError, ConsumerConfig, ConsumerContext, StorageType, StreamConfig, check_restored_consumer};
+use jetstream_api::{
+    ApiError, ConsumerConfig, ConsumerContext, ErrorCode, StorageType, StreamConfig, check_restored_consumer,
+    read_stored_consumer,
+};
 use server_core::Batch;
-use store::{ConsumerStore, MemoryConsumerStore, MemoryStore};
+use store::{ConsumerStore, KeptStream, MemoryConsumerStore, MemoryStore, StoreDirectory};
 use store_backup::reader::InspectError;
 use store_backup::reader::backup::Backup;
 use store_backup::reader::messages::Selection;
@@ -48,6 +51,16 @@ pub(super) enum RestoreError {
     },
 }
 
+impl RestoreError {
+    /// Returns the error for the client, without this prefix of its text.
+    pub(super) fn for_client(self, hidden: &str) -> ApiError {
+        if let Self::Limit(error) = self {
+            return error;
+        }
+        ErrorCode::StreamRestore.because(self.to_string().trim_start_matches(hidden))
+    }
+}
+
 /// A stream that was made of a backup, but does not belong to its account yet.
 pub(super) struct PreparedStream {
     config: StreamConfig,
@@ -57,6 +70,8 @@ pub(super) struct PreparedStream {
 
 enum PreparedStore {
     File(Box<Prepared>),
+    /// The store directory of a deleted stream.
+    Kept(StoreDirectory),
     Memory(Box<MemoryStore>, Vec<ConsumerParts>),
 }
 
@@ -130,6 +145,24 @@ impl JsAccount {
         Ok(PreparedStream { config, created, store })
     }
 
+    /// Admits the consumers of a deleted stream. The caller has taken the room for its messages.
+    ///
+    /// # Errors
+    /// They exceed a limit, or the disk fails.
+    pub(super) fn prepare_undeletion(
+        &self,
+        kept: &KeptStream,
+        (config, created): (StreamConfig, Timestamp),
+    ) -> Result<PreparedStream, ApiError> {
+        let found = kept.directory.consumers(&kept.account, &kept.name);
+        let found = found.map_err(|error| ErrorCode::StreamRestore.because(error))?.into_iter();
+        // One that cannot be read counts as an ordinary one.
+        let stored = found.map(|found| read_stored_consumer(&found.meta.ok()?).ok());
+        let consumers: Vec<_> = stored.map(|stored| stored.map(|it| it.config).unwrap_or_default()).collect();
+        self.admit_consumers(&config, (ConsumerCounts::default(), std::iter::empty()), &consumers)?;
+        Ok(PreparedStream { config, created, store: PreparedStore::Kept(kept.directory.clone()) })
+    }
+
     /// Checks the consumers of a backup before anything is written.
     fn check_consumers_of(&self, backup: &Backup, stream: &StreamConfig) -> Result<(), RestoreError> {
         let server = self.context().settings().limits;
@@ -163,6 +196,12 @@ impl JsAccount {
         match store {
             PreparedStore::File(prepared) => {
                 prepared.place()?;
+                Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
+            }
+            PreparedStore::Kept(kept) => {
+                // Before the move: with the old time of creation, a cluster would delete the files again.
+                kept.update_stream(self.name(), &config.name, &stream_meta(&config, created))?;
+                self.context().directory.take_staged(&kept, self.name(), &config.name)?;
                 Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
             }
             PreparedStore::Memory(store, consumers) => {

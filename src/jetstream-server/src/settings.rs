@@ -42,6 +42,8 @@ pub(crate) struct Settings {
     pub(crate) durability: Durability,
     /// How often the state of a stream is written, and with it what was not synced.
     pub(crate) checkpoint_interval: Duration,
+    /// How long the files of deleted streams are kept.
+    pub(crate) keep_deleted: Duration,
     /// How stores are verified.
     pub(crate) scrub: Scrubbing,
     /// How many bytes may be on their way to replicas that catch up.
@@ -130,6 +132,7 @@ impl Settings {
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },
             durability: if is_lazy { Durability::Written } else { Durability::Synced },
             checkpoint_interval: if is_lazy { sync.interval } else { CHECKPOINT_INTERVAL },
+            keep_deleted: jetstream.keep_deleted,
             scrub: Scrubbing {
                 round: jetstream.scrub.interval,
                 permille_of_core: jetstream.scrub.cpu_percent.saturating_mul(10),

@@ -47,6 +47,9 @@ pub struct Jsz {
     pub account_details: Vec<AccountDetail>,
     /// Accounts with JetStream.
     pub total: u64,
+    /// The part of `storage` that deleted streams take until it is needed. Not in nats-server's responses.
+    #[serde(rename = "deleted_storage", skip_serializing_if = "Option::is_none")]
+    pub deleted_bytes: Option<u64>,
     /// Streams on this server's disk that the meta group does not know. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub orphans: Vec<Orphan>,

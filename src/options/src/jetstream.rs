@@ -122,6 +122,8 @@ pub struct JetStreamOptions {
     pub store_dir: Option<String>,
     /// When stores are synced.
     pub sync: SyncOptions,
+    /// How long the files of a deleted stream are kept; zero for not at all.
+    pub keep_deleted: Duration,
     /// How stores are verified.
     pub scrub: ScrubOptions,
     /// How long after the return of a server the leaders of streams are spread again; zero for never.
@@ -162,6 +164,7 @@ impl Default for JetStreamOptions {
             is_strict: true,
             store_dir: None,
             sync: SyncOptions::default(),
+            keep_deleted: Duration::ZERO,
             scrub: ScrubOptions::default(),
             balance_delay: Duration::from_secs(60),
             recovery_wait: RECOVERY_WAIT,
@@ -265,6 +268,12 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
                 o.store_bytes_max = u64::try_from(bytes).ok();
             }
         },
+    ),
+    Field::new(
+        &["keep_deleted"],
+        FieldKind::Duration,
+        "How long a deleted stream can be undeleted, while there is space; not in nats-server (0s).",
+        |o, e, r| r.duration_to(e, &mut o.keep_deleted),
     ),
     Field::new(&["domain"], FieldKind::Text, "JetStream domain.", |o, e, r| r.text_to(e, &mut o.domain)),
     Field::new(&["key", "ek", "encryption_key"], FieldKind::Text, "Encryption key of the stores.", |o, e, r| {

@@ -27,6 +27,6 @@ mod servers;
 mod spare_file;
 mod workers;
 
-pub use node::{LogStatus, Node, NodeError, NodeListener};
+pub use node::{LogStatus, Node, NodeError, NodeListener, disk_space};
 pub use owners::{GroupOwner, LogKind, Registration};
 pub use servers::ServerState;

@@ -457,8 +457,9 @@ pub(crate) fn raft_directory(store_dir: &Path) -> PathBuf {
     store_dir.join("nats-rs").join("raft")
 }
 
-/// A file system that does not report its size is taken to be large.
-pub(crate) fn disk_space(path: &Path) -> DiskSpace {
+/// Measures the file system of a path. One that does not report its size counts as large.
+#[must_use]
+pub fn disk_space(path: &Path) -> DiskSpace {
     let known = disk::wait_for(|| rustix::fs::statvfs(path)).ok().filter(|stat| stat.f_blocks > 0);
     known.map_or(DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 }, |stat| DiskSpace {
         total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),

@@ -57,7 +57,7 @@ pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideF
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
 pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, LastActive};
-pub use directory::{CLUSTER_DIRECTORIES, DirectoryKeys, FoundAsset, Label, StoreDirectory};
+pub use directory::{CLUSTER_DIRECTORIES, Deletion, DirectoryKeys, FoundAsset, KeptStream, Label, StoreDirectory};
 pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;
 pub use file::{CATCH_UP, FileBacking, FileStore, StoreKeys, StoreLocation};

@@ -10,6 +10,7 @@ mod mqtt;
 mod orphans;
 mod positions;
 mod restarts;
+mod undeletion;
 
 use std::fs;
 use std::ops::RangeInclusive;

@@ -3,13 +3,15 @@
 use std::fs;
 use std::path::Path;
 
-use serde_json::Value;
+use disk::{Disk, RealDisk};
+use serde_json::{Value, json};
 use support::Cluster;
 
 use super::{
     ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, solo_on, store, store_command,
     stream_dir, tagged, variants, wait_held, wait_readyz,
 };
+use crate::commands::until;
 
 /// Three servers that were stopped, with `R3` and its consumer on all and `SOLO` on the first.
 fn stopped(more: &[Value]) -> Cluster {
@@ -68,7 +70,7 @@ fn two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_resc
         }
         let mut admin = cluster.client_as(2, "sys")?;
         admin.set_patience(std::time::Duration::from_secs(5));
-        Err(admin.api("META.RESCUE", &serde_json::json!({"quorum_needed": 3}))?.to_string().into())
+        Err(admin.api("META.RESCUE", &json!({"quorum_needed": 3}))?.to_string().into())
     })
     .unwrap();
     publish(&cluster, "SOLO", 10..=10);
@@ -146,4 +148,50 @@ fn a_replica_stays_offline_without_the_cluster_block_until_its_store_is_converte
     publish(&cluster, "R3", 11..=11);
     assert_holds(&cluster, "R3", 11);
     assert_eq!(ack_floor(&cluster, "R3"), 4);
+}
+
+#[test]
+fn running_servers_list_compare_erase_and_remove_their_orphans() {
+    let mut cluster = stopped(&[config("OLD", 3)]);
+    (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
+    // One server has a copy of `SOLO` that the cluster will not know, and one a copy that it has set aside.
+    let aside = store(&cluster, 1).join("nats-rs/set-aside/7/jetstream/APP/streams/SOLO");
+    let copy = |to: &Path| RealDisk.copy_tree(&stream_dir(&cluster, 0, "SOLO"), to).unwrap();
+    let later = store(&cluster, 2).join("later");
+    [&aside, &later].into_iter().for_each(|to| copy(to));
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    cluster.stop(2).unwrap();
+    fs::rename(later, stream_dir(&cluster, 2, "SOLO")).unwrap();
+    until(&cluster, "sys", "server orphans diff SOLO --timeout 2s", 9, |rows| rows[0]["equal"] == 9);
+    cluster.restart(2).unwrap();
+    cluster.create_stream(&config("OLD", 3)).unwrap();
+    publish(&cluster, "OLD", 1..=2);
+    (0..3).for_each(|index| wait_held(&cluster, index, "OLD", 2));
+    let column = |rows: &Value, name: &str| -> Value {
+        rows.as_array().into_iter().flatten().map(|it| it[name].clone()).collect()
+    };
+    until(&cluster, "sys", "server orphans ls SOLO", 4, |rows| column(rows, "kind") == json!(["set-aside", "orphan"]));
+    // The same sequence of another history stays.
+    for stream in ["OLD", "SOLO"] {
+        cluster.api(&format!("STREAM.MSG.DELETE.{stream}"), &json!({"seq": 2})).unwrap();
+    }
+    until(&cluster, "sys", "server orphans diff SOLO", 0, |rows| column(rows, "equal") == json!([8, 8]));
+    for (index, dir) in [(1, aside), (2, stream_dir(&cluster, 2, "SOLO"))] {
+        cluster.server(index).wait_for_log("Erased 1 messages also in").unwrap();
+        let block = String::from_utf8_lossy(&fs::read(dir.join("msgs/1.blk")).unwrap()).into_owned();
+        assert!(block.contains("Id: 3") && !block.contains("Id: 2"), "{block}");
+    }
+    let rows =
+        until(&cluster, "sys", "server orphans diff OLD", 4, |rows| column(rows, "different") == json!([1, 1, 1]));
+    assert_eq!(column(&rows, "only_in_orphan"), json!([8, 8, 8]));
+    let running = json!({"server": Cluster::name(0), "dir": "jetstream/APP/streams/SOLO"});
+    let refusal = cluster.client_as(1, "sys").unwrap().api("SERVER.ORPHAN.REMOVE", &running).unwrap();
+    assert!(refusal.to_string().contains("no such orphan"), "{refusal}");
+    until(&cluster, "sys", "server orphans rm SOLO OLD R3 --dry-run", 0, |plan| plan["orphans"] == 8);
+    until(&cluster, "sys", "server orphans rm SOLO OLD R3 --yes", 0, |plan| plan["orphans"] == 8);
+    until(&cluster, "sys", "server orphans ls", 0, |rows| *rows == json!([]));
+    assert!((0..3).all(|index| !stream_dir(&cluster, index, "R3").exists()));
+    publish(&cluster, "SOLO", 10..=10);
+    publish(&cluster, "OLD", 3..=3);
 }

@@ -28,6 +28,7 @@ mod seal;
 mod search;
 mod state;
 mod subjects;
+mod undelete;
 mod view;
 mod wait;
 
@@ -71,6 +72,10 @@ pub enum Command {
     /// Delete a stream with its messages and consumers
     #[command(visible_aliases = ["delete", "del"])]
     Rm(rm::Args),
+    /// Bring a deleted stream back with its consumers, or list those that are kept
+    ///
+    /// Servers keep the files of deleted streams if their configuration has 'jetstream { keep_deleted: 24h }'.
+    Undelete(undelete::Args),
     /// Purge messages from a stream
     Purge(purge::Args),
     /// Delete one message and overwrite it on disk
@@ -124,7 +129,7 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Purge => purge::run, Rmm => rmm::run, Seal => seal::run, View => view::run, Get => get::run,
         Gaps => gaps::run, Graph => graph::run, Export => export::run, Import => import::run, Search => search::run,
         Clone => clone::run, Redrive => redrive::run, Check => check::run, Cluster => cluster::run, Wait => wait::run,
-        Backup => backup::backup_stream, Restore => backup::restore, Cat => cat::run,
+        Backup => backup::backup_stream, Restore => backup::restore, Cat => cat::run, Undelete => undelete::run,
     })
 }
 

@@ -15,6 +15,7 @@ mod kick;
 mod ls;
 mod mappings;
 mod ok_to_stop;
+mod orphans;
 mod passwd;
 mod ping;
 mod report;
@@ -62,6 +63,9 @@ pub enum Command {
     Drain(drain::Args),
     /// Give a drained server leaders and clients again (system account)
     Undrain(drain::Args),
+    /// List, compare and remove streams that servers have on disk and do not use (system account)
+    #[command(subcommand)]
+    Orphans(orphans::Command),
     /// Watch statistics live (system account)
     #[command(subcommand)]
     Watch(watch::Command),
@@ -104,6 +108,7 @@ pub async fn run(command: Command, invocation: &mut Invocation) -> Result<(), Co
         Command::OkToStop(args) => ok_to_stop::run(&args, invocation).await,
         Command::Drain(args) => drain::drain(&args, invocation).await,
         Command::Undrain(args) => drain::undrain(&args, invocation).await,
+        Command::Orphans(command) => orphans::run(&command, invocation).await,
         Command::Watch(command) => watch::run(command, invocation).await,
         Command::Config(command) => config::run(command, invocation).await,
         Command::Graph(args) => graph::run(&args, invocation).await,

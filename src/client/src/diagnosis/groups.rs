@@ -334,6 +334,6 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
         let facts = jsz.orphans.iter().map(|it| format!("{}: {}", now.title(&it.account, &it.name), it.reason));
         let advice = "These streams are on its disk, but unknown to the cluster. Adopt or remove them.";
         let finding = Finding::new(Severity::Warning, Rule::Orphan, summary).because(facts);
-        found.push(finding.advise(advice).run(["meta", "assignments"]));
+        found.push(finding.advise(advice).run(["server", "orphans", "diff"]));
     }
 }

@@ -36,6 +36,8 @@ pub struct ServerStorage {
     pub server: String,
     /// The bytes of streams in files.
     pub file_bytes: u64,
+    /// The bytes of deleted streams, which it removes when it needs the space.
+    pub deleted_bytes: u64,
     /// Its `max_file_store`; negative without one.
     pub file_bytes_max: i64,
     /// The bytes of streams in memory.
@@ -187,7 +189,8 @@ impl ServerStorage {
         let in_files = || replicas.iter().filter(|replica| !replica.is_in_memory);
         let mut storage = Self {
             server: name.to_owned(),
-            file_bytes: jsz.stats.storage_bytes,
+            file_bytes: jsz.stats.storage_bytes.saturating_sub(jsz.deleted_bytes.unwrap_or(0)),
+            deleted_bytes: jsz.deleted_bytes.unwrap_or(0),
             file_bytes_max: jsz.config.storage_bytes_max,
             memory_bytes: jsz.stats.memory_bytes,
             memory_bytes_max: jsz.config.memory_bytes_max,
@@ -217,7 +220,8 @@ impl ServerStorage {
     /// Returns the bytes that it can still store in files, if it has a limit or reports its disk.
     fn room(&self) -> Option<u64> {
         let limit = u64::try_from(self.file_bytes_max).ok().filter(|limit| *limit > 0);
-        let on_disk = self.disk.map(|disk| disk.free_bytes.saturating_sub(reserve(disk)));
+        let on_disk =
+            self.disk.map(|disk| disk.free_bytes.saturating_add(self.deleted_bytes).saturating_sub(reserve(disk)));
         limit.map(|limit| limit.saturating_sub(self.file_bytes)).into_iter().chain(on_disk).min()
     }
 }

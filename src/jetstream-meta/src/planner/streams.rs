@@ -254,8 +254,20 @@ impl Planner<'_> {
 
     fn place_new(&mut self, request: &StreamRequest, config: StreamConfig) -> Result<StreamRecord, ApiError> {
         let wanted = Wanted { stored_bytes: request.stored_bytes, ..Wanted::new(&config) };
-        let (cluster, voters) = self.select_anywhere(wanted, &request.client_cluster)?;
-        let bootstrap_server = self.choose_bootstrap_server(&voters).expect("placement has found a majority online");
+        let (cluster, voters, bootstrap_server) = if let Some(server) = request.stored_on {
+            let found = self.metadata.server(server).filter(|it| !it.is_leaving).zip(self.incarnation_of(server));
+            let (found, run) =
+                found.ok_or_else(|| ErrorCode::ClusterNoPeers.because("the server that has the files is offline"))?;
+            let cluster = found.info.cluster.as_str();
+            if config.bytes_max().is_some_and(|reserved| reserved > self.room(found, config.storage)) {
+                return Err(ErrorCode::StorageResourcesExceeded.error());
+            }
+            (cluster.into(), self.select(Wanted { kept: &[server], ..wanted }, cluster)?, run)
+        } else {
+            let (cluster, voters) = self.select_anywhere(wanted, &request.client_cluster)?;
+            let run = self.choose_bootstrap_server(&voters).expect("placement has found a majority online");
+            (cluster, voters, run)
+        };
         let mut record = self.new_record(&request.account, config, cluster, bootstrap_server, voters);
         record.created = request.attempt.map_or(record.created, |attempt| attempt.first_at);
         // Servers recognise the files of a deleted stream by this time.

@@ -12,6 +12,7 @@ use raft_group::{Assignment, Incarnation, ServerId, StreamId};
 use store::Label;
 
 use super::take_over::{ChosenConsumers, TakeOver};
+use crate::Fate;
 
 /// One step for the name that is being reconciled.
 #[derive(Debug)]
@@ -29,13 +30,13 @@ pub enum Action {
     PlaceRestored(Arc<StreamRecord>),
     /// Pass this to [`StreamRunner::follow`](crate::StreamRunner::follow) of the running stream, until that is done.
     Update(Arc<StreamRecord>, StreamSpec),
-    /// End the running stream with [`Fate::Stop`](crate::Fate::Stop), and let its logs be found again. It has this ID, if the
+    /// End the running stream with [`Fate::Stop`], and let its logs be found again. It has this ID, if the
     /// metadata knows it.
     Stop(Option<StreamId>),
-    /// The same with [`Fate::Delete`](crate::Fate::Delete).
-    Delete(Option<StreamId>),
-    /// Delete the files. No stream runs on them.
-    DeleteFiles,
+    /// The same with a fate that deletes it.
+    Delete(Option<StreamId>, Fate),
+    /// Run [`Storage::end_files`](crate::Storage::end_files). No stream runs on the files.
+    DeleteFiles(Fate),
     /// Move the files out of the way, and log where they are.
     SetAside,
     /// Write a label of the files, or remove it.

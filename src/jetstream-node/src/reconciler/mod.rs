@@ -34,7 +34,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::{ApiError, ErrorCode};
-use jetstream_meta::{ClusterMetadata, Phase, StreamRecord, StreamReport};
+use jetstream_meta::{ClusterMetadata, FileAction, Phase, StoredStream, StreamRecord, StreamReport};
 use raft_group::{ServerId, StreamId};
 
 use crate::Event;
@@ -406,6 +406,17 @@ impl Reconciler {
     #[must_use]
     pub fn idle(&self) -> &BTreeMap<StreamName, Idle> {
         &self.idle
+    }
+
+    /// Whether an operator may change or remove files on server `own`. The caller keeps all reconciliations out meanwhile.
+    ///
+    /// They must be an orphan by the latest metadata too. The cluster may still accept an open offer, and the stream would then
+    /// start empty.
+    #[must_use]
+    pub fn is_unused(&self, stored: &StoredStream, metadata: &ClusterMetadata, own: ServerId) -> bool {
+        matches!(self.idle.get(&(stored.account.as_str().into(), stored.name.clone())), Some(Idle::Orphan(_)))
+            && stored.adoption.is_none()
+            && matches!(stored.decide(metadata, own, false), FileAction::Orphan(_))
     }
 
     /// Returns why a stream that is assigned to this server does not run, once that is known; also why this version cannot run a

@@ -13,6 +13,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use clock::Timestamp;
 use jetstream_api::StorageType;
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
@@ -22,6 +23,7 @@ use store::Label;
 use super::action::{Action, LocalState, RunningStream, creation_report};
 use super::take_over::{self, MAJORITY_WAIT, Step};
 use super::{Idle, StreamName, may_have_data};
+use crate::Fate;
 
 /// Why a stream does not run, as a sentence.
 pub(super) type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
@@ -200,7 +202,16 @@ impl Reconciliation {
             || record.is_some_and(|it| it.releases_unseen(own) || is_deleted_early(it, own));
         let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
         self.has_stopped = !is_deleted;
-        self.actions.push_back(if is_deleted { Action::Delete(id) } else { Action::Stop(id) });
+        self.actions.push_back(if is_deleted {
+            Action::Delete(id, self.fate_of(running.created))
+        } else {
+            Action::Stop(id)
+        });
+    }
+
+    /// Returns the fate of a stream that this server deletes. If it has only moved, other servers have it.
+    fn fate_of(&self, created: Timestamp) -> Fate {
+        self.metadata.find_dropped(&self.name.0, &self.name.1, created).map_or(Fate::Delete, |_| Fate::Drop)
     }
 
     fn decide_files(&mut self, local: &impl LocalState) -> Outcome<()> {
@@ -237,7 +248,8 @@ impl Reconciliation {
             FileAction::Delete => {
                 let (account, stream) = &self.name;
                 tracing::info!("Deleting stream '{account} > {stream}', which the cluster has deleted or moved");
-                self.actions.push_back(Action::DeleteFiles);
+                let fate = stored.meta.map_or(Fate::Delete, |(_, created)| self.fate_of(created));
+                self.actions.push_back(Action::DeleteFiles(fate));
                 self.stage = Stage::Start(Files::Missing);
             }
             FileAction::SetAside => {

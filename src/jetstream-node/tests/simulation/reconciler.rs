@@ -329,10 +329,11 @@ impl World {
                 }
             }
             Action::Stop(_) => return self.end_running(slot, running.expect("it runs"), Fate::Stop),
-            Action::Delete(_) => return self.end_running(slot, running.expect("it runs"), Fate::Delete),
-            Action::DeleteFiles => {
+            Action::Delete(_, fate) => return self.end_running(slot, running.expect("it runs"), *fate),
+            Action::DeleteFiles(fate) => {
                 self.check_deletion_of_files(slot, name);
-                directory.delete_stream(ACCOUNT, name)?;
+                let deletion = store::Deletion { time: Timestamp::EPOCH, applied: None };
+                storage.end_files((ACCOUNT, name), *fate, deletion)?;
             }
             Action::SetAside => {
                 self.count("files set aside");
@@ -377,7 +378,7 @@ impl World {
     fn end_running(&mut self, slot: usize, id: OwnerId, fate: Fate) -> Outcome<Progress<()>> {
         let owner = self.owner(slot, id);
         let (stream, was_replica) = (owner.record.id, owner.tenure != Default::default());
-        if fate == Fate::Delete {
+        if fate != Fate::Stop {
             if was_replica && owner.runner.standalone().is_some() {
                 self.count("deletions of streams that have left their group");
             }
@@ -391,7 +392,10 @@ impl World {
             self.process(slot).found_logs.extend((!states.is_empty()).then_some((stream, states)));
         }
         self.owner(slot, id).is_entered = false;
-        Ok(ending.finish().map(Progress::Done)?)
+        if ending.finish()?.is_some() {
+            self.count("deleted streams kept");
+        }
+        Ok(Progress::Done(()))
     }
 
     fn remove_logs(&mut self, slot: usize, stream: StreamId) {

@@ -31,6 +31,7 @@ pub(crate) struct Outcome {
 }
 
 pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
+    crate::shell::KEEPS_DELETED.set(seed % 7 == 6);
     let mut rng = Rng::seeded(seed);
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
     let mut profile = Profile {

@@ -46,6 +46,11 @@ impl Environment for Everybody {
     }
 }
 
+thread_local! {
+    /// Whether the servers of this thread's seed have `keep_deleted`.
+    pub(crate) static KEEPS_DELETED: std::cell::Cell<bool> = const { std::cell::Cell::new(false) };
+}
+
 pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
     Storage {
         directory: settings.directory.clone(),
@@ -53,6 +58,7 @@ pub(crate) fn storage(settings: &ReplicaSettings) -> Storage {
         is_clustered: true,
         durability: if settings.raft.syncs_entries { Durability::Synced } else { Durability::Written },
         checkpoint_interval: Duration::from_secs(2),
+        keeps_deleted: KEEPS_DELETED.get(),
         block_len: settings.block_len,
     }
 }

@@ -45,14 +45,44 @@ impl StreamReplica {
     /// # Errors
     /// The files cannot be removed.
     pub fn delete(&mut self, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+        self.dismiss(context);
+        self.contents = Contents::Ended;
+        self.remove_logs();
+        self.files.delete()
+    }
+
+    /// The same, but it leaves the files, which the caller moves away before it performs the outputs. Returns the index of the
+    /// last entry that they include; `None` if they could not be completed.
+    pub fn delete_logs(&mut self, context: &mut StreamContext<'_>) -> Option<u64> {
+        let is_working = self.is_working();
+        self.dismiss(context);
+        let (applied, label) = (self.contents.take(), self.label());
+        self.contents = Contents::Ended;
+        let index = applied.zip(self.local_peer.as_ref()).and_then(|(mut applied, local_peer)| {
+            let completed = match snapshots::present(&mut applied, local_peer)
+                .filter(|_| !is_working && applied.failure().is_none())
+            {
+                Some(it) => {
+                    self.files.complete(applied, &Group::of(&it), context.now.wall).map(|()| Some(it.point.index))
+                }
+                None => applied.store_mut().flush().map(|()| None).map_err(Into::into),
+            };
+            completed
+                .inspect_err(|fault| tracing::warn!("JetStream stream '{label}' stopped with an error: {fault}"))
+                .ok()?
+        });
+        self.remove_logs();
+        index
+    }
+
+    /// Lets the clients and the origins of a deleted stream know.
+    fn dismiss(&mut self, context: &mut StreamContext<'_>) {
         if let Some(leading) = self.contents.leading() {
             leading.leader.stream().leave_origins(context);
             leading.leader.stream().dismiss_consumers(context);
         }
         self.resign(true, context);
-        (self.contents, *self.sync) = (Contents::Ended, StoreSync::default());
-        self.remove_logs();
-        self.files.delete()
+        *self.sync = StoreSync::default();
     }
 
     /// Moves the files out of the way of a group that has never seen them, and continues empty.

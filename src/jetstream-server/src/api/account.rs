@@ -2,11 +2,12 @@
 
 use jetstream_api::response::{AccountInfoGiven, AccountPurged};
 use jetstream_api::{ApiError, ErrorCode};
-use store::StoreDirectory;
+use jetstream_node::Fate;
 
 use super::answer::Outcome;
 use super::call::Call;
 use super::stream;
+use crate::context::JetStreamContext;
 
 /// `INFO`: what the account uses and may use.
 pub(super) fn info(call: &mut Call<'_>) -> Outcome<AccountInfoGiven> {
@@ -31,7 +32,11 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<AccountPurged> {
     let opening = context.opening.lock();
     let account = call.api.account(name);
     let streams = account.as_ref().map_or(0, |account| account.stream_count());
-    tracing::info!("Purge request for account {name} (streams: {streams}, hasAccount: {})", call.api.has_account(name));
+    tracing::info!(
+        "Purge request for account {name} (streams: {streams}, hasAccount: {}) by {}",
+        call.api.has_account(name),
+        call.requester()
+    );
     if let Some(account) = account {
         drop(opening);
         let _changing = account.lock_changes()?;
@@ -42,18 +47,19 @@ pub(super) fn purge(call: &mut Call<'_>, name: &str) -> Outcome<AccountPurged> {
             stream::remove(call, &account, offline)?;
         }
     } else {
-        delete_files(&context.directory(), name)?;
+        delete_files(&context, name)?;
     }
     Ok(AccountPurged { initiated: true }.into())
 }
 
 /// Deletes the streams of an account that was removed, or has no JetStream any more.
-fn delete_files(directory: &StoreDirectory, account: &str) -> Result<(), ApiError> {
+fn delete_files(context: &JetStreamContext, account: &str) -> Result<(), ApiError> {
+    let directory = &context.directory;
     let failed = |error: store::Error| ErrorCode::StreamDelete.because(error);
     // A file system that ignores case would find the directory of another account.
     if directory.accounts().map_err(failed)?.iter().any(|found| found == account) {
         for stream in directory.streams(account).map_err(failed)? {
-            directory.delete_stream(account, &stream.name).map_err(failed)?;
+            context.end_files((account, &stream.name), Fate::Drop).map_err(failed)?;
         }
     }
     Ok(())

@@ -11,7 +11,7 @@ use monitor_api::{ClientConnection, ClientCredentials, ClientInfo};
 use serde_json::value::RawValue;
 use server_core::{AccountState, Batch, Connection, InternalDelivery, InternalMessage};
 
-use super::call::Api;
+use super::call::{Api, Call};
 use super::cluster::envelope::Envelope;
 use crate::context::JetStreamContext;
 
@@ -86,6 +86,22 @@ impl Api {
     pub(super) fn client_of(&self, message: &InternalMessage) -> Client {
         let message = message.as_delivery();
         Envelope::read(&message).map_or_else(|| describe_client(&self.context(), &message), |envelope| envelope.client)
+    }
+}
+
+impl Call<'_> {
+    /// Describes who has sent the request, for the log. If it has come through a leafnode, that is the leafnode.
+    pub(super) fn requester(&self) -> String {
+        let client = self.api.client_of(self.message).and_then(|it| serde_json::from_str::<ClientInfo>(it.get()).ok());
+        let Some(ClientInfo { connection, credentials }) = client else { return "a server".to_owned() };
+        let ClientConnection { user, name, host, id, account, server, .. } = connection;
+        let kind = credentials.kind.to_lowercase();
+        format!("user {user:?} of account {account:?} ({kind} {name:?} from {host}, cid {id} on {server})")
+    }
+
+    /// Logs who has deleted or purged a stream.
+    pub(super) fn log_action(&self, account: &AccountState, stream: &str, action: &str) {
+        tracing::info!("Stream '{} > {stream}' was {action} by {}", account.name.as_str(), self.requester());
     }
 }
 

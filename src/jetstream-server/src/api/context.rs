@@ -11,6 +11,7 @@ use raft_group::ServerId;
 use super::queue::RequestQueue;
 use crate::cluster::Cluster;
 use crate::context::JetStreamContext;
+use crate::leftovers::files::Messages;
 
 /// The [`JetStreamContext`], to which it dereferences, with the queue of requests and the whole cluster.
 #[derive(Debug)]
@@ -24,6 +25,8 @@ pub(crate) struct ApiContext {
     pub(super) balancer: Mutex<(Balancer, BTreeSet<ServerId>)>,
     /// Whether such a review is scheduled.
     pub(super) has_balance_review: AtomicBool,
+    /// The directory and the index of the orphan that is being compared, for its next page.
+    pub(super) compared: Mutex<Option<(String, Messages)>>,
     /// Held while accounts open or close, and while the files of one that is not open are deleted.
     pub(crate) opening: Mutex<()>,
 }
@@ -39,6 +42,7 @@ impl ApiContext {
             has_pull_review: AtomicBool::new(false),
             balancer: Mutex::default(),
             has_balance_review: AtomicBool::new(false),
+            compared: Mutex::default(),
             opening: Mutex::default(),
         }
     }

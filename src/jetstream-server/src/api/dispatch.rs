@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use jetstream_api::ErrorCode;
-use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, strip_domain};
+use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, StreamVerb, SystemVerb, strip_domain};
 use jetstream_api::for_account::ForAccount;
+use jetstream_api::leftovers::Leftovers;
 use jetstream_api::plan::Plan;
 use jetstream_api::recovery::{StreamHashed, StreamRescued};
 use jetstream_api::response::{
     AccountInfoGiven, AccountPurged, ConsumerPeerEvacuated, ConsumerPeerRemoved, ConsumerSteppedDown, ResponseBody,
-    StreamList, StreamMoveCancelled, StreamPeerEvacuated, StreamPeerRemoved, StreamSteppedDown,
+    StreamCreated, StreamList, StreamMoveCancelled, StreamPeerEvacuated, StreamPeerRemoved, StreamSteppedDown,
 };
 use jetstream_meta::Request;
 use jetstream_node::creation_failure;
@@ -21,7 +22,8 @@ use super::cluster::envelope::Stage;
 use super::cluster::{lists, members, streams};
 use super::creations::{Creations, Waiting};
 use super::{
-    account, consumer, consumer_create, for_account, message, restore, snapshot, stream, stream_list, unknown,
+    account, consumer, consumer_create, for_account, message, orphans, restore, snapshot, stream, stream_list,
+    undelete, unknown,
 };
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
@@ -99,11 +101,13 @@ fn answer_system(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer>
             Some(cluster) => Answer::unless_deferred::<AccountPurged>(streams::purge_account(call, cluster, name)),
             None => Some(Answer::of(account::purge(call, name))),
         },
+        ApiRequest::System(SystemVerb::Orphan(verb)) => orphans::answer(call, verb),
         ApiRequest::System(verb) => members::system(call, cluster?, verb),
         ApiRequest::AccountStreamMove(of, stream) => members::move_stream(call, cluster?, (of, stream)),
         ApiRequest::AccountStreamCancelMove(of, stream) => members::cancel_move(call, cluster?, (of, stream)),
         ApiRequest::StreamNames
         | ApiRequest::StreamList
+        | ApiRequest::DeletedStreams
         | ApiRequest::Stream(..)
         | ApiRequest::ConsumerNames(_)
         | ApiRequest::ConsumerList(_)
@@ -126,6 +130,7 @@ fn answer(call: &mut Call<'_>, request: ApiRequest<'_>) -> Option<Answer> {
         (ApiRequest::StreamNames, Some(cluster)) => Some(Answer::of(lists::names(call, cluster))),
         (ApiRequest::StreamList, None) => Some(Answer::of(stream_list::list(call))),
         (ApiRequest::StreamList, Some(cluster)) => Answer::unless_deferred::<StreamList>(lists::list(call, cluster)),
+        (ApiRequest::DeletedStreams, _) => Answer::unless_deferred::<Leftovers>(undelete::list(call)),
         (ApiRequest::Stream(verb, name), None) => answer_stream(call, verb, name),
         (ApiRequest::Stream(verb, name), Some(cluster)) => answer_stream_in(cluster, call, verb, name),
         (ApiRequest::ConsumerNames(stream), _) => Some(Answer::of(consumer::names(call, stream))),
@@ -164,6 +169,7 @@ fn answer_stream(call: &mut Call<'_>, verb: StreamVerb, name: &str) -> Option<An
         StreamVerb::Purge => stream::purge(call, name),
         StreamVerb::Snapshot => snapshot::begin(call, name),
         StreamVerb::Restore => restore::begin(call, name),
+        StreamVerb::Undelete => Answer::unless_deferred::<StreamCreated>(undelete::begin(call, name)),
         StreamVerb::MsgGet => Some(message::get(call, name)),
         StreamVerb::MsgDelete => Some(message::delete(call, name)),
         StreamVerb::LeaderStepDown => refuse::<StreamSteppedDown>(ErrorCode::ClusterRequired),
@@ -200,6 +206,7 @@ fn answer_stream_in(cluster: &Cluster, call: &mut Call<'_>, verb: StreamVerb, na
         | StreamVerb::Purge
         | StreamVerb::Snapshot
         | StreamVerb::Restore
+        | StreamVerb::Undelete
         | StreamVerb::MsgGet
         | StreamVerb::MsgDelete => answer_stream(call, verb, name),
         StreamVerb::Hash => Some(Answer::of(super::cluster::hash::hash(call, name)).noted(Noted::Silently)),

@@ -1,13 +1,16 @@
 //! Requests about one message: show and delete.
 
-use jetstream_api::ErrorCode;
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest};
 use jetstream_api::response::{MsgDeleted, MsgGot};
+use jetstream_api::{ErrorCode, StorageType};
 use jetstream_node::ChangeKind;
 
 use super::answer::{Answer, Noted, Outcome};
 use super::call::Call;
+use super::cluster::survey::announce_erasure;
 use super::stream::find;
+use crate::leftovers::erasures::Erasure;
+use crate::leftovers::files::stamp_of;
 
 /// What is said where messages may not be deleted.
 const DENIED: &str = "message delete not permitted";
@@ -46,8 +49,17 @@ fn remove(call: &mut Call<'_>, stream: &str) -> Outcome<MsgDeleted> {
     call.check_not_empty()?;
     let request: MsgDeleteRequest = call.decode()?;
     let owner = find(call.api.cluster(), account, stream)?;
-    let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.delete_message(request, turn))?;
-    deleted?;
+    let (deleted, receipt) = call.run_with_receipt(&owner, |stream, turn| {
+        let is_erased = !request.no_erase && stream.config().storage == StorageType::File;
+        let erased =
+            is_erased.then(|| stream.messages_between(request.seq, request.seq, 1).ok()?.first().map(stamp_of));
+        stream.delete_message(request, turn).map(|_| erased.flatten())
+    })?;
+    if let Some(message) = deleted? {
+        let erasure = Erasure { account: account.name().to_owned(), stream: stream.to_owned(), message };
+        call.api.cluster().into_iter().for_each(|cluster| announce_erasure(cluster, erasure.clone(), call.batch));
+        account.context().erasures.push(erasure);
+    }
     call.record_change(&owner, receipt, ChangeKind::Stream);
     Ok(MsgDeleted::DONE.into())
 }

@@ -17,6 +17,8 @@ mod creations;
 mod dispatch;
 mod for_account;
 mod message;
+mod orphans;
+mod placement;
 mod queue;
 mod restore;
 mod settle;
@@ -25,6 +27,7 @@ mod stream;
 mod stream_list;
 mod tasks;
 mod transfer;
+mod undelete;
 mod unknown;
 
 use std::sync::Arc;

@@ -106,6 +106,7 @@ fn only_asks(subject: &[u8]) -> bool {
             ApiRequest::AccountInfo
             | ApiRequest::StreamNames
             | ApiRequest::StreamList
+            | ApiRequest::DeletedStreams
             | ApiRequest::Stream(StreamVerb::Info | StreamVerb::MsgGet, _)
             | ApiRequest::ConsumerNames(_)
             | ApiRequest::ConsumerList(_)

@@ -14,33 +14,23 @@ use disk::{File, OpenMode};
 use jetstream_api::advisory::{Action, Client, Event};
 use jetstream_api::request::{RestoreRequest, StreamConfigRequest};
 use jetstream_api::response::{RestoreStarted, StreamCreated};
-use jetstream_api::{ApiError, ClusterInfo, ErrorCode, StreamConfig, StreamInfo, add_answer_metadata};
-use jetstream_meta::{Phase, Request, StreamRecord, StreamReport};
-use jetstream_node::confirms_restore;
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
+use jetstream_meta::{Request, StreamRecord, StreamReport};
 use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalReceiver};
 
 use super::answer::{Answer, Outcome};
-use super::call::{Api, Call};
+use super::call::Call;
 use super::cluster::envelope::Stage;
-use super::cluster::info::cluster_info;
+use super::placement::Placement;
 use super::transfer::Listening;
 use crate::account::JsAccount;
 use crate::cluster::Cluster;
-use crate::quota::{RestoreRoom, no_room};
+use crate::quota::RestoreRoom;
 use crate::restored::RestoreError;
-use crate::stream_owner::StreamOwner;
-use protocol::EMULATED_VERSION;
 
 /// How long the sender may be silent.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
-
-/// How long a restored stream may take to get a quorum of replicas, and how often that is checked.
-const PLACEMENT_MAX: Duration = Duration::from_hours(1);
-const PLACEMENT_POLL: Duration = Duration::from_millis(5);
-
-/// How long the error of a restore waits until the name is free. The official clients wait for 5 s.
-const RELEASE_MAX: Duration = Duration::from_secs(3);
 
 /// Bytes that may wait to be written; whoever sends more without waiting for acknowledgements fails.
 const WAITING_BYTES_MAX: usize = 64 << 20;
@@ -117,11 +107,7 @@ impl InternalReceiver for Upload {
 
 /// One restore.
 struct Restoring {
-    api: Arc<Api>,
-    account: Arc<JsAccount>,
-    config: StreamConfig,
-    /// What the meta group has reserved, in a cluster.
-    record: Option<Arc<StreamRecord>>,
+    placement: Placement,
     client: Client,
     start: Timestamp,
     upload: Arc<Upload>,
@@ -179,10 +165,7 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
     tracing::info!("Starting restore for stream '{} > {name}'", account.name());
     api.advise(call.batch, call.state(), event);
     let restoring = Restoring {
-        api: Arc::clone(&api),
-        account,
-        config,
-        record,
+        placement: Placement { api: Arc::clone(&api), account, config, record },
         client,
         start,
         upload,
@@ -197,14 +180,14 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
 
 impl Restoring {
     fn run(self, batch: &mut Batch) {
-        let room = RestoreRoom::new(&self.account, &self.config);
+        let room = RestoreRoom::new(&self.placement.account, &self.placement.config);
         let received = self.receive(&room, batch);
         self.refresh(batch);
-        let (name, account) = (self.config.name.clone(), self.account.name().to_owned());
+        let (name, account) = (self.placement.config.name.clone(), self.placement.account.name().to_owned());
         match received {
             Received::Stalled => {
                 tracing::warn!("restore for stream '{account} > {name}' is stalled");
-                self.release(&restore_failed("the upload has stalled"));
+                self.placement.release(&restore_failed("the upload has stalled"));
             }
             Received::Refused(reply, reason) => {
                 drop(room);
@@ -216,31 +199,19 @@ impl Restoring {
                 self.finish(batch, (reply, bytes), made);
             }
         }
-        if let Err(error) = self.account.context().directory.disk().remove_file(&self.file)
+        if let Err(error) = self.placement.account.context().directory.disk().remove_file(&self.file)
             && !error.is_not_found()
         {
             tracing::warn!("cannot remove the upload of a restore in {}: {error}", self.file.display());
         }
     }
 
-    /// Gives the name back to the meta group, and waits until it is free: the client's next attempt may follow its error at once.
-    fn release(&self, error: &ApiError) {
-        let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record) else { return };
-        cluster.report(record.id, StreamReport::Failed(error.clone()));
-        let until = Instant::now() + RELEASE_MAX;
-        while Instant::now() < until
-            && cluster.metadata().stream(record.id).is_some_and(|it| it.phase == Phase::Restoring)
-        {
-            std::thread::sleep(PLACEMENT_POLL);
-        }
-    }
-
     fn refresh(&self, batch: &mut Batch) {
-        batch.begin(self.api.clock().now());
+        batch.begin(self.placement.api.clock().now());
     }
 
     fn create_file(&self) -> Result<Arc<dyn File>, disk::Error> {
-        let disk = self.account.context().directory.disk();
+        let disk = self.placement.account.context().directory.disk();
         if let Some(dir) = self.file.parent() {
             disk.create_dir_all(dir)?;
         }
@@ -248,7 +219,7 @@ impl Restoring {
     }
 
     fn receive(&self, room: &RestoreRoom<'_>, batch: &mut Batch) -> Received {
-        let state = self.account.state();
+        let state = self.placement.account.state();
         let file = match self.create_file() {
             Ok(file) => file,
             Err(error) => return Received::Refused(Vec::new(), error.to_string()),
@@ -258,8 +229,8 @@ impl Restoring {
             if piece.reply.is_empty() {
                 let what = format!(
                     "restore for stream '{} > {}' requires reply subject for each chunk",
-                    self.account.name(),
-                    self.config.name
+                    self.placement.account.name(),
+                    self.placement.config.name
                 );
                 return Received::Refused(piece.reply, what);
             }
@@ -275,110 +246,50 @@ impl Restoring {
             }
             bytes = end;
             self.refresh(batch);
-            self.api.publish(batch, state, (&piece.reply, b""), b"", b"");
+            self.placement.api.publish(batch, state, (&piece.reply, b""), b"", b"");
             batch.flush();
         }
         Received::Stalled
     }
 
     fn make(&self, room: RestoreRoom<'_>, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
-        let account = &self.account;
-        let check = || match &self.record {
-            Some(_) => Ok(()),
-            None => account.admit(&self.config.name, |admission| {
-                admission.restore(&self.config, &self.config.name).and_then(|config| admission.check_overlap(&config))
-            }),
-        };
+        let (placement, account) = (&self.placement, &self.placement.account);
         let restoring = account.lock_restores();
-        check()?;
-        let failed = |error: RestoreError| {
-            if let RestoreError::Limit(error) = error { error } else { self.failed(&error.to_string()) }
-        };
-        let (backup, bytes) = account.admit_backup(&self.file, &self.config, &room).map_err(failed)?;
-        if let (Some(cluster), Some(record)) = (self.api.cluster(), &self.record)
-            && !cluster.have_room(record, bytes)
-        {
-            return Err(no_room(self.config.storage));
-        }
-        let created = self.record.as_ref().map_or(self.api.clock().wall(), |record| record.created);
-        let prepared = account.prepare_restore(&backup, (self.config.clone(), created)).map_err(failed)?;
+        placement.check()?;
+        // It does not concern the client where the server keeps the upload.
+        let failed = |error: RestoreError| error.for_client(&format!("{}: ", self.file.display()));
+        let (backup, bytes) = account.admit_backup(&self.file, &self.placement.config, &room).map_err(failed)?;
+        placement.check_room_of_others(bytes)?;
+        let created = self.placement.record.as_ref().map_or(self.placement.api.clock().wall(), |record| record.created);
+        let prepared = account.prepare_restore(&backup, (self.placement.config.clone(), created)).map_err(failed)?;
         drop(backup);
-        let context = self.api.context();
-        let info = if let (Some(cluster), Some(record)) = (context.cluster(), &self.record) {
-            let place = |batch: &mut Batch| {
-                let (owner, now) = (account.place_restored(prepared, batch).map_err(failed)?, batch.now);
-                room.pass_to(owner.usage());
-                Ok((Arc::clone(&owner), owner.read_stream(batch, |stream| stream.info(false, now))))
-            };
-            let (owner, info) = cluster.enter_restored((self.api.accounts(), account), record, batch, place)?;
-            drop(restoring);
-            let members = self.await_placement(cluster, record, &owner, batch);
-            info.zip(members).map(|(info, members)| StreamInfo { cluster: Some(members), ..info })
-        } else {
-            // Others can have created streams meanwhile.
-            let _changing = account.lock_changes()?;
-            check()?;
-            let owner = account.place_restored(prepared, batch).map_err(failed)?;
-            room.pass_to(owner.usage());
-            account.insert(Arc::clone(&owner));
-            owner.start(batch);
-            owner.with_stream(batch, |stream, turn| stream.info(false, turn.now))
-        };
-        let mut info = info.ok_or_else(|| restore_failed("the stream has ended"))?;
-        add_answer_metadata(&mut info.config.metadata, EMULATED_VERSION);
-        info.domain = String::new();
-        Ok(StreamCreated { info: Some(info), did_create: false })
-    }
-
-    /// Waits until the stream serves, so until a quorum of its replicas has the messages, and until requests through any
-    /// server find it. `None` if it has ended.
-    fn await_placement(
-        &self,
-        cluster: &Cluster,
-        reserved: &StreamRecord,
-        owner: &StreamOwner,
-        batch: &mut Batch,
-    ) -> Option<ClusterInfo> {
-        let until = Instant::now() + PLACEMENT_MAX;
-        while Instant::now() < until && cluster.owner(reserved.id).is_some() {
-            self.refresh(batch);
-            let metadata = cluster.metadata();
-            let record = metadata.stream(reserved.id)?;
-            let own = (owner.availability(), owner.subjects().is_subscribed());
-            if confirms_restore(record, own, || cluster.has_finished_restore(record.id)) {
-                return Some(cluster_info(cluster, record, owner.replica_status(batch).as_ref()));
-            }
-            std::thread::sleep(PLACEMENT_POLL);
-        }
-        None
-    }
-
-    /// The error for the client, whom it doesn't concern where the server keeps the upload.
-    fn failed(&self, reason: &str) -> ApiError {
-        restore_failed(reason.trim_start_matches(&format!("{}: ", self.file.display())))
+        placement.finish(prepared, (room, restoring), batch)
     }
 
     fn finish(&self, batch: &mut Batch, (reply, bytes): (Vec<u8>, u64), made: Result<StreamCreated, ApiError>) {
-        let (stream, domain) = (self.config.name.clone(), self.api.domain());
+        let (stream, domain) = (self.placement.config.name.clone(), self.placement.api.domain());
         match &made {
             Ok(_) => {
-                self.api.announce_stream(batch, self.account.state(), &stream, Action::Create);
-                tracing::info!("Completed restore of {bytes} bytes for stream '{} > {stream}'", self.account.name())
+                self.placement.api.announce_stream(batch, self.placement.account.state(), &stream, Action::Create);
+                tracing::info!(
+                    "Completed restore of {bytes} bytes for stream '{} > {stream}'",
+                    self.placement.account.name()
+                )
             }
             Err(error) => {
-                self.release(error);
+                self.placement.release(error);
                 tracing::warn!(
                     "Restore failed for {bytes} bytes for stream '{} > {stream}': {error}",
-                    self.account.name()
+                    self.placement.account.name()
                 );
             }
         }
         let (start, end, client) = (self.start, batch.now.wall, self.client.clone());
-        let state = self.account.state();
-        self.api.advise(batch, state, Event::RestoreComplete { stream, start, end, bytes, client, domain });
+        let state = self.placement.account.state();
+        self.placement.api.advise(batch, state, Event::RestoreComplete { stream, start, end, bytes, client, domain });
         if !reply.is_empty() {
             let answer = Answer::of::<StreamCreated>(made.map(Into::into));
-            self.api.publish(batch, state, (&reply, b""), b"", &answer.payload);
+            self.placement.api.publish(batch, state, (&reply, b""), b"", &answer.payload);
         }
         batch.flush();
     }

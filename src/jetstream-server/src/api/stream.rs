@@ -225,6 +225,7 @@ pub(super) fn remove(call: &mut Call<'_>, account: &Arc<JsAccount>, name: &str) 
     } else if !account.delete_stream(name, call.batch)? {
         return Err(not_found());
     }
+    call.log_action(account.state(), name, "deleted");
     call.api.announce_stream(call.batch, account.state(), name, Action::Delete);
     Ok(())
 }
@@ -261,6 +262,17 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
     let owner = find(call.api.cluster(), account, name)?;
     let (purged, receipt) = call.run_with_receipt(&owner, |stream, turn| stream.purge(&request, turn))?;
     let purged = purged?;
+    // Buckets and object stores purge a single subject for each key or object that they remove.
+    if request.filter.is_empty() || request.filter.contains(['*', '>']) {
+        call.log_action(account.state(), name, "purged");
+    } else {
+        tracing::debug!(
+            "Subject {:?} of stream '{} > {name}' was purged by {}",
+            request.filter,
+            account.name(),
+            call.requester()
+        );
+    }
     // Blocks that are mostly dead now are written anew at once, since space may be what this is about.
     owner.ask_maintenance(call.batch.now.wall);
     Ok((owner, purged, receipt))

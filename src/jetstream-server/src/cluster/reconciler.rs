@@ -10,12 +10,13 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use jetstream_api::{ApiError, ErrorCode};
-use jetstream_meta::StreamRecord;
+use jetstream_meta::{StoredStream, StreamRecord};
 use jetstream_node::{
-    COMMIT_DELAY, QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, creation_report, name_of,
+    COMMIT_DELAY, Idle, QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, creation_report, name_of,
 };
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use server_core::Batch;
+use store::StoreDirectory;
 use threads::fault::{self, Fault};
 
 use super::reconciliation::Pass;
@@ -148,6 +149,27 @@ impl Cluster {
         });
         self.reconciler.arrived.notify_one();
         placed
+    }
+
+    /// Returns the names under which orphans are in their usual place.
+    pub(crate) fn orphan_names(&self) -> Vec<StreamName> {
+        let core = self.reconciler.core();
+        core.idle().iter().filter(|(_, idle)| matches!(idle, Idle::Orphan(_))).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Lets `change` work on the files of an orphan while no stream starts or ends. `None` unless [`Reconciler::is_unused`].
+    pub(crate) fn with_orphan<T>(
+        &self,
+        store: &StoreDirectory,
+        name: StreamName,
+        change: impl FnOnce() -> T,
+    ) -> Option<T> {
+        let _reconciling = self.reconciler.reconciliation.lock();
+        let stored = StoredStream::read(store, &name.0, &name.1).ok()??;
+        let is_unused = self.reconciler.core().is_unused(&stored, &self.metadata(), self.node.id());
+        let changed = is_unused.then(change);
+        self.reconciler.input(|core| core.revisit(name));
+        changed
     }
 
     /// Forgets the streams of accounts that no longer have JetStream. The caller stops them while it holds the guard.

@@ -104,8 +104,8 @@ impl Local<'_> {
                 owner.follow(&spec, self.batch)?;
             }
             Action::Stop(id) => self.end(id, Fate::Stop)?,
-            Action::Delete(id) => self.end(id, Fate::Delete)?,
-            Action::DeleteFiles => context.directory().delete_stream(account, stream)?,
+            Action::Delete(id, fate) => self.end(id, fate)?,
+            Action::DeleteFiles(fate) => context.end_files((account, stream), fate)?,
             Action::SetAside => {
                 let place = context.directory().set_aside(account, stream)?;
                 tracing::warn!(

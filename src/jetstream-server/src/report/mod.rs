@@ -204,7 +204,7 @@ impl JetStream {
         let sum = |of: fn(&JsAccount) -> u64| accounts.values().map(|account| of(account)).sum();
         JetStreamStats {
             memory_bytes: usage.bytes(StorageType::Memory),
-            storage_bytes: usage.bytes(StorageType::File),
+            storage_bytes: usage.bytes(StorageType::File) + self.context().deleted.bytes(),
             reserved_memory_bytes: usage.reserved(StorageType::Memory),
             reserved_storage_bytes: usage.reserved(StorageType::File),
             accounts: accounts.len() as u64,
@@ -264,6 +264,7 @@ impl JetStream {
             meta_cluster: self.meta_cluster(),
             account_details,
             total: accounts.len() as u64,
+            deleted_bytes: Some(self.context().deleted.bytes()).filter(|bytes| *bytes > 0),
             orphans: cluster.map(|cluster| cluster::orphans(cluster)).unwrap_or_default(),
             assignments: cluster.filter(|_| asked.assignments).map(|cluster| cluster::assignments(&cluster.metadata())),
             disk: asked.disk.then(|| self.disk()).flatten(),

@@ -508,7 +508,10 @@ impl StreamOwner {
         self.query(batch, |_, shell| shell.release_buffers());
         self.account.usage().uncount(&self.usage, self.config().storage);
         self.account.remove(self);
-        ending.map_or(Ok(()), jetstream_node::Ending::finish)
+        if let Some(kept) = ending.map_or(Ok(None), jetstream_node::Ending::finish)? {
+            self.context.deleted.add(kept, &self.context.directory);
+        }
+        Ok(())
     }
 
     /// Runs what is due at a time that was asked for.

@@ -387,6 +387,9 @@ impl<'a> Comparison<'a> {
         };
         self.refuse("SyncInterval", interval(&old.sync), interval(&new.sync));
         self.refuse("SyncAlways", old.sync.is_always, new.sync.is_always);
+        self.change(old.keep_deleted != new.keep_deleted, ChangeKind::JetStream, || {
+            format!("Reloaded: JetStream keep_deleted = {}", format_duration(new.keep_deleted))
+        });
         self.change(old.limits != new.limits, ChangeKind::JetStream, || "Reloaded: JetStream limits".to_owned());
     }
 

@@ -18,6 +18,12 @@ pub struct Opened {
     pub by: usize,
 }
 
+impl FromIterator<ServerKey> for KeyRing {
+    fn from_iter<T: IntoIterator<Item = ServerKey>>(keys: T) -> Self {
+        Self { keys: keys.into_iter().collect() }
+    }
+}
+
 impl KeyRing {
     /// The keys as they are configured in servers.
     #[must_use]

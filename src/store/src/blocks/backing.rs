@@ -371,7 +371,7 @@ impl Backing for NoBacking {
         Ok(false)
     }
 
-    fn note_high_water(&mut self, _snapshot: HighWater, _blocks: &[u64], _is_synced: bool) -> Result<()> {
+    fn note_high_water(&mut self, _high_water: HighWater, _blocks: &[u64], _is_synced: bool) -> Result<()> {
         Ok(())
     }
 

@@ -131,6 +131,12 @@ impl StoreDirectory {
                 break;
             }
         }
+        self.move_stream(&aside, account, stream)?;
+        Ok(aside.root.to_path_buf())
+    }
+
+    /// Moves a stream to another store directory, durably.
+    pub(super) fn move_stream(&self, aside: &Self, account: &str, stream: &str) -> Result<()> {
         // Our own files go first: a snapshot that stayed behind could be taken for that of the next stream.
         let own = (self.own_stream_dir(account, stream), aside.own_stream_dir(account, stream));
         for (from, to) in [own, (self.streams_dir(account).join(stream), aside.streams_dir(account).join(stream))] {
@@ -141,7 +147,7 @@ impl StoreDirectory {
                 self.disk.sync_dir(from_dir)?;
             }
         }
-        Ok(aside.root.to_path_buf())
+        Ok(())
     }
 
     /// Returns directory, account and name of each stream that [`StoreDirectory::set_aside`] has moved and that still exists.
@@ -153,10 +159,9 @@ impl StoreDirectory {
         // The offline commands name their directories by time.
         for number in self.list(&root)?.iter().filter(|name| name.parse::<u64>().is_ok()) {
             aside.root = root.join(number).into();
-            for account in aside.accounts()? {
-                let names = aside.list(&aside.streams_dir(&account))?;
-                found.extend(names.into_iter().map(|name| (aside.root.to_path_buf(), account.clone(), name)));
-            }
+            found.extend(
+                aside.stream_names()?.into_iter().map(|(account, name)| (aside.root.to_path_buf(), account, name)),
+            );
         }
         Ok(found)
     }

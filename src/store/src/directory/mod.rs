@@ -5,12 +5,14 @@
 //! `high-water`, `block-stamps`, `message-ids`, `message-ids.old`, `mark`, `convert/` and `quarantine/`; `nats-rs/creations` is the journal of new streams and consumers, `nats-rs/.removed/` what is being removed, `nats-rs/.restoring/` what is being restored. Whatever is
 //! incomplete is reported and left where it is.
 
+mod deleted;
 mod fresh_start;
 mod guard;
 mod labels;
 mod replica;
 mod sweep;
 
+pub use deleted::{Deletion, KeptStream};
 pub use labels::{CLUSTER_DIRECTORIES, Label};
 pub use sweep::is_unmade;
 

@@ -78,9 +78,13 @@ impl View for Report {
         let growth = |rate: Option<f64>| rate.map(growth_text).unwrap_or_default();
         let mut servers = Table::titled("Servers").text("Server").number("Files").number("Limit").number("Growth");
         servers = servers.number("Full In").number("Disk Free").number("Raft Log").number("Memory").minor();
+        let has_deleted = self.storage.servers.iter().any(|it| it.deleted_bytes > 0);
+        if has_deleted {
+            servers = servers.number("Deleted");
+        }
         for it in &self.storage.servers {
             let full_in = it.full_in_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds.ceil()).ok());
-            servers.push([
+            let cells = [
                 it.server.clone(),
                 bytes(it.file_bytes),
                 limit(it.file_bytes_max, bytes),
@@ -89,7 +93,8 @@ impl View for Report {
                 it.disk.map_or_else(|| "?".to_owned(), |disk| bytes(disk.free_bytes)),
                 it.disk.map_or_else(|| "?".to_owned(), |disk| bytes(disk.raft_log_bytes)),
                 bytes(it.memory_bytes),
-            ]);
+            ];
+            servers.push(cells.into_iter().chain(has_deleted.then(|| bytes(it.deleted_bytes))));
         }
         let mut accounts = Table::titled("Accounts, with all replicas").text("Account").number("Streams");
         accounts = accounts.number("Files").number("Memory").number("Growth");

@@ -1,7 +1,7 @@
 //! [`Envelope`]: what servers add to a request that they relay or hold.
 
 use jetstream_api::advisory::Client;
-use jetstream_api::api_subjects::{ApiRequest, StreamVerb};
+use jetstream_api::api_subjects::{ApiRequest, StreamVerb, SystemVerb};
 use jetstream_node::RequestState;
 pub(in crate::api) use jetstream_node::Stage;
 use serde::{Deserialize, Serialize};
@@ -16,7 +16,7 @@ const HEADER: &str = "Nats-Relay";
 /// The state of a request between servers.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(in crate::api) struct Envelope {
-    /// Who has sent it, if an advisory may need that.
+    /// Who has sent it, if an advisory or the log may need that.
     pub(in crate::api) client: Client,
     /// The cluster of the first server.
     pub(in crate::api) cluster: String,
@@ -44,8 +44,8 @@ impl Envelope {
     pub(in crate::api) fn of(context: &JetStreamContext, message: &InternalDelivery<'_>) -> Self {
         Self::read(message).unwrap_or_else(|| {
             let request = std::str::from_utf8(message.subject).ok().and_then(ApiRequest::parse);
-            let is_backup = matches!(request, Some(ApiRequest::Stream(StreamVerb::Snapshot | StreamVerb::Restore, _)));
-            let client = (is_backup || is_audited(message.account)).then(|| describe_client(context, message));
+            let client = (request.is_some_and(names_its_client) || is_audited(message.account))
+                .then(|| describe_client(context, message));
             Self { client: client.flatten(), cluster: context.published.view().info.cluster.clone(), ..Self::default() }
         })
     }
@@ -56,6 +56,17 @@ impl Envelope {
         let headers = protocol::set_header(message.headers, HEADER, &text);
         InternalDelivery { headers: &headers, arrival: Arrival::Relayed, ..*message }.to_message()
     }
+}
+
+/// Whether the log or an advisory says who has sent such a request.
+fn names_its_client(request: ApiRequest<'_>) -> bool {
+    use StreamVerb::{Delete, Purge, Restore, Snapshot, Undelete};
+    matches!(
+        request,
+        ApiRequest::Stream(Snapshot | Restore | Delete | Undelete | Purge, _)
+            | ApiRequest::AccountPurge(_)
+            | ApiRequest::System(SystemVerb::Orphan(_))
+    )
 }
 
 #[cfg(test)]

@@ -211,6 +211,7 @@ pub(in crate::api) fn system(call: &mut Call<'_>, cluster: &Cluster, verb: Syste
             });
             submit(call, cluster, request, MetaUpgraded { success: true })
         }
+        SystemVerb::Orphan(verb) => crate::api::orphans::answer(call, verb),
         SystemVerb::MetaRescue => {
             Answer::unless_deferred::<MetaRescued>(level.and_then(|()| rescue_meta(call, cluster)))
         }

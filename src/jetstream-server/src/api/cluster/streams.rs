@@ -65,7 +65,16 @@ impl Call<'_> {
     ) -> Box<StreamRequest> {
         let (account, policy, name) = (account.name().to_owned(), account.policy(), name.to_owned());
         let (client_cluster, stored_bytes) = (self.envelope.cluster.clone(), self.envelope.state.stored_bytes());
-        Box::new(StreamRequest { account, policy, name, body, client_cluster, stored_bytes, attempt: None })
+        Box::new(StreamRequest {
+            account,
+            policy,
+            name,
+            body,
+            client_cluster,
+            stored_bytes,
+            stored_on: None,
+            attempt: None,
+        })
     }
 }
 
@@ -132,6 +141,7 @@ pub(super) fn updated(call: &mut Call<'_>, account: &JsAccount, name: &str) -> O
 pub(in crate::api) fn delete(call: &mut Call<'_>, cluster: &Cluster, name: &str) -> Option<Answer> {
     if let Some(stream) = call.envelope.state.deleted_stream() {
         cluster.owner(stream).into_iter().for_each(|owner| owner.retire());
+        call.log_action(call.state(), name, "deleted");
         call.api.announce_stream(call.batch, call.state(), name, Action::Delete);
         return Some(Answer::of(Ok(StreamDeleted::DONE.into())));
     }
@@ -149,12 +159,12 @@ pub(in crate::api) fn purge_account(call: &mut Call<'_>, cluster: &Cluster, name
     if name.contains(['\\', '/']) {
         return Err(ErrorCode::StreamGeneral.because("account name can not contain path separators"));
     }
-    let (api, name) = (Arc::clone(call.api), name.to_owned());
+    let (api, name, who) = (Arc::clone(call.api), name.to_owned(), call.requester());
     call.submit::<AccountPurged>(
         cluster,
         Request::PurgeAccount { account: name.clone() },
         move |deferred, done, batch| {
-            tracing::info!("Purge request for account {name} (streams: {})", done.streams.len());
+            tracing::info!("Purge request for account {name} (streams: {}) by {who}", done.streams.len());
             if let Some(account) = api.account(&name) {
                 for record in &done.streams {
                     api.announce_stream(batch, account.state(), record.name(), Action::Delete);

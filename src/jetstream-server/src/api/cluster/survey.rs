@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use jetstream_api::leftovers::Leftover;
+use jetstream_api::response::INFOS_MAX;
 use jetstream_api::{StreamInfo, json};
 use jetstream_meta::take_over::InventoryMessage;
 use parking_lot::Mutex;
@@ -17,6 +19,7 @@ use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::api::tasks::TaskKey;
 use crate::cluster::Cluster;
+use crate::leftovers::erasures::Erasure;
 
 /// How long a survey waits for a server.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,18 +27,21 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// What one server is asked about an account.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Question {
-    pub(super) account: String,
+pub(in crate::api) struct Question {
+    pub(in crate::api) account: String,
     /// The IDs of the streams to describe.
-    pub(super) streams: Vec<u64>,
+    pub(in crate::api) streams: Vec<u64>,
     /// Whether to count consumers and requests.
-    pub(super) wants_counts: bool,
+    pub(in crate::api) wants_counts: bool,
+    /// The name of the deleted streams to describe; empty for all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(in crate::api) deleted: Option<String>,
 }
 
 /// What servers have answered. Each stream is covered by its leader.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Findings {
+pub(in crate::api) struct Findings {
     pub(super) infos: Vec<StreamInfo>,
     /// Streams that cannot be opened, with the reasons.
     pub(super) offline: BTreeMap<String, String>,
@@ -43,6 +49,9 @@ pub(super) struct Findings {
     pub(super) consumers: BTreeMap<String, u64>,
     pub(super) requests: u64,
     pub(super) errors: u64,
+    /// Deleted streams by server. A server of an older build has no entry.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(in crate::api) deleted: BTreeMap<String, Vec<Leftover>>,
 }
 
 impl Findings {
@@ -54,6 +63,7 @@ impl Findings {
         }
         self.requests += other.requests;
         self.errors += other.errors;
+        self.deleted.extend(other.deleted);
     }
 }
 
@@ -66,6 +76,21 @@ struct ApiMessage {
     findings: Option<Findings>,
     /// An account for which the sender holds a request.
     needed_account: Option<String>,
+    /// Older builds ignore this and the next field.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    undeleted: Option<Undeleted>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    erased: Option<Erasure>,
+}
+
+/// A deleted stream that runs again.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(in crate::api) struct Undeleted {
+    pub(in crate::api) account: String,
+    pub(in crate::api) stream: String,
+    /// When the deleted stream was created, in nanoseconds.
+    pub(in crate::api) created: i64,
 }
 
 type Finish = Box<dyn FnOnce(Findings, &mut Batch) + Send>;
@@ -89,7 +114,7 @@ impl std::fmt::Debug for Surveys {
 
 impl Api {
     /// Asks servers, this one included, and calls `finish` on an API thread when all have answered or the time is over.
-    pub(super) fn survey(
+    pub(in crate::api) fn survey(
         &self,
         cluster: &Cluster,
         batch: &mut Batch,
@@ -168,7 +193,22 @@ impl Api {
             findings.requests = counters.total.load(Ordering::Relaxed);
             findings.errors = counters.errors.load(Ordering::Relaxed);
         }
+        if let Some(name) = &question.deleted {
+            findings.deleted.insert(self.server_name(), self.deleted_streams(&question.account, name));
+        }
         findings
+    }
+
+    /// Describes the deleted streams of an account on this server; with a name, the latest of those, with their configurations.
+    pub(in crate::api) fn deleted_streams(&self, account: &str, name: &str) -> Vec<Leftover> {
+        let (server, keep_for) = (self.server_name(), self.settings().keep_deleted);
+        let mut all = self.context().deleted.all();
+        all.retain(|it| it.kept.account == account && (name.is_empty() || it.kept.name == name) && !it.is_superseded());
+        let latest = all.iter().rev().take(if name.is_empty() { usize::MAX } else { INFOS_MAX });
+        let described = latest.map(|stream| stream.describe(keep_for));
+        described
+            .map(|it| Leftover { server: server.clone(), config: it.config.filter(|_| !name.is_empty()), ..it })
+            .collect()
     }
 
     fn take_control(&self, from: ServerId, control: &[u8], batch: &mut Batch) {
@@ -180,7 +220,11 @@ impl Api {
         else {
             return;
         };
-        let ApiMessage { survey, question, findings, needed_account } = control;
+        let ApiMessage { survey, question, findings, needed_account, undeleted, erased } = control;
+        if let Some(Undeleted { account, stream, created }) = undeleted {
+            context.deleted.supersede(&account, &stream, clock::Timestamp::from_nanos(created));
+        }
+        erased.into_iter().for_each(|erasure| context.erasures.push(erasure));
         if let Some(question) = question {
             let findings = Some(self.examine(cluster, &question, batch));
             send(cluster, from, &ApiMessage { survey, findings, ..ApiMessage::default() }, batch);
@@ -205,6 +249,22 @@ pub(super) fn handle_control(context: &ApiContext, from: ServerId, control: byte
 /// Asks a server to load an account, so that it can receive the account's requests.
 pub(super) fn ask_to_load(cluster: &Cluster, server: ServerId, account: &str, batch: &mut Batch) {
     send(cluster, server, &ApiMessage { needed_account: Some(account.to_owned()), ..ApiMessage::default() }, batch);
+}
+
+/// Lets the other servers remove their files of a deleted stream. Those that miss it keep them until they expire.
+pub(in crate::api) fn announce_undeleted(cluster: &Cluster, undeleted: Undeleted, batch: &mut Batch) {
+    send_to_others(cluster, &ApiMessage { undeleted: Some(undeleted), ..ApiMessage::default() }, batch);
+}
+
+/// Lets the other servers erase a message in their leftovers, as far as they are connected.
+pub(in crate::api) fn announce_erasure(cluster: &Cluster, erasure: Erasure, batch: &mut Batch) {
+    send_to_others(cluster, &ApiMessage { erased: Some(erasure), ..ApiMessage::default() }, batch);
+}
+
+fn send_to_others(cluster: &Cluster, control: &ApiMessage, batch: &mut Batch) {
+    for server in cluster.metadata().servers().filter(|server| server.id != cluster.node().id()) {
+        send(cluster, server.id, control, batch);
+    }
 }
 
 fn send(cluster: &Cluster, to: ServerId, control: &ApiMessage, batch: &mut Batch) -> bool {

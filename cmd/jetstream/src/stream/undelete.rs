@@ -1,0 +1,111 @@
+//! `nats-rs stream undelete`.
+
+use cmd_base::change_report::{ChangeReport, Guard};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::plan::{Plan, listed, require_nats_rs};
+use cmd_base::quantity::{self, counted};
+use jetstream_api::ErrorCode;
+use jetstream_api::leftovers::{Leftover, Leftovers};
+use serde::Serialize;
+
+/// Arguments of the command.
+#[derive(Debug, clap::Args)]
+pub struct Args {
+    /// The deleted stream; without it, list those that are kept
+    #[arg(value_name = "NAME")]
+    deleted: Option<String>,
+    /// Which one, if several deleted streams have this name; see the list
+    #[arg(long, requires = "deleted")]
+    id: Option<String>,
+    /// Continue although a server that may have a later replica is offline
+    #[arg(long, requires = "deleted")]
+    allow_offline: bool,
+    #[command(flatten)]
+    guard: Guard,
+}
+
+#[derive(Serialize)]
+struct Row {
+    id: String,
+    #[serde(flatten)]
+    stream: Leftover,
+}
+
+/// Lists the deleted streams, or brings one back.
+pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let jetstream = invocation.jetstream().await?;
+    require_nats_rs(&jetstream, "keep deleted streams")?;
+    let Leftovers { streams, missing } = jetstream.deleted_streams(args.deleted.as_deref()).await?;
+    let id = |it: &Leftover| format!("{:08x}", it.created.map_or(0, |time| time.nanos() & 0xffff_ffff));
+    let mut rows: Vec<_> = streams.into_iter().map(|stream| Row { id: id(&stream), stream }).collect();
+    if !missing.is_empty() {
+        invocation.remark(&format!("warning: no response from {}", listed(&missing)));
+    }
+    let Some(name) = &args.deleted else { return Ok(invocation.output.show_list(&rows, view)?) };
+    rows.retain(|row| args.id.as_ref().is_none_or(|id| *id == row.id));
+    let deleted = only(name, &rows)?;
+    let refuse = |text: String| CommandError::message(CommandErrorKind::Refused, text);
+    let Some(config) = &deleted.config else {
+        let error = refuse(format!("server {} cannot read the configuration of {name}", deleted.server));
+        return Err(error.hint(format!("inspect {} in its store with 'nats-rs store verify'", deleted.dir)));
+    };
+    match jetstream.stream(name).await {
+        Err(client::Error::Api { error }) if error.is(ErrorCode::StreamNotFound) => {}
+        Err(error) => return Err(error.into()),
+        Ok(_) => {
+            let error = refuse(format!("another stream has the name {name} now"));
+            return Err(error.hint("save its messages with 'nats-rs stream export', and delete it first"));
+        }
+    }
+    if config.num_replicas > 1 && !missing.is_empty() && !args.allow_offline {
+        let error = refuse(format!("{} may have later messages of {name}", listed(&missing)));
+        return Err(error.hint("start the missing servers, or accept that with --allow-offline"));
+    }
+    let (mut plan, mut counts) = (Plan::default(), (deleted.state.unwrap_or_default().messages, deleted.consumers));
+    let contents =
+        |(messages, consumers)| format!("{} and {}", counted(messages, "message"), counted(consumers, "consumer"));
+    plan.step(format!("{name} was deleted at {}", quantity::date(deleted.deleted)));
+    plan.step(format!("it returns with {}", contents(counts)));
+    if config.num_replicas > 1 {
+        plan.step(format!("its other replicas copy it from {}", deleted.server));
+    }
+    if config.num_replicas > 1 && deleted.applied.is_none() {
+        plan.warn("this replica did not run at the deletion, and may be outdated");
+    }
+    if !config.max_age.is_zero() {
+        plan.warn("messages that have passed max_age expire at once");
+    }
+    if plan.is_approved(args.guard, &format!("Undelete the stream {name}?"), invocation).await? {
+        let state = jetstream.undelete_stream(deleted).await?.state;
+        counts = (state.messages, state.consumer_count);
+    }
+    let sentence = format!("undeleted the stream {name} with {}", contents(counts));
+    let change = ChangeReport::new("undelete", args.guard.is_dry(), sentence).with("stream", name.clone());
+    plan.report(change.with("messages", counts.0).with("consumers", counts.1), invocation)
+}
+
+fn only<'a>(name: &str, rows: &'a [Row]) -> Result<&'a Leftover, CommandError> {
+    match rows {
+        [row] => Ok(&row.stream),
+        [] => Err(CommandError::message(CommandErrorKind::NotFound, format!("no server keeps such a stream {name}"))
+            .hint("'nats-rs stream undelete' lists those that the setting keep_deleted has kept")),
+        _ => Err(CommandError::usage(format!("{} deleted streams have the name {name}", rows.len()))
+            .hint("list them with 'nats-rs stream undelete', and choose one with --id")),
+    }
+}
+
+fn view(rows: &[Row]) -> Vec<Block> {
+    if rows.is_empty() {
+        return vec![Block::sentence("No deleted streams are kept. Servers keep them with the setting keep_deleted.")];
+    }
+    let mut table = Table::new().text("Stream").text("ID").number("Messages").number("Consumers").minor();
+    table = table.text("Deleted").text("Kept until").minor();
+    for Row { id, stream } in rows {
+        let messages = stream.state.map(|state| quantity::count(state.messages)).unwrap_or_default();
+        let [deleted, expires] = [stream.deleted, stream.expires].map(quantity::date);
+        table.push([stream.stream.clone(), id.clone(), messages, quantity::count(stream.consumers), deleted, expires]);
+    }
+    vec![Block::Table(table)]
+}

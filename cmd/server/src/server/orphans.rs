@@ -1,0 +1,242 @@
+//! `nats-rs server orphans`: the streams that running servers have on disk and do not use.
+
+use std::collections::VecDeque;
+
+use clap::Subcommand;
+use client::JetStream;
+use client::survey::Survey;
+use cmd_base::change_report::{ChangeReport, Guard};
+use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::invocation::Invocation;
+use cmd_base::output::{Block, Table};
+use cmd_base::plan::{Plan, listed, require_nats_rs};
+use cmd_base::quantity::{self, counted};
+use cmd_base::system_account::Cluster;
+use jetstream_api::leftovers::{Leftover, LeftoverKind, MessageStamp, OrphanRequest};
+use serde::Serialize;
+
+/// Subcommands about orphans.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// List streams that are not assigned, or were set aside; exit status 4 if there are any
+    #[command(visible_alias = "list")]
+    Ls(Selection),
+    /// Compare them with the streams of their names; exit status 4 if they have other messages
+    ///
+    /// Messages count as equal if their sequences, times and sizes are. The system account never gets their contents.
+    Diff(Selection),
+    /// Remove them; this cannot be undone
+    #[command(visible_alias = "remove", mut_arg("names", |names| names.required(true)))]
+    Rm {
+        /// Which ones.
+        #[command(flatten)]
+        selection: Selection,
+        /// Whether to ask.
+        #[command(flatten)]
+        guard: Guard,
+    },
+}
+
+/// Which orphans a command is about.
+#[derive(Debug, clap::Args)]
+pub struct Selection {
+    /// Their streams, or their directories as 'orphans ls' prints them
+    names: Vec<String>,
+    /// Only those on this server
+    #[arg(long, value_name = "SERVER")]
+    host: Option<String>,
+    /// Only those of this account
+    #[arg(long, value_name = "NAME")]
+    account: Option<String>,
+    /// Also deleted streams that 'stream undelete' could bring back
+    #[arg(long)]
+    deleted: bool,
+}
+
+/// The messages of an orphan beside those of the stream that has its name.
+#[derive(Debug, Default, Serialize)]
+struct Comparison {
+    #[serde(flatten)]
+    orphan: Leftover,
+    equal: u64,
+    /// The stream has another message with the sequence.
+    different: u64,
+    /// The stream has deleted the sequence, or has not reached it.
+    only_in_orphan: u64,
+    first_unequal_seq: Option<u64>,
+}
+
+/// Runs one of them.
+pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let (Command::Ls(selection) | Command::Diff(selection) | Command::Rm { selection, .. }) = command;
+    let cluster = Cluster::survey(invocation, Survey::stream_options()).await?;
+    require_nats_rs(&cluster.jetstream, "keep orphans")?;
+    let (orphans, unread) = find(&cluster, selection).await?;
+    let unknown = selection.names.iter().find(|name| !orphans.iter().any(|orphan| is_named(orphan, name)));
+    if let Some(name) = unknown.filter(|_| unread.is_empty()) {
+        let error = CommandError::message(CommandErrorKind::NotFound, format!("there is no orphan {name:?}"));
+        return Err(error.hint("list them with 'nats-rs server orphans ls --deleted'"));
+    }
+    let result = match command {
+        Command::Ls(_) => ls(&orphans, invocation),
+        Command::Diff(_) => diff(&cluster, orphans, invocation).await,
+        Command::Rm { guard, .. } => rm(&cluster.jetstream, &orphans, *guard, invocation).await,
+    };
+    let text = format!("these servers were left out: {}", listed(&unread));
+    match result {
+        _ if unread.is_empty() => result,
+        Ok(()) => Err(CommandError::message(CommandErrorKind::Partial, text)),
+        Err(_) => result.inspect_err(|_| invocation.remark(&format!("warning: {text}"))),
+    }
+}
+
+fn is_named(orphan: &Leftover, name: &str) -> bool {
+    orphan.stream == name || orphan.dir == name.trim_end_matches('/')
+}
+
+/// Returns the selected orphans, and the servers that could not be asked.
+async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>, Vec<String>), CommandError> {
+    let meta = cluster.meta();
+    let (mut online, mut offline) = match &meta {
+        Ok(meta) => (meta.names(false), meta.names(true)),
+        Err(_) => {
+            let enabled = cluster.survey.servers().iter().filter(|(_, jsz)| !jsz.disabled);
+            (enabled.map(|(server, _)| server.name.as_str()).collect(), Vec::new())
+        }
+    };
+    if let Some(host) = &selection.host {
+        online.retain(|name| name == host);
+        offline.retain(|name| name == host);
+        if online.is_empty() && offline.is_empty() {
+            return Err(CommandError::message(CommandErrorKind::NotFound, format!("there is no server {host:?}")));
+        }
+    }
+    let (mut found, mut unread) = (Vec::new(), Vec::from_iter(offline.iter().map(|name| format!("{name} (offline)"))));
+    for server in online {
+        match cluster.jetstream.orphans(server, selection.deleted).await {
+            Ok(orphans) => found.extend(orphans),
+            Err(error) => unread.push(format!("{server} ({error})")),
+        }
+    }
+    found.retain(|it| selection.account.as_ref().is_none_or(|account| *account == it.account));
+    found.retain(|it| selection.names.is_empty() || selection.names.iter().any(|name| is_named(it, name)));
+    Ok((found, unread))
+}
+
+/// A table that begins with the [`cells`] of an orphan.
+fn table() -> Table {
+    Table::new().text("Server").text("Account").text("Stream").text("Kind")
+}
+
+fn cells(orphan: &Leftover, more: [String; 4]) -> Vec<String> {
+    let kind = match orphan.kind {
+        LeftoverKind::Orphan => "orphan",
+        LeftoverKind::SetAside => "set aside",
+        LeftoverKind::Deleted => "deleted",
+    };
+    [[&*orphan.server, &orphan.account, &orphan.stream, kind].map(str::to_owned), more].concat()
+}
+
+fn ls(orphans: &[Leftover], invocation: &mut Invocation) -> Result<(), CommandError> {
+    invocation.output.show_list(orphans, |orphans| {
+        let mut table = table().number("Messages").number("Last").number("Disk").text("Directory").minor();
+        for orphan in orphans {
+            let [messages, last] =
+                orphan.state.map(|it| [it.messages, it.last_seq].map(quantity::count)).unwrap_or_default();
+            table.push(cells(orphan, [messages, last, quantity::bytes(orphan.disk_bytes), orphan.dir.clone()]));
+        }
+        vec![if orphans.is_empty() { Block::sentence("No orphans") } else { Block::Table(table) }]
+    })?;
+    match orphans.iter().filter(|orphan| orphan.kind != LeftoverKind::Deleted).count() {
+        0 => Ok(()),
+        count => Err(CommandError::message(CommandErrorKind::Findings, counted(count as u64, "orphan"))
+            .hint("compare them with 'nats-rs server orphans diff', and remove them with 'rm'")),
+    }
+}
+
+async fn diff(cluster: &Cluster, orphans: Vec<Leftover>, invocation: &mut Invocation) -> Result<(), CommandError> {
+    let (streams, mut rows) = (cluster.meta().map(|meta| cluster.streams(&meta)).ok(), Vec::new());
+    for orphan in orphans {
+        let leader = match &streams {
+            Some(all) => {
+                all.iter().find(|it| it.account == orphan.account && it.name == orphan.stream).map(|it| &it.leader)
+            }
+            None => Some(&orphan.server),
+        };
+        if leader.is_some_and(String::is_empty) {
+            let text = format!("the stream {} has no leader", orphan.stream);
+            return Err(CommandError::message(CommandErrorKind::Unavailable, text));
+        }
+        rows.push(compare(&cluster.jetstream, leader.cloned(), orphan).await?);
+    }
+    invocation.output.show_list(&rows, |rows| {
+        let mut table = table().number("Equal").number("Different").number("Only here").number("From seq").minor();
+        for row in rows {
+            let [equal, different, only] = [row.equal, row.different, row.only_in_orphan].map(quantity::count);
+            let first = row.first_unequal_seq.map(quantity::count).unwrap_or_default();
+            table.push(cells(&row.orphan, [equal, different, only, first]));
+        }
+        vec![if rows.is_empty() { Block::sentence("No orphans") } else { Block::Table(table) }]
+    })?;
+    match rows.iter().filter(|row| row.first_unequal_seq.is_some()).count() {
+        0 => Ok(()),
+        count => {
+            let text = format!("{} with messages that no stream has", counted(count as u64, "orphan"));
+            Err(CommandError::message(CommandErrorKind::Findings, text)
+                .hint("read them on their server with 'nats-rs store', before you remove them"))
+        }
+    }
+}
+
+async fn compare(jetstream: &JetStream, leader: Option<String>, orphan: Leftover) -> Result<Comparison, CommandError> {
+    let Leftover { server, dir, account, stream, .. } = orphan.clone();
+    let mut own = OrphanRequest { server, dir, ..OrphanRequest::default() };
+    let mut other = leader.map(|server| OrphanRequest { server, account, stream, ..OrphanRequest::default() });
+    let mut row = Comparison { orphan, ..Comparison::default() };
+    let mut ahead = VecDeque::<MessageStamp>::new();
+    loop {
+        let page = jetstream.next_stamps(&mut own).await?;
+        if page.is_empty() {
+            return Ok(row);
+        }
+        for message in page {
+            while ahead.pop_front_if(|it| it.seq < message.seq).is_some() {}
+            if let Some(request) = other.as_mut().filter(|_| ahead.is_empty()) {
+                request.first_seq = message.seq;
+                ahead = jetstream.next_stamps(request).await?.into();
+                other.take_if(|_| ahead.is_empty());
+            }
+            let same = ahead.front().filter(|it| it.seq == message.seq);
+            if same == Some(&message) {
+                row.equal += 1;
+            } else {
+                *(if same.is_some() { &mut row.different } else { &mut row.only_in_orphan }) += 1;
+                row.first_unequal_seq.get_or_insert(message.seq);
+            }
+        }
+    }
+}
+
+async fn rm(
+    jetstream: &JetStream,
+    orphans: &[Leftover],
+    guard: Guard,
+    invocation: &mut Invocation,
+) -> Result<(), CommandError> {
+    let (mut plan, all) = (Plan::default(), counted(orphans.len() as u64, "orphan"));
+    for Leftover { server, account, stream, state, disk_bytes, .. } in orphans {
+        let contents = state.map_or_else(|| quantity::bytes(*disk_bytes), |state| counted(state.messages, "message"));
+        plan.step(format!("{server} removes an unused copy of {account} > {stream} with {contents}"));
+    }
+    if plan.is_approved(guard, &format!("Remove {all} for good?"), invocation).await? {
+        for (done, orphan) in orphans.iter().enumerate() {
+            jetstream.remove_orphan(orphan).await.map_err(|error| {
+                let kind = if done == 0 { CommandErrorKind::Failed } else { CommandErrorKind::Partial };
+                let Leftover { server, dir, .. } = orphan;
+                CommandError::message(kind, format!("removed {done} of {all}; {dir} on {server}: {error}"))
+            })?;
+        }
+    }
+    let change = ChangeReport::new("remove", guard.is_dry(), format!("removed {all}"));
+    plan.report(change.with("orphans", orphans.len()), invocation)
+}

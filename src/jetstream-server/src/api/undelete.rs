@@ -1,0 +1,160 @@
+//! `STREAM.DELETED` and `STREAM.UNDELETE`: the deleted streams that `keep_deleted` keeps, and their way back.
+//!
+//! An undeletion is a restore whose files exist already, so it passes the same limits. In a cluster, the meta group reserves the
+//! name on the server that has them, and the other replicas copy the stream from there.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use jetstream_api::advisory::Action;
+use jetstream_api::leftovers::{DeletedStreamsRequest, Leftover, Leftovers, UndeleteRequest};
+use jetstream_api::request::StreamConfigRequest;
+use jetstream_api::response::StreamCreated;
+use jetstream_api::{ApiError, ErrorCode, StreamConfig};
+use jetstream_meta::{Request, StreamRecord, StreamReport};
+use jetstream_node::ClusterView;
+use server_core::Batch;
+
+use super::answer::Answer;
+use super::call::Call;
+use super::cluster::envelope::Stage;
+use super::cluster::survey::{Question, Undeleted, announce_undeleted};
+use super::placement::Placement;
+use crate::cluster::Cluster;
+use crate::leftovers::deleted::DeletedStream;
+use crate::quota::RestoreRoom;
+
+/// `STREAM.DELETED`.
+pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
+    let account = call.admit()?.name().to_owned();
+    let (DeletedStreamsRequest { stream }, deferred) = (call.decode_optional()?, call.defer());
+    let respond = |streams, missing, batch: &mut Batch| {
+        deferred.send(batch, Answer::of(Ok(Leftovers { streams: latest_replicas(streams), missing }.into())));
+    };
+    let Some(cluster) = call.api.cluster() else {
+        respond(call.api.deleted_streams(&account, &stream), Vec::new(), call.batch);
+        return Ok(());
+    };
+    let (metadata, question) = (cluster.metadata(), Question { account, deleted: Some(stream), ..Question::default() });
+    let questions =
+        metadata.servers().filter(|it| cluster.is_live(it.id)).map(|it| (it.id, question.clone())).collect();
+    call.api.survey(cluster, call.batch, questions, move |findings, batch| {
+        let names = metadata.servers().map(|server| server.info.name.clone());
+        let missing = names.filter(|name| !findings.deleted.contains_key(name)).collect();
+        respond(findings.deleted.into_values().flatten().collect(), missing, batch);
+    });
+    Ok(())
+}
+
+/// Keeps one replica of each stream, and puts the newest stream first. A follower may not have applied the last entries when its
+/// stream was deleted, and a server that was offline has deleted an older state.
+fn latest_replicas(mut all: Vec<Leftover>) -> Vec<Leftover> {
+    let mut seen = BTreeSet::new();
+    all.sort_by_key(|it| Reverse((it.created, it.state.map(|state| state.last_seq), it.applied)));
+    all.retain(|it| seen.insert((it.stream.clone(), it.created)));
+    all
+}
+
+/// `STREAM.UNDELETE`.
+pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Result<(), ApiError> {
+    let account = call.admit()?;
+    call.check_not_empty()?;
+    let request: UndeleteRequest = call.decode()?;
+    let Some(cluster) = call.api.cluster() else {
+        let config = account.admit(name, |admission| admission.restore(&request.config, name))?;
+        return start(call, &request, config, None);
+    };
+    if !matches!(call.stage(), Stage::Restoring { .. }) {
+        return reserve(call, cluster, name, request);
+    }
+    let record = cluster.take_reservation(account.name(), name).ok_or_else(|| ErrorCode::ClusterNotAvail.error())?;
+    let started = start(call, &request, (*record.config).clone(), Some(Arc::clone(&record)));
+    started.inspect_err(|error| cluster.report(record.id, StreamReport::Failed(error.clone())))
+}
+
+fn reserve(call: &mut Call<'_>, cluster: &Cluster, name: &str, request: UndeleteRequest) -> Result<(), ApiError> {
+    let UndeleteRequest { server, bytes, config, .. } = request;
+    let server = cluster.metadata().server_named(&server).map(|server| server.id).ok_or_else(not_kept)?;
+    let mut request = call.stream_request(call.account()?, name, StreamConfigRequest { config, pedantic: false });
+    (request.stored_bytes, request.stored_on) = (bytes, Some(server));
+    call.submit_in_stages::<StreamCreated>(cluster, Request::Restore(request));
+    Ok(())
+}
+
+fn not_kept() -> ApiError {
+    ErrorCode::StreamRestore.because("the server does not keep this deleted stream")
+}
+
+fn start(
+    call: &mut Call<'_>,
+    request: &UndeleteRequest,
+    config: StreamConfig,
+    record: Option<Arc<StreamRecord>>,
+) -> Result<(), ApiError> {
+    let (api, account) = (Arc::clone(call.api), Arc::clone(call.account()?));
+    // With another configuration, the right to undelete a stream would be the right to create any.
+    let stream = api.context().deleted.get(&request.dir).filter(|it| {
+        (it.kept.account == account.name() && it.kept.name == config.name)
+            && it.summary.config.as_ref() == Some(&request.config)
+    });
+    let (placement, deferred, who) = (Placement { api, account, config, record }, call.defer(), call.requester());
+    let is_started = call.api.transfers().start("undelete", call.api.clock(), move |batch| {
+        let made = stream.ok_or_else(not_kept).and_then(|stream| undelete(&placement, &stream, batch));
+        let Placement { api, account, config: StreamConfig { name, .. }, .. } = &placement;
+        batch.begin(api.clock().now());
+        match &made {
+            Ok(_) => {
+                tracing::info!("Stream '{} > {name}' was undeleted by {who}", account.name());
+                api.announce_stream(batch, account.state(), name, Action::Create);
+            }
+            Err(error) => placement.release(error),
+        }
+        deferred.send(batch, Answer::of::<StreamCreated>(made.map(Into::into)));
+    });
+    is_started.then_some(()).ok_or_else(|| ErrorCode::StreamRestore.because("too many concurrent backups and restores"))
+}
+
+fn undelete(placement: &Placement, stream: &DeletedStream, batch: &mut Batch) -> Result<StreamCreated, ApiError> {
+    let (Placement { api, account, config, record }, DeletedStream { kept, summary, .. }) = (placement, stream);
+    let claimed = stream.claim().ok_or_else(not_kept)?;
+    let (room, restoring) = (RestoreRoom::new(account, config), account.lock_restores());
+    let (bytes, created) =
+        (summary.state.map_or(summary.disk_bytes, |it| it.bytes), summary.created.ok_or_else(not_kept)?);
+    placement.check()?;
+    placement.check_room_of_others(bytes)?;
+    room.resize(bytes)?;
+    // The cluster metadata recognises the files of the deleted stream by its time of creation.
+    let identity = (config.clone(), record.as_ref().map_or(created, |record| record.created));
+    let made = placement.finish(account.prepare_undeletion(kept, identity)?, (room, restoring), batch);
+    if kept.directory.stream_names().is_ok_and(|left| left.is_empty()) {
+        // The next start removes an empty directory.
+        let _ = account.context().deleted.discard(claimed);
+    }
+    if let (Ok(_), Some(cluster)) = (&made, api.cluster()) {
+        let undeleted =
+            Undeleted { account: kept.account.clone(), stream: kept.name.clone(), created: created.nanos() };
+        announce_undeleted(cluster, undeleted, batch);
+    }
+    made
+}
+
+#[cfg(test)]
+mod tests {
+    use clock::Timestamp;
+    use jetstream_api::leftovers::LeftoverState;
+
+    use super::*;
+
+    #[test]
+    fn the_replica_that_has_applied_most_stands_for_its_stream() {
+        let replicas = [(1, 9, Some(9)), (2, 4, Some(5)), (2, 5, None), (2, 5, Some(7)), (2, 5, Some(6))];
+        let all = replicas.map(|(created, last_seq, applied)| Leftover {
+            created: Some(Timestamp::from_nanos(created)),
+            state: Some(LeftoverState { last_seq, ..LeftoverState::default() }),
+            applied,
+            ..Leftover::default()
+        });
+        assert_eq!(latest_replicas(all.to_vec()), [all[3].clone(), all[0].clone()]);
+    }
+}

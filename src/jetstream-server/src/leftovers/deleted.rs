@@ -1,0 +1,115 @@
+//! [`DeletedStreams`]: the deleted streams whose files this server keeps.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use clock::Timestamp;
+use jetstream_api::leftovers::{Leftover, LeftoverKind};
+use parking_lot::{Mutex, MutexGuard};
+use store::{KeptStream, StoreDirectory};
+
+use super::files::LeftoverFiles;
+
+/// The streams by their directories. [`jetstream_node::Eviction`] bounds them. The lock is never held across disk work.
+#[derive(Debug, Default)]
+pub(crate) struct DeletedStreams {
+    all: Mutex<BTreeMap<String, Arc<DeletedStream>>>,
+    bytes: AtomicU64,
+}
+
+/// One of them.
+#[derive(Debug)]
+pub(crate) struct DeletedStream {
+    pub(crate) kept: KeptStream,
+    pub(crate) summary: Leftover,
+    /// Whether the files still exist. Its holder alone may change them.
+    claim: Mutex<bool>,
+    /// Whether the stream was brought back from the files of another server.
+    is_superseded: AtomicBool,
+}
+
+/// The right to change the files of a deleted stream.
+pub(crate) struct Claimed<'a> {
+    stream: &'a DeletedStream,
+    exists: MutexGuard<'a, bool>,
+}
+
+impl DeletedStreams {
+    /// Adds a stream. It reads its files.
+    pub(crate) fn add(&self, kept: KeptStream, store: &StoreDirectory) {
+        let (deleted, applied) = (Some(kept.deletion.time), kept.deletion.applied);
+        let summary = Leftover { deleted, applied, ..files_of(&kept).describe(store) };
+        self.bytes.fetch_add(summary.disk_bytes, Ordering::Relaxed);
+        let stream = DeletedStream { kept, summary, claim: Mutex::new(true), is_superseded: false.into() };
+        self.all.lock().insert(stream.summary.dir.clone(), Arc::new(stream));
+    }
+
+    /// Returns the size of all their files.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes.load(Ordering::Relaxed)
+    }
+
+    /// Returns all of them, the oldest first.
+    pub(crate) fn all(&self) -> Vec<Arc<DeletedStream>> {
+        self.all.lock().values().cloned().collect()
+    }
+
+    pub(crate) fn get(&self, dir: &str) -> Option<Arc<DeletedStream>> {
+        self.all.lock().get(dir).cloned()
+    }
+
+    /// Notes that a stream runs again, so that its files here are no longer needed.
+    pub(crate) fn supersede(&self, account: &str, name: &str, created: Timestamp) {
+        for stream in self.all() {
+            if stream.kept.account == account && stream.kept.name == name && stream.summary.created == Some(created) {
+                stream.is_superseded.store(true, Ordering::Relaxed);
+            }
+        }
+    }
+
+    /// Removes a stream with what is left of its files. If that fails, the next start finds them.
+    pub(crate) fn discard(&self, mut claimed: Claimed<'_>) -> store::Result<()> {
+        let DeletedStream { kept, summary, .. } = claimed.stream;
+        let discarded = kept.discard();
+        *claimed.exists = false;
+        self.all.lock().remove(&summary.dir);
+        self.bytes.fetch_sub(summary.disk_bytes, Ordering::Relaxed);
+        discarded
+    }
+}
+
+impl DeletedStream {
+    /// Waits until no other thread changes the files; `None` if they are gone.
+    pub(crate) fn claim(&self) -> Option<Claimed<'_>> {
+        Some(Claimed { stream: self, exists: self.claim.lock() }).filter(|claimed| *claimed.exists)
+    }
+
+    /// The same without waiting.
+    pub(crate) fn try_claim(&self) -> Option<Claimed<'_>> {
+        Some(Claimed { stream: self, exists: self.claim.try_lock()? }).filter(|claimed| *claimed.exists)
+    }
+
+    pub(crate) fn is_claimed(&self) -> bool {
+        self.claim.is_locked()
+    }
+
+    pub(crate) fn is_superseded(&self) -> bool {
+        self.is_superseded.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn files(&self) -> LeftoverFiles {
+        files_of(&self.kept)
+    }
+
+    /// Describes it, without the server.
+    pub(crate) fn describe(&self, keep_for: Duration) -> Leftover {
+        Leftover { expires: Some(self.kept.deletion.time + keep_for), ..self.summary.clone() }
+    }
+}
+
+fn files_of(kept: &KeptStream) -> LeftoverFiles {
+    let KeptStream { directory, account, name, .. } = kept.clone();
+    LeftoverFiles { directory, account, name, kind: LeftoverKind::Deleted }
+}

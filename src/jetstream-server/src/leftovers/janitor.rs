@@ -1,0 +1,134 @@
+//! [`Janitor`]: the thread that removes deleted streams when [`Eviction`] says so, and erases messages in leftovers.
+//!
+//! No limit counts deleted streams against a publisher. They give way instead, so their space may be used twice for a tick.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use jetstream_api::StorageType;
+use jetstream_node::{Eviction, KeptSize};
+use parking_lot::{Condvar, Mutex, RwLock};
+use threads::fault;
+use threads::tasks::Threads;
+
+use super::deleted::DeletedStream;
+use super::orphans::Orphans;
+use crate::account::JsAccounts;
+use crate::cluster::Cluster;
+use crate::context::JetStreamContext;
+
+/// The pause between two rounds, with and without deleted streams.
+const TICK: Duration = Duration::from_millis(100);
+const IDLE_TICK: Duration = Duration::from_secs(1);
+
+/// What other threads see of it.
+#[derive(Debug, Default)]
+pub(crate) struct Janitor {
+    has_stopped: Mutex<bool>,
+    stopped: Condvar,
+}
+
+impl Janitor {
+    /// Finds the deleted streams and starts the thread, before any stream can be deleted.
+    pub(crate) fn start(
+        self: &Arc<Self>,
+        context: &Arc<JetStreamContext>,
+        cluster: Option<Arc<Cluster>>,
+        accounts: &Arc<RwLock<JsAccounts>>,
+    ) -> std::io::Result<Threads> {
+        match context.directory.recover_deleted() {
+            Ok(found) => found.into_iter().for_each(|kept| context.deleted.add(kept, &context.directory)),
+            Err(error) => tracing::error!("Cannot list the deleted streams that are kept: {error}"),
+        }
+        let (janitor, context, accounts) = (Arc::clone(self), Arc::clone(context), Arc::clone(accounts));
+        let run = move || {
+            let mut runs = true;
+            while runs {
+                runs = janitor.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
+                let round = || {
+                    while !*janitor.has_stopped.lock() && evict(&context, &accounts) {}
+                    erase(Orphans { context: &context, cluster: cluster.as_deref() });
+                };
+                fault::catch(round).unwrap_or_else(|fault| fault.report("deleted streams or erased messages may stay"));
+            }
+        };
+        Ok(vec![threads::tasks::start_plain_thread("janitor".to_owned(), || {}, run)?])
+    }
+
+    /// Ends the thread after the erasures that wait.
+    pub(crate) fn stop(&self) {
+        *self.has_stopped.lock() = true;
+        self.stopped.notify_all();
+    }
+
+    /// Returns false at the stop.
+    fn pause(&self, time: Duration) -> bool {
+        let mut has_stopped = self.has_stopped.lock();
+        self.stopped.wait_while_for(&mut has_stopped, |has_stopped| !*has_stopped, time);
+        !*has_stopped
+    }
+}
+
+/// Removes the next deleted stream that must go; false if there is none.
+fn evict(context: &JetStreamContext, accounts: &RwLock<JsAccounts>) -> bool {
+    let mut all = context.deleted.all();
+    // One that is being brought back has taken its room as a stream already.
+    all.retain(|stream| !stream.is_claimed());
+    if all.is_empty() {
+        return false;
+    }
+    let (settings, space) = (context.settings(), raft_node::disk_space(context.directory.root()));
+    let eviction = Eviction {
+        now: context.stream_clock()().wall,
+        keep_for: settings.keep_deleted,
+        room: settings.room.store_bytes.saturating_sub(context.usage.bytes(StorageType::File)),
+        // A server of a cluster rejects messages when only the reserve is left.
+        is_disk_short: space.free_bytes < 2 * space.reserve_bytes(),
+    };
+    let sizes: Vec<_> = all.iter().map(|stream| size_of(stream, &accounts.read())).collect();
+    let superseded = all.iter().position(|stream| stream.is_superseded()).map(|index| (index, "it was undeleted"));
+    let Some((index, reason)) = superseded.or_else(|| eviction.next(&sizes)) else { return false };
+    let (account, name) = (&all[index].kept.account, &all[index].kept.name);
+    match all[index].try_claim().map(|claimed| context.deleted.discard(claimed)) {
+        Some(Ok(())) => tracing::info!("Removed the files of the deleted stream '{account} > {name}': {reason}"),
+        Some(Err(error)) => tracing::error!("Cannot remove the deleted stream '{account} > {name}': {error}"),
+        None => {}
+    }
+    true
+}
+
+fn size_of<'a>(stream: &'a DeletedStream, accounts: &JsAccounts) -> KeptSize<'a> {
+    let DeletedStream { kept, summary, .. } = stream;
+    let replicas = summary.config.as_ref().map_or(1, |config| config.num_replicas.max(1));
+    let account_room = accounts.get(&kept.account).map_or(u64::MAX, |account| {
+        account.usage().left(StorageType::File, replicas, &account.limits_of(replicas)).unwrap_or(0)
+    });
+    let bytes = summary.state.map_or(summary.disk_bytes, |state| state.bytes);
+    KeptSize {
+        account: &kept.account,
+        deleted: kept.deletion.time,
+        bytes: summary.disk_bytes,
+        account_bytes: bytes.saturating_mul(replicas.unsigned_abs()),
+        account_room,
+    }
+}
+
+fn erase(orphans: Orphans<'_>) {
+    let mut erased = BTreeMap::<_, Vec<_>>::new();
+    for erasure in orphans.context.erasures.take() {
+        erased.entry((erasure.account, erasure.stream)).or_default().push(erasure.message);
+    }
+    if erased.is_empty() {
+        return;
+    }
+    let found = orphans.find().inspect_err(|error| tracing::error!("Cannot erase messages in orphans: {error}"));
+    for (dir, files) in found.unwrap_or_default() {
+        let messages = erased.get(&(files.account.clone(), files.name.clone()));
+        match messages.map(|messages| orphans.erase(&files, messages)) {
+            None | Some(Ok(0)) => {}
+            Some(Ok(count)) => tracing::info!("Erased {count} messages also in {dir}"),
+            Some(Err(error)) => tracing::error!("Cannot erase messages in {dir}: {error}"),
+        }
+    }
+}

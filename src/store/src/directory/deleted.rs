@@ -1,0 +1,162 @@
+//! The files of deleted streams that a server keeps for a while, and other store directories inside of this one.
+//!
+//! Each stream has a store directory of its own, `nats-rs/.deleted/TIME-ENTRY-HASH`. TIME is that of the deletion in
+//! nanoseconds, ENTRY is [`Deletion::applied`] or empty, and HASH separates streams that are deleted at the same time.
+
+use std::path::{Path, PathBuf};
+
+use clock::Timestamp;
+
+use super::{OWN, StoreDirectory, check_name};
+use crate::error::Result;
+
+pub(super) const DELETED: &str = ".deleted";
+
+/// When and in which state a stream was deleted on this server.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Deletion {
+    /// When.
+    pub time: Timestamp,
+    /// The last entry of its Raft log that its files include, or 0 without a log. `None` if it was not stopped cleanly for
+    /// the deletion, so that its files may be outdated.
+    pub applied: Option<u64>,
+}
+
+/// The files of a deleted stream.
+#[derive(Clone, Debug)]
+pub struct KeptStream {
+    /// A store directory that has only this stream.
+    pub directory: StoreDirectory,
+    /// Its account.
+    pub account: String,
+    /// Its name.
+    pub name: String,
+    /// Its end.
+    pub deletion: Deletion,
+}
+
+impl Deletion {
+    fn of_directory(name: &str) -> Option<Self> {
+        let (time, applied) = name.rsplit_once('-')?.0.rsplit_once('-')?;
+        Some(Self { time: Timestamp::from_nanos(time.parse().ok()?), applied: applied.parse().ok() })
+    }
+}
+
+impl StoreDirectory {
+    /// Returns its path.
+    #[must_use]
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// Returns another store directory with the same disk and keys.
+    #[must_use]
+    pub fn at(&self, root: &Path) -> Self {
+        Self { root: root.into(), journal: None, ..self.clone() }
+    }
+
+    fn deleted_dir(&self) -> PathBuf {
+        self.root.join(OWN).join(DELETED)
+    }
+
+    /// Frees the name of a stream, and keeps its files. Durable on return. [`StoreDirectory::take_staged`] brings them back.
+    ///
+    /// # Errors
+    /// The name is invalid, or the disk fails or is full.
+    pub fn keep_deleted(&self, account: &str, stream: &str, deletion: Deletion) -> Result<KeptStream> {
+        check_name(account)?;
+        check_name(stream)?;
+        let applied = deletion.applied.map(|index| index.to_string()).unwrap_or_default();
+        let hash = crc32c::crc32c(format!("{account}/{stream}").as_bytes());
+        let directory = self.at(&self.deleted_dir().join(format!("{}-{applied}-{hash:08x}", deletion.time.nanos())));
+        self.move_stream(&directory, account, stream)?;
+        Ok(KeptStream { directory, account: account.to_owned(), name: stream.to_owned(), deletion })
+    }
+
+    /// Returns the deleted streams that are kept, and removes what a crash has left of others. No stream may be deleted meanwhile.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn recover_deleted(&self) -> Result<Vec<KeptStream>> {
+        let mut found = Vec::new();
+        for name in self.list(&self.deleted_dir())? {
+            let Some(deletion) = Deletion::of_directory(&name) else { continue };
+            let directory = self.at(&self.deleted_dir().join(name));
+            match directory.stream_names()?.pop() {
+                Some((account, name)) => found.push(KeptStream { directory, account, name, deletion }),
+                None => self.discard(&directory)?,
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns account and name of each stream, without reading their files.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn stream_names(&self) -> Result<Vec<(String, String)>> {
+        let mut found = Vec::new();
+        for account in self.accounts()? {
+            found.extend(self.list(&self.streams_dir(&account))?.into_iter().map(|name| (account.clone(), name)));
+        }
+        Ok(found)
+    }
+}
+
+impl KeptStream {
+    /// Removes the files. The stream is hidden first, so that a crash leaves no part of it that could be brought back.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn discard(&self) -> Result<()> {
+        let (disk, streams) = (&self.directory.disk, self.directory.streams_dir(&self.account));
+        if disk.exists(&streams.join(&self.name))? {
+            disk.rename(&streams.join(&self.name), &streams.join(DELETED))?;
+            disk.sync_dir(&streams)?;
+            // On its own, because it may be a link to another disk.
+            disk.remove_tree(&streams.join(DELETED))?;
+        }
+        self.directory.discard(&self.directory)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use disk::{CrashOutcome, SimDisk};
+
+    use super::*;
+
+    const DELETION: Deletion = Deletion { time: Timestamp::from_nanos(5), applied: Some(7) };
+
+    fn open(disk: &SimDisk) -> StoreDirectory {
+        StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), None)
+    }
+
+    /// Counts the readable copies of the stream: in its place, and kept.
+    fn copies(disk: &SimDisk) -> usize {
+        let kept = open(disk).recover_deleted().unwrap();
+        assert!(kept.iter().all(|kept| kept.deletion == DELETION));
+        let places = kept.into_iter().map(|kept| kept.directory).chain([open(disk)]);
+        places.filter_map(|it| it.stream("A", "S").unwrap()).inspect(|found| assert!(found.meta.is_ok())).count()
+    }
+
+    #[test]
+    fn a_crash_at_any_step_leaves_the_whole_stream_unless_it_is_discarded() {
+        for (steps, discards) in (0..80).flat_map(|steps| [(steps, false), (steps, true)]) {
+            let disk = SimDisk::new(0);
+            open(&disk).create_stream("A", "S", b"{}").unwrap();
+            disk.crash_at(disk.changes() + steps);
+            let result = open(&disk).keep_deleted("A", "S", DELETION).and_then(|kept| match discards {
+                true => kept.discard(),
+                false => open(&disk).take_staged(&kept.directory, "A", "S").map(drop),
+            });
+            assert!(result.is_ok() || steps < 79, "the last run has no crash");
+            for outcome in [CrashOutcome::Kept, CrashOutcome::Lost] {
+                let left = copies(&disk.after_crash(outcome));
+                assert!(if discards { result.is_err() || left == 0 } else { left > 0 }, "{steps} {outcome:?}");
+            }
+        }
+    }
+}
