@@ -104,6 +104,13 @@ impl Analysis {
         }
     }
 
+    /// Returns the JSON with only the fields of the official tool.
+    pub(crate) fn without_findings(&self) -> serde_json::Value {
+        let mut document = serde_json::to_value(self).unwrap_or_default();
+        document.as_object_mut().into_iter().for_each(|fields| fields.retain(|name, _| name != "findings"));
+        document
+    }
+
     /// How many checks have failed; each critical finding counts as one.
     pub(crate) fn failures(&self) -> usize {
         let critical = self.findings.iter().filter(|finding| finding.severity == Severity::Critical).count();

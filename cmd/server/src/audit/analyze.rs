@@ -59,7 +59,7 @@ pub(crate) fn run(args: &Args, assets: AssetChecks, invocation: &mut Invocation)
     if args.markdown {
         invocation.output.text(&analysis.to_markdown())?;
     } else {
-        invocation.output.show(&analysis)?;
+        invocation.output.show_as(&analysis, || analysis.without_findings())?;
     }
     match analysis.failures() {
         0 => Ok(()),
