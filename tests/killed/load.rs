@@ -150,7 +150,7 @@ impl<'a> Load<'a> {
             let mut bytes = Vec::new();
             for _ in 0..random.below(40) {
                 let number = self.said.next_number();
-                self.said.note_sent(number);
+                self.said.record_sent(number);
                 self.publish_log(number, &mut bytes);
             }
             for _ in 0..random.below(4) {
@@ -232,22 +232,22 @@ impl<'a> Load<'a> {
             Some("l") => {
                 let (seq, is_duplicate) = self.acknowledged(message)?;
                 self.said.duplicates += u64::from(is_duplicate);
-                self.said.note_log(seq, word(2));
+                self.said.record_log(seq, word(2));
             }
             Some("k") => {
                 let (revision, _) = self.acknowledged(message)?;
-                self.said.note_key(word(2), revision, word(3));
+                self.said.record_key(word(2), revision, word(3));
             }
             Some("h") => _ = self.acknowledged(message)?,
             Some("p") => {
                 let (revision, _) = self.acknowledged(message)?;
-                self.said.note_purge(word(2), revision);
+                self.said.record_purge(word(2), revision);
             }
             Some("w") => {
                 let (seq, _) = self.acknowledged(message)?;
-                self.said.note_work(seq, word(2));
+                self.said.record_work(seq, word(2));
             }
-            Some("d") => self.said.note_done(word(2)),
+            Some("d") => self.said.record_done(word(2)),
             _ => {}
         }
         Ok(())
@@ -267,7 +267,7 @@ impl<'a> Load<'a> {
             return Ok(());
         };
         let number = number_of(&message.payload);
-        self.said.note_delivery(seq, number);
+        self.said.record_delivery(seq, number);
         if number.is_multiple_of(5) && number > self.said.last_number.saturating_sub(200) {
             return Ok(());
         }
@@ -329,7 +329,7 @@ impl<'a> Load<'a> {
         let mut next = from;
         while let Ok(seq) = message.header("Nats-Sequence").parse::<u64>() {
             self.expect_gap(next, seq);
-            self.said.note_log(seq, number_of(&message.payload));
+            self.said.record_log(seq, number_of(&message.payload));
             next = seq + 1;
             message = self.read_response(&message.subject, PATIENCE)?.expect("the page is completed");
         }
@@ -356,7 +356,7 @@ impl<'a> Load<'a> {
             assert!(seq > revision || number_of(&found.payload) == number, "key {key} has another value");
             // Another replica may not have an unacknowledged value yet.
             if !self.said.is_replicated() {
-                self.said.note_key(key, seq, number_of(&found.payload));
+                self.said.record_key(key, seq, number_of(&found.payload));
             }
         }
         for (key, purged_at) in purged {

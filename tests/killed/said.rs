@@ -53,10 +53,10 @@ impl Said {
     pub(crate) fn absorb(&mut self, other: Self) {
         self.sent_after.extend(other.sent_after);
         self.log_waiting.extend(other.log_waiting);
-        other.log.into_iter().for_each(|(seq, number)| self.note_log(seq, number));
-        other.keys.into_iter().for_each(|(key, (revision, number))| self.note_key(key, revision, number));
-        other.purged.into_iter().for_each(|(key, revision)| self.note_purge(key, revision));
-        other.work.into_iter().for_each(|(seq, number)| self.note_work(seq, number));
+        other.log.into_iter().for_each(|(seq, number)| self.record_log(seq, number));
+        other.keys.into_iter().for_each(|(key, (revision, number))| self.record_key(key, revision, number));
+        other.purged.into_iter().for_each(|(key, revision)| self.record_purge(key, revision));
+        other.work.into_iter().for_each(|(seq, number)| self.record_work(seq, number));
         self.confirmed.extend(other.done.into_iter().chain(other.confirmed));
         self.delivered.extend(other.delivered);
         self.duplicates += other.duplicates;
@@ -87,7 +87,7 @@ impl Said {
     /// Takes note of a confirmed acknowledgement.
     ///
     /// In a cluster, it can overtake a delivery of the leader before, so it binds only later connections.
-    pub(crate) fn note_done(&mut self, seq: u64) {
+    pub(crate) fn record_done(&mut self, seq: u64) {
         if self.is_replicated() { &mut self.confirmed } else { &mut self.done }.insert(seq);
     }
 
@@ -98,13 +98,13 @@ impl Said {
     }
 
     /// Takes note that a number is sent to `LOG` for the first time.
-    pub(crate) fn note_sent(&mut self, number: u64) {
+    pub(crate) fn record_sent(&mut self, number: u64) {
         self.log_waiting.insert(number);
         self.sent_after.insert(number, self.log.last_key_value().map_or(0, |(seq, _)| *seq));
     }
 
     /// Takes note of a message in `LOG`: acknowledged, or seen after a restart.
-    pub(crate) fn note_log(&mut self, seq: u64, number: u64) {
+    pub(crate) fn record_log(&mut self, seq: u64, number: u64) {
         let earlier = *self.sent_after.get(&number).unwrap_or_else(|| panic!("{number} at {seq} was never sent"));
         assert!(seq > earlier, "{number} has the sequence {seq}, but was sent after {earlier} was acknowledged");
         self.log_waiting.remove(&number);
@@ -113,7 +113,7 @@ impl Said {
     }
 
     /// Takes note of a key's new value.
-    pub(crate) fn note_key(&mut self, key: u64, revision: u64, number: u64) {
+    pub(crate) fn record_key(&mut self, key: u64, revision: u64, number: u64) {
         let (last, value) = self.keys.entry(key).or_default();
         assert!(*last != revision || *value == number, "revision {revision} was given twice");
         if revision > *last {
@@ -122,19 +122,19 @@ impl Said {
     }
 
     /// Takes note that a key was purged.
-    pub(crate) fn note_purge(&mut self, key: u64, revision: u64) {
+    pub(crate) fn record_purge(&mut self, key: u64, revision: u64) {
         let last = self.purged.entry(key).or_default();
         *last = revision.max(*last);
     }
 
     /// Takes note of a message in the work queue.
-    pub(crate) fn note_work(&mut self, seq: u64, number: u64) {
+    pub(crate) fn record_work(&mut self, seq: u64, number: u64) {
         let before = self.work.insert(seq, number);
         assert!(before.is_none_or(|before| before == number), "sequence {seq} was given to {before:?} and to {number}");
     }
 
     /// Takes note of a delivery.
-    pub(crate) fn note_delivery(&mut self, seq: u64, number: u64) {
+    pub(crate) fn record_delivery(&mut self, seq: u64, number: u64) {
         assert!(!self.done.contains(&seq), "{seq} was delivered after its acknowledgement was confirmed");
         let expected = self.work.get(&seq);
         assert!(expected.is_none_or(|expected| *expected == number), "{seq}: {number} instead of {expected:?}");

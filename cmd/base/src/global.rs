@@ -37,7 +37,7 @@ pub struct GlobalArgs {
 
 impl GlobalArgs {
     /// Remembers which flags were typed.
-    pub fn note_typed(&mut self, matches: &ArgMatches) {
+    pub fn record_typed(&mut self, matches: &ArgMatches) {
         let known = Self::augment_args(Command::new("global"));
         let ids = known.get_arguments().map(|argument| argument.get_id().as_str());
         let is_typed = |id: &&str| matches.value_source(id) == Some(ValueSource::CommandLine);

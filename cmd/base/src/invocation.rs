@@ -272,7 +272,7 @@ impl Invocation {
     /// As of [`Invocation::confirm`].
     pub async fn confirm_changes(&self, changes: &[Block], question: &str) -> Result<(), CommandError> {
         if !self.global.output.yes && self.can_ask() {
-            output::tell_blocks(changes, self.color());
+            output::report_blocks(changes, self.color());
         }
         self.confirm(question).await
     }

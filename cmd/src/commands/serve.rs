@@ -165,7 +165,7 @@ fn serve(arguments: ServeArguments) -> ExitCode {
     let logs_here = logging.file.is_none() && !logging.syslog && logging.remote_syslog.is_none();
     match Server::start(Start { loaded, file, reload }) {
         Ok(server) => {
-            server::tell_faults_in_log();
+            server::report_faults_in_log();
             match server.wait() {
                 Ok(()) => ExitCode::SUCCESS,
                 Err(fault) => fail(&fault.to_string()),

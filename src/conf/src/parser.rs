@@ -144,7 +144,7 @@ impl Parser<'_> {
         };
         let raw = self.cursor.since(start).to_owned();
         self.check_text(&raw, &position)?;
-        self.note_token();
+        self.record_token();
         Ok(Key { name, raw, position })
     }
 
@@ -178,7 +178,7 @@ impl Parser<'_> {
         };
         let raw = self.cursor.since(start).to_owned();
         self.check_text(&raw, &position)?;
-        self.note_token();
+        self.record_token();
         Ok(Include { path, raw, position })
     }
 
@@ -196,7 +196,7 @@ impl Parser<'_> {
             Some(_) => {
                 let scalar = scalar::read(&mut self.cursor)?;
                 self.check_text(&scalar.raw, &position)?;
-                self.note_token();
+                self.record_token();
                 NodeKind::Scalar(scalar)
             }
             None => NodeKind::Scalar(Scalar { raw: String::new(), kind: ScalarKind::Text(String::new()) }),
@@ -288,10 +288,10 @@ impl Parser<'_> {
     /// Takes a bracket or brace.
     fn take(&mut self) {
         self.cursor.bump();
-        self.note_token();
+        self.record_token();
     }
 
-    fn note_token(&mut self) {
+    fn record_token(&mut self) {
         self.last_line = self.cursor.line();
         self.last_token_line = self.last_line;
     }

@@ -212,7 +212,7 @@ impl ReplicaFiles {
                 self.directory.remove_snapshot(&self.account, self.name())?;
                 let mut stream = self.open_standalone(config, domain, context)?;
                 if let Some(store) = stream.store_as_mut::<FileStore>().filter(|_| !lost.is_empty()) {
-                    store.note_lost(&lost);
+                    store.record_lost(&lost);
                 }
                 stream
             }

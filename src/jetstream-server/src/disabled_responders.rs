@@ -15,10 +15,10 @@ use super::receivers::request_queue;
 
 /// The subscriptions in accounts without JetStream, by account.
 #[derive(Debug, Default)]
-pub(super) struct DisabledResponders(Mutex<BTreeMap<String, Door>>);
+pub(super) struct DisabledResponders(Mutex<BTreeMap<String, Subscribed>>);
 
 /// An account and what stands in it.
-type Door = (Arc<AccountState>, Vec<SubscriptionRef>);
+type Subscribed = (Arc<AccountState>, Vec<SubscriptionRef>);
 
 struct DisabledResponder {
     context: Arc<ApiContext>,
@@ -81,14 +81,14 @@ impl DisabledResponders {
 
     /// Answers in all accounts but those that `has_jetstream` names or that import it, and in no others any more.
     pub(super) fn configure(&self, context: &Arc<ApiContext>, view: &ServerView, has_jetstream: impl Fn(&str) -> bool) {
-        let mut doors = self.0.lock();
+        let mut accounts = self.0.lock();
         let states = view.accounts.values().map(|entry| &entry.state).chain([&view.global_account]);
         let states: BTreeMap<&str, &Arc<AccountState>> = states
             .chain(&view.system_account)
             .map(|state| (state.name.as_str(), state))
             .filter(|(name, _)| !has_jetstream(name) && !imports_jetstream(view, name))
             .collect();
-        doors.retain(|name, (state, subscriptions)| {
+        accounts.retain(|name, (state, subscriptions)| {
             let stays = states.get(name.as_str()).is_some_and(|wanted| Arc::ptr_eq(wanted, state));
             if !stays {
                 close(state, subscriptions);
@@ -96,7 +96,7 @@ impl DisabledResponders {
             stays
         });
         for (name, state) in states {
-            doors.entry(name.to_owned()).or_insert_with(|| subscribe(context, state));
+            accounts.entry(name.to_owned()).or_insert_with(|| subscribe(context, state));
         }
     }
 
@@ -110,18 +110,18 @@ impl DisabledResponders {
     ) {
         let entry = view.accounts.get(name).filter(|_| !has_jetstream && !imports_jetstream(view, name));
         let state = entry.map(|entry| &entry.state);
-        let mut doors = self.0.lock();
-        if doors.get(name).zip(state).is_some_and(|((old, _), new)| Arc::ptr_eq(old, new)) {
+        let mut accounts = self.0.lock();
+        if accounts.get(name).zip(state).is_some_and(|((old, _), new)| Arc::ptr_eq(old, new)) {
             return;
         }
-        if let Some((old, mut subscriptions)) = doors.remove(name) {
+        if let Some((old, mut subscriptions)) = accounts.remove(name) {
             close(&old, &mut subscriptions);
         }
-        doors.extend(state.map(|state| (name.to_owned(), subscribe(context, state))));
+        accounts.extend(state.map(|state| (name.to_owned(), subscribe(context, state))));
     }
 }
 
-fn subscribe(context: &Arc<ApiContext>, state: &Arc<AccountState>) -> Door {
+fn subscribe(context: &Arc<ApiContext>, state: &Arc<AccountState>) -> Subscribed {
     let is_system = context.cluster().is_some() && context.published.view().is_system_account(state);
     // In a cluster, the system account's mapping covers the domain.
     let of_domain =

@@ -332,7 +332,7 @@ impl JetStream {
         }
         for account in &new {
             account.find_missing_consumers();
-            account.open_doors(&self.api);
+            account.subscribe_api(&self.api);
             self.accounts.write().insert(account.name().to_owned(), Arc::clone(account));
         }
         match self.cluster() {

@@ -16,7 +16,7 @@ use super::traffic::{NEXT_PREFIX, behind_direct_get, first_token};
 
 /// What clients send to JetStream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Door {
+enum Endpoint {
     /// Requests.
     Api,
     /// Requests of this server's own streams under the name of the domain; those of clients are mapped to the API's.
@@ -29,7 +29,7 @@ enum Door {
 
 #[derive(Debug)]
 struct JsReceiver {
-    door: Door,
+    endpoint: Endpoint,
     account: Arc<JsAccount>,
     context: Arc<ApiContext>,
     /// Domain and account hash with a dot after each: what the long form of acknowledgements has before the stream.
@@ -37,25 +37,25 @@ struct JsReceiver {
 }
 
 impl JsAccount {
-    /// Opens the doors of JetStream in the account.
-    pub(super) fn open_doors(self: &Arc<Self>, context: &Arc<ApiContext>) {
+    /// Subscribes to the subjects of JetStream in the account.
+    pub(super) fn subscribe_api(self: &Arc<Self>, context: &Arc<ApiContext>) {
         let domain = self.context().settings().domain.clone();
         let route: Arc<str> = ack_route(domain.as_deref(), self.name()).into();
-        let listen = |subject: &str, door| {
+        let listen = |subject: &str, endpoint| {
             let receiver = Arc::new(JsReceiver {
-                door,
+                endpoint,
                 account: Arc::clone(self),
                 context: Arc::clone(context),
                 route: Arc::clone(&route),
             });
-            let is_for_requests = matches!(door, Door::Api | Door::Domain);
+            let is_for_requests = matches!(endpoint, Endpoint::Api | Endpoint::Domain);
             self.listen(subject, request_queue(context).filter(|_| is_for_requests), receiver);
         };
-        listen(&format!("{API_PREFIX}.>"), Door::Api);
-        listen(&format!("{ACK_PREFIX}>"), Door::Acks);
-        listen(&format!("{FLOW_CONTROL_PREFIX}>"), Door::FlowControl);
+        listen(&format!("{API_PREFIX}.>"), Endpoint::Api);
+        listen(&format!("{ACK_PREFIX}>"), Endpoint::Acks);
+        listen(&format!("{FLOW_CONTROL_PREFIX}>"), Endpoint::FlowControl);
         if let Some(domain) = domain {
-            listen(&format!("$JS.{domain}.API.>"), Door::Domain);
+            listen(&format!("$JS.{domain}.API.>"), Endpoint::Domain);
         }
     }
 }
@@ -116,7 +116,7 @@ fn stream_behind<'a>(rest: &'a [u8], tokens: usize, route: &str) -> Option<&'a [
 impl InternalReceiver for JsReceiver {
     /// Each stream announces its own acknowledgements, so that those of others do not cross leafnode connections.
     fn is_announced(&self) -> bool {
-        self.door == Door::Api
+        self.endpoint == Endpoint::Api
     }
 
     fn has_stream_of(&self, subject: &[u8]) -> bool {
@@ -130,7 +130,7 @@ impl InternalReceiver for JsReceiver {
 
     /// Requests are told of as if they went into the system account, which is where nats-server answers them.
     fn trace(&self, message: &InternalDelivery<'_>, now: Timestamp) -> Traced {
-        let is_request = self.door == Door::Api
+        let is_request = self.endpoint == Endpoint::Api
             && !message.subject.starts_with(NEXT_PREFIX)
             && behind_direct_get(message.subject).is_none();
         let view = self.context.published.view();
@@ -145,11 +145,11 @@ impl InternalReceiver for JsReceiver {
         if !message.may_command {
             return;
         }
-        let (stream, kind) = match self.door {
-            Door::Api => return self.take_request(batch, message),
-            Door::Domain => return self.take_from_domain(batch, message),
-            Door::Acks => (stream_of_ack(message.subject, &self.route), InputKind::Ack),
-            Door::FlowControl => (stream_of_flow_control(message.subject, &self.route), InputKind::FlowReply),
+        let (stream, kind) = match self.endpoint {
+            Endpoint::Api => return self.take_request(batch, message),
+            Endpoint::Domain => return self.take_from_domain(batch, message),
+            Endpoint::Acks => (stream_of_ack(message.subject, &self.route), InputKind::Ack),
+            Endpoint::FlowControl => (stream_of_flow_control(message.subject, &self.route), InputKind::FlowReply),
         };
         let is_taken = stream.is_some_and(|stream| {
             self.account.to_stream(stream, kind, batch, message)

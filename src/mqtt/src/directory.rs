@@ -178,7 +178,7 @@ impl Directory {
     }
 
     /// Notes when a stored session expires, unless this server knows better.
-    pub(crate) fn note_expiry(&self, hash: &str, expiry: (Moment, u64)) {
+    pub(crate) fn record_expiry(&self, hash: &str, expiry: (Moment, u64)) {
         let mut sessions = self.sessions.lock();
         if !sessions.expiries.contains_key(hash) {
             sessions.set_expiry(hash, expiry);

@@ -301,7 +301,7 @@ impl Offline {
                 return Some(self.publications.handle_response(batch, &self.stored.requests, &response)?.failure);
             }
             Mail::TakenOver { is_clean } => self.handle_takeover(is_clean, batch.now.mono),
-            Mail::StoredElsewhere(seq) => self.stored.note_stored_elsewhere(seq),
+            Mail::StoredElsewhere(seq) => self.stored.record_stored_elsewhere(seq),
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
             Mail::Granted | Mail::Held | Mail::Release(_) => {}
         }
@@ -414,7 +414,7 @@ impl Offline {
             && let Some(left) = time_left(&record, account, batch.now.wall)
             && let Some(hash) = message.subject.strip_prefix(&account.location.record_prefix)
         {
-            account.directory.note_expiry(hash, (batch.now.mono + left, message.seq));
+            account.directory.record_expiry(hash, (batch.now.mono + left, message.seq));
         }
         self.stored.load_next_record(message.seq + 1);
         self.duty = Duty::Survey(last);

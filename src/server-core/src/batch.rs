@@ -224,7 +224,7 @@ impl Batch {
     ///
     /// A queue is listed with its `first` bytes even if it is written at once: what is appended later counts on it.
     #[inline]
-    pub(crate) fn note_appended(&mut self, connection: &Arc<Connection>, first: bool, full: bool) {
+    pub(crate) fn record_appended(&mut self, connection: &Arc<Connection>, first: bool, full: bool) {
         if first {
             self.touched.push(Arc::clone(connection));
         }
@@ -237,7 +237,7 @@ impl Batch {
     pub fn append_protocol(&mut self, connection: &Arc<Connection>, bytes: &[u8]) {
         let appended = connection.outbound.append_protocol(bytes, self.number, &mut self.pool);
         if let Appended::Queued { first, full } = appended {
-            self.note_appended(connection, first, full);
+            self.record_appended(connection, first, full);
         }
     }
 
@@ -254,7 +254,7 @@ impl Batch {
             connection.outbound.append_translated(parts, count, marks, &mut self.pool)
         {
             self.out.add(messages, bytes);
-            self.note_delivered(connection, first, full);
+            self.record_delivered(connection, first, full);
         }
     }
 
@@ -274,14 +274,14 @@ impl Batch {
         !self.touched.is_empty() || !self.owners.is_empty()
     }
 
-    /// As [`Batch::note_appended`] for messages, whose receiver counts as active.
+    /// As [`Batch::record_appended`] for messages, whose receiver counts as active.
     #[inline]
-    pub(crate) fn note_delivered(&mut self, connection: &Arc<Connection>, first: bool, full: bool) {
+    pub(crate) fn record_delivered(&mut self, connection: &Arc<Connection>, first: bool, full: bool) {
         if first {
-            connection.note_activity(self.now.wall);
+            connection.record_activity(self.now.wall);
             self.receivers += 1;
         }
-        self.note_appended(connection, first, full);
+        self.record_appended(connection, first, full);
     }
 
     /// How long the producer has to wait for its receivers.

@@ -304,7 +304,7 @@ impl Connection {
 
     /// Notes that messages or interest moved: monitoring tells since when nothing did.
     #[inline]
-    pub fn note_activity(&self, now: Timestamp) {
+    pub fn record_activity(&self, now: Timestamp) {
         self.counters.last_activity.store(now.nanos().unsigned_abs(), Ordering::Relaxed);
     }
 
@@ -363,7 +363,7 @@ impl Connection {
     }
 
     /// Notes that a subscription got its last message; the owner forgets it at its next turn.
-    pub fn note_ended(&self, sid: &[u8]) {
+    pub fn record_ended(&self, sid: &[u8]) {
         self.ended_subscriptions.lock().push(sid.into());
         self.has_mail.store(true, Ordering::Release);
     }

@@ -310,7 +310,7 @@ impl Delivery<'_> {
                     self.trace(&line, connection);
                 }
                 batch.out.add(1, line.body.len() as u64 - 2);
-                batch.note_delivered(connection, first, full);
+                batch.record_delivered(connection, first, full);
                 true
             }
             Appended::Ended | Appended::Overflow | Appended::Closed => false,
@@ -479,7 +479,7 @@ fn end_subscription(batch: &mut Batch, subscription: &SubscriptionRef, connectio
         if let Some(account) = connection.account() {
             account.interest.remove_in(Some(batch), subscription);
         }
-        connection.note_ended(subscription.sid());
+        connection.record_ended(subscription.sid());
         // Its owner removes what stands for it in exporting accounts, where peers would go on sending.
         if subscription.has_shadows() {
             connection.outbound.wake();

@@ -54,7 +54,7 @@ pub(crate) struct RemoteLatencies(Mutex<HashMap<Box<[u8]>, WaitingUntil>>);
 impl RemoteLatencies {
     /// Starts measuring a request from another server, if that server measures it.
     #[inline]
-    pub(crate) fn note_request(&self, reply: &[u8], now: Now) {
+    pub(crate) fn record_request(&self, reply: &[u8], now: Now) {
         if is_tracked(reply) {
             self.meet(reply, now.mono + RESPONSE_WAIT, Waiting::Request(now));
         }

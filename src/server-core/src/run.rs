@@ -321,7 +321,7 @@ fn append_lines<'a>(batch: &mut Batch, connection: &Arc<Connection>, lines: impl
     let (appended, count) = connection.outbound.append_run(lines, number, flush_at, &mut batch.pool);
     let Appended::Queued { first, full } = appended else { return false };
     batch.out.add(count.messages, count.bytes);
-    batch.note_delivered(connection, first, full);
+    batch.record_delivered(connection, first, full);
     true
 }
 

@@ -173,7 +173,7 @@ impl Subscription {
         self.has_shadows.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn note_shadows(&self) {
+    pub(crate) fn record_shadows(&self) {
         self.has_shadows.store(true, Ordering::Relaxed);
     }
 

@@ -66,13 +66,13 @@ impl Gateway {
         match info.gateway_cmd {
             _ if wire.dial.is_none() => {}
             0 if info.gateway == self.name => wire.peering.change(|topology| {
-                topology.note_gateway(wire.connection.id, &info);
+                topology.record_gateway(wire.connection.id, &info);
                 topology.handle_outbound_gateway(&info);
             }),
             COMMAND_INTEREST_START => self.open_accounts = self.open_accounts.saturating_add(1),
             COMMAND_INTEREST_END => {
                 self.open_accounts = self.open_accounts.saturating_sub(1);
-                self.note_progress(wire);
+                self.record_progress(wire);
             }
             COMMAND_GOSSIP => wire.peering.change(|topology| topology.handle_gateway_gossip(&info)),
             _ => {}
@@ -104,7 +104,7 @@ impl Gateway {
         let mut exchange = Exchange::new(Arc::clone(&peer), None, PeerRules::default());
         exchange.announcing.mark_accounts_as(&own.gateway);
         wire.exchange = Some(exchange);
-        wire.peering.change(|topology| topology.note_gateway(wire.connection.id, &info));
+        wire.peering.change(|topology| topology.record_gateway(wire.connection.id, &info));
         self.info = Arc::new(info);
         self.refresh(wire, batch);
         if wire.dial.is_none() {
@@ -131,7 +131,7 @@ impl Gateway {
             &self.info,
             format!("{direction} {:?} ({}) registered", self.name, self.info.server_id),
         );
-        self.note_progress(wire);
+        self.record_progress(wire);
     }
 
     /// Whether interest of the other cluster shows that it runs the JetStream of nats-server.
@@ -150,9 +150,9 @@ impl Gateway {
     }
 
     /// A nats-server begins all its accounts before its first PONG, and ends them in any order.
-    fn note_progress(&self, wire: &Wire) {
+    fn record_progress(&self, wire: &Wire) {
         if wire.dial.is_some() && wire.is_confirmed && self.open_accounts == 0 {
-            wire.peering.change(|topology| topology.note_complete_interest(wire.connection.id));
+            wire.peering.change(|topology| topology.record_complete_interest(wire.connection.id));
         }
     }
 

@@ -60,7 +60,7 @@ pub(crate) fn begin_handed_over(context: &Rc<ThreadContext>, accepted: Accepted)
         Ok(socket) => begin(context, socket, accepted.remote, accepted.setup),
         Err(error) => {
             tracing::debug!("Can't register an accepted socket: {error}");
-            crate::peers::note_unused(&context.shared, &accepted.setup, &error);
+            crate::peers::record_unused(&context.shared, &accepted.setup, &error);
             context.release();
         }
     }
@@ -255,7 +255,7 @@ impl Driver {
     }
 
     /// Counts the connection among those that have to log in, with what is kept of their bytes.
-    pub(crate) fn note_newcomer(&mut self, kept: usize) {
+    pub(crate) fn record_newcomer(&mut self, kept: usize) {
         if self.newcomer != Some(kept) {
             self.newcomer = Some(kept);
             self.context.shared.newcomers.note(&self.connection, kept);
@@ -331,7 +331,7 @@ impl Driver {
         if !self.session.has_to_log_in() {
             self.set_known();
         } else if self.newcomer.is_some() {
-            self.note_newcomer(
+            self.record_newcomer(
                 self.session.bytes_kept()
                     + self.link.bytes_kept()
                     + self.frames.as_ref().map_or(0, |frames| frames.bytes_kept()),
@@ -462,7 +462,7 @@ impl Driver {
         if !is_full && flushed != Flushed::Unfinished {
             self.blocked = None;
             drop(batch);
-            self.note_recovery();
+            self.record_recovery();
         }
     }
 
@@ -528,7 +528,7 @@ impl Driver {
         }
         let written = self.connection.outbound.written_bytes();
         if written >= blocked.target && written > blocked.written {
-            self.note_recovery();
+            self.record_recovery();
         } else if is_over {
             let waiting = self.connection.outbound.totals().pending;
             let deadline = clock::format_duration(deadline);
@@ -550,13 +550,13 @@ impl Driver {
         let flushed = self.connection.outbound.resume(&mut self.context.batch.borrow_mut().pool);
         if flushed == Flushed::Done {
             self.blocked = None;
-            self.note_recovery();
+            self.record_recovery();
         }
         flushed == Flushed::Done
     }
 
     /// A peer that was spared has taken what waited for it.
-    fn note_recovery(&mut self) {
+    fn record_recovery(&mut self) {
         if std::mem::take(&mut self.is_slow_consumer) {
             tracing::info!("{} - Slow Consumer Recovered", self.label());
         }

@@ -381,7 +381,7 @@ impl Hub {
     }
 
     /// Notes the end of the recovery; `false` if it failed, and the server has to stop.
-    fn note_recovery(&mut self) -> bool {
+    fn record_recovery(&mut self) -> bool {
         let Some(outcome) = self.recovery.as_ref().and_then(|recovery| recovery.wait(Duration::ZERO)) else {
             return true;
         };
@@ -520,7 +520,7 @@ impl Hub {
                 Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
                 Some(HubCommand::ReopenLog) => crate::log::reopen(),
                 Some(HubCommand::Recovered) => {
-                    if !self.note_recovery() {
+                    if !self.record_recovery() {
                         self.stop().await?;
                         return Err(ServerFault);
                     }
@@ -664,7 +664,7 @@ impl Hub {
         self.readiness.send_replace(Readiness::Leaving);
         self.shared.events.shutdown(&self.shared.published, &self.shared.clock);
         // The recovery may have ended since the last command. If it has not, its streams have stored nothing and need no stop.
-        self.note_recovery();
+        self.record_recovery();
         // First, so that clients with waiting pull requests are notified before their connections close.
         if self.recovery.is_none() {
             self.jetstream.stop();

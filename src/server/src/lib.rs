@@ -46,5 +46,5 @@ pub use log::LogError;
 pub use monitor_http::MonitorError;
 pub use publish_view::ViewError;
 pub use resolver::ResolverError;
-pub use threads::fault::tell_faults_in_log;
+pub use threads::fault::report_faults_in_log;
 pub use tls::{TlsError, check_tls};

@@ -40,7 +40,7 @@ impl Driver {
         let first = tls.as_ref().map_or(HandshakeFirst::Off, |tls| tls.handshake_first);
         let mut greeting = Greeting { is_handshake_first: first != HandshakeFirst::Off, hides_address };
         if tls.is_some() || hides_address || self.session.has_to_log_in() {
-            self.note_newcomer(0);
+            self.record_newcomer(0);
         }
         // Before INFO, so that no connection counts that the client opens after it has read that.
         self.check_connections_max();
@@ -174,7 +174,7 @@ impl Driver {
         while ahead.len() < wanted {
             let Some(count) = self.receive(until).await? else { return Ok(false) };
             ahead.extend_from_slice(&self.context.scratch.borrow()[READ_START..][..count]);
-            self.note_newcomer(ahead.len() + self.link.bytes_kept());
+            self.record_newcomer(ahead.len() + self.link.bytes_kept());
         }
         Ok(true)
     }
@@ -260,7 +260,7 @@ impl Driver {
         self.link.begin_tls(stream).map_err(|error| self.handshake_failed(&error.to_string()))?;
         let early = self.shake_hands(ahead, start + tls.timeout).await?;
         self.check_peer(tls, start + tls.timeout).await?;
-        self.note_peer(greeting)?;
+        self.record_peer(greeting)?;
         // What others have put into the queue meanwhile had to wait.
         self.connection.outbound.resume(&mut self.context.batch.borrow_mut().pool);
         Ok(early)
@@ -324,7 +324,7 @@ impl Driver {
     }
 
     /// Notes what the handshake found out: for monitoring, for pinning, and for users that certificates name.
-    fn note_peer(&mut self, greeting: Greeting) -> Result<(), ClosedReason> {
+    fn record_peer(&mut self, greeting: Greeting) -> Result<(), ClosedReason> {
         let found = self.link.agreement(|stream| describe_peer(stream.peer_certificates()));
         let Some((agreement, peer)) = found else { return Err(self.handshake_failed("nothing was agreed on")) };
         self.log(&LogLine::Debug("TLS handshake complete".to_owned()));

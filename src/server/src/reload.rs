@@ -59,7 +59,7 @@ impl Hub {
         self.shared.peering.configure(peers);
         crate::tls::close_unpinned(&self.shared, &self.options);
         self.shared.mqtt.configure(Arc::clone(&self.options));
-        self.tell_connections(&plan);
+        self.report_connections(&plan);
         self.move_process_files(&plan);
         for change in &plan.changes {
             tracing::info!("{}", change.line);
@@ -90,7 +90,7 @@ impl Hub {
     }
 
     /// Lets every connection look at the new state; those that are too many now are closed, the newest first.
-    fn tell_connections(&self, plan: &ReloadPlan) {
+    fn report_connections(&self, plan: &ReloadPlan) {
         let sends_info = plan.has(|change| matches!(change, ChangeKind::MaxPayload | ChangeKind::ClientAdvertise));
         let connections = self.shared.registry.open();
         for connection in &connections {

@@ -122,7 +122,7 @@ impl Ledger {
     }
 
     /// Notes that a message was removed, in case it is in flight.
-    pub(crate) fn note_removed(&mut self, seq: u64) {
+    pub(crate) fn record_removed(&mut self, seq: u64) {
         let Ok(index) = self.in_flight.binary_search_by_key(&seq, |message| message.seq) else { return };
         if let Some(message) = self.in_flight.get_mut(index)
             && !message.is_removed
@@ -171,8 +171,8 @@ mod tests {
         ledger.assign();
         ledger.assign_message(3, 30);
         assert_eq!((ledger.in_flight(), ledger.first_in_flight()), ((3, 60), Some(1)));
-        ledger.note_removed(2);
-        ledger.note_removed(2);
+        ledger.record_removed(2);
+        ledger.record_removed(2);
         assert_eq!(ledger.in_flight(), (2, 40));
         let settled: Vec<u64> = ledger.advance(second).iter().map(|message| message.seq).collect();
         assert_eq!(settled, [1]);

@@ -52,7 +52,7 @@ pub struct Lost {
 pub(crate) const LOST_PLACES_MAX: usize = 1024;
 
 impl Lost {
-    pub(crate) fn note_place(&mut self, block: u64, offset: usize, len: usize) {
+    pub(crate) fn record_place(&mut self, block: u64, offset: usize, len: usize) {
         let place = (block, offset as u64, len as u64);
         if self.places.contains(&place) {
             return;

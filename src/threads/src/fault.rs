@@ -46,14 +46,14 @@ pub fn reported() -> u64 {
 /// Makes panics inside of `catch` and `contain` silent, so that their owners tell of them; others are told as before.
 ///
 /// For a program that runs a server and nothing else; it changes the hook of the whole process.
-pub fn tell_faults_in_log() {
+pub fn report_faults_in_log() {
     let others = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |info| {
-        if CONTAINED.try_with(Cell::get).unwrap_or(false) { note_place(info) } else { others(info) }
+        if CONTAINED.try_with(Cell::get).unwrap_or(false) { record_place(info) } else { others(info) }
     }));
 }
 
-fn note_place(info: &PanicHookInfo<'_>) {
+fn record_place(info: &PanicHookInfo<'_>) {
     let place = info.location().map(ToString::to_string);
     let _ = PLACE.try_with(|noted| noted.replace(place));
 }
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn a_panic_becomes_a_value_with_its_place() {
-        tell_faults_in_log();
+        report_faults_in_log();
         let fault = catch(|| panic!("secret {}", 7)).expect_err("it panicked");
         assert!(fault.place.contains("src/fault.rs") && !fault.place.contains("secret"), "{}", fault.place);
         assert_eq!(catch(|| 5).expect("no panic"), 5);

@@ -46,7 +46,7 @@ pub(super) struct Name {
 impl Name {
     /// Notes how the creation of a life has ended. One that was rejected may exist all the same: the cluster repeats a request
     /// after a change of the meta leader, and finds its name in use if another client has updated the stream meanwhile.
-    pub(super) fn note_creation(&mut self, life: u64, sent: SystemTime, outcome: Result<Option<u64>, ()>) {
+    pub(super) fn record_creation(&mut self, life: u64, sent: SystemTime, outcome: Result<Option<u64>, ()>) {
         let late = if outcome.is_ok() { Duration::ZERO } else { LATE_MAX };
         self.lives.entry(life).or_default().begun_by = Some(SystemTime::now() + late);
         self.creations.note(sent, outcome);

@@ -104,7 +104,7 @@ impl<'a> Manager<'a> {
         let ((life, mut config), sent) = (self.new_life(), SystemTime::now());
         config["num_replicas"] = self.replicas().into();
         let response = self.request("create", &format!("STREAM.CREATE.{}", self.name), &config);
-        self.scene.ledger.with_name(self.name, |name| name.note_creation(life, sent, outcome(&response, life)));
+        self.scene.ledger.with_name(self.name, |name| name.record_creation(life, sent, outcome(&response, life)));
         response.map(drop)
     }
 
@@ -180,7 +180,7 @@ impl<'a> Manager<'a> {
             Ok(self.client.request(subject, &[], b"")?.json())
         });
         self.scene.ledger.count("restore", &response);
-        self.scene.ledger.with_name(self.name, |name| name.note_creation(life, sent, outcome(&response, life)));
+        self.scene.ledger.with_name(self.name, |name| name.record_creation(life, sent, outcome(&response, life)));
         response.map(drop)
     }
 

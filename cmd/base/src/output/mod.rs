@@ -260,7 +260,7 @@ pub fn tell(text: &str) {
 }
 
 /// Writes tables to standard error, for people who are asked about them.
-pub fn tell_blocks(blocks: &[Block], color: ColorChoice) {
+pub fn report_blocks(blocks: &[Block], color: ColorChoice) {
     let style = Style::of(&io::stderr(), color);
     let texts: Vec<String> = blocks.iter().map(|block| block.render(style)).collect();
     io::stderr().write_all(texts.join("\n").as_bytes()).ok();

@@ -106,7 +106,7 @@ fn check_mirror_upstream<'a>(
     context: StreamContext<'a>,
 ) -> Result<Option<bool>, ApiError> {
     // The name becomes part of the subject of a request. nats-server leaves the rest to an external origin.
-    let is_external = note_external(mirror, prefixes);
+    let is_external = record_external(mirror, prefixes);
     let is_valid =
         if is_external { !mirror.name.contains([' ', '\t', '\r', '\n']) } else { is_valid_name(&mirror.name) };
     if !is_valid {
@@ -127,7 +127,7 @@ fn check_mirror_upstream<'a>(
 }
 
 /// Notes the prefixes of an upstream of another account or domain; `false` if it is of this account.
-fn note_external(source: &StreamSource, prefixes: &mut Prefixes<'_>) -> bool {
+fn record_external(source: &StreamSource, prefixes: &mut Prefixes<'_>) -> bool {
     let Some(external) = &source.external else { return false };
     prefixes.deliver.extend(Some(external.deliver.clone()).filter(|prefix| !prefix.is_empty()));
     prefixes.api.extend(Some(external.api.clone()).filter(|prefix| !prefix.is_empty()));
@@ -150,7 +150,7 @@ fn check_sources<'a>(
     let mut consumers = BTreeSet::new();
     for source in &config.sources {
         check_source(source, &mut names, &mut consumers)?;
-        if note_external(source, prefixes) {
+        if record_external(source, prefixes) {
             continue;
         }
         if let Some(upstream) = (context.find)(&source.name) {

@@ -41,7 +41,7 @@ const ROUND: Duration = Duration::from_secs(1);
 const REQUEST_SPAN: Duration = Duration::from_secs(5);
 
 /// How long servers wait for others that their routes may not name. Those solicit a lost route again every second.
-const PATIENCE: Duration = Duration::from_secs(3);
+const DISCOVERY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// So many servers begin a cluster without that wait. Fewer may be the seeds of a larger one.
 const SERVERS_WITHOUT_WAIT: usize = 3;
@@ -92,7 +92,7 @@ impl Wait {
     }
 
     fn is_over(&self, now: Moment) -> bool {
-        self.0.is_some_and(|since| now >= since + PATIENCE)
+        self.0.is_some_and(|since| now >= since + DISCOVERY_TIMEOUT)
     }
 }
 

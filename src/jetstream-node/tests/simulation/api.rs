@@ -362,7 +362,7 @@ impl World {
         let next = submission.next(&done);
         match (&call.command, done.streams.first()) {
             (Command::Meta(Request::Create(_)), Some(record)) => {
-                self.note_creation(record, next.stage() == Stage::Done { is_changed: true });
+                self.record_creation(record, next.stage() == Stage::Done { is_changed: true });
             }
             (Command::Meta(Request::Delete { .. }), None) => self.count("deletions that an earlier attempt has made"),
             _ => {}

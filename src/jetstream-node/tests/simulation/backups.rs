@@ -148,7 +148,7 @@ impl World {
     }
 
     /// Gives a stream that the cluster has adopted the history of its files.
-    pub(crate) fn note_adoption(&mut self, stream: StreamId, name: &str, created: Timestamp) {
+    pub(crate) fn record_adoption(&mut self, stream: StreamId, name: &str, created: Timestamp) {
         let is_adopted = |it: &mut Brought| it.created == Some(created) && it.backup.config.name == name;
         if let Some(brought) = self.servers.iter_mut().find_map(|server| server.brought.take_if(is_adopted)) {
             self.histories.insert(stream, brought.backup.history.clone());

@@ -64,7 +64,7 @@ impl Operator {
 
 impl World {
     /// Takes the confirmation of a creation.
-    pub(crate) fn note_creation(&mut self, record: &StreamRecord, is_new: bool) {
+    pub(crate) fn record_creation(&mut self, record: &StreamRecord, is_new: bool) {
         self.operator.created.insert(record.id);
         let is_known = |it: &Arc<ClusterMetadata>| it.stream(record.id).is_some() || it.dropped(record.id).is_some();
         assert!(self.metadata.as_ref().is_some_and(is_known), "a creation is confirmed before it is committed");

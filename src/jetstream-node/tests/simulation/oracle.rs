@@ -164,7 +164,7 @@ impl World {
             let first = *self.oracle.deletions.entry((dropped.name.clone(), dropped.time)).or_insert(dropped.id);
             assert!(first == dropped.id, "one request deletes two streams of the name {}", dropped.name);
             self.oracle.streams.insert(dropped.id, (dropped.name.clone(), dropped.created));
-            self.note_adoption(dropped.id, &dropped.name, dropped.created);
+            self.record_adoption(dropped.id, &dropped.name, dropped.created);
         }
         for record in metadata.streams().filter(|record| changed.contains(&record.id)) {
             self.log_line(format_args!(
@@ -174,7 +174,7 @@ impl World {
                 record.is_standalone,
                 record.assignment
             ));
-            self.note_adoption(record.id, record.name(), record.created);
+            self.record_adoption(record.id, record.name(), record.created);
             if !self.oracle.streams.contains_key(&record.id)
                 && self.oracle.streams.values().any(|it| it.0 == record.name())
             {
@@ -243,7 +243,7 @@ impl World {
         let stream = known.or_else(dropped).expect("files are deleted without evidence: their stream is unknown");
         if let (None, Some((name, created))) = (known, key) {
             assert!(self.operator.take_deletion(&name), "the stream {name} disappears without a request");
-            self.note_adoption(stream, &name, created);
+            self.record_adoption(stream, &name, created);
             self.oracle.streams.insert(stream, (name, created));
         }
         self.check_deletion(slot, stream);

@@ -483,12 +483,12 @@ impl Stream {
     pub(super) fn handle_removed(&mut self, context: &mut StreamContext<'_>) {
         while let Some(removed) = self.store.next_removed() {
             self.record_left(removed.seq);
-            self.tell_removed(&removed, context);
+            self.report_removed(&removed, context);
         }
     }
 
     /// Tells consumers that a message left the stream.
-    pub(super) fn tell_removed(&mut self, removed: &RemovedMessage, context: &mut StreamContext<'_>) {
+    pub(super) fn report_removed(&mut self, removed: &RemovedMessage, context: &mut StreamContext<'_>) {
         if let Some(counts) = &mut self.consumers.counts {
             counts.handle_removed(&mut self.consumers.set, removed);
         }

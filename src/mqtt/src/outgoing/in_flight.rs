@@ -132,7 +132,7 @@ impl InFlight {
         Some(id)
     }
 
-    pub(super) fn note_sent(&mut self, id: u16, qos: Qos, delivery: Option<(Key, &[u8])>) {
+    pub(super) fn record_sent(&mut self, id: u16, qos: Qos, delivery: Option<(Key, &[u8])>) {
         self.remove(id);
         self.ids.extend(delivery.map(|(key, _)| (key, id)));
         let delivery = delivery.map(|(key, ack)| (key, ack.into()));
@@ -162,7 +162,7 @@ impl InFlight {
     }
 
     /// Notes the delivery of a stored PUBREL. Returns the acknowledgement subject of an earlier one with the same ID.
-    pub(super) fn note_release(&mut self, id: u16, ack: &[u8], of_message: &[u8]) -> Option<Box<[u8]>> {
+    pub(super) fn record_release(&mut self, id: u16, ack: &[u8], of_message: &[u8]) -> Option<Box<[u8]>> {
         let seq = |ack: &[u8]| std::str::from_utf8(ack).ok().and_then(AckSubject::parse).map(|ack| ack.stream_seq);
         let delivery = Key::of(of_message).map(|(key, _)| (key, Box::from(of_message)));
         let key = delivery.as_ref().map(|(key, _)| *key);
@@ -185,7 +185,7 @@ impl InFlight {
     }
 
     /// Notes that a PUBREL is being sent, and returns whether it was before; `None` if it is complete.
-    pub(crate) fn note_release_sent(&mut self, id: u16) -> Option<bool> {
+    pub(crate) fn record_release_sent(&mut self, id: u16) -> Option<bool> {
         Some(std::mem::replace(&mut self.releases.get_mut(&id)?.is_sent, true))
     }
 
@@ -270,7 +270,7 @@ mod tests {
     fn send(in_flight: &mut InFlight, seq: u64, qos: Qos) -> u16 {
         let (key, ack) = delivery(seq);
         let id = in_flight.free_id(Some(key), qos).unwrap();
-        in_flight.note_sent(id, qos, Some((key, &ack)));
+        in_flight.record_sent(id, qos, Some((key, &ack)));
         id
     }
 
@@ -293,7 +293,7 @@ mod tests {
         let (id, (key, ack)) = (send(&mut before, 7, Qos::ExactlyOnce), delivery(7));
         assert_eq!(before.handle_received(id), Received::Store(ack.clone().into()));
         assert_eq!(after.free_id(Some(key), Qos::ExactlyOnce), Some(id));
-        after.note_release(id, b"$JS.ACK.$MQTT_out.p.1.1.1.0.0", &ack);
+        after.record_release(id, b"$JS.ACK.$MQTT_out.p.1.1.1.0.0", &ack);
         assert_eq!(after.stage(key), Stage::Released(id));
         assert!(after.complete(id).is_some());
         assert_eq!((after.stage(key), after.len()), (Stage::New, 0));

@@ -268,7 +268,7 @@ impl Deliveries {
             self.held.drain(..).partition(|(key, queued_message)| is_dropped(key, queued_message));
         self.held = kept;
         for (key, queued_message) in &dropped {
-            self.note_unheld(*key, queued_message);
+            self.record_unheld(*key, queued_message);
         }
         dropped
             .iter()
@@ -355,7 +355,7 @@ impl Deliveries {
         true
     }
 
-    fn note_unheld(&mut self, key: Key, queued_message: &QueuedMessage) {
+    fn record_unheld(&mut self, key: Key, queued_message: &QueuedMessage) {
         self.held_keys.remove(&key);
         self.shared_held -= usize::from(key.is_shared);
         self.waiting_bytes -= queued_message.len_bytes();
@@ -396,7 +396,7 @@ impl Deliveries {
             if self.writer.write(batch, packets, (item, &marks), flags, rule.options.identifier)
                 && flags.qos.is_acknowledged()
             {
-                self.in_flight.note_sent(flags.id, flags.qos, Some((key, item.ack)));
+                self.in_flight.record_sent(flags.id, flags.qos, Some((key, item.ack)));
                 return true;
             }
         }
@@ -437,7 +437,8 @@ impl Deliveries {
         AckSubject::parse(std::str::from_utf8(item.reply).ok()?).filter(|ack| ack.stream == RELEASES_STREAM)?;
         let headers = HeaderBlock::new(item.headers);
         let id = properties::number(headers.get(header::RELEASE)?).filter(|id| *id != 0)?;
-        if let Some(earlier) = self.in_flight.note_release(id, item.reply, headers.get(header::ACK).unwrap_or_default())
+        if let Some(earlier) =
+            self.in_flight.record_release(id, item.reply, headers.get(header::ACK).unwrap_or_default())
         {
             self.mailbox.post(batch, Mail::Settled(earlier));
         }
@@ -486,7 +487,7 @@ impl Deliveries {
                 if self.writer.write(batch, &mut packets, (&item, &marks), flags, rule.options.identifier)
                     && flags.id != 0
                 {
-                    self.in_flight.note_sent(flags.id, flags.qos, None);
+                    self.in_flight.record_sent(flags.id, flags.qos, None);
                 }
             }
             count += 1;
@@ -538,7 +539,7 @@ impl Deliveries {
                     self.held.push_front((key, queued_message));
                     break;
                 }
-                self.note_unheld(key, &queued_message);
+                self.record_unheld(key, &queued_message);
             }
             packets.finish(batch);
         }

@@ -175,7 +175,7 @@ impl Attached {
         self.hello.limits.version
     }
 
-    pub(super) fn note_input(&mut self, now: Moment) {
+    pub(super) fn record_input(&mut self, now: Moment) {
         self.last_input = now;
     }
 
@@ -226,7 +226,7 @@ impl Attached {
         }
         workspace.deliver(batch, client);
         if let Packet::Disconnect { keeps_will, session_expiry } = packet {
-            self.note_disconnect(keeps_will, session_expiry)?;
+            self.record_disconnect(keeps_will, session_expiry)?;
         }
         if !matches!(packet, Packet::Ack { .. } | Packet::Ping) && !self.publications.is_empty() {
             self.task = Task::Draining;
@@ -253,7 +253,7 @@ impl Attached {
         Ok(Taken::Yes)
     }
 
-    fn note_disconnect(&mut self, keeps_will: bool, session_expiry: Option<u32>) -> Result<(), Refusal> {
+    fn record_disconnect(&mut self, keeps_will: bool, session_expiry: Option<u32>) -> Result<(), Refusal> {
         if let Some(seconds) = session_expiry {
             if seconds > 0 && self.stored.record.is_clean {
                 return Err(Refusal::new(
@@ -294,7 +294,7 @@ impl Attached {
 
     fn send_releases(&mut self, batch: &mut Batch, client: &ClientSession) {
         while let Some(id) = self.releases.pop_ready() {
-            let was_sent = self.outgoing.lock().in_flight.note_release_sent(id);
+            let was_sent = self.outgoing.lock().in_flight.record_release_sent(id);
             if was_sent.is_some_and(|was_sent| !was_sent || self.version() == Version::V3) {
                 self.write_release(batch, client, id, Reason::Success);
             }
@@ -323,7 +323,7 @@ impl Attached {
                 }
                 Mail::TakenOver { is_clean } => self.yield_session(client, is_clean, "another connection"),
                 Mail::StoredElsewhere(seq) => {
-                    self.stored.note_stored_elsewhere(seq);
+                    self.stored.record_stored_elsewhere(seq);
                     Ok(())
                 }
                 Mail::Held => Ok(()),

@@ -226,6 +226,6 @@ impl Attached {
         self.restore_subscriptions(batch, client);
         batch.append_protocol(client.connection(), &encode::accept(self.hello.limits.version, is_present, &granted));
         trace(client.connection(), "->>", "CONNACK", || format!("sp={is_present} rc=0"));
-        self.note_input(batch.now.mono);
+        self.record_input(batch.now.mono);
     }
 }

@@ -170,7 +170,7 @@ impl MqttSession {
     pub fn handle_bytes(&mut self, batch: &mut Batch, input: &[u8]) {
         self.client.begin_input(batch);
         if let Phase::Attached(attached) = &mut self.phase {
-            attached.note_input(batch.now.mono);
+            attached.record_input(batch.now.mono);
         }
         let taken = if self.rest.is_empty() { self.decode(batch, input) } else { 0 };
         self.rest.extend_from_slice(&input[taken..]);

@@ -125,7 +125,7 @@ pub(crate) struct Position {
 }
 
 impl Findings {
-    fn note_consumer(&mut self, config: &Consumer, info: &Value, may_lose_deliveries: bool) {
+    fn record_consumer(&mut self, config: &Consumer, info: &Value, may_lose_deliveries: bool) {
         if may_lose_deliveries && !is_shared(config) && stream_of(config) == MESSAGES_STREAM {
             let [consumer_seq, unacknowledged] =
                 [&info["delivered"]["consumer_seq"], &info["num_ack_pending"]].map(|it| it.as_u64().unwrap_or(0));
@@ -219,7 +219,7 @@ impl StoredSession {
         self.deadline.into_iter().chain(self.send_at).min()
     }
 
-    pub(crate) fn note_stored_elsewhere(&mut self, seq: u64) {
+    pub(crate) fn record_stored_elsewhere(&mut self, seq: u64) {
         self.seq_elsewhere = self.seq_elsewhere.max(seq);
     }
 
@@ -492,7 +492,7 @@ impl StoredSession {
     fn compare_record(&mut self, message: &StoredMessage) -> bool {
         let record = Record::read(&message.data).unwrap_or_default();
         if record.origin != self.requests.account.server.hash {
-            self.note_stored_elsewhere(message.seq);
+            self.record_stored_elsewhere(message.seq);
         }
         record == self.record
     }
@@ -558,13 +558,13 @@ impl StoredSession {
             }
             Step::FindConsumer(config) => {
                 let info: Value = response.decode()?;
-                findings.note_consumer(config, &info, account.may_lose_requests);
+                findings.record_consumer(config, &info, account.may_lose_requests);
                 if info["num_ack_pending"] == 0 {
                     findings.settled.push(config.durable_name.clone());
                 }
             }
             Step::CreateConsumer(config) => match response.check() {
-                Ok(()) if account.may_lose_requests => findings.note_consumer(config, &response.decode()?, true),
+                Ok(()) if account.may_lose_requests => findings.record_consumer(config, &response.decode()?, true),
                 Ok(()) => {}
                 Err(source) => {
                     has_streams.fetch_and(!is_refused(ErrorCode::StreamNotFound), Ordering::Relaxed);

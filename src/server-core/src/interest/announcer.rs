@@ -80,7 +80,7 @@ impl Interest {
     pub fn announce(&self, subject: &str, scope: Scope) {
         let mut announcer = self.announcer.lock();
         *announcer.standing.entry((subject.into(), scope)).or_default() += 1;
-        self.gateway_replies.note_interest();
+        self.gateway_replies.record_interest();
         announcer.change(None, InterestKey { subject, queue: None }, &scope.into(), 1);
     }
 

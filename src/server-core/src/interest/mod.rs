@@ -65,7 +65,7 @@ impl Interest {
             return false;
         }
         self.generations.bump(subject);
-        self.gateway_replies.note_interest();
+        self.gateway_replies.record_interest();
         announcer.change_subscription(batch, subscription, 1);
         drop(announcer);
         self.watches.notify(subject.as_bytes());
@@ -95,7 +95,7 @@ impl Interest {
     }
 
     /// Notes that who gets messages by a subscription is judged otherwise than before.
-    pub(crate) fn note_change(&self, subscription: &SubscriptionRef) {
+    pub(crate) fn record_change(&self, subscription: &SubscriptionRef) {
         self.generations.bump(subscription.subject());
     }
 

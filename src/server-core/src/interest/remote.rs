@@ -114,7 +114,7 @@ impl Interest {
         batch.awaits_other_threads |= key.queue.is_some_and(|queue| queue.starts_with(crate::peer::HAND_OVER_PREFIX));
         self.generations.bump(key.subject);
         if old == 0 && destination.peer.kind.is_leafnode() {
-            self.gateway_replies.note_interest();
+            self.gateway_replies.record_interest();
         }
         announcer.change(Some(batch), key, &Source::Peer(Arc::clone(destination)), i64::from(new) - i64::from(old));
         drop(announcer);

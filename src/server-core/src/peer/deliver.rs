@@ -276,6 +276,6 @@ pub(crate) fn append_to_peer<'a>(
     let Appended::Queued { first, full } = appended else { return false };
     batch.out.add(count.messages, count.bytes);
     batch.out.to_peers[peer.kind.index()].add(count.messages, count.bytes);
-    batch.note_delivered(&peer.connection, first, full);
+    batch.record_delivered(&peer.connection, first, full);
     true
 }

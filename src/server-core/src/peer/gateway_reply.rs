@@ -132,7 +132,7 @@ impl GatewayReplies {
     }
 
     /// Notes interest that other clusters may not know yet.
-    pub(crate) fn note_interest(&self) {
+    pub(crate) fn record_interest(&self) {
         self.has_new_interest.store(true, Ordering::Release);
     }
 

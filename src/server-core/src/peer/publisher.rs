@@ -104,7 +104,7 @@ impl PeerPublisher {
         }
         finish_run(batch, context, &self.account);
         let (connection, server) = (&context.peer.connection, &context.published.counters);
-        connection.note_activity(batch.now.wall);
+        connection.record_activity(batch.now.wall);
         batch.count_read(received, connection, server, Some(&self.account.counters));
         for traffic in [&server.peers, &self.account.counters.peers] {
             let traffic = &traffic[context.peer.kind.index()];
@@ -142,7 +142,7 @@ impl PeerPublisher {
             message.reply = gateway_reply::without_prefix(message.reply);
             self.account.interest.redirect(ingress.prefixed_reply, message.reply, batch.now.mono);
         }
-        self.account.remote_latencies.note_request(message.reply, batch.now);
+        self.account.remote_latencies.record_request(message.reply, batch.now);
         let trace = match self.begin_trace(batch, context, &message) {
             Asked::Untraced => None,
             Asked::Dropped => return Ok(()),

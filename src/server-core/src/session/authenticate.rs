@@ -187,7 +187,7 @@ impl ClientSession {
         self.apply_grant(grant, batch.now);
         self.apply_limits();
         self.phase = Phase::Active;
-        self.note_details();
+        self.record_details();
         // The hub only notifies the connections that it finds in a changed account.
         if self.published.generation() != self.view_generation {
             self.connection.send(ConnectionCommand::Reauthorize);
@@ -254,7 +254,7 @@ impl ClientSession {
     }
 
     /// Lets monitoring know what the client says of itself, before anything of it is checked.
-    pub(super) fn note_description(&self) {
+    pub(super) fn record_description(&self) {
         let options = &self.options;
         self.connection.update_details(|details| {
             details.name.clone_from(&options.name);
@@ -268,7 +268,7 @@ impl ClientSession {
     }
 
     /// Lets monitoring know who is connected.
-    pub(super) fn note_details(&self) {
+    pub(super) fn record_details(&self) {
         let identity = &self.identity;
         let user = identity.grant.as_ref().and_then(|grant| grant.login.authorized_user());
         self.connection.update_details(|details| {

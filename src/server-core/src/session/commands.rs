@@ -160,7 +160,7 @@ impl ClientSession {
             } else if subscription.set_filtered(verdict == SubscribeVerdict::AllowedFiltered)
                 && let Some(account) = &self.identity.account
             {
-                account.interest.note_change(&subscription);
+                account.interest.record_change(&subscription);
             }
         }
     }

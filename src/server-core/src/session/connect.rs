@@ -137,8 +137,8 @@ impl ClientSession {
             return;
         }
         self.use_cookies();
-        self.connection.note_activity(batch.now.wall);
-        self.note_description();
+        self.connection.record_activity(batch.now.wall);
+        self.record_description();
         // Without trusted operators a JWT proves nothing.
         if !self.view.authenticator.takes_jwts() {
             self.options.jwt = String::new();
@@ -149,7 +149,7 @@ impl ClientSession {
         // A second CONNECT may lead into another account: nothing stays behind in the old one.
         self.remove_all_subscriptions(batch);
         if before.is_some_and(|before| before == self.claim() && !self.brings_evidence()) {
-            self.note_details();
+            self.record_details();
         } else {
             self.authenticate(batch);
         }

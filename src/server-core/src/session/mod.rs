@@ -241,7 +241,7 @@ impl ClientSession {
         if self.published.generation() != self.view_generation || self.timers.has_expired(batch.now.mono) {
             self.refresh_view(batch);
         }
-        self.timers.note_input(batch.now.mono);
+        self.timers.record_input(batch.now.mono);
     }
 
     /// Takes what was read.
@@ -422,7 +422,7 @@ impl ClientSession {
         let read = std::mem::take(&mut self.read);
 
         if read.messages > 0 || read.interest_changed {
-            self.connection.note_activity(batch.now.wall);
+            self.connection.record_activity(batch.now.wall);
         }
         let account = self.identity.account.as_ref().map(|account| &account.counters);
         batch.count_read(

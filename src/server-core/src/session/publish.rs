@@ -161,7 +161,7 @@ impl ClientSession {
             let reply = String::from_utf8_lossy(publish.reply).into_owned();
             self.log(super::LogLine::Error(format!("Publish Violation - Reply {reply:?}")));
             let error = ServerError::ReplyViolation(reply);
-            Self::note_refusal(trace, &error);
+            Self::record_refusal(trace, &error);
             self.send_error(batch, &error);
             return true;
         }
@@ -267,7 +267,7 @@ impl ClientSession {
         let subject = String::from_utf8_lossy(subject).into_owned();
         self.log(super::LogLine::Error(format!("Publish Violation - Subject {subject:?}")));
         let error = ServerError::PublishViolation(subject);
-        Self::note_refusal(trace, &error);
+        Self::record_refusal(trace, &error);
         self.send_error(batch, &error);
     }
 

@@ -165,7 +165,7 @@ impl ClientSession {
         }
         close_shadows(batch, old);
         if !shadows.is_empty() {
-            subscription.note_shadows();
+            subscription.record_shadows();
             self.shadows.insert(subscription.sid().into(), shadows);
         }
     }

@@ -48,7 +48,7 @@ impl Timers {
     }
 
     #[inline]
-    pub(super) fn note_input(&mut self, now: Moment) {
+    pub(super) fn record_input(&mut self, now: Moment) {
         self.last_input = now;
     }
 
@@ -83,7 +83,7 @@ impl ClientSession {
             self.timers.ping_at = now + self.ping_interval();
             return;
         }
-        self.note_rtt(now.since(self.timers.start));
+        self.record_rtt(now.since(self.timers.start));
         let wait = self.ping_interval().min(FIRST_PING_MAX);
         let spread = u64::try_from(wait.as_nanos() / 5).unwrap_or(u64::MAX);
         self.timers.ping_at = now + wait + Duration::from_nanos(batch.rng.below(spread));
@@ -93,7 +93,7 @@ impl ClientSession {
         self.view.settings.ping_interval_of(&self.connection, self.view.settings.ping_interval)
     }
 
-    fn note_rtt(&self, rtt: Duration) {
+    fn record_rtt(&self, rtt: Duration) {
         let nanos = u64::try_from(rtt.as_nanos()).unwrap_or(u64::MAX).max(1);
         self.connection.counters.rtt.store(nanos, Ordering::Relaxed);
     }
@@ -163,7 +163,7 @@ impl ClientSession {
     pub(super) fn handle_pong(&mut self, batch: &mut Batch) {
         self.timers.pings_out = 0;
         if let Some(sent) = self.timers.ping_sent {
-            self.note_rtt(batch.now.mono.since(sent));
+            self.record_rtt(batch.now.mono.since(sent));
         }
     }
 

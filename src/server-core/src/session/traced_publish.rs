@@ -152,7 +152,7 @@ impl ClientSession {
     }
 
     /// What the ingress of a refused message says.
-    pub(super) fn note_refusal(trace: Option<&Trace>, error: &ServerError) {
+    pub(super) fn record_refusal(trace: Option<&Trace>, error: &ServerError) {
         if let Some(trace) = trace {
             trace.refuse(error.to_string());
         }

@@ -46,7 +46,7 @@ impl ClientSession {
         let options = &mut self.options;
         (options.user, options.pass, options.auth_token) = (user.to_owned(), password.to_owned(), password.to_owned());
         options.jwt = if is_jwt { password.to_owned() } else { String::new() };
-        self.note_description();
+        self.record_description();
         self.authenticate(batch);
         if self.phase == Phase::Active {
             self.finish_connect(batch);

@@ -288,7 +288,7 @@ impl PeerSession {
         };
         let (key, weight) =
             (InterestKey { subject, queue: Some(queue).filter(|queue| !queue.is_empty()) }, interest.weight);
-        wire.connection.note_activity(batch.now.wall);
+        wire.connection.record_activity(batch.now.wall);
         match &mut self.role {
             Role::Leafnode(leafnode) => return leafnode.handle_interest(wire, batch, key, weight),
             Role::Gateway(_) if wire.dial.is_none() => return Ok(()),
@@ -299,7 +299,7 @@ impl PeerSession {
             Role::Gateway(gateway)
                 if weight > 0 && gateway.shows_nats_jetstream((&wire.settings, &wire.view), account, key) =>
             {
-                if wire.peering.change(|topology| topology.note_nats_jetstream(wire.connection.id))
+                if wire.peering.change(|topology| topology.record_nats_jetstream(wire.connection.id))
                     && !wire.view.accounts.contains_key(account)
                 {
                     wire.outputs.push_back(server_core::SessionOutput::Log(LogLine::Error(format!(

@@ -377,11 +377,11 @@ impl PeerSession {
         if self.failure.is_none() {
             let handled = self.try_refresh(batch);
             self.settle(batch, handled);
-            self.note_announced();
+            self.record_announced();
         }
     }
 
-    fn note_announced(&self) {
+    fn record_announced(&self) {
         if self.wire.exchange.as_ref().is_none_or(|exchange| exchange.announcing.is_complete()) {
             self.wire.connection.counters.announced_view.store(self.view_generation, Ordering::Release);
         }

@@ -52,7 +52,7 @@ impl Topology {
     }
 
     /// Takes the first INFO of a gateway connection, or a later one about the same server.
-    pub(crate) fn note_gateway(&mut self, connection: ConnectionId, info: &PeerInfo) {
+    pub(crate) fn record_gateway(&mut self, connection: ConnectionId, info: &PeerInfo) {
         let server = self.domains.gateways.entry(connection).or_default();
         (server.cluster, server.is_nats_server) = (info.gateway.clone(), info.implementation.is_empty());
         if server.jetstream != Some(JetStream::NatsServer) {
@@ -63,14 +63,14 @@ impl Topology {
 
     /// Notes that the cluster behind a gateway connection runs the JetStream of nats-server. That holds until it closes.
     /// Returns whether it is new.
-    pub(crate) fn note_nats_jetstream(&mut self, connection: ConnectionId) -> bool {
+    pub(crate) fn record_nats_jetstream(&mut self, connection: ConnectionId) -> bool {
         let before = self.domains.gateways.get_mut(&connection).map(|it| it.jetstream.replace(JetStream::NatsServer));
         self.compare_domains();
         before.is_some_and(|before| before != Some(JetStream::NatsServer))
     }
 
     /// Notes that an outbound gateway connection has delivered the existing interest.
-    pub(crate) fn note_complete_interest(&mut self, connection: ConnectionId) {
+    pub(crate) fn record_complete_interest(&mut self, connection: ConnectionId) {
         let server = self.domains.gateways.get_mut(&connection);
         if server.is_some_and(|server| !std::mem::replace(&mut server.is_complete, true)) {
             self.compare_domains();

@@ -274,7 +274,7 @@ impl Topology {
             Goal::ReplicationLink(goal) => {
                 // A delay is given if the other server has responded.
                 if delay.is_none() {
-                    self.replication.note_failure(goal);
+                    self.replication.record_failure(goal);
                 }
                 (
                     if target.failures < REPLICATION_ATTEMPT_LOGGED { REPLICATION_RETRY_DELAY } else { RETRY_DELAY },

@@ -73,7 +73,7 @@ impl ReplicationLinks {
     }
 
     /// Notes a failed attempt.
-    pub(super) fn note_failure(&mut self, goal: &ReplicationLinkGoal) {
+    pub(super) fn record_failure(&mut self, goal: &ReplicationLinkGoal) {
         let id = &goal.server_id;
         if !goal.is_bulk && !id.is_empty() && self.get(id, false).is_none() && !self.refused.contains(id) {
             self.refused.push(id.clone());
@@ -196,7 +196,7 @@ impl Topology {
             return false;
         }
         if !is_expected {
-            self.replication.note_failure(goal);
+            self.replication.record_failure(goal);
         }
         if goal.gateway.is_some() {
             let url = self.targets.get(&id).and_then(|target| target.urls().next()).map(options::ServerUrl::authority);

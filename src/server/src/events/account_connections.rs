@@ -11,7 +11,7 @@ use crate::report::account_stat;
 impl Events {
     /// Tells the number of an account's connections, under the old subject and the new one. Of the global account
     /// nothing is told.
-    pub(super) fn tell_account_connections(
+    pub(super) fn report_account_connections(
         &self,
         batch: &mut Batch,
         published: &Published,
@@ -33,11 +33,11 @@ impl Events {
     }
 
     /// The same for every account that has connections.
-    pub(super) fn tell_all_account_connections(&self, batch: &mut Batch, published: &Published) {
+    pub(super) fn report_all_account_connections(&self, batch: &mut Batch, published: &Published) {
         let view = published.view();
         for entry in view.accounts.values() {
             if entry.state.counters.local_connections() > 0 {
-                self.tell_account_connections(batch, published, &view, &entry.state);
+                self.report_account_connections(batch, published, &view, &entry.state);
             }
         }
     }

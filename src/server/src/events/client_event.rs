@@ -41,19 +41,19 @@ impl Events {
         let account = known.as_ref().unwrap_or(&view.global_account);
         match event {
             ClientEvent::Connected => {
-                self.tell_account_connections(batch, published, &view, account);
-                self.tell_connected(batch, published, &view, connection, account);
+                self.report_account_connections(batch, published, &view, account);
+                self.report_connected(batch, published, &view, connection, account);
             }
             ClientEvent::Disconnected(reason) => {
                 let subject = server_subject::disconnect_event(account.name.as_str());
-                self.tell_end(batch, published, &view, (connection, account), &subject, reason);
+                self.report_end(batch, published, &view, (connection, account), &subject, reason);
                 if known.is_some() {
-                    self.tell_account_connections(batch, published, &view, account);
+                    self.report_account_connections(batch, published, &view, account);
                 }
             }
             ClientEvent::Refused(reason, denied) => {
                 let subject = server_subject::auth_error_event(&view.info.server_id);
-                self.tell_end(batch, published, &view, (connection, account), &subject, reason);
+                self.report_end(batch, published, &view, (connection, account), &subject, reason);
                 let subject = server_subject::ACCOUNT_AUTH_ERROR;
                 // Who names an account of its own choice is no business of the one that it would have been in.
                 if !matches!(denied, DenyReason::AccountDesignated | DenyReason::CalloutFailed)
@@ -86,7 +86,7 @@ impl Events {
         batch.flush();
     }
 
-    fn tell_connected(
+    fn report_connected(
         &self,
         batch: &mut Batch,
         published: &Published,
@@ -123,7 +123,7 @@ impl Events {
     }
 
     /// Tells the system account of an end.
-    fn tell_end(
+    fn report_end(
         &self,
         batch: &mut Batch,
         published: &Published,

@@ -72,7 +72,7 @@ impl OtherServers {
     }
 
     /// Notes a heartbeat; `true` if it is the server's first.
-    pub(super) fn note_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
+    pub(super) fn record_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
         let Some(server) = self.seen(info, now.mono) else { return false };
         let difference = Duration::from_nanos(info.time.nanos().abs_diff(now.wall.nanos()));
         server.clock_samples =
@@ -91,7 +91,7 @@ impl OtherServers {
         server.heartbeats == 1
     }
 
-    pub(super) fn note_connections(
+    pub(super) fn record_connections(
         &mut self,
         event: &AccountConnectionsEvent,
         account: &Arc<AccountState>,
@@ -154,7 +154,7 @@ mod tests {
         let mut beat = |id: &str, name: &str, cluster: &str| {
             let info =
                 ServerInfo { id: id.into(), name: name.into(), cluster: cluster.into(), ..ServerInfo::default() };
-            (servers.note_heartbeat(&info, now), servers.len())
+            (servers.record_heartbeat(&info, now), servers.len())
         };
         assert_eq!(beat("1", "n1", "east"), (true, 1));
         assert_eq!(beat("2", "n1", "west"), (true, 2));

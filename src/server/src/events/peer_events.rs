@@ -68,7 +68,7 @@ impl SystemTask {
         match event {
             PeerEvent::Heartbeat => {
                 let Heartbeat { server } = serde_json::from_slice(&message.payload)?;
-                if server.id != view.info.server_id && servers.lock().note_heartbeat(&server, self.batch.now) {
+                if server.id != view.info.server_id && servers.lock().record_heartbeat(&server, self.batch.now) {
                     self.greet_server();
                 }
             }
@@ -83,7 +83,7 @@ impl SystemTask {
                 else {
                     return Ok(());
                 };
-                servers.lock().note_connections(&event, &entry.state, self.batch.now.mono);
+                servers.lock().record_connections(&event, &entry.state, self.batch.now.mono);
                 if crate::accounts::is_over_limit(entry) {
                     crate::accounts::keep_limits(shared);
                 }
@@ -131,7 +131,7 @@ impl SystemTask {
         for entry in
             view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
         {
-            self.shared.events.tell_account_connections(&mut self.batch, published, &view, &entry.state);
+            self.shared.events.report_account_connections(&mut self.batch, published, &view, &entry.state);
             let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
             let request = Message::checked(subject.as_bytes(), inbox.as_bytes(), None, b"\r\n");
             publish_all(&mut self.batch, &published.counters, &view, system, request.into_iter().zip([true]));

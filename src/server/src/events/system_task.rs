@@ -120,7 +120,7 @@ impl SystemTask {
             _ = connections.tick() => {
                 self.batch.begin(self.shared.clock.now());
                 let shared = &self.shared;
-                shared.events.tell_all_account_connections(&mut self.batch, &shared.published);
+                shared.events.report_all_account_connections(&mut self.batch, &shared.published);
             }
         }
         for (asked, sum) in self.counts.take_due(self.batch.now.mono) {
@@ -326,7 +326,7 @@ impl SystemTask {
             Ok(body) if !self.is_meant(&body.filter) => {}
             Ok(_) if message.reply.is_empty() => {
                 self.statsz.asked(self.batch.now.mono);
-                self.tell_statsz();
+                self.report_statsz();
             }
             Ok(_) => {
                 let statsz = self.reports.statsz(self.shared.events.server_info(self.batch.now.wall));
@@ -344,11 +344,11 @@ impl SystemTask {
     fn heartbeat(&mut self) {
         self.shared.events.other_servers.lock().sweep(self.batch.now.mono);
         if self.statsz.due() <= self.batch.now.mono && self.statsz.beat(self.batch.now.mono) {
-            self.tell_statsz();
+            self.report_statsz();
         }
     }
 
-    fn tell_statsz(&mut self) {
+    fn report_statsz(&mut self) {
         let view = self.shared.published.view();
         let Some(system) = &view.system_account else { return };
         let subject = server_subject::statsz_event(&view.info.server_id);

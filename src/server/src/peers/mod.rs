@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 use crate::network::{NetworkThread, Shared};
 
 pub(crate) use ports::PeerPorts;
-pub(crate) use solicit::note_unused;
+pub(crate) use solicit::record_unused;
 
 /// Opens the connections that the topology lacks, and passes its changes to clients.
 ///

@@ -27,7 +27,7 @@ pub(super) async fn solicit(shared: Arc<Shared>, threads: Arc<[NetworkThread]>, 
 }
 
 /// Notes that a socket got no session, so that a solicited one is opened again.
-pub(crate) fn note_unused(shared: &Shared, setup: &ConnectionSetup, error: &std::io::Error) {
+pub(crate) fn record_unused(shared: &Shared, setup: &ConnectionSetup, error: &std::io::Error) {
     if let ConnectionSetup::Peer(PeerSetup::Solicited(solicited)) = setup {
         report(shared, &solicited.0, &error.to_string());
     }

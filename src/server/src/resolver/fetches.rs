@@ -67,7 +67,7 @@ impl Fetches {
     }
 
     /// Notes that one source does not have an account; `true` if it was the last one.
-    pub(super) fn note_miss(&mut self, key: &str) -> bool {
+    pub(super) fn record_miss(&mut self, key: &str) -> bool {
         self.running.get_mut(key).is_some_and(|fetch| {
             fetch.sources = fetch.sources.saturating_sub(1);
             fetch.sources == 0

@@ -237,7 +237,7 @@ impl Resolver {
         let is_found = (is_awaited || self.store.loaded.contains_key(key))
             && !token.is_empty()
             && log_failure(key, self.store.merge_fetched(key, token, is_awaited)).is_some();
-        if is_awaited && (is_found || self.fetches.note_miss(key)) {
+        if is_awaited && (is_found || self.fetches.record_miss(key)) {
             self.finish(key);
         }
     }

@@ -21,7 +21,7 @@ impl Driver {
     pub(crate) async fn accept_upgrade(&mut self) -> Result<(), ClosedReason> {
         let Session::Upgrade(session) = &self.session else { return Err(ClosedReason::InternalClient) };
         let port = Arc::clone(&session.port);
-        self.note_newcomer(0);
+        self.record_newcomer(0);
         let mut input = match self.context.shared.tls.of_clients(ClientPort::Websocket) {
             Some(tls) => self.secure(&tls, Greeting::default(), Vec::new()).await?,
             None => Vec::new(),
@@ -31,7 +31,7 @@ impl Driver {
         // Until now, no reload could find the connection.
         self.check_pin()?;
         if self.session.has_to_log_in() {
-            self.note_newcomer(0);
+            self.record_newcomer(0);
         }
         self.check_connections_max();
         self.begin_frames(upgrade.framing, upgrade.response, &input[upgrade.taken..])
@@ -49,7 +49,7 @@ impl Driver {
                 self.log(&LogLine::Debug("websocket handshake error: the request did not come in time".to_owned()));
                 return Err(ClosedReason::AuthenticationTimeout);
             }
-            self.note_newcomer(input.len() + self.link.bytes_kept());
+            self.record_newcomer(input.len() + self.link.bytes_kept());
         };
         self.log(&LogLine::Error(format!("websocket handshake error: {rejection}")));
         self.send_head(&rejection.response());

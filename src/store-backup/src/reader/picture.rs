@@ -233,7 +233,7 @@ impl Picture {
     }
 
     /// Notes tombstones that were met elsewhere.
-    pub fn note_dead(&mut self, seq: u64) {
+    pub fn record_dead(&mut self, seq: u64) {
         self.dead.insert(seq);
     }
 

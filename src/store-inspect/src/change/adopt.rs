@@ -135,7 +135,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
                 plan.push(Action::WriteMeta { asset, config: with_one_replica(config) }, does, "");
             }
             if plan.actions.len() > before {
-                plan.note_stream(root, &entry.account, &entry.name)?;
+                plan.record_stream(root, &entry.account, &entry.name)?;
             }
         }
     }
@@ -153,7 +153,7 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
             };
             let action = Action::MoveDir { from: part.to_owned(), to: root.relative(&to) };
             plan.push(action, format!("sets {part} aside"), loses);
-            plan.note_dir(root, &dir)?;
+            plan.record_dir(root, &dir)?;
         }
     }
     let guards = guards(root)?;
@@ -221,7 +221,7 @@ fn set_groups_aside<'a>(
         let to = root.own_dir().join("set-aside").join(stamp(now)).join(&account).join(&group);
         let action = Action::MoveDir { from: root.relative(&dir), to: root.relative(&to) };
         plan.push(action, format!("sets Raft group {group} aside"), loses(&group));
-        plan.note_dir(root, &dir)?;
+        plan.record_dir(root, &dir)?;
     }
     Ok(())
 }

@@ -89,7 +89,7 @@ pub fn plan_compaction(
         if !worth_it.is_empty() {
             crate::replica::refuse_if_replica(root, entry, keys)?;
             plan.push(Action::RebuildIndex { asset }, format!("rewrites index.db of {}", entry.name), "");
-            plan.note_stream(root, &entry.account, &entry.name)?;
+            plan.record_stream(root, &entry.account, &entry.name)?;
         }
     }
     Ok(plan)

@@ -92,7 +92,7 @@ pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> R
         plan.push(Action::MoveDir { from, to }, does, "");
     }
     // Each start of a server changes these files.
-    plan.note_dir(root, &root.store_dir.join(store::CLUSTER_DIRECTORIES[0]))?;
+    plan.record_dir(root, &root.store_dir.join(store::CLUSTER_DIRECTORIES[0]))?;
     Ok((plan, aside.display().to_string()))
 }
 

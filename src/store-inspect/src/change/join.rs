@@ -65,7 +65,7 @@ pub fn plan_join_cluster(
                     "the messages, consumers and acknowledgements that only its missing replicas have"
                 };
                 plan.push(label(root, entry, Label::Adopt, String::new()), does, loses);
-                plan.note_stream(root, &entry.account, &entry.name)?;
+                plan.record_stream(root, &entry.account, &entry.name)?;
             }
         }
         return Ok(plan);
@@ -109,7 +109,7 @@ fn plan_take_over(
                 orphans.push(format!("{} of {}", entry.name, entry.account));
             }
         }
-        plan.note_stream(root, &entry.account, &entry.name)?;
+        plan.record_stream(root, &entry.account, &entry.name)?;
     }
     let count = |is_counted: fn(&Action) -> bool| plan.actions.iter().filter(|it| is_counted(&it.action)).count();
     let streams = count(|action| matches!(action, Action::AppendRecords { .. }));
@@ -123,7 +123,7 @@ fn plan_take_over(
     let to = root.own_dir().join("set-aside").join(stamp(now)).join(&groups.system_account);
     let action = Action::MoveDir { from: root.relative(dir), to: root.relative(&to) };
     plan.push(action, "sets the Raft groups of nats-server aside", losses.join("; "));
-    plan.note_dir(root, dir)?;
+    plan.record_dir(root, dir)?;
     let does = "guards the store against nats-server, which would now delete its streams";
     plan.push(Action::Guard { account: groups.system_account }, does, "");
 

@@ -309,7 +309,7 @@ pub fn undo(root: &StoreRoot, id: &str) -> Result<u64> {
         }
     }
     if !steps.is_empty() {
-        note_undoing(root, &dir, len)?;
+        record_undoing(root, &dir, len)?;
     }
     if later_use::restores_nats_server(&steps) {
         crate::replica::directory(root).lift_guard().map_err(InspectError::of_store(root.relative(&root.jetstream)))?;
@@ -336,7 +336,7 @@ pub fn discard(root: &StoreRoot, id: &str) -> Result<u64> {
 }
 
 /// Notes that a change is being taken back, behind the whole lines of its journal.
-fn note_undoing(root: &StoreRoot, dir: &Path, len: u64) -> Result<()> {
+fn record_undoing(root: &StoreRoot, dir: &Path, len: u64) -> Result<()> {
     let mut text = serde_json::to_vec(&Status::Undoing).map_err(|source| json_error(dir, source))?;
     text.push(b'\n');
     let file = root.disk.open(&dir.join(JOURNAL), OpenMode::Write)?;

@@ -45,7 +45,7 @@ pub fn plan_rotate(
             plan_keys(&mut plan, root, &dir, &names, keys)?;
         }
         if plan.actions.len() > before {
-            plan.note_stream(root, &entry.account, &entry.name)?;
+            plan.record_stream(root, &entry.account, &entry.name)?;
         }
     }
     for (account, group) in groups {
@@ -53,7 +53,7 @@ pub fn plan_rotate(
         let before = plan.actions.len();
         plan_keys(&mut plan, root, &dir, &AssetNames::of_group(group), keys)?;
         if plan.actions.len() > before {
-            plan.note_dir(root, &dir)?;
+            plan.record_dir(root, &dir)?;
         }
     }
     Ok(plan)
@@ -106,7 +106,7 @@ pub fn plan_decrypt(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing, n
         }
         let asset = AssetRef::stream(&entry.account, &entry.name);
         plan.push(Action::Decrypt { asset }, format!("rewrites all files of {} without encryption", entry.name), "");
-        plan.note_stream(root, &entry.account, &entry.name)?;
+        plan.record_stream(root, &entry.account, &entry.name)?;
     }
     Ok(plan)
 }

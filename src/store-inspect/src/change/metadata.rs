@@ -68,7 +68,7 @@ pub fn plan_meta(
             }
         }
     }
-    plan.note_stream(root, &asset.account, &asset.stream)?;
+    plan.record_stream(root, &asset.account, &asset.stream)?;
     Ok(plan)
 }
 

@@ -20,7 +20,7 @@ pub fn plan_set_aside(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp)
         let to = root.own_dir().join("set-aside").join(stamp(now)).join(&entry.account).join(&entry.name);
         let action = Action::MoveDir { from: root.relative(&from), to: root.relative(&to) };
         plan.push(action, format!("sets stream {} of {} aside", entry.name, entry.account), "");
-        plan.note_stream(root, &entry.account, &entry.name)?;
+        plan.record_stream(root, &entry.account, &entry.name)?;
         // A snapshot that stayed behind could be taken for that of the next stream of this name.
         let own = root.own_dir().join(&entry.account).join("streams").join(&entry.name);
         if root.disk.exists(&own)? {
@@ -41,7 +41,7 @@ pub fn plan_removal(root: &StoreRoot, dirs: &[(PathBuf, String)], now: Timestamp
     for (path, loses) in dirs {
         let dir = root.relative(path);
         plan.push(Action::RemoveDir { dir: dir.clone() }, format!("removes {dir}"), loses);
-        plan.note_dir(root, path)?;
+        plan.record_dir(root, path)?;
     }
     Ok(plan)
 }

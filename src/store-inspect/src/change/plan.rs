@@ -338,7 +338,7 @@ impl Plan {
     ///
     /// # Errors
     /// The disk fails.
-    pub(super) fn note_dir(&mut self, root: &StoreRoot, dir: &Path) -> Result<()> {
+    pub(super) fn record_dir(&mut self, root: &StoreRoot, dir: &Path) -> Result<()> {
         let mut paths = BTreeSet::from([dir.to_owned()]);
         for (path, _) in root.files_below(dir)? {
             paths.extend(path.ancestors().take_while(|above| above.starts_with(dir)).map(Path::to_owned));
@@ -356,8 +356,8 @@ impl Plan {
     ///
     /// # Errors
     /// The disk fails.
-    pub(super) fn note_stream(&mut self, root: &StoreRoot, account: &str, stream: &str) -> Result<()> {
-        self.note_dir(root, &root.stream_dir(account, stream))
+    pub(super) fn record_stream(&mut self, root: &StoreRoot, account: &str, stream: &str) -> Result<()> {
+        self.record_dir(root, &root.stream_dir(account, stream))
     }
 
     /// Checks that every file is as it was when the plan was made.

@@ -64,7 +64,7 @@ pub fn plan_repair(
             plan_logs(&mut plan, root, entry, keys)?;
         }
         if plan.actions.len() > before {
-            plan.note_stream(root, &entry.account, &entry.name)?;
+            plan.record_stream(root, &entry.account, &entry.name)?;
         }
     }
     Ok(plan)
@@ -295,7 +295,7 @@ pub fn plan_index(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp) -> 
     for entry in streams {
         let asset = AssetRef::stream(&entry.account, &entry.name);
         plan.push(Action::RebuildIndex { asset }, format!("rebuilds index.db of {} from the blocks", entry.name), "");
-        plan.note_stream(root, &entry.account, &entry.name)?;
+        plan.record_stream(root, &entry.account, &entry.name)?;
     }
     Ok(plan)
 }
@@ -340,7 +340,7 @@ pub fn plan_consumer(
             }
         }
     }
-    plan.note_stream(root, &stream.account, &stream.name)?;
+    plan.record_stream(root, &stream.account, &stream.name)?;
     Ok(plan)
 }
 

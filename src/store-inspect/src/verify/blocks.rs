@@ -310,7 +310,7 @@ impl Check<'_> {
         self.seen.records += survey.records;
         on_bytes(survey.file_len);
         reach(highest, survey.highest);
-        survey.dead.iter().for_each(|seq| picture.note_dead(*seq));
+        survey.dead.iter().for_each(|seq| picture.record_dead(*seq));
         let messages = survey.messages;
         (seen.fault, seen.damage, seen.edges) = (survey.fault, survey.damage, survey.edges);
         let view = picture.block(number);

@@ -210,12 +210,12 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     ///
     /// # Errors
     /// The disk fails or is full; nothing depends on it.
-    fn note_high_water(&mut self, mark: HighWater, blocks: &[u64], is_synced: bool) -> Result<()>;
+    fn record_high_water(&mut self, mark: HighWater, blocks: &[u64], is_synced: bool) -> Result<()>;
 
-    /// Has the next sync cover what [`Backing::note_high_water`] has noted.
+    /// Has the next sync cover what [`Backing::record_high_water`] has noted.
     fn sync_high_water(&mut self) {}
 
-    /// Forgets what [`Backing::note_high_water`] has noted, durably, because the last sequence is to go back.
+    /// Forgets what [`Backing::record_high_water`] has noted, durably, because the last sequence is to go back.
     ///
     /// # Errors
     /// The disk fails.
@@ -371,7 +371,7 @@ impl Backing for NoBacking {
         Ok(false)
     }
 
-    fn note_high_water(&mut self, _high_water: HighWater, _blocks: &[u64], _is_synced: bool) -> Result<()> {
+    fn record_high_water(&mut self, _high_water: HighWater, _blocks: &[u64], _is_synced: bool) -> Result<()> {
         Ok(())
     }
 

@@ -59,7 +59,7 @@ impl<B: Backing> BlockStore<B> {
         self.debts.obstacle = None;
         // Everything is synced, the files that a purge has removed as well.
         self.high_water.set_purging_below(0);
-        self.note_high_water(true);
+        self.record_high_water(true);
         self.maintenance.checkpointed = Some(self.ledger.assigned());
         Ok(())
     }
@@ -95,7 +95,7 @@ impl<B: Backing> BlockStore<B> {
             self.maintenance.has_failed_aside = true;
         } else if self.backing.put_staged_state().is_ok_and(|is_put| is_put) {
             (self.maintenance.checkpointed, self.maintenance.checkpointed_at) = (Some(position), Some(at));
-            self.note_high_water(false);
+            self.record_high_water(false);
         }
     }
 

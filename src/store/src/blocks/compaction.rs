@@ -20,7 +20,7 @@ impl<B: Backing> BlockStore<B> {
             return self.maintain_replica();
         }
         if self.high_water.is_behind(self.visible_last()) {
-            self.note_high_water(false);
+            self.record_high_water(false);
         }
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
             return Ok(true);

@@ -122,7 +122,7 @@ impl Parsed {
         for found in Scanner::new(&bytes, *hasher) {
             match found {
                 BlockPart::Record { offset, len, record } => {
-                    if let Some(start) = parsed.note_record((offset, len), &record) {
+                    if let Some(start) = parsed.record_record((offset, len), &record) {
                         offsets.push(start);
                         on_message(&bytes, offset, &record);
                     }
@@ -151,7 +151,7 @@ impl Parsed {
     }
 
     /// Notes a record; returns where it starts if it is a message that counts.
-    fn note_record(&mut self, (offset, len): (usize, usize), record: &Record<'_>) -> Option<u32> {
+    fn record_record(&mut self, (offset, len): (usize, usize), record: &Record<'_>) -> Option<u32> {
         if record.kind == RecordKind::Tombstone {
             self.tombstones.push((record.seq, record.timestamp));
             return None;

@@ -207,7 +207,7 @@ impl<B: Backing> BlockStore<B> {
         self.enforce_totals()?;
         self.remove_doomed()?;
         if !B::IS_VOLATILE && self.high_water.is_due(self.visible_last(), self.config.high_water_interval) {
-            self.note_high_water(false);
+            self.record_high_water(false);
         }
         Ok(())
     }

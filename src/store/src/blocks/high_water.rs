@@ -76,13 +76,13 @@ impl HighWaterWriter {
         self.first_block = first.map_or(0, |(number, _)| number);
         let (time, purging_below) = (catalog.visible_last_time(ledger), self.purging_below);
         let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
-        let _ = backing.note_high_water(mark, &anchors, is_synced);
+        let _ = backing.record_high_water(mark, &anchors, is_synced);
     }
 }
 
 impl<B: Backing> BlockStore<B> {
     /// Writes the high-water mark for the last durable sequence.
-    pub(super) fn note_high_water(&mut self, is_synced: bool) {
+    pub(super) fn record_high_water(&mut self, is_synced: bool) {
         self.high_water.seq = self.visible_last();
         // A replica is cut back to its last snapshot at the next start, which a mark would report as a loss.
         if B::IS_VOLATILE || self.high_water.seq == 0 || self.is_applying() {
@@ -100,14 +100,14 @@ impl<B: Backing> BlockStore<B> {
             let _ = self.backing.forget_high_water();
             return Ok(());
         };
-        self.note_missing_tail(known, Edge { seq: mark.seq, time: mark.time }, mark.purging_below);
+        self.record_missing_tail(known, Edge { seq: mark.seq, time: mark.time }, mark.purging_below);
         self.high_water.seq = mark.seq;
         self.finish_purge(mark.purging_below)?;
         if let Some((number, _)) = mark.first.filter(|(number, _)| *number > 0) {
             self.high_water.first_block = number;
             if self.catalog.index_of(number).is_none() {
                 // A missing first block is reported only once.
-                self.note_high_water(false);
+                self.record_high_water(false);
             }
         }
         Ok(())

@@ -150,7 +150,7 @@ pub(crate) struct Books {
     pub(crate) has_zero_tail: bool,
 }
 
-/// Blocks that the written state lists and that are not there, see [`BlockStore::note_missing_blocks`].
+/// Blocks that the written state lists and that are not there, see [`BlockStore::record_missing_blocks`].
 #[derive(Debug, Default)]
 pub(crate) struct MissingBlocks {
     /// The messages of those between others.
@@ -192,7 +192,7 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Notes when a message expires, if it is there.
-    pub(crate) fn note_expiry(&mut self, seq: u64, expires_at: Timestamp) {
+    pub(crate) fn record_expiry(&mut self, seq: u64, expires_at: Timestamp) {
         if self.catalog.is_live(seq) {
             self.side.are_expiries_unverified = true;
             self.side.expiries.insert(seq, expires_at);
@@ -213,7 +213,7 @@ impl<B: Backing> BlockStore<B> {
     /// consumers may have passed them, and would skip new messages with the same sequences. So they stay used.
     ///
     /// What is below `purged_below` was being purged.
-    pub(crate) fn note_missing_tail(&mut self, known: u64, mark: Edge, purged_below: u64) {
+    pub(crate) fn record_missing_tail(&mut self, known: u64, mark: Edge, purged_below: u64) {
         if mark.seq <= known {
             return;
         }
@@ -231,21 +231,21 @@ impl<B: Backing> BlockStore<B> {
         self.owe([(last.seq, last.time)]);
     }
 
-    /// As [`BlockStore::note_missing_tail`], if it is unknown which of the messages had been deleted.
-    pub(crate) fn note_proven_tail(&mut self, known: u64, mark: Edge) {
-        self.note_missing_tail(known, mark, 0);
+    /// As [`BlockStore::record_missing_tail`], if it is unknown which of the messages had been deleted.
+    pub(crate) fn record_proven_tail(&mut self, known: u64, mark: Edge) {
+        self.record_missing_tail(known, mark, 0);
         self.lost.is_upper_bound = true;
     }
 
     /// Notes how many blocks got their names back.
-    pub(crate) fn note_renamed(&mut self, count: u64) {
+    pub(crate) fn record_renamed(&mut self, count: u64) {
         self.lost.renamed_blocks += count;
     }
 
     /// Takes messages for lost whose blocks are missing, once limits have taken what they take. Of those between others the ones
     /// before the first message that is left were removed by limits, which leave no record of it; of the first blocks those
     /// that are too old by `now`.
-    pub(crate) fn note_missing_blocks(&mut self, missing: MissingBlocks, now: Timestamp) {
+    pub(crate) fn record_missing_blocks(&mut self, missing: MissingBlocks, now: Timestamp) {
         let MissingBlocks { mut seqs, first } = missing;
         seqs.remove_below(self.catalog.first().seq);
         for block in first {
@@ -257,11 +257,11 @@ impl<B: Backing> BlockStore<B> {
             seqs.insert_range(block.first_seq, block.last_seq);
             block.deleted.iter().for_each(|seq| _ = seqs.remove(seq));
         }
-        self.note_lost(&seqs);
+        self.record_lost(&seqs);
     }
 
     /// Adds messages to those that [`BlockStore::lost`] reports. They must not be in the store.
-    pub fn note_lost(&mut self, seqs: &SequenceSet) {
+    pub fn record_lost(&mut self, seqs: &SequenceSet) {
         seqs.ranges().for_each(|(first, last)| self.lost.seqs.insert_range(first, last));
     }
 

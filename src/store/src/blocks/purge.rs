@@ -75,7 +75,7 @@ impl<B: Backing> BlockStore<B> {
         if self.high_water.first_block().is_some() {
             // Else the first block would count as lost after a crash.
             self.high_water.set_purging_below(last.seq + 1);
-            self.note_high_water(true);
+            self.record_high_water(true);
         }
         let replaced = match self.backing.replace_all(number, &bytes) {
             Err(error) if error.is_disk_full() => self.replace_one_by_one(number, &mut bytes, last),
@@ -131,7 +131,7 @@ impl<B: Backing> BlockStore<B> {
     /// A crash may leave some of the blocks. The next start removes them.
     fn replace_one_by_one(&mut self, number: u64, bytes: &mut Vec<u8>, last: Edge) -> Result<()> {
         self.high_water.set_purging_below(last.seq + 1);
-        self.note_high_water(true);
+        self.record_high_water(true);
         self.backing.remove_state()?;
         let numbers: Vec<u64> = self.catalog.blocks().iter().map(|block| block.number).collect();
         let Some((newest, others)) = numbers.split_last() else { return Ok(()) };
@@ -191,7 +191,7 @@ impl<B: Backing> BlockStore<B> {
         // A power cut may bring back some of the removed files, whose messages have no tombstones. So the high-water
         // mark announces the purge first, and the next start finishes it.
         self.high_water.set_purging_below(seq);
-        self.note_high_water(true);
+        self.record_high_water(true);
         for _ in 0..whole {
             self.discard_block(0)?;
         }
@@ -392,7 +392,7 @@ impl<B: Backing> BlockStore<B> {
         }
         self.enforce_limits()?;
         // The store is known again by the file of its configuration, too, which is another one now.
-        self.note_high_water(false);
+        self.record_high_water(false);
         self.change()
     }
 

@@ -83,7 +83,7 @@ impl<B: Backing> BlockStore<B> {
         self.backing.remove_state()?;
         whole.iter().try_for_each(|share| self.take_share_out(share))?;
         // It names the first block, which may be one of these.
-        self.note_high_water(true);
+        self.record_high_water(true);
         for share in &whole {
             let index = self.catalog.index_of(share.0);
             index.map_or(Ok(()), |index| self.discard_block(index))?;

@@ -156,7 +156,7 @@ impl<B: Backing> BlockStore<B> {
         let Some((time, len)) = self.reader().take_out(index, seq)? else { return Ok(None) };
         self.usage.removed(seq, self.catalog.removed_subject(), len);
         self.side.remove(seq);
-        self.ledger.note_removed(seq);
+        self.ledger.record_removed(seq);
         Ok(Some(time))
     }
 
@@ -229,7 +229,7 @@ impl<B: Backing> BlockStore<B> {
             debug_assert!(block.is_empty() || self.is_applying());
             if self.high_water.first_block() == Some(block.number) {
                 // The next start would report the block as lost. The sync that allows its removal also covers the new mark.
-                self.note_high_water(false);
+                self.record_high_water(false);
                 self.backing.sync_high_water();
             }
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);

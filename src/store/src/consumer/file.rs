@@ -386,7 +386,7 @@ impl FileConsumerStore {
         if self.config.durability == Durability::Synced {
             if !self.open_files.is_crowded() {
                 self.log.file = Some(Arc::clone(&file));
-                self.log.note_unsynced(file);
+                self.log.record_unsynced(file);
                 return Ok(());
             }
             self.log.is_closed_unsynced = true;
@@ -485,12 +485,12 @@ impl FileConsumerStore {
         }
         let bytes = self.state_file()?;
         let checksum = state_hasher(&self.location).checksum(&[&bytes]);
-        self.note_state_file(FileStamp { checksum, modified: FileStamp::NOT_THERE })?;
+        self.record_state_file(FileStamp { checksum, modified: FileStamp::NOT_THERE })?;
         self.writing = Some(Writing { position: self.ledger.assigned(), checksum });
         Ok(Some(StateWrite::new(Arc::clone(&self.location.disk), self.location.dir.join(STATE), bytes)))
     }
 
-    fn note_state_file(&mut self, stamp: FileStamp) -> Result<()> {
+    fn record_state_file(&mut self, stamp: FileStamp) -> Result<()> {
         Change::StateFile(stamp).encode(&mut self.log.buffer);
         self.write_buffered()
     }
@@ -504,7 +504,7 @@ impl FileConsumerStore {
         (self.has_state_file, self.is_name_unsynced) = (true, true);
         self.is_state_file_old = self.ledger.assigned() != written.position;
         self.fold_pace = None;
-        self.note_state_file(FileStamp { checksum: written.checksum, modified })?;
+        self.record_state_file(FileStamp { checksum: written.checksum, modified })?;
         if !self.is_state_file_old && !self.ledger.is_syncing() {
             self.log.close_unsynced();
         }
@@ -513,7 +513,7 @@ impl FileConsumerStore {
 }
 
 impl Log {
-    fn note_unsynced(&mut self, file: Arc<dyn File>) {
+    fn record_unsynced(&mut self, file: Arc<dyn File>) {
         if !self.unsynced.iter().any(|known| Arc::ptr_eq(known, &file)) {
             self.unsynced.push(file);
         }

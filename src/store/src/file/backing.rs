@@ -375,21 +375,21 @@ impl FileBacking {
         Ok(file)
     }
 
-    fn note_unsynced(&mut self, file: Arc<dyn File>) {
+    fn record_unsynced(&mut self, file: Arc<dyn File>) {
         if !self.unsynced.iter().any(|known| Arc::ptr_eq(known, &file)) {
             self.unsynced.push(file);
         }
     }
 
     /// Notes a file that is about to be closed and still has to be synced.
-    fn note_closed(&mut self, file: &dyn File) {
+    fn record_closed(&mut self, file: &dyn File) {
         if !self.closed_unsynced.iter().any(|path| path == file.path()) {
             self.closed_unsynced.push(file.path().to_owned());
         }
     }
 
     /// Has the next sync cover blocks that a killed process may have only written.
-    pub(super) fn note_inherited(&mut self, numbers: &[u64]) {
+    pub(super) fn record_inherited(&mut self, numbers: &[u64]) {
         // The operating system has long written older ones, and a full list would make an append sync them.
         let newest = &numbers[numbers.len().saturating_sub(CLOSED_FILES_MAX / 2)..];
         self.closed_unsynced = newest.iter().map(|number| self.block_path(*number)).collect();
@@ -456,7 +456,7 @@ impl Backing for FileBacking {
         let file = self.disk().open(&self.block_path(number), OpenMode::CreateNew)?;
         self.is_dir_unsynced = true;
         if is_lazy && self.unsynced.len() >= LAZY_FILES_MAX {
-            std::mem::take(&mut self.unsynced).iter().for_each(|file| self.note_closed(&**file));
+            std::mem::take(&mut self.unsynced).iter().for_each(|file| self.record_closed(&**file));
         }
         let files_max =
             (UNSYNCED_LEN_MAX / self.current.written_len().max(1)).clamp(LAZY_FILES_MAX, UNSYNCED_FILES_MAX);
@@ -467,7 +467,7 @@ impl Backing for FileBacking {
             let path = self.closed_unsynced.remove(0);
             sync_closed(self.disk(), &path)?;
         }
-        self.note_unsynced(Arc::clone(&file));
+        self.record_unsynced(Arc::clone(&file));
         self.current = CurrentBlock::new(number, key, 0);
         self.current.file = Some(file);
         Ok(())
@@ -495,7 +495,7 @@ impl Backing for FileBacking {
         let file = self.current_file()?;
         let may_fill = !is_lazy && self.empty_in_state != Some(self.current.number);
         self.current.append(&*file, bytes, may_fill)?;
-        self.note_unsynced(file);
+        self.record_unsynced(file);
         Ok(())
     }
 
@@ -505,7 +505,7 @@ impl Backing for FileBacking {
         }
         let file = self.current_file()?;
         self.current.cut(&*file)?;
-        self.note_unsynced(file);
+        self.record_unsynced(file);
         Ok(())
     }
 
@@ -633,7 +633,7 @@ impl Backing for FileBacking {
         self.current.close();
         for file in std::mem::take(&mut self.unsynced) {
             if is_lazy {
-                self.note_closed(&*file);
+                self.record_closed(&*file);
             } else {
                 sync_at_once(&*file)?;
             }
@@ -701,7 +701,7 @@ impl Backing for FileBacking {
         self.has_compressed_head(number)
     }
 
-    fn note_high_water(&mut self, mark: HighWater, blocks: &[u64], is_synced: bool) -> Result<()> {
+    fn record_high_water(&mut self, mark: HighWater, blocks: &[u64], is_synced: bool) -> Result<()> {
         let stamps = blocks.iter().filter_map(|number| self.block_stamp(*number).ok());
         let anchors = stamps.map(|stamp| (stamp.number, stamp.inode)).collect();
         let Self { location, evidence, .. } = self;

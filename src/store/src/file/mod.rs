@@ -86,7 +86,7 @@ impl FileStore {
         store.reader().settle_subjects();
         store.enforce_limits()?;
         store.expire(now)?;
-        store.note_missing_blocks(missing, now);
+        store.record_missing_blocks(missing, now);
         store.take_usage_change();
         Ok(store)
     }

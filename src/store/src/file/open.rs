@@ -23,7 +23,7 @@ use crate::witness::{proven_last, witnesses};
 /// How many blocks are fetched ahead of the one that is verified.
 const READ_AHEAD_BLOCKS: usize = 4;
 
-/// Opens a store; also returns which messages are gone with their blocks, for [`BlockStore::note_missing_blocks`].
+/// Opens a store; also returns which messages are gone with their blocks, for [`BlockStore::record_missing_blocks`].
 pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(FileStore, MissingBlocks)> {
     let stream_key = stream_key(&location, &config.name)?;
     let has_keys = location.keys.is_some();
@@ -43,13 +43,13 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     if fit != Fit::Whole && config.durability == Durability::Written {
         // The next state or snapshot vouches for them. After a power failure, their messages would be lost all the same.
         let unvouched = numbers.partition_point(|number| index.as_ref().is_some_and(|it| *number < it.last_block));
-        backing.note_inherited(&numbers[unvouched..]);
+        backing.record_inherited(&numbers[unvouched..]);
     }
     let Found { mut store, known, missing, is_complete } = match index {
         Some(index) if fit == Fit::Whole => from_index(backing, config, index),
         index => from_blocks(backing, config, &numbers, (index.as_ref(), high_water.as_ref()), fit),
     }?;
-    store.note_renamed(renamed);
+    store.record_renamed(renamed);
     if fit != Fit::Whole && store.config().durability == Durability::Synced {
         sync_tail(&store, high_water.as_ref().map_or(0, |mark| mark.seq))?;
     }
@@ -101,7 +101,7 @@ fn heed_witnesses(store: &mut FileStore) {
     let open = |context: &str, file: &[u8]| location.keys.as_ref()?.open(context, file);
     let found = witnesses(&location.disk, &location.dir, store.backing().stream(), &open);
     if let Some((seq, time)) = proven_last(&found, last.seq) {
-        store.note_proven_tail(last.seq, Edge { seq, time });
+        store.record_proven_tail(last.seq, Edge { seq, time });
     }
 }
 
@@ -187,13 +187,13 @@ fn restore_expiries(store: &mut FileStore) -> Result<()> {
     let written = store.backing().read_expiries()?.filter(|written| written.stamp <= last_seq + 1);
     let covered = written.as_ref().map_or(0, |written| written.stamp);
     for (expires_at, seq) in written.into_iter().flat_map(|written| written.entries) {
-        store.note_expiry(seq, expires_at);
+        store.record_expiry(seq, expires_at);
     }
     store.restore_expiries(covered)
 }
 
 /// Notes when the live messages of a block, from a sequence on, expire. The content must be in memory.
-pub(super) fn note_expiries(block: &Block, from: u64, expiries: &mut ExpiryQueue) {
+pub(super) fn record_expiries(block: &Block, from: u64, expiries: &mut ExpiryQueue) {
     let Some(content) = &block.content else { return };
     for slot in content.slots().filter(|slot| slot.seq >= from && block.is_live(slot.seq)) {
         let Some(record) = content.record(slot) else { continue };

@@ -16,7 +16,7 @@ use store_format::record::{RECORD_LEN_MIN, Record, SEQUENCE_MAX};
 use store_format::scan::{ends_within_record, highest_believable, written_to_end};
 
 use super::backing::FileBacking;
-use super::open::{Owed, note_expiries};
+use super::open::{Owed, record_expiries};
 use crate::blocks::{Block, Books, Content, Damage, Edge, MissingBlocks, Parsed, Tally};
 use crate::config::{Limits, StoreConfig};
 use crate::error::{Error, Result};
@@ -187,7 +187,7 @@ impl<'a> Recovery<'a> {
                 self.highest_tombstone = Edge { seq: *seq, time: *time };
             }
         }
-        self.note_damage(number, &parsed, written);
+        self.record_damage(number, &parsed, written);
         let is_whole = parsed.whole.edges.is_none_or(|(first, last)| self.is_all_live(first.seq, last.seq));
         let mut block = if is_whole {
             Block::from_whole(number, parsed)
@@ -195,7 +195,7 @@ impl<'a> Recovery<'a> {
             let is_live = |seq| !self.dead.contains(seq) && !is_known_deleted(self.stale, seq);
             Block::from_parsed(number, parsed, Edge::default(), is_live)
         };
-        let unused = self.note_content(&mut block, tally.filter(|_| is_whole));
+        let unused = self.record_content(&mut block, tally.filter(|_| is_whole));
         self.blocks.push_front(block);
         unused
     }
@@ -222,7 +222,7 @@ impl<'a> Recovery<'a> {
         }
     }
 
-    fn note_damage(&mut self, number: u64, parsed: &Parsed, written: u64) {
+    fn record_damage(&mut self, number: u64, parsed: &Parsed, written: u64) {
         for damage in &parsed.damage {
             let is_tail = damage.offset + damage.len == parsed.content.bytes().len();
             let bytes = parsed.content.bytes().get(damage.offset..damage.offset + damage.len).unwrap_or_default();
@@ -242,7 +242,7 @@ impl<'a> Recovery<'a> {
 
     /// Counts subjects and expiries, and drops the content if too much is in memory already. `tally` has counted the
     /// subjects if every message of the block is live.
-    fn note_content(&mut self, block: &mut Block, tally: Option<Tally>) -> Option<Vec<u8>> {
+    fn record_content(&mut self, block: &mut Block, tally: Option<Tally>) -> Option<Vec<u8>> {
         let entry = self.trusted.and_then(|index| index.blocks.last()).filter(|entry| entry.number == block.number);
         if let Some(counted) = entry.map(Block::from_index) {
             self.count_changes(block, &counted);
@@ -255,7 +255,7 @@ impl<'a> Recovery<'a> {
         }
         let content_len = block.content.as_ref().map_or(0, Content::memory_len);
         if self.config.allows_ttl && block.ttls > 0 {
-            note_expiries(block, 0, &mut self.expiries);
+            record_expiries(block, 0, &mut self.expiries);
         }
         self.cached_len += content_len;
         if self.cached_len <= self.config.cache_len_max || self.blocks.is_empty() {
@@ -349,7 +349,7 @@ impl<'a> Recovery<'a> {
             }
             self.lost.is_upper_bound |= suspect.is_cut && missing.len() as u64 > suspect.fitting();
             missing.into_iter().for_each(|seq| _ = self.lost.seqs.insert(seq));
-            self.lost.note_place(suspect.block, suspect.offset, suspect.len);
+            self.lost.record_place(suspect.block, suspect.offset, suspect.len);
         }
         self.report_missing_blocks();
         owed

@@ -54,7 +54,7 @@ impl FileBacking {
                 None => _ = self.remove_if_there(path)?,
             }
         }
-        self.note_stamps(&state);
+        self.record_stamps(&state);
         Ok(())
     }
 
@@ -85,11 +85,11 @@ impl FileBacking {
             }
         }
         self.is_dir_unsynced = true;
-        self.note_stamps(&state);
+        self.record_stamps(&state);
         Ok(true)
     }
 
-    fn note_stamps(&self, state: &StateFiles) {
+    fn record_stamps(&self, state: &StateFiles) {
         // Without them the next start reads more.
         let _ = state.stamps.as_ref().map(|stamps| self.evidence.write_stamps(self.disk(), state.checksum, stamps));
         // Without a copy damage goes unnoticed.

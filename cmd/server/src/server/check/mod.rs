@@ -111,7 +111,7 @@ pub(crate) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), C
     }
     let result = make(&check, invocation).await?;
     match (format, &outfile) {
-        (None, None) if !invocation.output.is_table() => tell_programs(&result, invocation)?,
+        (None, None) if !invocation.output.is_table() => report_programs(&result, invocation)?,
         (format, outfile) => {
             let format = format.unwrap_or(default_format(invocation));
             let text = render(&result, format, &namespace)?;
@@ -157,7 +157,7 @@ fn default_format(invocation: &Invocation) -> Format {
 }
 
 /// The result in the form that --output asks for.
-fn tell_programs(result: &Check, invocation: &mut Invocation) -> std::io::Result<()> {
+fn report_programs(result: &Check, invocation: &mut Invocation) -> std::io::Result<()> {
     invocation.output.show(&Told(result))
 }
 

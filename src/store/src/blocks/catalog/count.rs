@@ -88,7 +88,7 @@ impl<B: Backing> MessageReader<'_, B> {
         let Border { index, from, .. } = border;
         let (len, first) = (self.catalog.blocks.len(), self.catalog.first().seq);
         if self.count_unknown(counts, index + 1..len, to) > 1 && self.catalog.subjects.is_covered_by(filters) {
-            self.note_certain(counts, (0, 0), to, true);
+            self.record_certain(counts, (0, 0), to, true);
         }
         // A block that is full since the last time is not worth a look at the subjects.
         if !counts.is_empty() && self.count_unknown(counts, index + 1..len, to) <= 1 {
@@ -101,7 +101,7 @@ impl<B: Backing> MessageReader<'_, B> {
             return Ok(count);
         }
         let span = self.catalog.subjects.block_span(filters).unwrap_or((1, 0));
-        self.note_certain(counts, span, to, false);
+        self.record_certain(counts, span, to, false);
         if self.count_unknown(counts, 0..index, to) >= self.count_unknown(counts, index + 1..len, to) {
             return self.count_above(counts, filters, border, to);
         }
@@ -198,7 +198,7 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Records the counts that need no read: none outside the span of the subjects, or all if every subject matches.
-    fn note_certain(&self, counts: &mut BlockCounts, (low, high): (u64, u64), to: u64, is_everything: bool) {
+    fn record_certain(&self, counts: &mut BlockCounts, (low, high): (u64, u64), to: u64, is_everything: bool) {
         for block in self.catalog.blocks.iter().filter(|block| !block.is_empty() && block.first.seq <= to) {
             if is_everything || block.number < low || block.number > high {
                 let (first, last) = (block.first.seq, block.last.seq.min(to));

@@ -120,7 +120,7 @@ impl<B: Backing> MessageReader<'_, B> {
         }
         // A replica has lost nothing as long as another one may have the messages.
         for damage in parsed.damage.iter().filter(|_| !is_torn_only && self.repair.is_none()) {
-            self.lost.note_place(block.number, damage.offset, damage.len);
+            self.lost.record_place(block.number, damage.offset, damage.len);
         }
         if missing.is_empty() {
             block.raw_len = Some(parsed.content.bytes().len());
@@ -203,7 +203,7 @@ impl<B: Backing> MessageReader<'_, B> {
         let before = block.content.take();
         let outcome = self.parse_block(number);
         let len = outcome.as_ref().map_or(0, |parsed| parsed.content.bytes().len() as u64);
-        outcome.iter().for_each(|parsed| self.note_misplaced(index, parsed));
+        outcome.iter().for_each(|parsed| self.record_misplaced(index, parsed));
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok((0, None)) };
         match (outcome, before) {
             (Err(error), before) => {
@@ -233,7 +233,7 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Notes live messages on subjects that the stream doesn't have, according to the catalog. They stay as they are.
-    fn note_misplaced(&mut self, index: usize, parsed: &Parsed) {
+    fn record_misplaced(&mut self, index: usize, parsed: &Parsed) {
         let Some(block) = self.catalog.blocks.get(index).filter(|_| !self.catalog.cache.needs_recount) else { return };
         // Some streams don't track subjects.
         if self.catalog.subjects.len() == 0 {
