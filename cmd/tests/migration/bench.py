@@ -11,15 +11,17 @@ import asyncio
 import json
 import os
 import random
+import socket
 import subprocess
 import time
 
-from sides import PROGRAM, Passwords, Side, Tool, run, until
+from sides import PATIENCE, PROGRAM, Passwords, Side, Tool, run, until
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("program")
 parser.add_argument("kind", choices=["cutover", "take-over"])
-parser.add_argument("--gigabytes", type=float, default=10, help="of messages with 1 KiB, without replicas (10)")
+parser.add_argument("--gigabytes", type=float, default=10, help="of messages, without replicas (10)")
+parser.add_argument("--size", type=int, default=1024, help="of each of these messages (1024)")
 parser.add_argument("--keys", type=int, default=1_000_000, help="with values of 128 B (1000000)")
 parser.add_argument("--streams", type=int, default=50, help="at least two for each account (50)")
 parser.add_argument("--replicas", type=int, default=1, choices=[1, 3], help="with 3, a cutover is between clusters (1)")
@@ -29,7 +31,7 @@ parser.add_argument("--killed", action="store_true", help="take-over: kill the n
 parser.add_argument("--wait", action="store_true", help="wait for a line of input before each timed part")
 ARGS = parser.parse_args()
 STREAMS = [f"S{number}" for number in range(ARGS.streams // ARGS.accounts - 1)]
-MESSAGES = int(ARGS.gigabytes * 1e9 / 1024 / ARGS.accounts / len(STREAMS))
+MESSAGES = int(ARGS.gigabytes * 1e9 / ARGS.size / ARGS.accounts / len(STREAMS))
 KEYS = ARGS.keys // ARGS.accounts
 
 
@@ -39,26 +41,44 @@ async def begin(part):
         await asyncio.to_thread(input)
 
 
-async def fill(side, stream, count, size, *flags, **config):
-    """Creates a stream, and fills it with a plain publisher. Returns the seconds of that."""
+async def create(side, stream, **config):
+    """Returns the URL of a server that reaches the new stream, as the rejection of a message has shown."""
     await side.api(f"STREAM.CREATE.{stream}",
                    {"name": stream, "subjects": [stream, f"{stream}.*"], "num_replicas": ARGS.replicas, **config})
-    # The rejection of this message shows that the client's server reaches the stream.
     await side.request(stream, headers={"Nats-Expected-Last-Sequence": "1"})
-    url = side.client.connected_url.geturl()
-    command = [PROGRAM, "bench", "js", "pub", "async", stream, "--stream", stream, "--msgs", str(count), "--size", str(size),
-               "--batch", "1000", "--no-progress", "--server", url, "--no-context", "--timeout", "60s", *flags]
-    began = time.monotonic()
-    done = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)
-    assert done.returncode == 0, done.stderr
-    return time.monotonic() - began
+    return side.client.connected_url
+
+
+def fill(url, stream, count, size):
+    """Only the last message of each batch is acknowledged. Those of the bucket each have a key of their own."""
+    rest, batch = f" {size}\r\n{'x' * size}\r\n".encode(), min(4000, 4_000_000 // size)
+    with socket.create_connection((url.hostname, url.port), PATIENCE) as server, server.makefile("rb") as lines:
+        login = json.dumps({"verbose": False, "user": url.username, "pass": url.password})
+        server.sendall(f"CONNECT {login}\r\nSUB filled 1\r\n".encode())
+        for start in range(0, count, batch):
+            numbers = range(start, min(start + batch, count))
+            heads = [b"PUB KV.%d" % key for key in numbers] if stream == "KV" else [f"PUB {stream}".encode()] * len(numbers)
+            server.sendall(rest.join(heads))
+            server.sendall(b" filled" + rest + b"PONG\r\n")
+            ack = json.loads(next(line for line in lines if line.startswith(b"{")))
+            assert ack["seq"] == numbers.stop, ack
+
+
+async def plain_rate(side, count):
+    """The messages that a publisher with 1,000 in flight stores in a second."""
+    url, began = await create(side, "PLAIN"), time.monotonic()
+    words = f"bench js pub async PLAIN --stream PLAIN --msgs {count} --size {ARGS.size} --batch 1000 --timeout 60s --no-context"
+    await asyncio.to_thread(subprocess.check_output, [PROGRAM, *words.split(), "--no-progress", "--server", url.geturl()])
+    seconds = time.monotonic() - began
+    await side.api("STREAM.DELETE.PLAIN")
+    return count / seconds
 
 
 async def populate(side):
-    await fill(side, "KV", KEYS, 128, "--multisubject", "--multisubjectmax", "0", max_msgs_per_subject=1, deny_delete=True,
-               allow_rollup_hdrs=True, allow_direct=True, discard="new")
+    url = await create(side, "KV", max_msgs_per_subject=1, deny_delete=True, allow_rollup_hdrs=True, allow_direct=True, discard="new")
+    await asyncio.to_thread(fill, url, "KV", KEYS, 128)
     for stream in STREAMS:
-        await fill(side, stream, MESSAGES, 1024)
+        await asyncio.to_thread(fill, await create(side, stream), stream, MESSAGES, ARGS.size)
         config = {"durable_name": "C", "ack_policy": "explicit"}
         await side.api(f"CONSUMER.CREATE.{stream}.C", {"stream_name": stream, "config": config})
         await side.api(f"CONSUMER.RESET.{stream}.C", {"seq": MESSAGES // 2})
@@ -79,12 +99,11 @@ class Publisher:
 
     async def publish(self):
         client, inbox = self.side.client, self.side.client.new_inbox()
-        digits = len((await self.side.api("STREAM.MSG.GET.KV", {"seq": 1}))["message"]["subject"]) - len("KV.")
         await client.subscribe(inbox, cb=self.note)
         began, sent = time.monotonic(), 0
         while self.is_running:
             while sent < (time.monotonic() - began) * ARGS.rate:
-                subject = f"KV.{random.randrange(KEYS):0{digits}}" if sent % 2 else STREAMS[sent // 2 % len(STREAMS)]
+                subject = f"KV.{random.randrange(KEYS)}" if sent % 2 else STREAMS[sent // 2 % len(STREAMS)]
                 await client.publish(subject, bytes(128 if sent % 2 else 1024), inbox)
                 sent += 1
             await asyncio.sleep(0.01)
@@ -116,16 +135,17 @@ def peak_mib(process):
 async def cutover(folder):
     accounts = [f"A{number}" for number in range(ARGS.accounts)]
     access = Passwords(**dict.fromkeys(accounts, ""))
-    sides = Side(f"go*{ARGS.replicas}", "old", folder, access), Side(f"ours*{ARGS.replicas}", "new", folder, access)
-    pairs = [[await side.of(account).connect() for side in sides] for account in accounts]
-    for old, _ in pairs:
+    source = Side(f"go*{ARGS.replicas}", "old", folder, access)
+    olds = [await source.of(account).connect() for account in accounts]
+    for old in olds:
         await populate(old)
     await begin("a plain publisher on the target, and the copy")
+    target = Side(f"ours*{ARGS.replicas}", "new", folder, access)
+    news = [await target.of(account).connect() for account in accounts]
     messages = MESSAGES * len(STREAMS) * ARGS.accounts
-    plain_rate = messages // 5 / await fill(pairs[0][1], "PLAIN", messages // 5, 1024)
-    await pairs[0][1].api("STREAM.DELETE.PLAIN")
+    plain = await plain_rate(news[0], messages // 5)
     copying, memory, pauses = 0, [], []
-    for account, (old, new) in zip(accounts, pairs):
+    for account, old, new in zip(accounts, olds, news):
         tool, publisher, began = Tool(folder, account), Publisher(old), time.monotonic()
         publishing = asyncio.create_task(publisher.publish())
         following = await tool.run_until("The target is current", "start", "--from", old.url, "--to", new.url, "--leaf", new.leaf)
@@ -143,7 +163,7 @@ async def cutover(folder):
         memory.append(peak_mib(forwarding))
         await tool.run("finish")
     print(f"pause: {max(pauses):.2f} s at most, {sorted(pauses)[len(pauses) // 2]:.2f} s in the median; "
-          f"copy: {copying:.1f} s, {messages / copying:.0f} messages of 1 KiB a second; plain publisher: {plain_rate:.0f}; "
+          f"copy: {copying:.1f} s, {messages / copying:.0f} messages a second; plain publisher: {plain:.0f}; "
           f"memory of the command: {max(memory)} MiB")
 
 
@@ -173,7 +193,13 @@ async def take_over(folder):
     assert {stream: seq for stream, (_, seq) in times.items()} == expected, times
     seconds = sorted(after for after, _ in times.values())
     print(f"acknowledgements: the first stream after {seconds[0]:.1f} s, half after {seconds[len(seconds) // 2]:.1f} s, "
-          f"all after {seconds[-1]:.1f} s; CPU time of the servers: {sum(map(cpu_seconds, side.servers.values())):.1f} s")
+          f"all after {seconds[-1]:.1f} s; CPU time of the servers: {sum(map(cpu_seconds, side.servers.values())):.1f} s; "
+          f"they wrote {sum(map(written_bytes, side.servers.values())) / 1e6:.0f} MB")
+
+
+def written_bytes(process):
+    with open(f"/proc/{process.pid}/io") as counts:
+        return next(int(line.split()[1]) for line in counts if line.startswith("write_bytes"))
 
 
 def cpu_seconds(process):

@@ -26,7 +26,11 @@ const ATTEMPT_PATIENCE: Duration = Duration::from_secs(2);
 
 /// Returns the first `usual` variants of a test, or all of them with `LIFE_VARIANTS=all`.
 fn variants<T>(all: &[T], usual: usize) -> &[T] {
-    if std::env::var("LIFE_VARIANTS").is_ok_and(|value| value == "all") { all } else { &all[..usual] }
+    if has_all_variants() { all } else { &all[..usual] }
+}
+
+fn has_all_variants() -> bool {
+    std::env::var("LIFE_VARIANTS").is_ok_and(|value| value == "all")
 }
 
 fn three() -> Cluster {
