@@ -20,9 +20,12 @@ RUN packaging/build --output /packages \
  && mkdir /tarball \
  && tar -xzf /packages/nats-rs-*.tar.gz -C /tarball --strip-components=1
 
+FROM build AS build-static
+RUN packaging/build --static --output /packages
+
 # docker build -f packaging/Dockerfile --target packages --output DIRECTORY .
 FROM scratch AS packages
-COPY --from=build /packages /
+COPY --from=build-static /packages /
 
 # Health checks that were written for nats:alpine use the wget and nc of BusyBox.
 FROM debian:bookworm-slim AS base

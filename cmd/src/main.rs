@@ -14,6 +14,8 @@ mod generate;
 mod help;
 #[cfg(target_os = "linux")]
 mod hidden_arguments;
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+mod host_names;
 mod names;
 mod nats_top;
 mod numbers;
@@ -34,6 +36,8 @@ use cmd_base::personality::Personality;
 use crate::cli::Cli;
 
 fn main() -> ExitCode {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    host_names::configure();
     #[cfg(target_os = "linux")]
     let arguments = hidden_arguments::arguments();
     #[cfg(not(target_os = "linux"))]
