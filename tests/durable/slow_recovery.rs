@@ -49,6 +49,9 @@ fn start_recovering() -> (Server, Blocked) {
         .argument("50ms")
         .start()
         .expect("it starts");
+    // On a busy machine, even an empty store takes longer than the server waits.
+    wait_until("JetStream", PATIENCE, || Ok((server.monitor("/startupz")?.status == 200).then_some(())))
+        .expect("it is ready");
     let mut client = Client::connect(&server);
     client.api("STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["s"] }));
     client.api("CONSUMER.CREATE.S.c", &json!({ "stream_name": "S", "config": { "name": "c", "durable_name": "c" } }));

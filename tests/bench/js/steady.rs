@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::{Duration, Instant};
 
-use support::Error;
+use support::{Message, Received};
 
 use super::window::is_pub_ack;
 use super::writer::connect;
@@ -42,9 +42,10 @@ impl Steady {
     /// # Errors
     /// The connection fails.
     pub fn run(&self, server: std::net::SocketAddr, is_done: impl Fn() -> bool) -> Result<Outcome, BenchError> {
-        let (mut peer, payload, start) = (connect(server, TICK)?, "x".repeat(128), Instant::now());
+        let (mut peer, payload, start) = (connect(server)?, "x".repeat(128), Instant::now());
         let nanos = || u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX);
         let (mut outcome, mut requests, mut responses, mut sent_at) = (Outcome::default(), 0, 0, start);
+        let mut unread = Vec::<u8>::new();
         while !is_done() || (responses < requests && sent_at.elapsed() < TIMEOUT) {
             if !is_done() && sent_at.elapsed() >= TICK {
                 let (mut text, now) = (String::new(), nanos());
@@ -58,13 +59,18 @@ impl Steady {
                 peer.send(text)?;
                 sent_at = Instant::now();
             }
-            let response = match peer.read_message() {
-                Err(Error::Deadline { .. }) => continue,
-                read => read?,
-            };
-            responses += 1;
-            let began = response.subject.strip_prefix("_W.").and_then(|it| it.parse::<u64>().ok());
-            outcome.nanos.extend(began.filter(|_| is_pub_ack(&response.payload)).map(|began| nanos() - began));
+            match peer.read_more(TICK)? {
+                Received::Bytes(bytes) => unread.extend(bytes),
+                Received::Nothing => continue,
+                Received::End => return Err(BenchError::Closed { while_doing: "while it published" }),
+            }
+            let mut rest = unread.as_slice();
+            while let Some((response, after)) = Message::parse(rest) {
+                (responses, rest) = (responses + 1, after);
+                let began = response.subject.strip_prefix("_W.").and_then(|it| it.parse::<u64>().ok());
+                outcome.nanos.extend(began.filter(|_| is_pub_ack(&response.payload)).map(|began| nanos() - began));
+            }
+            unread = rest.to_vec();
         }
         outcome.failed = responses.max(requests) - outcome.nanos.len() as u64;
         Ok(outcome)

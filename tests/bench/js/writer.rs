@@ -87,7 +87,7 @@ impl Writer {
     fn attempt(&mut self, waiting: &mut BTreeMap<u64, String>) -> support::Result<()> {
         let mut peer = match self.peer.take() {
             Some(peer) => peer,
-            None => connect(self.addresses[0], self.silence_max)?,
+            None => connect(self.addresses[0])?,
         };
         let mut text = String::new();
         for (number, subject) in &*waiting {
@@ -95,7 +95,9 @@ impl Writer {
             let (head, all) = (headers.len(), headers.len() + self.payload.len());
             write!(text, "HPUB {subject} _W.{number} {head} {all}\r\n{headers}{}\r\n", self.payload).expect("a string");
         }
+        peer.set_patience(BOUND);
         peer.send(text)?;
+        peer.set_patience(self.silence_max);
         let peer = self.peer.insert(peer);
         let mut responses_due = waiting.len();
         while responses_due > 0 {
@@ -113,10 +115,10 @@ impl Writer {
     }
 }
 
-pub(super) fn connect(address: SocketAddr, silence_max: Duration) -> support::Result<Peer> {
+pub(super) fn connect(address: SocketAddr) -> support::Result<Peer> {
     let mut peer = Peer::open(address)?;
     peer.handshake("{\"verbose\":false,\"headers\":true,\"no_responders\":true}")?;
     peer.send("SUB _W.* 1\r\n")?;
-    peer.set_patience(silence_max);
+    peer.set_patience(BOUND);
     Ok(peer)
 }
