@@ -254,7 +254,9 @@ impl JetStream {
 
     /// Answers requests in all accounts with an error, until the streams are recovered.
     pub fn answer_unrecovered(&self) {
-        self.disabled_responders.configure(&self.api, &self.context.published.view(), |_| false);
+        // The recovery may have opened accounts since the caller has ceased to wait. Those respond themselves.
+        let (view, accounts) = (self.context.published.view(), self.accounts.read());
+        self.disabled_responders.configure(&self.api, &view, |name| accounts.contains_key(name));
     }
 
     fn start_threads(&self) -> std::io::Result<()> {
