@@ -6,12 +6,12 @@
 //! | old leader | sends | successor |
 //! |---|---|---|
 //! | `Giving`: joins the group; messages wait | `Begin` → | `Expecting`, like all other members |
-//! | passes on all that it takes from now on | ← `Leading` | `Closed`: has won the next term, and takes no copy |
+//! | passes on all that it takes from now on | ← `Leading` | `Closed`: has won the election, and takes no copy |
 //! | `Restricted`, when all servers know the group | `Restricted` → | `Joining`: its own copies wait |
 //! | `Leaving` the group | ← `Joined` | `Joined`, when all servers know that |
 //! | unsubscribes, when all servers know that | `End` → | `Ended`: stores what was passed on, then its own copies |
 //!
-//! Only the leader of the next term accepts passed messages, and only until it takes all copies. Any other leader may have
+//! Only the next leader accepts passed messages, and only until it takes all copies. Any other leader may have
 //! stored its own copies of them. Either side ends the hand-over if the other is offline or a step takes too long. The rest is
 //! then as after any election: the old leader turns away what it still has.
 
@@ -101,7 +101,8 @@ impl HandOver {
     ) -> bool {
         let Some(HandOverMessage { token, step }) = HandOverMessage::decode(control) else { return false };
         if let HandOverStep::Begin { group, term, is_requested } = step {
-            if leads(replica) || current.as_ref().is_some_and(|it| it.is_active()) {
+            let is_late = replica.group().is_none_or(|it| it.term() > term.saturating_add(1));
+            if is_late || leads(replica) || current.as_ref().is_some_and(|it| it.is_active()) {
                 send(from, HandOverMessage { token, step: HandOverStep::End }, host);
             } else {
                 *current = Some(Self::new(token, (group, term), is_requested, Some(from), host.context().now.mono));
@@ -197,7 +198,7 @@ impl HandOver {
     pub(crate) fn review(&mut self, replica: &StreamReplica, host: &mut impl Host) {
         let now = host.context().now.mono;
         let is_alone = self.partner.is_some_and(|partner| !host.servers().is_live(partner, now));
-        if is_alone || now >= self.since + HOLD_TIMEOUT || !self.fits(replica) {
+        if is_alone || now >= self.since + HOLD_TIMEOUT || !self.fits(replica, host) {
             return self.end(replica, host);
         }
         if self.awaits_confirmation() && (host.is_sharing_known() || now >= self.since + CONFIRMATION_WAIT_MAX) {
@@ -244,15 +245,19 @@ impl HandOver {
         self.confirmed.is_none() && matches!(self.stage, Stage::Giving | Stage::Joining | Stage::Leaving)
     }
 
-    /// Whether the term and the role of the replica are what this stage expects.
-    fn fits(&self, replica: &StreamReplica) -> bool {
-        let Some(group) = replica.group() else { return false };
-        let (current, next) = (leadership(group), (self.of.0, self.of.1.saturating_add(1)));
+    /// Whether the log and the role of the replica are what this stage expects.
+    ///
+    /// Elections may fail. A leader in between has left an entry of its term, which a replica has before it can win.
+    fn fits(&self, replica: &StreamReplica, host: &mut impl Host) -> bool {
+        let group = replica.group().filter(|group| group.identity().group == self.of.0);
+        let status = replica.status(&host.servers(), host.context().now.mono).raft;
+        let Some((group, status)) = group.zip(status) else { return false };
+        let is_vacant = status.last_term <= self.of.1;
         match (self.is_giving(), leads(replica)) {
-            (true, true) => current == self.of && group.is_handing_over(),
-            (true, false) => current <= next,
-            (false, true) => current == next,
-            (false, false) => current <= next && self.stage == Stage::Expecting,
+            (true, true) => status.term == self.of.1 && group.is_handing_over(),
+            (true, false) => is_vacant || status.last_term == status.term,
+            (false, true) => status.term > self.of.1,
+            (false, false) => self.stage == Stage::Expecting && (is_vacant || group.leadership().is_some()),
         }
     }
 
