@@ -8,7 +8,7 @@ use clock::{Clock, Now};
 use jetstream_meta::ClusterMetadata;
 use jetstream_node::{Event, Fate, Storage};
 use raft_node::Node;
-use server_core::Published;
+use server_core::{Published, Shares};
 use store::{CreationJournal, Deletion, StoreDirectory};
 
 use crate::leftovers::deleted::DeletedStreams;
@@ -51,7 +51,7 @@ pub(crate) struct JetStreamContext {
     /// The durations of the syncs of streams with one replica, and of their consumers.
     pub(crate) sync_latency: raft_group::LatencyRecorder,
     /// Atomic batches and fast ones that are open.
-    pub(crate) batches: [std::sync::atomic::AtomicU64; 2],
+    pub(crate) batches: [Arc<Shares>; 2],
     /// What the replicas of streams share; set when the first one is opened.
     pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
     /// The threads for transfers of replicas. Only a server in a cluster has them.
@@ -85,7 +85,7 @@ impl JetStreamContext {
             queues: settings.queues,
             usage: Arc::default(),
             sync_latency: Default::default(),
-            batches: Default::default(),
+            batches: [(); 2].map(|()| Shares::new(usize::try_from(settings.queues.batches_max).unwrap_or(usize::MAX))),
             replica_settings: Default::default(),
             settings: ArcSwap::from_pointee(settings),
             transfer_pool: Pool::new(PoolPlan::TRANSFERS),

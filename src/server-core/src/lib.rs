@@ -24,6 +24,7 @@ mod publish_internal;
 mod remote_latency;
 mod run;
 mod session;
+mod shares;
 mod subscription;
 mod trace;
 mod translator;
@@ -59,6 +60,7 @@ pub use peer::{
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
 pub use session::{Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, expiry_error};
+pub use shares::{Share, Shares};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use trace::{StreamVerdict, Trace};
 pub use translator::{Offer, Recipient, Translator};

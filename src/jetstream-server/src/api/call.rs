@@ -33,12 +33,20 @@ pub(crate) struct Api {
     context: Arc<ApiContext>,
     accounts: Arc<RwLock<JsAccounts>>,
     transfers: Transfers,
+    /// Requests that wait for the meta group: half of what its leader takes, so that the shares of other accounts fit.
+    pub(super) submitted: Arc<server_core::Shares>,
     surveys: Surveys,
 }
 
 impl Api {
     pub(super) fn new(context: Arc<ApiContext>, accounts: Arc<RwLock<JsAccounts>>) -> Arc<Self> {
-        Arc::new(Self { context, accounts, transfers: Transfers::default(), surveys: Surveys::default() })
+        Arc::new(Self {
+            context,
+            accounts,
+            transfers: Transfers::default(),
+            submitted: server_core::Shares::new(32_768),
+            surveys: Surveys::default(),
+        })
     }
 
     /// Requests that wait.

@@ -1,16 +1,19 @@
 //! [`RequestQueue`]: requests on their way from the network threads to those that answer.
 //!
-//! There are two lines, and those who change something go first. A line that has become too long is forgotten as a whole, since
-//! whoever stands in it has given up by the time that it would be their turn; the system account is told.
+//! Accounts take turns. Each has two lines, and its requests that change something go first. When the lines of one kind are too
+//! long together, the longest is forgotten as a whole, since its senders would have given up before their turn. The system account
+//! receives an advisory.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
+use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
+use account::AccountName;
 use jetstream_api::api_subjects::{API_PREFIX, ApiRequest, ConsumerVerb, StreamVerb};
 use jetstream_api::for_account::ForAccount;
 use parking_lot::{Condvar, Mutex};
-use server_core::{Batch, InternalDelivery, InternalMessage};
+use server_core::{Batch, InternalDelivery, InternalMessage, Shares};
 
 use super::call::Api;
 use super::tasks::{Task, TaskKey, Tasks};
@@ -38,10 +41,18 @@ pub(super) enum Next {
     Dropped(u64),
 }
 
-/// Requests that wait for the same, and their bytes.
+/// What waits for a leader.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Held {
+    Request,
+    Ack,
+}
+
+/// The requests of one kind. No line is empty.
 #[derive(Debug, Default)]
-struct Line {
-    requests: VecDeque<Queued>,
+struct Lines {
+    of: BTreeMap<AccountName, VecDeque<Queued>>,
+    len: usize,
     bytes: usize,
 }
 
@@ -52,33 +63,68 @@ impl Queued {
     }
 }
 
-impl Line {
-    fn push(&mut self, queued: Queued) {
-        self.bytes += queued.len_bytes();
-        self.requests.push_back(queued);
+impl Lines {
+    /// Puts a request in its place.
+    fn insert(&mut self, queued: Queued) {
+        (self.len, self.bytes) = (self.len + 1, self.bytes + queued.len_bytes());
+        let line = self.of.entry(queued.message.account.name.clone()).or_default();
+        line.insert(line.partition_point(|other| other.number < queued.number), queued);
     }
 
-    fn pop(&mut self) -> Option<Queued> {
-        let queued = self.requests.pop_front()?;
-        self.bytes -= queued.len_bytes();
+    fn pop(&mut self, account: &AccountName) -> Option<Queued> {
+        let line = self.of.get_mut(account)?;
+        let queued = line.pop_front()?;
+        if line.is_empty() {
+            self.of.remove(account);
+        }
+        (self.len, self.bytes) = (self.len - 1, self.bytes - queued.len_bytes());
         Some(queued)
+    }
+
+    /// Returns the account with the most requests, or with the most bytes, if there are too many of them.
+    fn over_limit(&self, len_max: usize, bytes_max: usize) -> Option<AccountName> {
+        let has_many_bytes = self.bytes > bytes_max;
+        let size = |line: &VecDeque<Queued>| {
+            if has_many_bytes { line.iter().map(Queued::len_bytes).sum() } else { line.len() }
+        };
+        let lines = (has_many_bytes || self.len >= len_max).then_some(&self.of)?;
+        lines.iter().max_by_key(|(_, line)| size(line)).map(|(account, _)| account.clone())
     }
 }
 
 #[derive(Debug, Default)]
 struct Waiting {
-    changing: Line,
-    asking: Line,
+    changing: Lines,
+    asking: Lines,
+    /// The account that had the last turn.
+    served: Option<AccountName>,
     tasks: Tasks,
     /// Requests that were forgotten and not told of.
     dropped: u64,
     /// Requests that are being answered.
     at_work: u64,
     /// Requests that wait for messages to become durable, and return.
-    parked: usize,
+    parked: BTreeMap<AccountName, usize>,
     /// The number of the last request.
     last_number: u64,
     has_stopped: bool,
+}
+
+impl Waiting {
+    fn next_account(&self) -> Option<AccountName> {
+        let first = |from: Bound<&AccountName>| {
+            let firsts = [&self.changing, &self.asking]
+                .map(|lines| lines.of.range::<AccountName, _>((from, Bound::Unbounded)).next());
+            firsts.into_iter().flatten().map(|(account, _)| account).min().cloned()
+        };
+        self.served.as_ref().and_then(|served| first(Bound::Excluded(served))).or_else(|| first(Bound::Unbounded))
+    }
+
+    fn take_turn(&mut self, account: AccountName) -> Option<Next> {
+        let request = self.changing.pop(&account).or_else(|| self.asking.pop(&account))?;
+        (self.served, self.at_work) = (Some(account), self.at_work + 1);
+        Some(Next::Request(Box::new(request)))
+    }
 }
 
 /// Requests that wait.
@@ -88,7 +134,9 @@ pub(crate) struct RequestQueue {
     arrived: Condvar,
     requests_max: usize,
     infos_max: usize,
-    /// Bytes of a line.
+    /// For each kind of [`Held`].
+    held: [Arc<Shares>; 2],
+    /// Bytes of the lines of one kind.
     bytes_max: usize,
 }
 
@@ -120,22 +168,25 @@ impl RequestQueue {
     /// A queue of the configured lengths.
     pub(crate) fn new(queues: Queues) -> Self {
         let Queues { requests_max, infos_max, bytes_max, .. } = queues;
-        Self { waiting: Mutex::default(), arrived: Condvar::new(), requests_max, infos_max, bytes_max }
+        let held = [requests_max, requests_max / 2].map(Shares::new);
+        Self { held, waiting: Mutex::default(), arrived: Condvar::new(), requests_max, infos_max, bytes_max }
     }
 
-    /// Takes a request in, or forgets all of its line if too many wait: their senders time out.
+    /// Takes a request in, and forgets a line if too many wait: their senders time out.
     pub(crate) fn push(&self, account: Option<&Arc<JsAccount>>, message: &InternalDelivery<'_>) {
         let (account, message) = (account.cloned(), message.to_message());
         let is_asking = only_asks(message.subject.as_bytes());
         let mut waiting = self.waiting.lock();
         waiting.last_number += 1;
         let queued = Queued { account, message, number: waiting.last_number, is_settled: false };
-        let parked = waiting.parked;
-        let (line, max) =
+        let own = queued.message.account.name.clone();
+        let parked = waiting.parked.get(&own).copied().unwrap_or(0);
+        let (lines, max) =
             if is_asking { (&mut waiting.asking, self.infos_max) } else { (&mut waiting.changing, self.requests_max) };
-        line.push(queued);
-        if line.requests.len() + parked >= max || line.bytes > self.bytes_max {
-            let forgotten = std::mem::take(line).requests.len();
+        lines.insert(queued);
+        let has_too_many = lines.of.get(&own).map_or(0, VecDeque::len) + parked >= max;
+        if let Some(account) = has_too_many.then_some(own).or_else(|| lines.over_limit(max, self.bytes_max)) {
+            let forgotten = std::iter::from_fn(|| lines.pop(&account)).count();
             waiting.dropped += forgotten as u64;
             tracing::warn!("JetStream API queue limit reached, dropping {forgotten} requests");
         }
@@ -156,10 +207,8 @@ impl RequestQueue {
             if let Some(task) = waiting.tasks.pop_due() {
                 return Some(Next::Task(task));
             }
-            let request = waiting.changing.pop();
-            if let Some(request) = request.or_else(|| waiting.asking.pop()) {
-                waiting.at_work += 1;
-                return Some(Next::Request(Box::new(request)));
+            if let Some(account) = waiting.next_account() {
+                return waiting.take_turn(account);
             }
             match waiting.tasks.next_due() {
                 Some(due) => _ = self.arrived.wait_until(&mut waiting, due),
@@ -179,15 +228,28 @@ impl RequestQueue {
         if waiting.has_stopped || !waiting.tasks.has_room(self.requests_max, self.bytes_max) {
             return None;
         }
-        let key = waiting.tasks.insert(delay, Task { run: Box::new(run), bytes });
+        let key = waiting.tasks.insert(delay, Task { run: Box::new(run), bytes: Some(bytes) });
         drop(waiting);
         self.arrived.notify_one();
         Some(key)
     }
 
-    /// Whether the tasks that wait use less than half of their limits.
-    pub(super) fn has_spare_room(&self) -> bool {
-        self.waiting.lock().tasks.has_room(self.requests_max / 2, self.bytes_max / 2)
+    /// As [`Self::schedule`] for a message of an account, within its share. Returns false if it is dropped.
+    pub(super) fn hold(
+        &self,
+        kind: Held,
+        account: &AccountName,
+        (delay, bytes): (Duration, usize),
+        run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static,
+    ) -> bool {
+        // A large message counts as several, so that one limit bounds the bytes, too.
+        let amount = 1 + bytes.saturating_mul(self.requests_max) / self.bytes_max.max(1);
+        let Some(share) = self.held[kind as usize].take(account, amount) else { return false };
+        self.complete_after(delay, move |api, batch| {
+            drop(share);
+            run(api, batch);
+        });
+        true
     }
 
     /// Has an API thread complete a request that has waited for its stream. The number of those requests bounds these tasks.
@@ -199,7 +261,7 @@ impl RequestQueue {
     pub(super) fn complete_after(&self, delay: Duration, run: impl FnOnce(&Arc<Api>, &mut Batch) + Send + 'static) {
         let mut waiting = self.waiting.lock();
         if !waiting.has_stopped {
-            waiting.tasks.insert(delay, Task { run: Box::new(run), bytes: 0 });
+            waiting.tasks.insert(delay, Task { run: Box::new(run), bytes: None });
             self.arrived.notify_one();
         }
     }
@@ -213,26 +275,27 @@ impl RequestQueue {
     /// Returns the next request if it creates a stream or consumer, without waiting. [`RequestQueue::done`] is due after it.
     pub(super) fn next_creation(&self, is_creation: fn(&ApiRequest<'_>) -> bool) -> Option<Next> {
         let mut waiting = self.waiting.lock();
-        let subject = plain_subject(waiting.changing.requests.front()?.message.subject.as_bytes())?;
+        let account = waiting.next_account()?;
+        let subject = plain_subject(waiting.changing.of.get(&account)?.front()?.message.subject.as_bytes())?;
         ApiRequest::parse(&subject).filter(|request| is_creation(request) && !waiting.has_stopped)?;
-        waiting.at_work += 1;
-        waiting.changing.pop().map(|request| Next::Request(Box::new(request)))
+        waiting.take_turn(account)
     }
 
     /// Counts a request that waits elsewhere until [`RequestQueue::resume`].
-    pub(super) fn park(&self) {
-        self.waiting.lock().parked += 1;
+    pub(super) fn park(&self, queued: &Queued) {
+        *self.waiting.lock().parked.entry(queued.message.account.name.clone()).or_default() += 1;
     }
 
     /// Puts a request that has waited elsewhere back in its place.
     pub(super) fn resume(&self, queued: Queued) {
         let is_asking = only_asks(queued.message.subject.as_bytes());
         let mut waiting = self.waiting.lock();
-        waiting.parked = waiting.parked.saturating_sub(1);
-        let line = if is_asking { &mut waiting.asking } else { &mut waiting.changing };
-        line.bytes += queued.len_bytes();
-        let place = line.requests.partition_point(|other| other.number < queued.number);
-        line.requests.insert(place, queued);
+        let account = &queued.message.account.name;
+        match waiting.parked.get_mut(account) {
+            Some(count) if *count > 1 => *count -= 1,
+            _ => _ = waiting.parked.remove(account),
+        }
+        if is_asking { &mut waiting.asking } else { &mut waiting.changing }.insert(queued);
         drop(waiting);
         self.arrived.notify_one();
     }
@@ -246,7 +309,7 @@ impl RequestQueue {
     /// Requests that wait or are being answered.
     pub(crate) fn inflight(&self) -> u64 {
         let waiting = self.waiting.lock();
-        let waits = waiting.changing.requests.len() + waiting.asking.requests.len() + waiting.parked;
+        let waits = waiting.changing.len + waiting.asking.len + waiting.parked.values().sum::<usize>();
         waits as u64 + waiting.at_work
     }
 
@@ -279,7 +342,11 @@ mod tests {
     }
 
     fn push_with(queue: &RequestQueue, subject: &str, payload: &[u8]) {
-        let account: Arc<AccountState> = AccountState::new(AccountName::new("A"));
+        push_of(queue, "A", subject, payload);
+    }
+
+    fn push_of(queue: &RequestQueue, account: &str, subject: &str, payload: &[u8]) {
+        let account: Arc<AccountState> = AccountState::new(AccountName::new(account));
         let (subject, reply, headers) = (subject.as_bytes(), b"".as_slice(), b"".as_slice());
         queue.push(
             None,
@@ -304,7 +371,7 @@ mod tests {
         match queue.next() {
             Some(Next::Request(queued)) => queued.message.subject,
             Some(Next::Dropped(count)) => format!("{count} dropped"),
-            Some(Next::Task(task)) => format!("a task of {} bytes", task.bytes),
+            Some(Next::Task(task)) => format!("a task of {} bytes", task.bytes.unwrap_or(0)),
             None => "the end".to_owned(),
         }
     }
@@ -334,6 +401,26 @@ mod tests {
         push_with(&queue, "$JS.API.STREAM.CREATE.S", &[b'x'; 150]);
         push_with(&queue, "$JS.API.STREAM.CREATE.S", &[b'x'; 150]);
         assert_eq!(next(&queue), "2 dropped");
+    }
+
+    #[test]
+    fn accounts_take_turns_and_only_the_longest_line_is_forgotten() {
+        let queue = RequestQueue::new(Queues { requests_max: 5, ..QUEUES });
+        ["a1", "a2", "a3"].into_iter().for_each(|subject| push(&queue, subject));
+        push_of(&queue, "B", "$JS.API.INFO", b"");
+        assert_eq!([(); 3].map(|()| next(&queue)), ["a1", "$JS.API.INFO", "a2"]);
+        ["a4", "a5", "a6"].into_iter().for_each(|subject| push(&queue, subject));
+        push_of(&queue, "B", "b1", b"");
+        assert_eq!([(); 2].map(|()| next(&queue)), ["4 dropped", "b1"]);
+    }
+
+    #[test]
+    fn held_messages_leave_room_for_other_accounts_and_for_tasks() {
+        let queue = RequestQueue::new(Queues { requests_max: 32, ..QUEUES });
+        let hold =
+            |account| queue.hold(super::Held::Request, &AccountName::new(account), (Duration::ZERO, 1), |_, _| {});
+        assert_eq!(["A", "B"].map(|account| (0..99).filter(|_| hold(account)).count()), [32, 2]);
+        assert!(queue.schedule(Duration::ZERO, 0, |_, _| {}).is_some());
     }
 
     #[test]

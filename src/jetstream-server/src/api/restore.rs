@@ -172,7 +172,7 @@ fn start(call: &mut Call<'_>, config: StreamConfig, record: Option<Arc<StreamRec
         _listening: listening,
         file,
     };
-    if !api.transfers().start("restore", api.clock(), move |batch| restoring.run(batch)) {
+    if !api.transfers().start("restore", &call.message.account.name, api.clock(), move |batch| restoring.run(batch)) {
         return Err(ErrorCode::StreamRestore.because("too many concurrent backups and restores"));
     }
     Ok(RestoreStarted { deliver_subject }.into())

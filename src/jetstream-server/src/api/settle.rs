@@ -41,7 +41,7 @@ impl Api {
         if owners.is_empty() {
             return Some(queued);
         }
-        self.requests().park();
+        self.requests().park(&queued);
         let parked = Arc::new(Parked { queued: Some(queued), context: self.context() });
         for owner in owners {
             owner.command(batch, |runner, shell| runner.when_settled(Arc::<Parked>::clone(&parked), is_read, shell));

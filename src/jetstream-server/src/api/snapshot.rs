@@ -122,7 +122,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
             let (api, account, message) =
                 (Arc::clone(call.api), call.account().ok().cloned(), Arc::clone(call.message));
             let answered = Arc::clone(&api);
-            let is_started = api.transfers().start("snapshot", api.clock(), move |batch| {
+            let is_started = api.transfers().start("snapshot", &call.message.account.name, api.clock(), move |batch| {
                 let checked = if backup.request.jsck { backup.check(batch) } else { Ok(()) };
                 let is_whole = checked.is_ok();
                 let answer = checked.and(answer);

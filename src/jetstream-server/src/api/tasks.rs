@@ -13,8 +13,8 @@ type Run = Box<dyn FnOnce(&Arc<Api>, &mut Batch) + Send>;
 /// Something that an API thread does. Unlike the thread that asks for it, that one may wait for a stream.
 pub(super) struct Task {
     pub(super) run: Run,
-    /// The memory that it holds.
-    pub(super) bytes: usize,
+    /// The memory that it holds; `None` if it has another limit than that of the tasks.
+    pub(super) bytes: Option<usize>,
 }
 
 impl std::fmt::Debug for Task {
@@ -31,6 +31,8 @@ pub(super) struct TaskKey(Instant, u64);
 #[derive(Debug, Default)]
 pub(super) struct Tasks {
     waiting: BTreeMap<TaskKey, Task>,
+    /// Those that count for the limits, and their bytes.
+    count: usize,
     bytes: usize,
     last_number: u64,
 }
@@ -38,12 +40,13 @@ pub(super) struct Tasks {
 impl Tasks {
     /// Whether the tasks are within both limits.
     pub(super) fn has_room(&self, count_max: usize, bytes_max: usize) -> bool {
-        self.waiting.len() < count_max && self.bytes < bytes_max
+        self.count < count_max && self.bytes < bytes_max
     }
 
     pub(super) fn insert(&mut self, delay: Duration, task: Task) -> TaskKey {
         self.last_number += 1;
-        self.bytes += task.bytes;
+        self.bytes += task.bytes.unwrap_or(0);
+        self.count += usize::from(task.bytes.is_some());
         let key = TaskKey(Instant::now() + delay, self.last_number);
         self.waiting.insert(key, task);
         key
@@ -51,7 +54,8 @@ impl Tasks {
 
     pub(super) fn remove(&mut self, key: TaskKey) -> Option<Task> {
         let task = self.waiting.remove(&key)?;
-        self.bytes -= task.bytes;
+        self.bytes -= task.bytes.unwrap_or(0);
+        self.count -= usize::from(task.bytes.is_some());
         Some(task)
     }
 

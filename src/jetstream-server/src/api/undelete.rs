@@ -99,19 +99,20 @@ fn start(
             && it.summary.config.as_ref() == Some(&request.config)
     });
     let (placement, deferred, who) = (Placement { api, account, config, record }, call.defer(), call.requester());
-    let is_started = call.api.transfers().start("undelete", call.api.clock(), move |batch| {
-        let made = stream.ok_or_else(not_kept).and_then(|stream| undelete(&placement, &stream, batch));
-        let Placement { api, account, config: StreamConfig { name, .. }, .. } = &placement;
-        batch.begin(api.clock().now());
-        match &made {
-            Ok(_) => {
-                tracing::info!("Stream '{} > {name}' was undeleted by {who}", account.name());
-                api.announce_stream(batch, account.state(), name, Action::Create);
+    let is_started =
+        call.api.transfers().start("undelete", &call.message.account.name, call.api.clock(), move |batch| {
+            let made = stream.ok_or_else(not_kept).and_then(|stream| undelete(&placement, &stream, batch));
+            let Placement { api, account, config: StreamConfig { name, .. }, .. } = &placement;
+            batch.begin(api.clock().now());
+            match &made {
+                Ok(_) => {
+                    tracing::info!("Stream '{} > {name}' was undeleted by {who}", account.name());
+                    api.announce_stream(batch, account.state(), name, Action::Create);
+                }
+                Err(error) => placement.release(error),
             }
-            Err(error) => placement.release(error),
-        }
-        deferred.send(batch, Answer::of::<StreamCreated>(made.map(Into::into)));
-    });
+            deferred.send(batch, Answer::of::<StreamCreated>(made.map(Into::into)));
+        });
     is_started.then_some(()).ok_or_else(|| ErrorCode::StreamRestore.because("too many concurrent backups and restores"))
 }
 

@@ -1,7 +1,7 @@
 //! [`Shell`]: passes the inbox to the runner of a stream and performs its effects, during one claim. It decides nothing.
 
 use std::ops::Deref;
-use std::sync::atomic::{AtomicU8, AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU8, AtomicU32, Ordering};
 use std::sync::{Arc, Weak};
 
 use clock::{Moment, Timestamp};
@@ -16,7 +16,7 @@ use jetstream_replica::{ReplicaSettings, SyncSettings};
 use monitor_api::message_trace::TraceJetStream;
 use raft_group::{HostEffect, Lane, Liveness, LogTrust, ServerId, StoredLog, StreamId};
 use raft_node::{GroupOwner, LogKind, Node, Registration};
-use server_core::{Batch, HandOverMember, Message, publish_all};
+use server_core::{Batch, HandOverMember, Message, Shares, publish_all};
 use threads::fault::{self, Fault};
 
 use super::StreamOwner;
@@ -375,7 +375,7 @@ impl Deref for Servers {
 }
 
 impl Surroundings<'_> {
-    fn open_batches(&self, kind: BatchKind) -> &AtomicU64 {
+    fn open_batches(&self, kind: BatchKind) -> &Shares {
         let [atomic, fast] = &self.0.context.batches;
         match kind {
             BatchKind::Atomic => atomic,
@@ -426,13 +426,11 @@ impl Environment for Surroundings<'_> {
     }
 
     fn open_batch(&self, kind: BatchKind) -> bool {
-        let max = self.0.context.queues.batches_max;
-        let add = |open| (open < max).then_some(open + 1);
-        self.open_batches(kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, add).is_ok()
+        self.open_batches(kind).add(&self.0.account.state().name, 1)
     }
 
     fn close_batch(&self, kind: BatchKind) {
-        let _ = self.open_batches(kind).fetch_update(Ordering::AcqRel, Ordering::Relaxed, |open| open.checked_sub(1));
+        self.open_batches(kind).remove(&self.0.account.state().name, 1);
     }
 }
 

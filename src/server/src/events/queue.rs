@@ -4,12 +4,14 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use server_core::{Batch, InternalDelivery, InternalMessage, InternalReceiver};
+use account::AccountName;
+use server_core::{Batch, InternalDelivery, InternalMessage, InternalReceiver, Share, Shares};
 use tokio::sync::mpsc;
 
 use super::service::Service;
+use super::system_task::asking_account;
 
-/// Requests that may wait; further ones are dropped, and their senders time out.
+/// Requests that may wait, beside the shares of other accounts; further ones are dropped, and their senders time out.
 const REQUESTS_MAX: usize = 1024;
 /// Events of other servers that may wait beside them; a server reports all its accounts at once.
 const PEER_EVENTS_MAX: usize = 16 * 1024;
@@ -22,6 +24,7 @@ const REQUEST_BYTES_MAX: usize = 64 * 1024;
 pub(crate) struct Request {
     pub(super) service: Service,
     pub(super) message: InternalMessage,
+    _share: Option<Share>,
 }
 
 /// The end of the queue where requests come out.
@@ -45,25 +48,35 @@ impl Requests {
 pub(super) struct RequestQueue {
     sender: mpsc::Sender<Request>,
     of_peers: mpsc::Sender<Request>,
+    shares: Arc<Shares>,
     dropped: AtomicU64,
 }
 
 impl RequestQueue {
     pub(super) fn new() -> (Self, Requests) {
-        let (sender, requests) = mpsc::channel(REQUESTS_MAX);
+        let (sender, requests) = mpsc::channel(2 * REQUESTS_MAX);
         let (of_peers, events) = mpsc::channel(PEER_EVENTS_MAX);
-        (Self { sender, of_peers, dropped: AtomicU64::new(0) }, Requests { of_clients: requests, of_peers: events })
+        (
+            Self { sender, of_peers, shares: Shares::new(REQUESTS_MAX), dropped: AtomicU64::new(0) },
+            Requests { of_clients: requests, of_peers: events },
+        )
     }
 
     /// Requests that wait.
     pub(super) fn pending(&self) -> u64 {
-        (REQUESTS_MAX - self.sender.capacity()) as u64
+        (self.sender.max_capacity() - self.sender.capacity()) as u64
     }
 
     fn push(&self, service: Service, message: &InternalDelivery<'_>) {
         let size = message.headers.len() + message.payload.len();
-        let sender = if matches!(service, Service::Peer(_)) { &self.of_peers } else { &self.sender };
-        let push = || sender.try_send(Request { service, message: message.to_message() }).is_ok();
+        let push = || {
+            let message = message.to_message();
+            if matches!(service, Service::Peer(_)) {
+                return self.of_peers.try_send(Request { service, message, _share: None }).is_ok();
+            }
+            let _share = self.shares.take(&AccountName::new(&asking_account(&message).unwrap_or_default()), 1);
+            _share.is_some() && self.sender.try_send(Request { service, message, _share }).is_ok()
+        };
         if size > REQUEST_BYTES_MAX || !push() {
             let dropped = self.dropped.fetch_add(1, Ordering::Relaxed) + 1;
             // Told at 1, 2, 4, 8 ...: a flood of requests is not to become a flood of lines.

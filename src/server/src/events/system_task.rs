@@ -517,7 +517,7 @@ impl SystemTask {
 }
 
 /// The account that asks: what the server notes where a request crosses accounts, else the asker's own.
-fn asking_account(message: &InternalMessage) -> Option<String> {
+pub(super) fn asking_account(message: &InternalMessage) -> Option<String> {
     match HeaderBlock::new(&message.headers).get(REQUEST_INFO) {
         Some(info) => {
             let info: monitor_api::ClientConnection = serde_json::from_slice(info).ok()?;

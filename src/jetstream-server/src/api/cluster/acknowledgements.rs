@@ -12,6 +12,7 @@ use server_core::{Batch, InternalDelivery, InternalMessage, Matches, Message, Ot
 use crate::account::JsAccount;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
+use crate::api::queue::Held;
 
 /// Holds an acknowledgement that no server has taken, if its stream exists. Returns whether it does. Never waits.
 pub(crate) fn hold_ack(
@@ -26,10 +27,7 @@ pub(crate) fn hold_ack(
         return false;
     };
     let held = || HeldAck { account: Arc::clone(account), stream: stream.to_owned(), message: message.to_message() };
-    // Requests need the other half.
-    context.requests.has_spare_room()
-        && visible(&cluster.metadata(), account.name(), stream).is_some()
-        && held().wait(context, Duration::ZERO)
+    visible(&cluster.metadata(), account.name(), stream).is_some() && held().wait(context, Duration::ZERO)
 }
 
 struct HeldAck {
@@ -42,7 +40,10 @@ impl HeldAck {
     fn wait(self, context: &ApiContext, held: Duration) -> bool {
         let pause = pause_after(held);
         let bytes = self.message.subject.len() + self.message.headers.len() + self.message.payload.len();
-        context.requests.schedule(pause, bytes, move |api, batch| self.retry(api, held + pause, batch)).is_some()
+        let account = self.message.account.name.clone();
+        context
+            .requests
+            .hold(Held::Ack, &account, (pause, bytes), move |api, batch| self.retry(api, held + pause, batch))
     }
 
     fn retry(self, api: &Api, held: Duration, batch: &mut Batch) {

@@ -15,6 +15,7 @@ use super::pulls;
 use crate::account::JsAccount;
 use crate::api::context::ApiContext;
 use crate::api::for_account::request_of;
+use crate::api::queue::Held;
 use crate::cluster::Cluster;
 
 /// Returns whether this server responds to a request. If not, the request has been relayed or is held. Never waits.
@@ -132,10 +133,10 @@ pub(in crate::api) fn hold(
     if let Some(pause) = envelope.state.hold() {
         let (account, held) = (account.cloned(), envelope.around(message));
         let bytes = held.subject.len() + held.reply.len() + held.headers.len() + held.payload.len();
-        let scheduled = context.requests.schedule(pause, bytes, move |api, batch| {
+        let is_held = context.requests.hold(Held::Request, &message.account.name, (pause, bytes), move |api, batch| {
             route_again(&api.context(), account.as_ref(), batch, &held);
         });
-        if scheduled.is_some() {
+        if is_held {
             return;
         }
     }

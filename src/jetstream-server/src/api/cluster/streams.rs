@@ -33,7 +33,7 @@ impl Call<'_> {
             Ok(done) => finish(deferred, done, batch),
             Err(error) => deferred.send(batch, Answer::of::<T>(Err(error))),
         };
-        cluster.submit(request, self.batch, Box::new(done));
+        self.submit_within_share(cluster, request, Box::new(done));
     }
 
     /// The same for a request whose response is always `body`.
@@ -52,6 +52,17 @@ impl Call<'_> {
             Ok(done) => deferred.pass_on(batch, submission.next(&done)),
             Err(error) if state.is_repeated_after(&error) => deferred.hold(state),
             Err(error) => deferred.send(batch, Answer::of::<T>(Err(error))),
+        };
+        self.submit_within_share(cluster, request, Box::new(done));
+    }
+
+    fn submit_within_share(&mut self, cluster: &Cluster, request: Request, done: crate::cluster::Completion) {
+        let Some(share) = self.api.submitted.take(&self.message.account.name, 1) else {
+            return done(Err(jetstream_api::ErrorCode::ClusterNotAvail.error()), self.batch);
+        };
+        let done = move |response, batch: &mut Batch| {
+            drop(share);
+            done(response, batch);
         };
         cluster.submit(request, self.batch, Box::new(done));
     }
