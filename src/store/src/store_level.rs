@@ -3,6 +3,9 @@
 //! It holds the level in decimal digits and a line feed, and is missing at the first level. A server writes it before it uses
 //! any format of a higher level. Not every file has a version, and a build that met such a file in a newer form would mistake it for
 //! damage and repair it. So servers and commands check this file before they change anything.
+//!
+//! Damage to the file must not keep a server from starting and repairing itself. So the level is also the name of an empty directory
+//! in `nats-rs/.levels`, and the highest of those counts. The file counts in a copy of the store that has lost empty directories.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,6 +16,7 @@ use level::Level;
 use crate::journal::CreationJournal;
 
 const FILE: &str = "nats-rs/level";
+const NAMES: &str = "nats-rs/.levels";
 const FILE_LEN_MAX: u64 = 4096;
 
 /// Why this build must not change a store directory.
@@ -66,11 +70,16 @@ pub fn check_level(disk: &Arc<dyn Disk>, store_dir: &Path, supported: Level) -> 
 /// It is above `supported`, or cannot be read.
 pub fn read_level(disk: &dyn Disk, store_dir: &Path, supported: Level) -> Result<Level, LevelError> {
     let path = store_dir.join(FILE);
-    let bytes = match disk.read(&path, FILE_LEN_MAX) {
-        Err(error) if error.is_not_found() => return Ok(Level::FIRST),
-        read => read?,
+    let named = match disk.list_dirs(&store_dir.join(NAMES)) {
+        Err(error) if error.is_not_found() => None,
+        names => names?.iter().filter_map(|name| name.parse().ok()).max(),
     };
-    match str::from_utf8(&bytes).ok().and_then(|text| text.lines().next()?.trim().parse().ok()).map(Level) {
+    let found = match disk.read(&path, FILE_LEN_MAX) {
+        _ if named.is_some() => named,
+        Err(error) if error.is_not_found() => return Ok(Level::FIRST),
+        read => str::from_utf8(&read?).ok().and_then(|text| text.lines().next()?.trim().parse().ok()),
+    };
+    match found.map(Level) {
         Some(found) if found > supported => Err(LevelError::Newer { path, found, supported }),
         Some(found) => Ok(found),
         None => Err(LevelError::Invalid { path }),
@@ -83,8 +92,12 @@ pub fn read_level(disk: &dyn Disk, store_dir: &Path, supported: Level) -> Result
 /// # Errors
 /// The file cannot be read or written.
 pub fn raise_level(disk: &dyn Disk, store_dir: &Path, level: Level) -> Result<(), LevelError> {
-    if level > read_level(disk, store_dir, Level(u8::MAX))? {
-        disk.replace(&store_dir.join(FILE), format!("{level}\n").as_bytes())?;
+    let level = level.max(read_level(disk, store_dir, Level(u8::MAX))?);
+    let (path, text, names) = (store_dir.join(FILE), format!("{level}\n"), store_dir.join(NAMES));
+    if level > Level::FIRST && !disk.read(&path, FILE_LEN_MAX).is_ok_and(|found| found == text.as_bytes()) {
+        disk.create_dir_all(&names.join(level.to_string()))?;
+        disk.sync_dir(&names)?;
+        disk.replace(&path, text.as_bytes())?;
     }
     Ok(())
 }
@@ -107,6 +120,13 @@ mod tests {
         }
         assert_eq!(read_level(&disk, dir, Level(3)).ok(), Some(Level(3)));
         assert!(matches!(read_level(&disk, dir, Level(2)), Err(LevelError::Newer { found: Level(3), .. })));
+        for damaged in [&b""[..], b"7\n", b"1\n"] {
+            disk.replace(path, damaged).expect("a disk");
+            assert_eq!(read_level(&disk, dir, Level(3)).ok(), Some(Level(3)));
+            raise_level(&disk, dir, Level(3)).expect("a disk");
+        }
+        disk.remove_tree(&dir.join(NAMES)).expect("a disk");
+        assert_eq!(read_level(&disk, dir, Level(3)).ok(), Some(Level(3)));
         disk.replace(path, b"").expect("a disk");
         assert!(matches!(read_level(&disk, dir, Level(3)), Err(LevelError::Invalid { .. })));
     }

@@ -13,7 +13,7 @@ use crate::meta_pair::create_dir_durably;
 const UNFINISHED: &str = "unfinished";
 
 /// Our own files that belong to the directory, and not to the server that has used it.
-const STAYING: [&str; 4] = ["lock", "level", "set-aside", super::deleted::DELETED];
+const STAYING: [&str; 5] = ["lock", "level", ".levels", "set-aside", super::deleted::DELETED];
 
 impl StoreDirectory {
     /// Makes the next [`StoreDirectory::finish_fresh_start`] move everything. Durable on return.
