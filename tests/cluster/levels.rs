@@ -74,6 +74,7 @@ fn meta_upgrade_raises_the_level_when_all_servers_support_it() {
     let blocked = "format level 2 needs a newer build on N3";
     printed(&cluster, "meta info", 0, &[blocked, "Build", env!("CARGO_PKG_VERSION")]);
     printed(&cluster, "server ls", 0, &["has format level 1", blocked, "Build"]);
+    printed(&cluster, "doctor", 4, &["different builds", "up to 1 on N3"]);
     cluster.stop(2).unwrap();
     printed(&cluster, "meta upgrade -f", REFUSED, &[blocked]);
     cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "2");

@@ -39,7 +39,7 @@ pub struct Cluster {
     /// The latest reports of the servers.
     pub survey: Survey,
     /// The domain that requests go to: that of `--js-domain`, or of the connected server. `None` if that has no JetStream.
-    domain: Option<String>,
+    pub domain: Option<String>,
     options: JszOptions,
 }
 

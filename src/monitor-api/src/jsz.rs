@@ -50,6 +50,9 @@ pub struct Jsz {
     /// The part of `storage` that deleted streams take until it is needed. Not in nats-server's responses.
     #[serde(rename = "deleted_storage", skip_serializing_if = "Option::is_none")]
     pub deleted_bytes: Option<u64>,
+    /// Account and name of the last streams that were deleted within an hour, and can be undeleted. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub recently_deleted: Vec<(String, String)>,
     /// Streams on this server's disk that the meta group does not know. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub orphans: Vec<Orphan>,

@@ -78,6 +78,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         plan.warn("messages that have passed max_age expire at once");
     }
     if plan.is_approved(args.guard, &format!("Undelete the stream {name}?"), invocation).await? {
+        if config.num_replicas > 1 && invocation.output.is_table() {
+            invocation
+                .remark(&format!("Waiting for the replicas. If {} stops meanwhile, start it again.", deleted.server));
+        }
         let state = jetstream.undelete_stream(deleted).await?.state;
         counts = (state.messages, state.consumer_count);
     }

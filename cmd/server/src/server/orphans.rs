@@ -100,7 +100,10 @@ async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>
     let (mut online, mut offline) = match &meta {
         Ok(meta) => (meta.names(false), meta.names(true)),
         Err(_) => {
-            let enabled = cluster.survey.servers().iter().filter(|(_, jsz)| !jsz.disabled);
+            let enabled =
+                cluster.survey.servers().iter().filter(|(_, jsz)| {
+                    !jsz.disabled && cluster.domain.as_ref().is_none_or(|it| *it == jsz.config.domain)
+                });
             (enabled.map(|(server, _)| server.name.as_str()).collect(), Vec::new())
         }
     };

@@ -329,6 +329,13 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             found.push(finding.advise(advice).run(["stream", "check", &stream.name, "--hash"]));
         }
     }
+    let deleted = now.survey.servers().iter().flat_map(|(_, jsz)| &jsz.recently_deleted);
+    let deleted: std::collections::BTreeSet<_> = deleted.map(|(account, name)| now.title(account, name)).collect();
+    if !deleted.is_empty() {
+        let summary = format!("deleted within the last hour: stream {}", listed(&deleted));
+        let advice = "The log names who did it. If it was a mistake, undelete it as a user of its account.";
+        found.push(Finding::new(Severity::Notice, Rule::Deleted, summary).advise(advice).run(["stream", "undelete"]));
+    }
     for (server, jsz) in now.survey.servers().iter().filter(|(_, jsz)| !jsz.orphans.is_empty()) {
         let summary = format!("server {} has {}", server.name, counted(jsz.orphans.len() as u64, "orphan"));
         let facts = jsz.orphans.iter().map(|it| format!("{}: {}", now.title(&it.account, &it.name), it.reason));

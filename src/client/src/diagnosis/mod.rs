@@ -122,6 +122,8 @@ pub enum Rule {
     Consumer,
     /// An operator has drained a server.
     Drained,
+    /// A stream was deleted a short time ago, and can be undeleted.
+    Deleted,
     /// Servers run different builds.
     MixedBuilds,
     /// The servers of a cluster have different settings.

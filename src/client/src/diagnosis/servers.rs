@@ -240,7 +240,13 @@ fn builds(now: &Observation, found: &mut Vec<Finding>) {
         }
     };
     let builds = now.servers.iter().filter_map(|it| Some((build(it.varz.as_ref()?), it.info.name.as_str())));
-    let facts = differences(builds);
+    let mut facts = differences(builds);
+    // Builds from source have the same version, and no commit.
+    for levels in now.survey.meta_groups().iter().filter_map(|meta| meta.levels.as_ref()) {
+        facts.extend(differences(
+            levels.servers.iter().map(|(name, it)| (format!("format levels up to {it}"), name.as_str())),
+        ));
+    }
     if !facts.is_empty() {
         let finding = Finding::new(Severity::Warning, Rule::MixedBuilds, "the servers run different builds".to_owned());
         found.push(finding.because(facts).advise("Finish the upgrade, one server at a time.").run(["server", "ls"]));

@@ -12,6 +12,10 @@ use store::{KeptStream, StoreDirectory};
 
 use super::files::LeftoverFiles;
 
+/// How many deletions a report names, and for how long.
+const RECENT_MAX: usize = 16;
+const RECENT_AGE_MAX: Duration = Duration::from_hours(1);
+
 /// The streams by their directories. [`jetstream_node::Eviction`] bounds them. The lock is never held across disk work.
 #[derive(Debug, Default)]
 pub(crate) struct DeletedStreams {
@@ -54,6 +58,14 @@ impl DeletedStreams {
     /// Returns all of them, the oldest first.
     pub(crate) fn all(&self) -> Vec<Arc<DeletedStream>> {
         self.all.lock().values().cloned().collect()
+    }
+
+    /// Returns account and name of the latest ones whose name `is_free`.
+    pub(crate) fn recent(&self, now: Timestamp, is_free: impl Fn(&str, &str) -> bool) -> Vec<(String, String)> {
+        let all = self.all();
+        let recent = all.iter().rev().map(|it| &it.kept).take_while(|it| now.since(it.deletion.time) < RECENT_AGE_MAX);
+        let free = recent.filter(|it| is_free(&it.account, &it.name)).take(RECENT_MAX);
+        free.map(|it| (it.account.clone(), it.name.clone())).collect()
     }
 
     pub(crate) fn get(&self, dir: &str) -> Option<Arc<DeletedStream>> {

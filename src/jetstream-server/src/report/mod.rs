@@ -264,6 +264,10 @@ impl JetStream {
             meta_cluster: self.meta_cluster(),
             account_details,
             total: accounts.len() as u64,
+            recently_deleted: self.context().deleted.recent(now, |account, name| match cluster {
+                Some(cluster) => cluster.metadata().find(account, name).is_none(),
+                None => accounts.get(account).is_some_and(|account| account.stream(name).is_none()),
+            }),
             deleted_bytes: Some(self.context().deleted.bytes()).filter(|bytes| *bytes > 0),
             orphans: cluster.map(|cluster| cluster::orphans(cluster)).unwrap_or_default(),
             assignments: cluster.filter(|_| asked.assignments).map(|cluster| cluster::assignments(&cluster.metadata())),

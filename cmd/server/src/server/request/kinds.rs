@@ -399,6 +399,7 @@ impl JetStreamArgs {
             "consumer": self.consumer || self.all,
             "config": self.config || self.all,
             "raft": self.raft || self.all,
+            "latency": self.all,
             "leader_only": self.leader,
             "stream_leader_only": self.stream_leader,
         }))
