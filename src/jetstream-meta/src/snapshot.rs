@@ -51,7 +51,7 @@ pub struct MetaFiles {
 pub struct SnapshotJob {
     pub(crate) files: MetaFiles,
     pub(crate) snapshot: RaftSnapshot,
-    pub(crate) metadata: ClusterMetadata,
+    pub(crate) metadata: Box<ClusterMetadata>,
 }
 
 /// The result of a [`SnapshotJob`].

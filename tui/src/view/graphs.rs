@@ -31,7 +31,7 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, graphs: &[Series], theme: 
             Span::styled("  peak", theme.label()),
             Span::raw(format!("{:>8}", text(peak, series.unit))),
         ]);
-        frame.render_widget(line, label.rows().last().unwrap_or(label));
+        frame.render_widget(line, label.rows().next_back().unwrap_or(label));
         // Zero has the lowest bar, so that it differs from a missing value. The highest step separates the graphs.
         let steps = chart.height.saturating_mul(STEPS_PER_ROW);
         let height =

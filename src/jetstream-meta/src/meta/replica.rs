@@ -271,7 +271,7 @@ impl MetaReplica {
             snapshots.is_wanted || group.bytes_since_snapshot() > snapshot_bytes.max(snapshots.bytes.saturating_mul(4));
         let snapshot = (is_due && !snapshots.is_writing && !snapshots.has_failed).then(|| group.snapshot())??;
         self.snapshots.is_writing = true;
-        Some(SnapshotJob { files: self.snapshots.files.clone(), snapshot, metadata: self.metadata.clone() })
+        Some(SnapshotJob { files: self.snapshots.files.clone(), snapshot, metadata: Box::new(self.metadata.clone()) })
     }
 
     pub(super) fn finish_snapshot(

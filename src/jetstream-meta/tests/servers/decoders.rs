@@ -60,6 +60,6 @@ fn whole_inputs_come_back_and_cut_or_changed_ones_do_no_harm() {
 #[test]
 fn an_unknown_level_or_kind_is_not_skipped() {
     assert!(reencode(&[1, 8, 5])[1].is_some());
-    assert!(reencode(&[2, 8, 5])[1].is_none());
+    assert!(reencode(&[level::Level::SUPPORTED.0 + 1, 8, 5])[1].is_none());
     assert!(reencode(&[1, 8, 5, 99])[1].is_none());
 }
