@@ -189,10 +189,13 @@ fn pauses_and_resumes(terminal: &mut Terminal, cluster: &Cluster) {
     assert!(!is_paused());
     terminal.press("y");
     terminal.wait_for(&["Paused consumer"]);
-    assert!(is_paused());
+    // A cluster of nats-server responds before the consumer's leader has the change.
+    let becomes =
+        |paused| support::retry("the change", || (is_paused() == paused).then_some(()).ok_or("not yet".into()));
+    becomes(true).expect("it is paused");
     terminal.press("Ry");
     terminal.wait_for(&["Resumed consumer"]);
-    assert!(!is_paused());
+    becomes(false).expect("it runs");
 }
 
 #[test]

@@ -116,6 +116,10 @@ fn a_server_does_not_start_on_newer_files_and_leaves_them_as_they_are() {
     doubt.extend(crc(&doubt));
     let creation = [9; 9];
     let journal = [&9_u32.to_le_bytes(), &crc(&creation), &creation[..]].concat();
+    fs::create_dir(own_file(&cluster, 0, ".levels/200")).unwrap();
+    assert!(cluster.restart(0).is_err_and(|error| error.to_string().contains("newer build")));
+    // In a copy of the store without its empty directories, the file decides.
+    fs::remove_dir_all(own_file(&cluster, 0, ".levels")).unwrap();
     for (name, newer) in [("raft/doubt", doubt), ("creations", journal), ("level", b"200\n".to_vec())] {
         let path = own_file(&cluster, 0, name);
         let before = fs::read(&path);
