@@ -27,6 +27,8 @@ struct OtherServer {
     has_jetstream: bool,
     /// Whether another ID has appeared with its name since its last report, as it does after a crash.
     is_replaced: bool,
+    /// Whether it has announced its shutdown. A report that another of its threads was writing can still follow.
+    has_stopped: bool,
     seen: Moment,
     heartbeats: u64,
     clock_samples: u32,
@@ -64,11 +66,15 @@ impl Drop for Counted {
 
 impl OtherServers {
     pub(super) fn len(&self) -> usize {
-        self.0.values().filter(|server| !server.is_replaced).count()
+        self.active().count()
     }
 
     pub(super) fn have_jetstream(&self) -> bool {
-        self.0.values().any(|server| server.has_jetstream && !server.is_replaced)
+        self.active().any(|server| server.has_jetstream)
+    }
+
+    fn active(&self) -> impl Iterator<Item = &OtherServer> {
+        self.0.values().filter(|server| !server.is_replaced && !server.has_stopped)
     }
 
     /// Notes a heartbeat; `true` if it is the server's first.
@@ -116,8 +122,11 @@ impl OtherServers {
         self.0.values().filter(|server| server.accounts.get(account).is_some_and(|counted| counted.clients > 0)).count()
     }
 
-    pub(super) fn remove(&mut self, id: &str) {
-        self.0.remove(id);
+    pub(super) fn record_shutdown(&mut self, info: &ServerInfo, now: Moment) {
+        if let Some(server) = self.seen(info, now) {
+            server.has_stopped = true;
+            server.accounts.clear();
+        }
     }
 
     /// Forgets the reports that have not been repeated.
@@ -138,7 +147,7 @@ impl OtherServers {
             let (name, cluster) = (info.name.clone(), info.cluster.clone());
             self.0.insert(info.id.clone(), OtherServer { name, cluster, ..OtherServer::default() });
         }
-        let server = self.0.get_mut(&info.id)?;
+        let server = self.0.get_mut(&info.id).filter(|server| !server.has_stopped)?;
         (server.seen, server.is_replaced, server.has_jetstream) = (now, false, info.jetstream);
         Some(server)
     }
@@ -147,6 +156,14 @@ impl OtherServers {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_heartbeat_after_the_shutdown_does_not_count() {
+        let (mut servers, now) = (OtherServers::default(), Now::default());
+        let info = ServerInfo { id: "1".into(), jetstream: true, ..ServerInfo::default() };
+        servers.record_shutdown(&info, now.mono);
+        assert_eq!((servers.record_heartbeat(&info, now), servers.len(), servers.have_jetstream()), (false, 0, false));
+    }
 
     #[test]
     fn a_server_that_restarts_after_a_crash_counts_once() {

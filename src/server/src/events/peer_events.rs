@@ -75,7 +75,9 @@ impl SystemTask {
             PeerEvent::Subscribers => {
                 self.counts.add(&message.subject, serde_json::from_slice(&message.payload)?, self.batch.now.mono)
             }
-            PeerEvent::Shutdown => servers.lock().remove(&serde_json::from_slice::<ServerInfo>(&message.payload)?.id),
+            PeerEvent::Shutdown => {
+                servers.lock().record_shutdown(&serde_json::from_slice(&message.payload)?, self.batch.now.mono)
+            }
             PeerEvent::Connections => {
                 let event: AccountConnectionsEvent = serde_json::from_slice(&message.payload)?;
                 let Some(entry) =
