@@ -127,6 +127,7 @@ fn names_and_log_lines_stay_in_one_line() {
     peer.ping().expect("alive");
     let connz = server.monitor("/connz?auth=1&subs=1").expect("answered").json().expect("valid JSON");
     assert_eq!(connz["connections"][0]["name"], "x\r\nMSG a 1 0\r\n\r\n\u{1b}[2J\0");
+    server.wait_for_log("MSG_PAYLOAD").expect("traced");
     let log = server.log();
     assert!(log.lines().all(|line| line.starts_with('[')), "a line of the log is not the server's own:\n{log}");
     assert!(!log.contains('\u{1b}'), "what a terminal obeys is in the log:\n{log:?}");

@@ -105,6 +105,7 @@ fn secrets_are_told_to_nobody() {
     drop(peers);
     let monitoring: Vec<(&str, String)> =
         PATHS.iter().map(|path| (*path, server.monitor(path).expect("answered").text())).collect();
+    server.wait_for_log("_INBOX.last").expect("traced");
     let log = server.log();
     assert!(log.contains("[TRC]") && log.contains("[DBG]") && log.contains("REDACTED"), "the log is talkative:\n{log}");
     let mut told_to: Vec<(&str, String)> = vec![("the log", log), ("the system account", told)];

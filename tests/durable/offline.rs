@@ -173,10 +173,10 @@ fn what_cannot_be_read_stays_offline_alone_and_can_be_deleted() {
     server.restart().expect("it starts in spite of it");
 
     for name in ["META", "BLOCK", "CONSUMERS"] {
-        assert!(server.log().contains(&format!("Stream '$G > {name}' stays offline")), "{name}: {}", server.log());
+        server.wait_for_log(&format!("Stream '$G > {name}' stays offline")).expect("logged");
     }
-    assert!(server.log().contains("Consumer '$G > GOOD > D' stays offline"), "{}", server.log());
-    assert!(server.log().contains("Stream '$G > LOST' is lost"), "{}", server.log());
+    server.wait_for_log("Consumer '$G > GOOD > D' stays offline").expect("logged");
+    server.wait_for_log("Stream '$G > LOST' is lost").expect("logged");
     let mut client = Client::connect(&server);
     assert_eq!(client.api("STREAM.INFO.GOOD", &json!({}))["state"]["messages"], 1);
     assert_eq!(client.api("CONSUMER.INFO.GOOD.C", &json!({}))["num_pending"], 1);

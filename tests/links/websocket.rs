@@ -59,7 +59,7 @@ fn every_kind_of_framing_carries_a_leafnode() {
         for node in [&a, &b] {
             let shown = node.get("/leafz")["leafs"][0]["compression"].take();
             assert!(matches_pattern(compression, shown.as_str().unwrap()), "{}: {shown}", node.name);
-            assert!(node.logged("- lid_ws:") > 0);
+            node.await_log("- lid_ws:");
         }
     });
 }

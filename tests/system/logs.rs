@@ -16,8 +16,9 @@ fn talk(server: &Server) -> Result<()> {
     peer.send("PUB s.a r 5\r\nhello\r\nHPUB s.b 17 19\r\nNATS/1.0\r\nA:1\r\n\r\nhi\r\nUNSUB 1\r\n")?;
     peer.expect("MSG s.a 1 r 5\r\nhello\r\nHMSG s.b 1 17 19\r\nNATS/1.0\r\nA:1\r\n\r\nhi\r\n")?;
     peer.ping()?;
-    drop(peer);
-    server.wait_for_log("[PING]")
+    // The log is written in order, so this line shows that it has all others.
+    peer.send("SUB end 2\r\n")?;
+    server.wait_for_log("[SUB end 2]")
 }
 
 /// The lines of a level about clients, without what differs from run to run.
@@ -109,6 +110,8 @@ fn what_the_server_publishes_is_traced_on_demand_only() -> Result<()> {
             peer.ping()?;
             peer.send("PUB $SYS.REQ.SERVER.PING.IDZ r 0\r\n\r\n")?;
             peer.expect_line("MSG r 1 *")?;
+            peer.send("SUB end 2\r\n")?;
+            server.wait_for_log("[SUB end 2]")?;
             let log = server.log();
             assert!(log.contains("<<- [PUB $SYS.REQ.SERVER.PING.IDZ r 0]"), "clients of the system account: {log}");
             assert_eq!(log.contains("SYSTEM - <<- [PUB r "), expected, "{level}: {log}");

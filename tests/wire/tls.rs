@@ -286,7 +286,7 @@ fn half_handshakes_are_dropped_in_time_while_others_go_on() {
     let after = server.process().resident_bytes().expect("it runs");
     assert!(after.saturating_sub(before) < 200 * 16 * 1024, "{before} to {after}");
     honest.ping().expect("the honest client goes on");
-    assert!(server.log().contains("TLS handshake timeout"));
+    server.wait_for_log("TLS handshake timeout").expect("logged");
     assert_eq!(connection(&server, "state=closed&sort=stop")["reason"], "TLS Handshake Failure");
 }
 

@@ -108,7 +108,7 @@ fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
     // A stream with one replica is complete, so it is entered again.
     assert_holds(&cluster, "SOLO", 9);
     assert!(cluster.api("STREAM.INFO.R3", &Value::Null).unwrap_err().to_string().contains("10059"));
-    assert!(cluster.servers().iter().all(|server| server.log().contains("'APP > R3' is an orphan")));
+    cluster.servers().iter().for_each(|server| server.wait_for_log("'APP > R3' is an orphan").unwrap());
     assert!((0..3).all(|index| stream_dir(&cluster, index, "R3").exists()));
     // An orphan whose name is used again moves aside.
     let leader = cluster.create_stream(&config("OLD", 3)).unwrap();
