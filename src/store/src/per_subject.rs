@@ -1,5 +1,6 @@
 //! [`SubjectIndex`]: what a stream holds on each subject.
 
+use std::num::NonZeroU32;
 use std::ops::ControlFlow;
 
 use subject::SubjectTree;
@@ -7,13 +8,14 @@ use subject::SubjectTree;
 use crate::filter::Filter;
 
 /// What a stream holds on one subject.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SubjectShare {
     /// Live messages.
     pub(crate) total: u64,
     /// The last of them; 0 if that is not known.
     pub(crate) last_seq: u64,
-    first_block: u32,
+    /// One more than the number. It is never 0, so the tree needs no tag to tell a subject from a node.
+    first_block: NonZeroU32,
     last_block: u32,
 }
 
@@ -29,7 +31,7 @@ impl SubjectShare {
 
     /// No block below this one holds any.
     pub(crate) fn first_block(&self) -> u64 {
-        u64::from(self.first_block)
+        u64::from(self.first_block.get() - 1)
     }
 
     /// No block above this one holds any.
@@ -38,9 +40,9 @@ impl SubjectShare {
     }
 }
 
-/// A lower bound of a block's number; a number that does not fit has no better one.
-fn low(number: u64) -> u32 {
-    u32::try_from(number).unwrap_or(0)
+/// A lower bound of a block's number, plus one; a number that does not fit has no better one.
+fn low(number: u64) -> NonZeroU32 {
+    NonZeroU32::MIN.saturating_add(u32::try_from(number).unwrap_or(0))
 }
 
 fn high(number: u64) -> u32 {
