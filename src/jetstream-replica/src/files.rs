@@ -4,6 +4,7 @@
 //! one, they are complete as those of a stream with one replica.
 
 use std::any::Any;
+use std::collections::BTreeSet;
 
 use clock::Timestamp;
 use jetstream::{
@@ -22,6 +23,9 @@ use crate::meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 
 /// A snapshot and its maintenance can leave more blocks that wait for a snapshot; a release repeats both this many times at most.
 const RELEASE_SNAPSHOTS_MAX: usize = 8;
+
+/// Several threads write the files of a stream with more consumers than this.
+const CONSUMERS_PER_PART: usize = 128;
 
 /// Writes the state of a consumer, and closes its files.
 type StopConsumer = fn(FileConsumerStore) -> store::Result<()>;
@@ -322,10 +326,11 @@ impl ReplicaFiles {
     /// Makes the consumers on disk those of the replica.
     fn write_consumers(&self, applied: &Applied, durability: Durability, stop: StopConsumer) -> Result<(), LocalFault> {
         let location = |name: &str| self.directory.consumer_location(&self.account, self.name(), name);
-        let mut found = self.directory.consumers(&self.account, self.name())?;
-        for (_, consumer) in applied.consumers() {
+        let found = self.directory.consumers(&self.account, self.name())?;
+        // Returns the place in `found` of the consumer whose files it has kept or replaced.
+        let write = |consumer: &&AppliedConsumer| -> Result<Option<usize>, LocalFault> {
             let (meta, rules) = match consumer.config() {
-                Ok(config) if !self.has_files(&config) => continue,
+                Ok(config) if !self.has_files(&config) => return Ok(None),
                 Ok(config) => (consumer_meta(&config, consumer.created), consumer_store_config(&config, durability)),
                 Err(LocalFault::Unsupported { .. }) => (
                     unsupported_consumer_meta(&consumer.json, &consumer.name, consumer.created),
@@ -333,10 +338,10 @@ impl ReplicaFiles {
                 ),
                 Err(fault) => return Err(fault),
             };
-            let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok().map(|at| found.remove(at));
+            let before = found.binary_search_by(|found| found.name.cmp(&consumer.name)).ok();
             // Files from a clean stop were never synced.
             let is_same =
-                durability == Durability::Written && before.as_ref().is_some_and(|it| it.meta.as_ref() == Ok(&meta));
+                durability == Durability::Written && before.is_some_and(|at| found[at].meta.as_ref() == Ok(&meta));
             let opened = is_same.then(|| FileConsumerStore::open(location(&consumer.name), rules).ok()).flatten();
             let mut store = match opened {
                 Some((store, _)) => store,
@@ -349,8 +354,16 @@ impl ReplicaFiles {
                 store.force_update(consumer.state().clone())?;
             }
             stop(store)?;
-        }
-        Ok(found.iter().try_for_each(|deleted| FileConsumerStore::remove(&location(&deleted.name)))?)
+            Ok(before)
+        };
+        let consumers: Vec<_> = applied.consumers().map(|(_, consumer)| consumer).collect();
+        let (parts, mut kept) = (consumers.chunks(CONSUMERS_PER_PART).collect::<Vec<_>>(), BTreeSet::new());
+        let write_part = |part: &&[&AppliedConsumer]| part.iter().map(write).collect::<Result<Vec<_>, _>>();
+        disk::work_in_order(self.directory.disk().workers(), &parts, write_part, |places| {
+            places.map(|places| kept.extend(places.into_iter().flatten()))
+        })?;
+        let mut deleted = found.iter().enumerate().filter(|(at, _)| !kept.contains(at));
+        Ok(deleted.try_for_each(|(_, it)| FileConsumerStore::remove(&location(&it.name)))?)
     }
 
     /// Opens the files as those of a stream with one replica. A consumer that cannot be read is logged and left out.
