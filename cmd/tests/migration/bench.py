@@ -28,6 +28,7 @@ parser.add_argument("--replicas", type=int, default=1, choices=[1, 3], help="wit
 parser.add_argument("--accounts", type=int, default=1, help="cutover: they move one after the other (1)")
 parser.add_argument("--rate", type=int, default=2000, help="cutover: publishes a second in the account that moves (2000)")
 parser.add_argument("--killed", action="store_true", help="take-over: kill the nats-servers")
+parser.add_argument("--window", type=float, default=120, help="seconds of the duplicate window, whose messages a start reads (120)")
 parser.add_argument("--wait", action="store_true", help="wait for a line of input before each timed part")
 ARGS = parser.parse_args()
 STREAMS = [f"S{number}" for number in range(ARGS.streams // ARGS.accounts - 1)]
@@ -44,7 +45,8 @@ async def begin(part):
 async def create(side, stream, **config):
     """Returns the URL of a server that reaches the new stream, as the rejection of a message has shown."""
     await side.api(f"STREAM.CREATE.{stream}",
-                   {"name": stream, "subjects": [stream, f"{stream}.*"], "num_replicas": ARGS.replicas, **config})
+                   {"name": stream, "subjects": [stream, f"{stream}.*"], "num_replicas": ARGS.replicas,
+                    "duplicate_window": int(ARGS.window * 1e9), **config})
     await side.request(stream, headers={"Nats-Expected-Last-Sequence": "1"})
     return side.client.connected_url
 

@@ -22,6 +22,7 @@ use crate::scenario::Goal;
 
 const WORKER_WAIT: &str = "most seconds from a kill until the worker has the next message";
 const LEADER_CHANGE: &str = "seconds from a step-down to an acknowledgement";
+const LONGEST_WAIT_BEFORE: &str = "the same in the 20 s before";
 const LONGEST_PING: &str = "most seconds for a PING";
 const READ_RATIO: &str = "bytes read at a start / bytes on disk";
 const FAILED: &str = "publishes that failed";
@@ -205,13 +206,27 @@ impl Scene<'_> {
         self.fill_streams(125_000, 8000)?;
         // The system still writes those messages to the disk, which would count as an effect of the erasure.
         rustix::fs::sync();
+        let mut write_for = |seconds| {
+            under_load(&mut self.writer, || {
+                thread::sleep(Duration::from_secs(seconds));
+                Ok(())
+            })
+        };
+        // So does the host of a virtual machine.
+        write_for(scaled(30, self.scale))?;
+        let before = write_for(scaled(20, self.scale))?;
+        // Our servers have erased the message when they have dropped these files.
+        let logs = self.cluster.servers().iter().map(|server| server.folder().join("store/nats-rs/raft/log"));
+        let files = logs.flat_map(std::fs::read_dir).flatten().flatten().map(|entry| entry.path());
+        let files: Vec<_> = files.filter(|path| path.extension().is_some_and(|it| it == "raftlog")).collect();
         let load = under_load(&mut self.writer, || {
             self.cluster.api("STREAM.MSG.DELETE.I0", &json!({"seq": 1}))?;
-            // The servers erase their logs one after the other.
-            thread::sleep(Duration::from_secs(15));
+            let are_dropped = || Ok(files.iter().all(|file| !file.exists()).then_some(()));
+            support::wait_until("the erasure", Duration::from_secs(120), are_dropped)?;
+            thread::sleep(Duration::from_secs(2));
             Ok(())
         })?;
-        Ok(vec![(LONGEST_WAIT, load.longest_seconds())])
+        Ok(vec![(LONGEST_WAIT, load.longest_seconds()), (LONGEST_WAIT_BEFORE, before.longest_seconds())])
     }
 
     fn start(&mut self) -> Result<Named, BenchError> {

@@ -1,5 +1,6 @@
 //! cl.r3: streams with a replica on each of three servers. CPU time and memory are those of all servers.
 
+use std::collections::BTreeSet;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -19,7 +20,8 @@ use crate::summary::median;
 const MEDIAN_FAILOVER: &str = "median seconds from a kill to an acknowledgement";
 const WORST_FAILOVER: &str = "most seconds from a kill to an acknowledgement";
 const IDLE_CORES: &str = "cores while idle";
-const ALL_LED: &str = "seconds from a kill until all streams have acknowledged";
+const ALL_LED: &str = "seconds from a kill until all streams have a leader";
+const ALL_ACKNOWLEDGED: &str = "seconds from a kill until all streams have acknowledged";
 pub(super) const LONGEST_WAIT: &str = "most seconds without an acknowledgement";
 const CATCH_UP: &str = "seconds to catch up";
 const P99_BEFORE: &str = "p99 before the catch-up, in µs";
@@ -71,7 +73,7 @@ pub fn scenarios() -> Vec<Scenario> {
     let cpu = |ratio| Goal { cpu_ratio: Some(ratio), ..Goal::default() };
     let limits = |limits| Goal { limits, ..Goal::default() };
     let creating = Goal { time_ratio: Some(1.0 / 3.0), item_ratio: Some(1.0 / 3.0), ..Goal::default() };
-    let idle = Goal { item_bytes: Some(16.0 * 1024.0), ..limits(&[(IDLE_CORES, 0.05), (ALL_LED, 3.0)]) };
+    let idle = Goal { item_bytes: Some(16.0 * 1024.0), ..limits(&[(IDLE_CORES, 0.05), (ALL_ACKNOWLEDGED, 3.0)]) };
     [
         ("cl.r3.async256", Plain(Defaults, one(256, 300_000)), cpu(0.28)),
         ("cl.r3.async1000", Plain(Defaults, one(1000, 300_000)), cpu(0.35)),
@@ -187,11 +189,25 @@ fn idle(cluster: &mut Cluster, mut client: Client, mut writer: Writer, streams: 
     thread::sleep(span_time);
     let figures = span.end(streams)?;
     let memory = Some(Memory { before_bytes, after_bytes: resident()?, items: 3 * streams });
+    let report = cluster.monitor(2, "/jsz?streams=true&stream-leader-only=true")?;
+    let accounts = report["account_details"].as_array().into_iter().flatten();
+    let led = accounts.filter_map(|account| account["stream_detail"].as_array()).flatten();
+    let mut leaderless: BTreeSet<_> = led.filter_map(|stream| stream["name"].as_str()).collect();
+    let mut observer = cluster.client(0)?;
+    let elections = observer.subscribe("$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.*")?;
+    observer.set_patience(CURRENT_PATIENCE);
+    // The subscription has to reach the other server.
+    thread::sleep(Duration::from_secs(1));
     let killed = Instant::now();
     cluster.kill(2)?;
+    while !leaderless.is_empty() {
+        leaderless.remove(observer.next(&elections)?.subject.rsplit('.').next().unwrap_or_default());
+    }
+    let all_led = killed.elapsed().as_secs_f64();
     writer.write((0..streams).map(|number| format!("i.{number}")))?;
     let cores = figures.cpu_seconds / figures.wall_seconds;
-    Ok(Figures { memory, named: vec![(IDLE_CORES, cores), (ALL_LED, killed.elapsed().as_secs_f64())], ..figures })
+    let named = vec![(IDLE_CORES, cores), (ALL_LED, all_led), (ALL_ACKNOWLEDGED, killed.elapsed().as_secs_f64())];
+    Ok(Figures { memory, named, ..figures })
 }
 
 fn restart_in_turn(cluster: &mut Cluster, writer: &mut Writer, steps: u64) -> Result<Figures, BenchError> {
