@@ -110,6 +110,7 @@ fn latencies_and_the_lag_of_a_replica_are_reported() {
         let (bytes, nanos) = (peers[follower]["lag_bytes"].as_u64(), peers[follower]["lag_ns"].as_u64());
         (Some(50_000)..Some(60_000)).contains(&bytes) && nanos > Some(300_000_000)
     });
+    until(&cluster, "app", "pub -J s.sampled x", 0, |_| true);
     retry("the metrics", || {
         let text = cluster.server(cluster.stream_leader("S")?).monitor("/metrics")?.text();
         let value = |name: &str, label: &str| -> Option<f64> {
@@ -117,6 +118,10 @@ fn latencies_and_the_lag_of_a_replica_are_reported() {
         };
         let commits = value("natsrs_commit_duration_seconds_count", "");
         assert_eq!(value("natsrs_commit_duration_seconds_bucket", "le=\"+Inf\""), commits);
+        let sampled = ["bytes", "seconds"].map(|unit| value(&format!("natsrs_replica_lag_sampled_{unit}_sum"), ""));
+        if sampled[0] < Some(50_000.0) || sampled[1] < Some(0.1) {
+            return Err(format!("{sampled:?}").into());
+        }
         let lag = value("natsrs_replica_lag_bytes", &format!("peer=\"{}\"", Cluster::name(follower)));
         if commits > Some(0.0) && lag >= Some(50_000.0) { Ok(()) } else { Err(format!("{commits:?}, {lag:?}").into()) }
     })

@@ -18,6 +18,22 @@ pub struct ServerLatency {
     pub commit: Latency,
     /// How late a sleeping thread wakes up, five times a second. It shows a process that is paused or gets no CPU.
     pub timer_delay: Latency,
+    /// The lag of each follower in the groups that it leads, sampled at a commit, at most ten times a second.
+    pub lag_time: Latency,
+    /// The same in bytes, since the start.
+    pub lag_bytes: SizeHistogram,
+}
+
+/// Sizes in bytes, counted in buckets.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SizeHistogram {
+    /// The upper bound of each bucket but the last, which has none.
+    pub bounds: Vec<u64>,
+    /// The number of sizes in each bucket.
+    pub counts: Vec<u64>,
+    /// Their sum.
+    pub sum: u64,
 }
 
 /// The durations of one kind.

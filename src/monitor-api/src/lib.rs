@@ -72,7 +72,7 @@ pub use jsz::{
     JetStreamVarz, Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupDetail, StoreDisk,
     StreamAssignment, StreamDetail, jsz_disabled,
 };
-pub use latency::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency};
+pub use latency::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency, SizeHistogram};
 pub use leafz::{LeafActivity, LeafIdentity, LeafInfo, Leafz, LeafzOptions};
 pub use ordered_json::OrderedJson;
 pub use page::DEFAULT_LIMIT;

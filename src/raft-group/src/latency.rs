@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use clock::Moment;
 
+use crate::group::Lag;
+
 /// The upper bounds of the buckets. One more bucket takes all longer durations.
 pub const LATENCY_BOUNDS: [Duration; 16] = {
     let (us, ms) = (Duration::from_micros, Duration::from_millis);
@@ -86,6 +88,38 @@ impl LatencyRecorder {
     }
 }
 
+/// The upper bounds of the buckets of lags in bytes. One more bucket takes all larger lags.
+pub const LAG_BYTES_BOUNDS: [u64; 10] =
+    [0, 1 << 10, 16 << 10, 256 << 10, 1 << 20, 4 << 20, 16 << 20, 64 << 20, 256 << 20, 1 << 30];
+
+/// Counts samples of the lag of followers.
+#[derive(Debug, Default)]
+pub struct LagRecorder {
+    times: LatencyRecorder,
+    byte_counts: [AtomicU64; LAG_BYTES_BOUNDS.len() + 1],
+    sum_bytes: AtomicU64,
+}
+
+impl LagRecorder {
+    pub(crate) fn record(&self, now: Moment, lag: Lag) {
+        self.times.record(now, lag.time);
+        self.byte_counts[LAG_BYTES_BOUNDS.partition_point(|bound| *bound < lag.bytes)].fetch_add(1, Relaxed);
+        self.sum_bytes.fetch_add(lag.bytes, Relaxed);
+    }
+
+    /// Returns the lags in time.
+    #[must_use]
+    pub fn times(&self) -> &LatencyRecorder {
+        &self.times
+    }
+
+    /// Returns the number of lags in each bucket of [`LAG_BYTES_BOUNDS`], and the sum of their bytes.
+    #[must_use]
+    pub fn bytes(&self) -> (Vec<u64>, u64) {
+        (self.byte_counts.iter().map(|count| count.load(Relaxed)).collect(), self.sum_bytes.load(Relaxed))
+    }
+}
+
 fn sum<'a>(parts: impl IntoIterator<Item = &'a Buckets>) -> LatencyCounts {
     let mut all = LatencyCounts::default();
     for part in parts {
@@ -98,6 +132,16 @@ fn sum<'a>(parts: impl IntoIterator<Item = &'a Buckets>) -> LatencyCounts {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lag_counts_in_bytes_and_in_time() {
+        let recorder = LagRecorder::default();
+        for bytes in [0, 1024, 1025, 1 << 40] {
+            recorder.record(Moment::from_nanos(0), Lag { bytes, time: Duration::from_secs(1) });
+        }
+        assert_eq!(recorder.bytes(), (vec![1, 1, 1, 0, 0, 0, 0, 0, 0, 0, 1], (1 << 40) + 2049));
+        assert_eq!(recorder.times().total().sum, Duration::from_secs(4));
+    }
 
     #[test]
     fn old_durations_stay_only_in_the_total() {

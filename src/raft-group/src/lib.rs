@@ -63,7 +63,7 @@ pub use group::{Commits, GroupStatus, Lag, LastCopy, MemberStatus, RaftGroup, Re
 pub use health_monitor::{DiskSpace, HealthMonitor, HealthProblem};
 pub use host::{HostEffect, HostInput, Lane};
 pub use ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
-pub use latency::{LATENCY_BOUNDS, LatencyCounts, LatencyRecorder};
+pub use latency::{LAG_BYTES_BOUNDS, LATENCY_BOUNDS, LagRecorder, LatencyCounts, LatencyRecorder};
 pub use liveness::{HEARTBEAT_INTERVAL, LeaderEligibility, Liveness, RaftContext, ServerChange};
 pub use local_peer::{LocalPeer, Recovered, Store};
 pub use log::{Entry, LogChange, LogIdentity, LogRead, LogState, LogWrite, Payload, RaftLog, RaftSnapshot, StoredLog};

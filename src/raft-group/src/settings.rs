@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use crate::latency::LatencyRecorder;
+use crate::latency::{LagRecorder, LatencyRecorder};
 
 const MIB: u64 = 1 << 20;
 
@@ -29,6 +29,8 @@ pub struct Settings {
     pub claims: LogClaims,
     /// The time from the append of an entry to its commit, for the leaders of this server.
     pub commit_latency: Arc<LatencyRecorder>,
+    /// The lag of their followers, sampled at commits.
+    pub follower_lag: Arc<LagRecorder>,
 }
 
 impl Default for Settings {
@@ -43,6 +45,7 @@ impl Default for Settings {
             catch_up_period: Duration::from_secs(10),
             claims: LogClaims::default(),
             commit_latency: Arc::default(),
+            follower_lag: Arc::default(),
         }
     }
 }

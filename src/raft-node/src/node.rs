@@ -412,6 +412,11 @@ impl Node {
         [&self.logs.disk.sync_latency, &self.logs.settings.commit_latency, &self.health.timer_delay]
     }
 
+    /// Returns the lags of the followers in the groups that this server has led.
+    pub fn follower_lag(&self) -> &raft_group::LagRecorder {
+        &self.logs.settings.follower_lag
+    }
+
     pub(crate) fn listener(&self) -> Option<Arc<dyn NodeListener>> {
         self.listener.get()?.upgrade()
     }

@@ -3,8 +3,8 @@
 use clock::Moment;
 use jetstream_meta::ClusterMetadata;
 use jetstream_replica::ReplicaStatus;
-use monitor_api::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency};
-use raft_group::{LATENCY_BOUNDS, LatencyCounts, LatencyRecorder};
+use monitor_api::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency, SizeHistogram};
+use raft_group::{LAG_BYTES_BOUNDS, LATENCY_BOUNDS, LatencyCounts, LatencyRecorder};
 
 use super::cluster::server_name;
 use crate::context::JetStreamContext;
@@ -13,7 +13,13 @@ pub(super) fn of_server(context: &JetStreamContext) -> ServerLatency {
     let (now, unused) = (context.clock.mono(), LatencyRecorder::default());
     let recorders = context.membership().map_or([&unused; 3], |cluster| cluster.node().latencies());
     let [log_sync, commit, timer_delay] = recorders.map(|recorder| read(recorder, now));
-    ServerLatency { log_sync, store_sync: read(&context.sync_latency, now), commit, timer_delay }
+    let lags = context.membership().map(|cluster| {
+        let recorder = cluster.node().follower_lag();
+        let (counts, sum) = recorder.bytes();
+        (read(recorder.times(), now), SizeHistogram { bounds: LAG_BYTES_BOUNDS.to_vec(), counts, sum })
+    });
+    let (lag_time, lag_bytes) = lags.unwrap_or_default();
+    ServerLatency { log_sync, store_sync: read(&context.sync_latency, now), commit, timer_delay, lag_time, lag_bytes }
 }
 
 fn read(recorder: &LatencyRecorder, now: Moment) -> Latency {

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use super::prefix::MetricPrefix;
-use crate::latency::DurationHistogram;
+use crate::latency::{DurationHistogram, SizeHistogram};
 
 /// The `Content-Type` of [`Exposition::into_text`].
 pub const CONTENT_TYPE: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -87,15 +87,33 @@ impl Exposition {
 
     /// Adds a family with one histogram of the server as a whole, in seconds.
     pub(super) fn add_histogram(&mut self, name: &str, help: &str, labels: Labels<'_>, histogram: &DurationHistogram) {
+        let bounds = histogram.bounds_ns.iter().map(|nanos| super::float(*nanos) / 1e9);
+        self.add_buckets(name, help, labels, bounds, &histogram.counts, histogram.sum.as_secs_f64());
+    }
+
+    /// The same in bytes.
+    pub(super) fn add_size_histogram(&mut self, name: &str, help: &str, labels: Labels<'_>, histogram: &SizeHistogram) {
+        let bounds = histogram.bounds.iter().copied().map(super::float);
+        self.add_buckets(name, help, labels, bounds, &histogram.counts, super::float(histogram.sum));
+    }
+
+    fn add_buckets(
+        &mut self,
+        name: &str,
+        help: &str,
+        labels: Labels<'_>,
+        bounds: impl Iterator<Item = f64>,
+        counts: &[u64],
+        sum: f64,
+    ) {
         let (out, mut count) = (&mut self.histograms, 0_u64);
         push(out, format_args!("# HELP {name} {help}\n# TYPE {name} histogram\n"));
-        let bounds = histogram.bounds_ns.iter().map(|nanos| super::float(*nanos) / 1e9).chain([f64::INFINITY]);
-        for (bound, in_bucket) in bounds.zip(&histogram.counts) {
+        for (bound, in_bucket) in bounds.chain([f64::INFINITY]).zip(counts) {
             count = count.saturating_add(*in_bucket);
             let labels = label_text(&[labels, &[("le", &number(bound))]].concat());
             push(out, format_args!("{name}_bucket{labels} {count}\n"));
         }
-        let (labels, sum) = (label_text(labels), histogram.sum.as_secs_f64());
+        let labels = label_text(labels);
         push(out, format_args!("{name}_sum{labels} {sum}\n{name}_count{labels} {count}\n"));
     }
 

@@ -18,6 +18,10 @@ pub(super) fn add(metrics: &mut Exposition, server_id: &str, jsz: &Jsz) {
     ] {
         metrics.add_histogram(&format!("natsrs_{name}_seconds"), help, &labels, &latency.total);
     }
+    let help = "Bytes that a follower lacks, sampled at the commits of this leader";
+    metrics.add_size_histogram("natsrs_replica_lag_sampled_bytes", help, &labels, &latency.lag_bytes);
+    let help = "Age of the oldest commit that a follower lacks, sampled at the commits of this leader";
+    metrics.add_histogram("natsrs_replica_lag_sampled_seconds", help, &labels, &latency.lag_time.total);
     for peer in &meta.replicas {
         let (bytes, time) = ReplicaLag::of_server(&peer.name, [jsz]);
         let labels = [("server_id", server_id), ("peer", peer.name.as_str())];

@@ -69,6 +69,10 @@ impl Timeline {
             let slowest =
                 driver.node.raft.prs().iter().map(|(_, progress)| progress.matched).min().unwrap_or(committed);
             self.add(Sample { after, at: now, bytes: window.bytes_through(after.max(window.start().index)) }, slowest);
+            let raft = &driver.node.raft;
+            for (_, progress) in raft.prs().iter().filter(|(peer, _)| **peer != raft.id) {
+                driver.settings.follower_lag.record(now, self.lag(driver, progress.matched, now));
+            }
         }
     }
 

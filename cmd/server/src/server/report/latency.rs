@@ -62,7 +62,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     }
     let (mut latencies, mut silent) = (Vec::new(), Vec::new());
     for (server, jsz) in survey.servers() {
-        let Some(ServerLatency { log_sync, store_sync, commit, timer_delay }) = &jsz.latency else {
+        let Some(ServerLatency { log_sync, store_sync, commit, timer_delay, .. }) = &jsz.latency else {
             silent.push(&server.name);
             continue;
         };
