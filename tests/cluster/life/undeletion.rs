@@ -91,6 +91,8 @@ fn a_single_server_brings_back_the_chosen_stream_with_only_its_own_configuration
     delete(&cluster, "S");
     cluster.api("STREAM.CREATE.S", &interest).unwrap();
     assert_eq!(run(&cluster, "stream undelete S --yes").0, 8, "the name is taken");
+    cluster.api("STREAM.PURGE.S", &json!({"filter": "S"})).unwrap();
+    cluster.server(0).wait_for_log("was purged of the subject \"S\" by user \"app\"").unwrap();
     cluster.api("STREAM.PURGE.S", &Value::Null).unwrap();
     cluster.server(0).wait_for_log("Stream 'APP > S' was purged by user \"app\"").unwrap();
     delete(&cluster, "S");

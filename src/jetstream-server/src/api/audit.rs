@@ -93,16 +93,26 @@ impl Call<'_> {
     /// Describes who has sent the request, for the log. If it has come through a leafnode, that is the leafnode.
     pub(super) fn requester(&self) -> String {
         let client = self.api.client_of(self.message).and_then(|it| serde_json::from_str::<ClientInfo>(it.get()).ok());
-        let Some(ClientInfo { connection, credentials }) = client else { return "a server".to_owned() };
-        let ClientConnection { user, name, host, id, account, server, .. } = connection;
-        let kind = credentials.kind.to_lowercase();
-        format!("user {user:?} of account {account:?} ({kind} {name:?} from {host}, cid {id} on {server})")
+        client.map_or_else(|| "a server".to_owned(), requester_text)
     }
 
     /// Logs who has deleted or purged a stream.
     pub(super) fn log_action(&self, account: &AccountState, stream: &str, action: &str) {
         tracing::info!("Stream '{} > {stream}' was {action} by {}", account.name.as_str(), self.requester());
     }
+}
+
+/// A leafnode does not pass on which of its clients has sent a message, and has no user on the side that has connected.
+fn requester_text(ClientInfo { connection, credentials }: ClientInfo) -> String {
+    let ClientConnection { user, name, host, id, account, server, .. } = connection;
+    let kind = credentials.kind.to_lowercase();
+    let who = match (kind.as_str(), user.as_str()) {
+        ("leafnode", "") => "a client behind a leafnode".to_owned(),
+        ("leafnode", _) => format!("a client behind the leafnode user {user:?}"),
+        (_, "") => "a client without a user name".to_owned(),
+        _ => format!("user {user:?}"),
+    };
+    format!("{who} of account {account:?} ({kind} {name:?} from {host}, cid {id} on {server})")
 }
 
 /// Whether anybody subscribes to the audit of an account.
@@ -143,5 +153,21 @@ fn client_info(connection: &Connection, served: &str, server: &str) -> ClientInf
             client_type: connection.client_type().to_owned(),
             ..ClientCredentials::default()
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_leafnode_is_not_logged_as_the_user() {
+        for (user, start) in [("", "a client behind a leafnode of"), ("u", "a client behind the leafnode user \"u\"")] {
+            let text = requester_text(ClientInfo {
+                connection: ClientConnection { user: user.to_owned(), ..ClientConnection::default() },
+                credentials: ClientCredentials { kind: "Leafnode".to_owned(), ..ClientCredentials::default() },
+            });
+            assert!(text.starts_with(start), "{text}");
+        }
     }
 }

@@ -265,6 +265,8 @@ fn begin_purge(call: &mut Call<'_>, name: &str) -> Result<(Arc<StreamOwner>, jet
     // Buckets and object stores purge a single subject for each key or object that they remove.
     if request.filter.is_empty() || request.filter.contains(['*', '>']) {
         call.log_action(account.state(), name, "purged");
+    } else if !["KV_", "OBJ_", "$MQTT_"].iter().any(|prefix| name.starts_with(prefix)) {
+        call.log_action(account.state(), name, &format!("purged of the subject {:?}", request.filter));
     } else {
         tracing::debug!(
             "Subject {:?} of stream '{} > {name}' was purged by {}",
