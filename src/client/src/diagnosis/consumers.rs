@@ -202,7 +202,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let before = earlier.and_then(|earlier| earlier.stream(stream));
         for consumer in stream.consumers.iter().filter(|consumer| consumer.is_led) {
             let before = before.and_then(|before| before.consumer(&consumer.info.name));
-            found.extend(stuck(stream, consumer, before));
+            found.extend(stuck(stream, consumer, before).map(|it| it.in_domain(now, now.domain_of(stream))));
         }
     }
 }

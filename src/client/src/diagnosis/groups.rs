@@ -43,7 +43,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     offline_servers(now, earlier, found);
     meta_leaders(now, earlier, found);
     for meta in &now.metas {
-        meta_members(meta, earlier, found);
+        meta_members(meta, now, earlier, found);
     }
     leaderless_streams(now, earlier, found);
     leaderless_by_own_view(now, earlier, found);
@@ -101,7 +101,9 @@ fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut
             .because(reported.get(name).map(|servers| format!("offline according to {}", listed(servers))))
             .because((!streams.is_empty()).then_some(replicas))
             .advise(advice);
-        found.push(if now.metas.is_empty() { finding.run(["server", "ls"]) } else { finding.run(["meta", "info"]) });
+        let meta = now.metas.iter().find(|meta| meta.peer(name).is_some());
+        let next = if now.metas.is_empty() { ["server", "ls"] } else { ["meta", "info"] };
+        found.push(finding.run(next).in_domain(now, meta.map_or("", |meta| meta.domain.as_str())));
     }
 }
 
@@ -134,7 +136,7 @@ fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Ve
             let finding =
                 critical(format!("the cluster is not bootstrapped: it waits for {}", listed(&meta.waiting_for)));
             let advice = "Start these servers, correct the routes, or bootstrap without them.";
-            found.push(finding.advise(advice).run(["meta", "bootstrap", "--dry-run"]));
+            found.push(finding.advise(advice).run(["meta", "bootstrap", "--dry-run"]).in_domain(now, domain));
         } else if let Some(meta) = meta.filter(|meta| has_none && (meta.names(false).len() as u64) < meta.quorum_needed)
         {
             let (online, needed) = (meta.names(false).len(), meta.quorum_needed);
@@ -142,11 +144,17 @@ fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Ve
                 .because([format!("{online} of {} servers respond, and {needed} are needed", meta.size)])
                 .because(["no stream can be created, changed or deleted".to_owned()]);
             let advice = "Start the offline servers. Only if they are lost for good, rescue the meta group.";
-            found.push(finding.advise(advice).run(["meta", "rescue", "--dry-run"]));
+            found.push(finding.advise(advice).run(["meta", "rescue", "--dry-run"]).in_domain(now, domain));
         } else if has_none {
             let advice =
                 "An election takes a few seconds. If this lasts, check that most servers run and reach each other.";
-            found.push(critical(format!("{group} has no leader")).because(views).advise(advice).run(["meta", "info"]));
+            found.push(
+                critical(format!("{group} has no leader"))
+                    .because(views)
+                    .advise(advice)
+                    .run(["meta", "info"])
+                    .in_domain(now, domain),
+            );
         } else if is_split(&leaders) && was_split {
             let finding = critical(format!("the servers of {group} disagree about its leader")).because(views);
             found.push(finding.advise("Check the routes between them.").run(["server", "report", "routes"]));
@@ -154,7 +162,7 @@ fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Ve
     }
 }
 
-fn meta_members(meta: &MetaGroup, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+fn meta_members(meta: &MetaGroup, now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     let is_behind = |state| matches!(state, PeerState::Lagging | PeerState::Joining);
     let before = earlier.and_then(|earlier| earlier.metas.iter().find(|it| it.domain == meta.domain));
     for peer in meta.peers.iter().filter(|peer| is_behind(peer.state)) {
@@ -166,7 +174,10 @@ fn meta_members(meta: &MetaGroup, earlier: Option<&Observation>, found: &mut Vec
                 count(peer.lag)
             )]);
             found.push(
-                finding.advise("It catches up after a start. If this lasts, read its log.").run(["meta", "info"]),
+                finding
+                    .advise("It catches up after a start. If this lasts, read its log.")
+                    .run(["meta", "info"])
+                    .in_domain(now, &meta.domain),
             );
         }
     }
@@ -174,7 +185,7 @@ fn meta_members(meta: &MetaGroup, earlier: Option<&Observation>, found: &mut Vec
         let summary = format!("all servers support format level {level}, which the cluster does not use yet");
         let finding = Finding::new(Severity::Notice, Rule::Upgrade, summary);
         let advice = "Raise the level when you no longer want to go back to the older build.";
-        found.push(finding.advise(advice).run(["meta", "upgrade", "--dry-run"]));
+        found.push(finding.advise(advice).run(["meta", "upgrade", "--dry-run"]).in_domain(now, &meta.domain));
     }
 }
 
@@ -206,7 +217,8 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         let Some(first) = streams.first() else { continue };
         let (subject, list) = subject(&streams.iter().map(|it| now.title(&it.account, &it.name)).collect::<Vec<_>>());
         let (verb, servers) = (if streams.len() == 1 { "has" } else { "have" }, listed(&offline));
-        let rescue = crate::shell::command(["stream", "cluster", "rescue", &first.name, "--account", &first.account]);
+        let rescue = crate::shell::command(["stream", "cluster", "rescue", &first.name, "--account", &first.account])
+            + &now.domain_flag(&first.domain);
         let (what, advice) = match (offline.is_empty(), has_all) {
             (true, _) => (
                 "no leader".to_owned(),
@@ -222,7 +234,7 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         let finding = Finding::new(Severity::Critical, Rule::NoLeader, format!("{subject} {verb} {what}"))
             .because(list)
             .because(conditions.map(|it| format!("{} on {}: {}", first.name, it.server, it.condition)));
-        found.push(finding.advise(advice).run(["meta", "assignments"]));
+        found.push(finding.advise(advice).run(["meta", "assignments"]).in_domain(now, &first.domain));
     }
 }
 
@@ -294,7 +306,13 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
             "Stop no other server meanwhile. If the lag does not shrink, check the disk and network of {server}."
         );
         let next = ["raft", "info", &first.name, "--account", &first.account];
-        found.push(Finding::new(severity, Rule::Replica, summary).because(facts).advise(advice).run(next));
+        found.push(
+            Finding::new(severity, Rule::Replica, summary)
+                .because(facts)
+                .advise(advice)
+                .run(next)
+                .in_domain(now, &first.domain),
+        );
     }
 }
 
@@ -307,13 +325,21 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             let summary = format!("stream {} is moving to {}", title(), listed(&stream.desired));
             let finding = Finding::new(Severity::Warning, Rule::Replica, summary)
                 .because(Some(stream.progress.clone()).filter(|progress| !progress.is_empty()));
-            found.push(finding.advise("Wait until the new replicas are current.").run(["meta", "assignments"]));
+            found.push(
+                finding
+                    .advise("Wait until the new replicas are current.")
+                    .run(["meta", "assignments"])
+                    .in_domain(now, &stream.domain),
+            );
         } else if is_short(stream) && !stream.leader.is_empty() && (earlier.is_none() || before.is_some_and(is_short)) {
             let summary =
                 format!("stream {} has {} of {} replicas", title(), stream.replicas.len(), stream.num_replicas);
             let advice = "Add a server that fits its placement, or reduce its replicas.";
             found.push(
-                Finding::new(Severity::Critical, Rule::Replica, summary).advise(advice).run(["meta", "assignments"]),
+                Finding::new(Severity::Critical, Rule::Replica, summary)
+                    .advise(advice)
+                    .run(["meta", "assignments"])
+                    .in_domain(now, &stream.domain),
             );
         }
         let diverged = before.map(|before| stream.diverged(before)).unwrap_or_default();
@@ -326,21 +352,32 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             let summary = format!("stream {} differs from its leader on {}", title(), listed(diverged));
             let finding = Finding::new(Severity::Critical, Rule::Diverged, summary).because(contents);
             let advice = "Compare the replicas, as a user of its account.";
-            found.push(finding.advise(advice).run(["stream", "check", &stream.name, "--hash"]));
+            found.push(
+                finding.advise(advice).run(["stream", "check", &stream.name, "--hash"]).in_domain(now, &stream.domain),
+            );
         }
     }
-    let deleted = now.survey.servers().iter().flat_map(|(_, jsz)| &jsz.recently_deleted);
-    let deleted: std::collections::BTreeSet<_> = deleted.map(|(account, name)| now.title(account, name)).collect();
-    if !deleted.is_empty() {
+    let mut by_domain: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    for (_, jsz) in now.survey.servers() {
+        for (account, name) in &jsz.recently_deleted {
+            by_domain.entry(&jsz.config.domain).or_default().insert(now.title(account, name));
+        }
+    }
+    for (domain, deleted) in by_domain {
         let summary = format!("deleted within the last hour: stream {}", listed(&deleted));
         let advice = "The log names who did it. If it was a mistake, undelete it as a user of its account.";
-        found.push(Finding::new(Severity::Notice, Rule::Deleted, summary).advise(advice).run(["stream", "undelete"]));
+        found.push(
+            Finding::new(Severity::Notice, Rule::Deleted, summary)
+                .advise(advice)
+                .run(["stream", "undelete"])
+                .in_domain(now, domain),
+        );
     }
     for (server, jsz) in now.survey.servers().iter().filter(|(_, jsz)| !jsz.orphans.is_empty()) {
         let summary = format!("server {} has {}", server.name, counted(jsz.orphans.len() as u64, "orphan"));
         let facts = jsz.orphans.iter().map(|it| format!("{}: {}", now.title(&it.account, &it.name), it.reason));
         let advice = "These streams are on its disk, but unknown to the cluster. Adopt or remove them.";
         let finding = Finding::new(Severity::Warning, Rule::Orphan, summary).because(facts);
-        found.push(finding.advise(advice).run(["server", "orphans", "diff"]));
+        found.push(finding.advise(advice).run(["server", "orphans", "diff"]).in_domain(now, &jsz.config.domain));
     }
 }

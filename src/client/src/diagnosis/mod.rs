@@ -168,6 +168,12 @@ impl Finding {
     fn run<'a>(self, words: impl IntoIterator<Item = &'a str>) -> Self {
         Self { command: shell::command(words), ..self }
     }
+
+    /// Directs the command to a JetStream domain.
+    fn in_domain(mut self, now: &Observation, domain: &str) -> Self {
+        self.command += &now.domain_flag(domain);
+        self
+    }
 }
 
 /// What was checked, and what was found.

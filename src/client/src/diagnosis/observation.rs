@@ -165,6 +165,24 @@ impl Observation {
         self.survey.servers().iter().find(|(server, _)| server.name == name).map(|(_, jsz)| jsz)
     }
 
+    /// Returns what a command needs at its end to reach a domain from any server; nothing if all servers are in it.
+    pub(super) fn domain_flag(&self, domain: &str) -> String {
+        let has_others = self.scope == Scope::AllServers && self.servers.iter().any(|it| it.info.domain != domain);
+        if has_others && !domain.is_empty() {
+            format!(" --js-domain {}", crate::shell::quoted(domain))
+        } else {
+            String::new()
+        }
+    }
+
+    pub(super) fn domain_of<'a>(&'a self, stream: &'a LedStream) -> &'a str {
+        if stream.is_clustered {
+            stream.place.as_str()
+        } else {
+            self.jsz(&stream.place).map_or("", |jsz| jsz.config.domain.as_str())
+        }
+    }
+
     /// Returns the name of a stream with the readable name of its account.
     pub(super) fn title(&self, account: &str, stream: &str) -> String {
         format!("{} > {stream}", self.account_names.get(account).map_or(account, String::as_str))

@@ -28,14 +28,24 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
             let advice = "Check the disk. Only a backup or the publishers can bring the messages back.";
-            found.push(Finding::new(Severity::Warning, Rule::LostMessages, summary).advise(advice).run(next()));
+            found.push(
+                Finding::new(Severity::Warning, Rule::LostMessages, summary)
+                    .advise(advice)
+                    .run(next())
+                    .in_domain(now, now.domain_of(stream)),
+            );
         }
         // Other streams drop their oldest messages when they are full, as they are meant to.
         let rejects = config.discard == DiscardPolicy::New && !config.sealed;
         if let Some(percent) = full_percent(config, state).filter(|percent| rejects && *percent >= LIMIT_PERCENT) {
             let summary = format!("stream {} is {percent}% full and rejects messages at its limit", stream.title());
             let advice = "Consume or purge its messages, or raise its limits.";
-            found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice).run(next()));
+            found.push(
+                Finding::new(Severity::Warning, Rule::Limit, summary)
+                    .advise(advice)
+                    .run(next())
+                    .in_domain(now, now.domain_of(stream)),
+            );
         }
         let before = earlier.map(|earlier| earlier.stream(stream));
         for (kind, upstream) in upstreams(stream).filter(|_| stream.is_led) {
@@ -47,7 +57,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                 let summary = format!("stream {} receives nothing from its {kind} {}", stream.title(), upstream.name);
                 let advice = "Check that the other stream exists, has a leader, and can be reached from this account.";
                 let finding = Finding::new(Severity::Critical, Rule::Upstream, summary).because([fault]);
-                found.push(finding.advise(advice).run(next()));
+                found.push(finding.advise(advice).run(next()).in_domain(now, now.domain_of(stream)));
             }
         }
     }

@@ -282,3 +282,20 @@ fn a_consumer_has_a_reason_for_each_state() {
         assert_eq!(causes, expected);
     }
 }
+
+#[test]
+fn the_next_command_names_the_domain_if_there_are_others() {
+    let changes = [
+        ("abc", "/jsz/config", json!({"domain": "edge"})),
+        ("abc", "$/config", json!({"discard": "new", "max_msgs": 10})),
+    ];
+    let mut all = servers("abc", &changes);
+    all.iter_mut().for_each(|server| server.info.domain.push_str("edge"));
+    let command = |all: &[ServerReports]| {
+        let findings = diagnose(&joined(all.to_vec()), None).findings;
+        findings.into_iter().find(|it| it.rule == Rule::Limit).unwrap().command
+    };
+    assert_eq!(command(&all), "nats-rs stream info S --account A");
+    all.push(ServerReports::default());
+    assert_eq!(command(&all), "nats-rs stream info S --account A --js-domain edge");
+}
