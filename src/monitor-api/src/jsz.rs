@@ -336,6 +336,9 @@ pub struct AccountDetail {
     /// What it uses.
     #[serde(flatten)]
     pub stats: JetStreamStats,
+    /// Its limit of streams, if it has one without tiers and the disk was requested. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_streams: Option<i64>,
     /// Its streams.
     #[serde(rename = "stream_detail", skip_serializing_if = "Vec::is_empty")]
     pub streams: Vec<StreamDetail>,

@@ -288,6 +288,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         }
     }
     account_limits(now, found);
+    stream_counts(now, found);
 }
 
 /// Returns how bad the use of a limit is, and the words for it. The last message that fits leaves a little room.
@@ -317,6 +318,26 @@ fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
             let finding = Finding::new(severity, Rule::Limit, format!("account {account} uses {share} of its {what}"));
             let advice = "Purge its streams or give them limits, or raise the limit of the account.";
             found.push(finding.advise(advice).run(["server", "report", "storage"]));
+        }
+    }
+}
+
+/// `max_streams` applies to each cluster, and to each server outside one.
+fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
+    let mut limits = BTreeMap::new();
+    for (server, jsz) in now.survey.servers() {
+        let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+        limits.extend(jsz.account_details.iter().filter_map(|it| Some(((place, &it.id), it.max_streams?))));
+    }
+    for streams in now.streams.chunk_by(|a, b| a.place == b.place && a.account == b.account) {
+        let (first, used) = (&streams[0], streams.len() as u64);
+        let Some(&limit) = limits.get(&(&first.place, &first.account)) else { continue };
+        if percent(used, limit).is_some_and(|percent| percent >= LIMIT_PERCENT) {
+            let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);
+            let finding = Finding::new(Severity::Warning, Rule::Limit, summary)
+                .advise("Delete streams or buckets, or raise max_streams of the account.")
+                .run(["stream", "ls", "--all", "--account", first.account_name.as_str()]);
+            found.push(finding.in_domain(now, now.domain_of(first)));
         }
     }
 }

@@ -80,6 +80,7 @@ impl Looking<'_> {
                 },
                 ..JetStreamStats::default()
             },
+            max_streams: Some(limits.max_streams).filter(|max| self.options.disk && *max > 0 && usage.tiers.is_empty()),
             streams: streams.iter().filter_map(|owner| self.stream(owner)).collect(),
         }
     }
