@@ -177,3 +177,26 @@ fn a_user_who_may_publish_only_on_the_subjects_of_a_stream_can_clone_it() {
     program(&["stream", "clone", "S", "S", "--context", "from", "--to-context", "to"]);
     program(&["stream", "get", "S", "3", "--context", "to"]);
 }
+
+#[test]
+fn a_list_of_all_accounts_names_what_it_leaves_out() {
+    let port = free_port().expect("a port");
+    let start = |name: &str, leafnodes: String| {
+        let config = format!(
+            r#"server_name: {name}
+jetstream {{ store_dir: "@DIR@/js", domain: {name} }}
+accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}, S {{ users: [{{user: s, password: s}}] }} }}
+system_account: S
+leafnodes {{ {leafnodes} }}"#
+        );
+        Launch::new(Implementation::NatsServer).config(config).start().expect("the server starts")
+    };
+    let hub = start("hub", format!("listen: \"127.0.0.1:{port}\""));
+    let _leaf = start("leaf", format!("remotes: [{{url: \"nats-leaf://s:s@127.0.0.1:{port}\", account: S}}]"));
+    succeeds(&run_as("a", &hub, &["kv", "add", "B"]));
+    wait_until("both remarks", Duration::from_secs(20), || {
+        let list = run_as("s", &hub, &["stream", "ls", "--all-accounts"]);
+        Ok((list.stderr.contains("--js-domain: leaf") && list.stdout.contains("with --all")).then_some(()))
+    })
+    .expect("the leafnode connects");
+}

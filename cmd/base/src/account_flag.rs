@@ -1,5 +1,6 @@
 //! `--account` and `--all-accounts`: the streams and consumers of other accounts, for a user of the system account.
 
+use client::survey::LedStream;
 use client::{JetStream, Listed};
 use jetstream_api::{ConsumerInfo, StreamInfo};
 use serde::Serialize;
@@ -105,7 +106,7 @@ impl AccountsFlag {
     ) -> Result<Listed<Row<StreamInfo>>, CommandError> {
         let jetstream = self.one.jetstream(invocation).await?;
         let mut listed = if self.all_accounts {
-            let reported = jetstream.reported_streams(subject, false).await.map_err(system_error)?;
+            let reported = of_all_accounts(&jetstream, subject, false, invocation).await?;
             rows(reported, |stream| Row { account: Some(stream.account_name), info: stream.info })
         } else {
             rows(jetstream.streams(subject).await?, Row::from)
@@ -125,7 +126,7 @@ impl AccountsFlag {
         if let Some(stream) = stream {
             listed = rows(jetstream.consumers(stream).await?, Row::from);
         } else {
-            let reported = jetstream.reported_streams("", true).await.map_err(system_error)?;
+            let reported = of_all_accounts(&jetstream, "", true, invocation).await?;
             reported.missing.iter().for_each(|name| invocation.remark(&format!("The stream {name} did not respond")));
             for stream in reported.items {
                 for consumer in stream.consumers {
@@ -138,6 +139,26 @@ impl AccountsFlag {
         listed.items.sort_by_cached_key(Row::title);
         Ok(listed)
     }
+}
+
+/// Returns the streams of one domain, and prints which other domains exist.
+async fn of_all_accounts(
+    jetstream: &JetStream,
+    subject: &str,
+    has_consumers: bool,
+    invocation: &Invocation,
+) -> Result<Listed<LedStream>, CommandError> {
+    let (streams, others) =
+        tokio::join!(Box::pin(jetstream.reported_streams(subject, has_consumers)), Box::pin(jetstream.other_domains()));
+    let mut others = others.map_err(system_error)?;
+    if others.remove("") {
+        invocation.remark("Servers without a domain are not listed; connect to one of them");
+    }
+    if !others.is_empty() {
+        let names = client::quantity::listed(&others);
+        invocation.remark(&format!("Other domains are not listed; choose one with --js-domain: {names}"));
+    }
+    streams.map_err(system_error)
 }
 
 fn rows<T, U>(Listed { items, missing, offline }: Listed<T>, row: impl Fn(T) -> U) -> Listed<U> {

@@ -106,13 +106,29 @@ impl JetStream {
         Ok(listed)
     }
 
+    /// Returns the domains that [`JetStream::reported_streams`] leaves out. An empty name stands for servers without one.
+    ///
+    /// # Errors
+    /// As of [`RollCall::take`].
+    pub async fn other_domains(&self) -> Result<BTreeSet<String>, Error> {
+        let roll_call = RollCall::take(self.connection(), RollCall::PATIENCE).await?;
+        let chosen = self.chosen_domain(&roll_call);
+        let others = roll_call.servers().filter(|it| it.jetstream && chosen.is_some_and(|chosen| it.domain != *chosen));
+        Ok(others.map(|it| it.domain.clone()).collect())
+    }
+
+    /// Returns the domain that requests go to; `None` if none was given and the connected server has no JetStream.
+    fn chosen_domain<'a>(&'a self, roll_call: &'a RollCall) -> Option<&'a String> {
+        let own = self.connection().client().server_info().server_id;
+        let connected = roll_call.servers().find(|it| it.id == own && it.jetstream).map(|it| &it.domain);
+        Some(&self.domain).filter(|domain| !domain.is_empty()).or(connected)
+    }
+
     /// Returns the reports of the servers in the domain that requests go to.
     async fn reports(&self, options: &JszOptions) -> Result<Vec<(ServerInfo, Jsz)>, Error> {
         let connection = self.connection();
         let roll_call = RollCall::take(connection, RollCall::PATIENCE).await?;
-        let own = connection.client().server_info().server_id;
-        let connected = roll_call.servers().find(|it| it.id == own && it.jetstream).map(|it| &it.domain);
-        let domain = Some(&self.domain).filter(|domain| !domain.is_empty()).or(connected);
+        let domain = self.chosen_domain(&roll_call);
         let servers: Vec<&ServerInfo> =
             roll_call.servers().filter(|it| it.jetstream && domain.is_none_or(|domain| it.domain == *domain)).collect();
         let (mut reports, mut failure) = (Vec::new(), None);

@@ -41,13 +41,22 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Ok(invocation.output.show_names(&names)?);
     }
     let mut listed = args.accounts.streams(&args.subject, invocation).await?;
+    let total = listed.items.len();
     listed.items.retain(|info| is_shown(&info.config.name));
+    let are_all_hidden = total > 0 && listed.items.is_empty();
     args.condition.retain(&mut listed.items)?;
     if args.names {
         let names: Vec<String> = listed.items.iter().map(|info| info.qualified(&info.config.name)).collect();
         return Ok(invocation.output.show_names(&names)?);
     }
-    invocation.output.show_list_as(&listed.items, blocks, || official::stream_names(&listed.items))?;
+    let view = |streams: &[Row<StreamInfo>]| {
+        if are_all_hidden {
+            vec![Block::sentence("Only streams of buckets or of the server; list them with --all")]
+        } else {
+            blocks(streams)
+        }
+    };
+    invocation.output.show_list_as(&listed.items, view, || official::stream_names(&listed.items))?;
     super::report::remark_unlisted(&listed, "stream", invocation);
     Ok(())
 }
