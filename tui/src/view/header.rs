@@ -20,24 +20,28 @@ const FULL_TITLE_COLUMNS: u16 = 90;
 
 /// Tabs on the left; the source and the state of the data after them.
 pub(super) fn draw_title(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
-    let tab = |screen: Screen, text: &'static str| {
-        let style = if app.screen() == screen { theme.title().patch(theme.selected()) } else { Style::new() };
-        Span::styled(text, style)
-    };
-    let mut spans = vec![
-        tab(Screen::Overview, " 1 Overview "),
-        tab(Screen::Connections, if area.width < FULL_TITLE_COLUMNS { " 2 Conns " } else { " 2 Connections " }),
-        tab(Screen::Streams, " 3 Streams "),
-        tab(Screen::Consumers, " 4 Consumers "),
-        tab(Screen::Servers, " 5 Servers "),
+    let is_wide = area.width >= FULL_TITLE_COLUMNS;
+    let tabs = [
+        (Screen::Overview, "1 Overview"),
+        (Screen::Connections, if is_wide { "2 Connections" } else { "2 Conns" }),
+        (Screen::Streams, "3 Streams"),
+        (Screen::Consumers, "4 Consumers"),
+        (Screen::Servers, "5 Servers"),
+        (Screen::Raft, "6 Raft"),
     ];
-    if app.screen() == Screen::Raft || area.width >= FULL_TITLE_COLUMNS {
-        spans.push(tab(Screen::Raft, " 6 Raft "));
+    let shown = if app.link().is_one_account { &tabs[2..4] } else { &tabs[..] };
+    let mut spans = Vec::new();
+    for (screen, text) in shown {
+        let style = if app.screen() == *screen { theme.title().patch(theme.selected()) } else { Style::new() };
+        if is_wide {
+            spans.push(Span::styled(format!(" {text} "), style));
+        } else {
+            spans.extend([Span::styled(*text, style), Span::raw(" ")]);
+        }
     }
-    if app.link().is_one_account {
-        spans = spans.drain(2..4).collect();
+    if is_wide {
+        spans.push(Span::raw(" "));
     }
-    spans.push(Span::raw(" "));
     if app.is_paused() {
         spans.push(Span::styled("PAUSED ", theme.title()));
     }

@@ -27,6 +27,7 @@ use ratatui::widgets::Paragraph;
 
 use crate::state::app::{App, Overlay, Screen};
 use crate::style::Theme;
+use crate::warnings::Warning;
 
 pub(crate) use columns::round_trip;
 pub(crate) use table::Column;
@@ -64,23 +65,43 @@ pub fn draw(frame: &mut Frame<'_>, app: &App, theme: Theme) {
     footer::draw(frame, bottom, app, theme);
 }
 
-/// Draws one line per warning, as many as there is room for; says how many are left out.
+/// Draws the warnings in full if all fit. Otherwise it draws their first lines, and says how many are left out.
 fn draw_warnings(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let warnings = app.warnings();
     let room = usize::from(area.height);
     let shown = if warnings.len() > room { room.saturating_sub(1) } else { warnings.len() };
-    let mut lines: Vec<Line<'_>> = warnings
-        .iter()
-        .take(shown)
-        .map(|warning| {
-            let text = format!("{} {}", warning.severity.symbol(), warning.text);
-            Line::styled(text, theme.severity(warning.severity))
-        })
-        .collect();
+    let (wraps, mut lines) = (warning_rows(app, area.width, room + 1) <= room, Vec::new());
+    for warning in warnings.iter().take(shown) {
+        let mut rows = wrapped(warning, area.width);
+        if !wraps && rows.len() > 1 {
+            rows.truncate(1);
+            rows[0].push('…');
+        }
+        lines.extend(rows.into_iter().map(|row| Line::styled(row, theme.severity(warning.severity))));
+    }
     if shown < warnings.len() {
         lines.push(Line::from(format!("… and {} more", warnings.len() - shown)));
     }
     frame.render_widget(Paragraph::new(lines), area);
+}
+
+/// Returns the rows that all warnings need in full, up to `rows_max`.
+fn warning_rows(app: &App, columns: u16, rows_max: usize) -> usize {
+    app.warnings().iter().flat_map(|warning| wrapped(warning, columns)).take(rows_max).count()
+}
+
+/// Breaks a warning between words, and leaves the last column for an ellipsis.
+fn wrapped(warning: &Warning, columns: u16) -> Vec<String> {
+    let (mut rows, mut row) = (Vec::new(), warning.severity.symbol().to_owned());
+    for (index, word) in warning.text.split(' ').enumerate() {
+        if index > 0 && Line::raw(row.as_str()).width() + 1 + Line::raw(word).width() >= usize::from(columns) {
+            rows.push(std::mem::replace(&mut row, "  ".to_owned()));
+        }
+        row.push(' ');
+        row.push_str(word);
+    }
+    rows.push(row);
+    rows
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use ratatui::text::Line;
 use ratatui::widgets::{Block, Paragraph, Sparkline};
 
 use super::header::labelled;
-use super::{connections, draw_warnings, header};
+use super::{connections, draw_warnings, header, warning_rows};
 use crate::format::{bytes, clean, count, whole};
 use crate::state::app::App;
 use crate::state::board::Board;
@@ -17,14 +17,14 @@ use crate::style::Theme;
 const FACT_ROWS: u16 = 6;
 /// Four lines of sparklines and a border.
 const TRAFFIC_ROWS: u16 = 6;
-const PROBLEM_ROWS_MAX: u16 = 5;
+const PROBLEM_ROWS_MAX: usize = 5;
 const ADVISORY_ROWS_MAX: usize = 5;
 const TABLE_ROWS_MIN: u16 = 4;
 /// Columns for the name and values in front of a sparkline.
 const TRAFFIC_LABEL_COLUMNS: u16 = 40;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
-    let found = u16::try_from(app.warnings().len()).unwrap_or(u16::MAX).clamp(1, PROBLEM_ROWS_MAX) + 2;
+    let found = warning_rows(app, area.width.saturating_sub(2), PROBLEM_ROWS_MAX).max(1) as u16 + 2;
     let [facts, problems, traffic] = heights(area.height, found);
     let rest = area.height - facts - problems - traffic;
     let advisories = app.board().advisories.iter().len().min(ADVISORY_ROWS_MAX) as u16;
