@@ -43,6 +43,7 @@ pub use input::{Action, Key};
 pub use logins::Logins;
 pub use options::{Options, StartView};
 pub use secret::read_secret;
+pub use state::advisories::advisory_text;
 pub use state::app::App;
 pub use state::asset_sort::{ConsumerKey, StreamKey, UnknownAssetKey};
 pub use state::assets::{Assets, Consumer, ConsumerId, ConsumerRates, Stream, StreamId, StreamRates, Totals, Writes};

@@ -13,6 +13,7 @@ mod frames;
 mod headers;
 mod mqtt_packets;
 mod nkeys;
+mod operations;
 mod peers;
 mod proxy;
 mod state_files;
@@ -52,6 +53,9 @@ pub const TARGETS: &[Target] = &[
     Target { name: "jwt", run: tokens::run, words: tokens::WORDS },
     Target { name: "value", run: documents::run_value, words: documents::VALUE_WORDS },
     Target { name: "document", run: documents::run_document, words: documents::DOCUMENT_WORDS },
+    Target { name: "request", run: operations::run_request, words: operations::WORDS },
+    Target { name: "advisory", run: operations::run_advisory, words: operations::WORDS },
+    Target { name: "manifest", run: operations::run_manifest, words: operations::WORDS },
     Target { name: "block", run: blocks::run_block, words: &[] },
     Target { name: "compression", run: blocks::run_compression, words: &[] },
     Target { name: "index", run: state_files::run_index, words: &[] },

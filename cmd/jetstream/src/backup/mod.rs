@@ -12,6 +12,7 @@ pub use self::create::{
     AccountArgs as AccountBackupArgs, StreamArgs as StreamBackupArgs, account as backup_account,
     stream as backup_stream,
 };
+pub use self::installation::manifest_paths;
 pub use self::restore::{AccountArgs as AccountRestoreArgs, RestoreArgs, account as restore_account, restore};
 
 /// Backup subcommands.

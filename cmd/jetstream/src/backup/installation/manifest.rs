@@ -51,6 +51,12 @@ impl Stream {
     }
 }
 
+/// Returns the directories of the streams that a manifest names, below `root`; `None` if it is not valid.
+#[must_use]
+pub fn manifest_paths(text: &[u8], root: &Path) -> Option<Vec<PathBuf>> {
+    Some(Manifest::decode(text).ok()?.streams.iter().map(|stream| stream.path(root)).collect())
+}
+
 /// Whether a name stays inside the directory that it is joined to.
 pub(super) fn is_file_name(name: &str) -> bool {
     Path::new(name).file_name().is_some_and(|last| last == name)
