@@ -48,8 +48,19 @@ impl JetStream {
     /// # Errors
     /// The server does not respond, or the user is not of the system account. The same goes for all that follow.
     pub async fn orphans(&self, server: &str, all: bool) -> Result<Vec<Leftover>, Error> {
-        let (mut request, mut found) =
-            (OrphanRequest { server: server.to_owned(), all, ..Default::default() }, Vec::new());
+        self.leftovers(OrphanRequest { server: server.to_owned(), all, ..Default::default() }).await
+    }
+
+    /// Lists the directories in which a server keeps copies of damaged files.
+    ///
+    /// # Errors
+    /// See [`JetStream::orphans`].
+    pub async fn quarantines(&self, server: &str) -> Result<Vec<Leftover>, Error> {
+        self.leftovers(OrphanRequest { server: server.to_owned(), damaged: true, ..Default::default() }).await
+    }
+
+    async fn leftovers(&self, mut request: OrphanRequest) -> Result<Vec<Leftover>, Error> {
+        let mut found = Vec::new();
         loop {
             let page: Leftovers = self.ask_within(OrphanVerb::List.as_str(), &request, PATIENCE).await?;
             let Some(last) = page.streams.last().filter(|last| last.dir > request.dir) else { return Ok(found) };
@@ -68,12 +79,13 @@ impl JetStream {
         Ok(messages)
     }
 
-    /// Removes the files of an orphan.
+    /// Removes the files of an orphan, or with `damaged` those of one of the [`JetStream::quarantines`].
     ///
     /// # Errors
     /// See [`JetStream::orphans`].
-    pub async fn remove_orphan(&self, orphan: &Leftover) -> Result<(), Error> {
-        let request = OrphanRequest { server: orphan.server.clone(), dir: orphan.dir.clone(), ..Default::default() };
+    pub async fn remove_orphan(&self, orphan: &Leftover, damaged: bool) -> Result<(), Error> {
+        let request =
+            OrphanRequest { server: orphan.server.clone(), dir: orphan.dir.clone(), damaged, ..Default::default() };
         self.ask_within::<Leftovers>(OrphanVerb::Remove.as_str(), &request, patience(orphan)).await.map(drop)
     }
 }

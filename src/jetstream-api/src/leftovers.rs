@@ -126,6 +126,9 @@ pub struct OrphanRequest {
     pub dir: String,
     /// Whether a list includes deleted streams.
     pub all: bool,
+    /// Whether a list or a removal is about the copies of damaged files instead. They count as set aside.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub damaged: bool,
     /// The account of the stream that runs.
     pub account: String,
     /// Its name.

@@ -195,3 +195,25 @@ fn running_servers_list_compare_erase_and_remove_their_orphans() {
     publish(&cluster, "SOLO", 10..=10);
     publish(&cluster, "OLD", 3..=3);
 }
+
+#[test]
+fn copies_of_damaged_files_go_with_an_erasure_or_on_request() {
+    let cluster = tagged(3).start().unwrap();
+    cluster.create_stream(&solo_on("SOLO", 0)).unwrap();
+    publish(&cluster, "SOLO", 1..=3);
+    let dir = "nats-rs/APP/streams/SOLO/quarantine";
+    let place = store(&cluster, 0).join(dir);
+    fs::create_dir_all(&place).unwrap();
+    for (name, note) in [("1-1", json!({"lost_in_stream": []})), ("1-2", json!({"first_seq": 1, "lost_in_stream": []}))]
+    {
+        fs::write(place.join(format!("{name}.blk")), "damaged").unwrap();
+        fs::write(place.join(format!("{name}.json")), note.to_string()).unwrap();
+    }
+    cluster.api("STREAM.MSG.DELETE.SOLO", &json!({"seq": 2})).unwrap();
+    cluster.server(0).wait_for_log("An erased message may stay in").unwrap();
+    assert_eq!(["1-1.blk", "1-2.blk"].map(|name| place.join(name).exists()), [false, true]);
+    until(&cluster, "sys", "server orphans ls --damaged", 4, |rows| rows[0]["dir"] == dir);
+    until(&cluster, "sys", "server orphans rm SOLO --damaged --yes", 0, |_| true);
+    until(&cluster, "sys", "server orphans ls --damaged", 0, |rows| *rows == json!([]));
+    publish(&cluster, "SOLO", 4..=4);
+}

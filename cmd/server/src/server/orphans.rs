@@ -51,6 +51,9 @@ pub struct Selection {
     /// Also deleted streams that 'stream undelete' could bring back
     #[arg(long)]
     deleted: bool,
+    /// Instead of orphans, the copies that servers keep of damaged files
+    #[arg(long, conflicts_with = "deleted")]
+    damaged: bool,
 }
 
 /// The messages of an orphan beside those of the stream that has its name.
@@ -69,18 +72,24 @@ struct Comparison {
 /// Runs one of them.
 pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     let (Command::Ls(selection) | Command::Diff(selection) | Command::Rm { selection, .. }) = command;
+    if selection.damaged && matches!(command, Command::Diff(_)) {
+        return Err(CommandError::usage("copies of damaged files cannot be compared online")
+            .hint("'nats-rs store verify' reports the lost messages that they have"));
+    }
     let cluster = Cluster::survey(invocation, Survey::stream_options()).await?;
     require_nats_rs(&cluster.jetstream, "keep orphans")?;
     let (orphans, unread) = find(&cluster, selection).await?;
     let unknown = selection.names.iter().find(|name| !orphans.iter().any(|orphan| is_named(orphan, name)));
     if let Some(name) = unknown.filter(|_| unread.is_empty()) {
+        let flag = if selection.damaged { "--damaged" } else { "--deleted" };
         let error = CommandError::message(CommandErrorKind::NotFound, format!("there is no orphan {name:?}"));
-        return Err(error.hint("list them with 'nats-rs server orphans ls --deleted'"));
+        return Err(error.hint(format!("list them with 'nats-rs server orphans ls {flag}'")));
     }
     let result = match command {
+        Command::Ls(_) if selection.damaged => ls_damaged(&orphans, invocation),
         Command::Ls(_) => ls(&orphans, invocation),
         Command::Diff(_) => diff(&cluster, orphans, invocation).await,
-        Command::Rm { guard, .. } => rm(&cluster.jetstream, &orphans, *guard, invocation).await,
+        Command::Rm { guard, .. } => rm(&cluster.jetstream, &orphans, selection.damaged, *guard, invocation).await,
     };
     let text = format!("these servers were left out: {}", listed(&unread));
     match result {
@@ -116,7 +125,12 @@ async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>
     }
     let (mut found, mut unread) = (Vec::new(), Vec::from_iter(offline.iter().map(|name| format!("{name} (offline)"))));
     for server in online {
-        match cluster.jetstream.orphans(server, selection.deleted).await {
+        let response = if selection.damaged {
+            cluster.jetstream.quarantines(server).await
+        } else {
+            cluster.jetstream.orphans(server, selection.deleted).await
+        };
+        match response {
             Ok(orphans) => found.extend(orphans),
             Err(error) => unread.push(format!("{server} ({error})")),
         }
@@ -154,6 +168,21 @@ fn ls(orphans: &[Leftover], invocation: &mut Invocation) -> Result<(), CommandEr
         0 => Ok(()),
         count => Err(CommandError::message(CommandErrorKind::Findings, counted(count as u64, "orphan"))
             .hint("compare them with 'nats-rs server orphans diff', and remove them with 'rm'")),
+    }
+}
+
+fn ls_damaged(quarantines: &[Leftover], invocation: &mut Invocation) -> Result<(), CommandError> {
+    invocation.output.show_list(quarantines, |quarantines| {
+        let mut table = Table::new().text("Server").number("Disk").text("Directory");
+        for it in quarantines {
+            table.push([it.server.clone(), quantity::bytes(it.disk_bytes), it.dir.clone()]);
+        }
+        vec![if quarantines.is_empty() { Block::sentence("No copies of damaged files") } else { Block::Table(table) }]
+    })?;
+    match quarantines.len() {
+        0 => Ok(()),
+        count => Err(CommandError::message(CommandErrorKind::Findings, counted(count as u64, "quarantine"))
+            .hint("remove them with 'nats-rs server orphans rm --damaged DIRECTORY'")),
     }
 }
 
@@ -223,17 +252,23 @@ async fn compare(jetstream: &JetStream, leader: Option<String>, orphan: Leftover
 async fn rm(
     jetstream: &JetStream,
     orphans: &[Leftover],
+    are_damaged: bool,
     guard: Guard,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let (mut plan, all) = (Plan::default(), counted(orphans.len() as u64, "orphan"));
-    for Leftover { server, account, stream, state, disk_bytes, .. } in orphans {
+    let (mut plan, all) =
+        (Plan::default(), counted(orphans.len() as u64, if are_damaged { "quarantine" } else { "orphan" }));
+    for Leftover { server, account, stream, state, disk_bytes, dir, .. } in orphans {
         let contents = state.map_or_else(|| quantity::bytes(*disk_bytes), |state| counted(state.messages, "message"));
-        plan.step(format!("{server} removes an unused copy of {account} > {stream} with {contents}"));
+        let what = if are_damaged { dir.clone() } else { format!("an unused copy of {account} > {stream}") };
+        plan.step(format!("{server} removes {what} with {contents}"));
+    }
+    if are_damaged {
+        plan.warn("these copies may be all that is left of lost messages");
     }
     if plan.is_approved(guard, &format!("Remove {all} for good?"), invocation).await? {
         for (done, orphan) in orphans.iter().enumerate() {
-            jetstream.remove_orphan(orphan).await.map_err(|error| {
+            jetstream.remove_orphan(orphan, are_damaged).await.map_err(|error| {
                 let kind = if done == 0 { CommandErrorKind::Failed } else { CommandErrorKind::Partial };
                 let Leftover { server, dir, .. } = orphan;
                 CommandError::message(kind, format!("removed {done} of {all}; {dir} on {server}: {error}"))

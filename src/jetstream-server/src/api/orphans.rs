@@ -14,6 +14,7 @@ use super::answer::{Answer, Noted};
 use super::call::{Api, Call};
 use crate::leftovers::files::stamp_of;
 use crate::leftovers::orphans::{Orphans, Outcome};
+use crate::leftovers::quarantine::Quarantine;
 
 /// A page of the list ends after this many streams or this time. A stream without a current index is read in full.
 const PAGE_STREAMS_MAX: usize = 256;
@@ -31,7 +32,9 @@ const NOT_FOUND: &str = "the server has no such orphan";
 /// Responds on the server that the request names, from a thread of its own.
 pub(super) fn answer(call: &mut Call<'_>, verb: OrphanVerb) -> Option<Answer> {
     match verb {
-        OrphanVerb::List => start(call, |api, request, _| list(api, request)),
+        OrphanVerb::List => {
+            start(call, |api, request, _| if request.damaged { list_damaged(api, request) } else { list(api, request) })
+        }
         OrphanVerb::Messages => start(call, messages),
         OrphanVerb::Remove => {
             let who = call.requester();
@@ -78,9 +81,23 @@ fn list(api: &Api, request: &OrphanRequest) -> Outcome<Leftovers> {
     Ok(page)
 }
 
+fn list_damaged(api: &Api, request: &OrphanRequest) -> Outcome<Leftovers> {
+    let (context, mut page) = (api.context(), Leftovers::default());
+    for (dir, quarantine) in Quarantine::find(&context.directory)? {
+        if dir > request.dir && page.streams.len() < PAGE_STREAMS_MAX {
+            page.streams.extend(quarantine.describe()?.map(|it| Leftover { server: request.server.clone(), ..it }));
+        }
+    }
+    Ok(page)
+}
+
 fn remove(api: &Api, request: &OrphanRequest, who: &str) -> Outcome<Leftovers> {
     let orphans = Orphans { context: &api.context(), cluster: api.cluster() };
-    orphans.remove(orphans.find()?.get(&request.dir).ok_or(NOT_FOUND)?)?;
+    if request.damaged {
+        Quarantine::find(&orphans.context.directory)?.get(&request.dir).ok_or(NOT_FOUND)?.clear()?;
+    } else {
+        orphans.remove(orphans.find()?.get(&request.dir).ok_or(NOT_FOUND)?)?;
+    }
     tracing::info!("The files in {} were removed by {who}", request.dir);
     Ok(Leftovers::default())
 }

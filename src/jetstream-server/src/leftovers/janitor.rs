@@ -14,6 +14,7 @@ use threads::tasks::Threads;
 
 use super::deleted::DeletedStream;
 use super::orphans::Orphans;
+use super::quarantine::Quarantine;
 use crate::account::JsAccounts;
 use crate::cluster::Cluster;
 use crate::context::JetStreamContext;
@@ -121,6 +122,17 @@ fn erase(orphans: Orphans<'_>) {
     }
     if erased.is_empty() {
         return;
+    }
+    let kept = Quarantine::find(&orphans.context.directory)
+        .inspect_err(|error| tracing::error!("Cannot list the copies of damaged files: {error}"));
+    for (dir, quarantine) in kept.unwrap_or_default().iter().filter(|(_, it)| erased.contains_key(&it.owner())) {
+        match quarantine.remove_redundant() {
+            Ok(false) => {}
+            Ok(true) => {
+                tracing::warn!("An erased message may stay in {dir}; see 'nats-rs server orphans ls --damaged'")
+            }
+            Err(error) => tracing::error!("Cannot erase messages in {dir}: {error}"),
+        }
     }
     let found = orphans.find().inspect_err(|error| tracing::error!("Cannot erase messages in orphans: {error}"));
     for (dir, files) in found.unwrap_or_default() {

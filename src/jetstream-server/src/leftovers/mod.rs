@@ -1,10 +1,11 @@
 //! The files of streams that this server has and does not run: deleted streams, orphans, and those that it has set aside.
 //!
 //! `files` reads one of them, `deleted` is the list of deleted streams, `orphans` finds and changes all kinds, and `janitor` is the
-//! thread that removes deleted streams and erases messages.
+//! thread that removes deleted streams and erases messages. `quarantine` has the copies of damaged files.
 
 pub(crate) mod deleted;
 pub(crate) mod erasures;
 pub(crate) mod files;
 pub(crate) mod janitor;
 pub(crate) mod orphans;
+pub(crate) mod quarantine;

@@ -87,7 +87,11 @@ fn make_room(disk: &dyn Disk, place: &Path, len: u64) -> Result<()> {
     let mut copies = Vec::new();
     for entry in disk.list(place)? {
         if let Some(name) = entry.name.strip_suffix(".blk") {
-            let found = disk.metadata(&place.join(&entry.name))?;
+            let found = match disk.metadata(&place.join(&entry.name)) {
+                // Operators remove copies while the stream runs.
+                Err(error) if error.is_not_found() => continue,
+                found => found?,
+            };
             copies.push((found.modified, name.to_owned(), found.len));
         }
     }
