@@ -1,5 +1,8 @@
 //! `nats-rs stream undelete`.
 
+use std::time::Duration;
+
+use client::JetStream;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -79,15 +82,40 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     if plan.is_approved(args.guard, &format!("Undelete the stream {name}?"), invocation).await? {
         if config.num_replicas > 1 && invocation.output.is_table() {
-            invocation
-                .remark(&format!("Waiting for the replicas. If {} stops meanwhile, start it again.", deleted.server));
+            invocation.remark("Waiting for the replicas");
         }
-        let state = jetstream.undelete_stream(deleted).await?.state;
+        let state = tokio::select! {
+            biased;
+            info = jetstream.undelete_stream(deleted) => info?.state,
+            () = Box::pin(until_lasting(PROBE_PAUSE, || is_source_missing(&jetstream, deleted))) => {
+                let text = format!("server {} has stopped responding during the undeletion", deleted.server);
+                return Err(CommandError::message(CommandErrorKind::Unavailable, text)
+                    .hint("start it again; if 'nats-rs stream ls' then lacks the stream, repeat this command"));
+            }
+        };
         counts = (state.messages, state.consumer_count);
     }
     let sentence = format!("undeleted the stream {name} with {}", contents(counts));
     let change = ChangeReport::new("undelete", args.guard.is_dry(), sentence).with("stream", name.clone());
     plan.report(change.with("messages", counts.0).with("consumers", counts.1), invocation)
+}
+
+/// The server that has the files is the one that responds. It counts as stopped after it has missed this many lists in a row.
+const MISSES_MAX: usize = 3;
+const PROBE_PAUSE: Duration = Duration::from_secs(1);
+
+/// A list that fails counts too: the source may be the only server, or the only one that this tool knows.
+async fn is_source_missing(jetstream: &JetStream, deleted: &Leftover) -> bool {
+    let list = jetstream.deleted_streams(Some(deleted.stream.as_str())).await;
+    list.ok().is_none_or(|list| list.missing.contains(&deleted.server))
+}
+
+async fn until_lasting<F: Future<Output = bool>>(pause: Duration, mut is_missing: impl FnMut() -> F) {
+    let mut misses = 0;
+    while misses < MISSES_MAX {
+        tokio::time::sleep(pause).await;
+        misses = if is_missing().await { misses + 1 } else { 0 };
+    }
 }
 
 fn only<'a>(name: &str, rows: &'a [Row]) -> Result<&'a Leftover, CommandError> {
@@ -112,4 +140,16 @@ fn view(rows: &[Row]) -> Vec<Block> {
         table.push([stream.stream.clone(), id.clone(), messages, quantity::count(stream.consumers), deleted, expires]);
     }
     vec![Block::Table(table)]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_misses_in_a_row_end_the_wait() {
+        let mut probes = [true, true, false, true, true, true, false].into_iter();
+        until_lasting(Duration::ZERO, || std::future::ready(probes.next().expect("a probe"))).await;
+        assert_eq!(probes.len(), 1);
+    }
 }
