@@ -145,6 +145,15 @@ impl Cutover<'_> {
                 });
             }
         }
+        // Only a request shows whether the target's servers have room for `max_bytes`. A refusal after the commit would leave the
+        // stream without a side that serves it. The mirrors equal their sources now, so the limit drops nothing.
+        self.begin("Reserving space on the target");
+        let limited = streams.values().filter(|it| it.method == Method::Follow && it.wanted.bytes_max().is_some());
+        each(limited, async |saved| {
+            let mirror = persist(async || target.jetstream.stream(&saved.config.name).await).await?;
+            persist(async || target.set_max_bytes(&mirror.config, &saved.wanted).await).await
+        })
+        .await?;
         self.begin("Checking the fence");
         let is_still = |info: &StreamInfo| streams.get(&info.config.name).is_some_and(|saved| !saved.has_strays(info));
         self.check_source(|_, info| !stream::is_writable(&info.config) && is_still(info)).await?;

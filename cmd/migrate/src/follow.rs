@@ -189,15 +189,17 @@ impl<'a> Follower<'a> {
             self.feeds.feed(name),
             Lag { name: name.clone(), source_seq, behind: source_seq, is_connected: false, problem: None },
         );
+        let config = stream::mirror(&saved.wanted, saved.created_ns, &self.id, &self.target.facts);
         let Some(mirror) = mirror.filter(|mirror| self.is_mirror_of(mirror, saved) && !feed.is_diverged.get()) else {
             if mirror.is_some() {
                 tell(format!("Stream {name} starts over: the source no longer matches its copy"));
                 self.remove(name).await?;
             }
-            let config = stream::mirror(&saved.wanted, saved.created_ns, &self.id, &self.target.facts);
             self.target.jetstream.create_stream(&config).await?;
             return Ok(lag);
         };
+        // A cutover that failed may have left the stream's limit on the mirror.
+        self.target.set_max_bytes(&mirror.config, &config).await?;
         lag.behind = source_seq.saturating_sub(mirror.state.last_seq);
         if lag.behind > 0 {
             feed.reach(info);

@@ -7,10 +7,11 @@ use client::{Connection, ConnectionSettings, Context, ContextJetStream, JetStrea
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use jetstream_api::{ConsumerInfo, ErrorCode, StreamInfo};
+use jetstream_api::{ConsumerInfo, ErrorCode, StreamConfig, StreamInfo};
 
 use crate::rules::Facts;
 use crate::rules::consumer::READER_PREFIX;
+use crate::rules::stream::portable;
 use crate::task::{for_all, persist, refused};
 
 /// The name of all connections of a migration.
@@ -83,6 +84,15 @@ impl Side {
 
     pub(crate) async fn delete(&self, name: &str) -> Result<(), CommandError> {
         persist(async || unless_gone(self.jetstream.delete_stream(name).await)).await.map(drop)
+    }
+
+    /// Gives the stream that has `config` the `max_bytes` of `wanted`, unless it has that already.
+    pub(crate) async fn set_max_bytes(&self, config: &StreamConfig, wanted: &StreamConfig) -> Result<(), CommandError> {
+        if config.bytes_max() != wanted.bytes_max() {
+            let max_bytes = if wanted.max_bytes > 0 { wanted.max_bytes } else { -1 };
+            self.jetstream.update_stream(&StreamConfig { max_bytes, ..portable(config) }).await?;
+        }
+        Ok(())
     }
 
     /// All consumers of a stream; none if it does not exist.

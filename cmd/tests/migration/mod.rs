@@ -42,6 +42,11 @@ fn accounts_that_share_a_stream_move_one_after_the_other() {
 }
 
 #[test]
+fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
+    run_script("small_target", "go ours");
+}
+
+#[test]
 fn the_bench_finds_every_acknowledged_message() {
     run_script("bench", "cutover --gigabytes 0.001 --keys 200 --streams 4 --accounts 2 --rate 100");
 }

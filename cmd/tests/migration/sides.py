@@ -76,8 +76,8 @@ async def until(what, condition):
 class Side:
     """A server or a cluster, with a client."""
 
-    def __init__(self, description, name, folder, access=Passwords(A="")):
-        self.access = access
+    def __init__(self, description, name, folder, access=Passwords(A=""), jetstream=""):
+        self.access, self.jetstream = access, jetstream
         kind, _, size = description.partition("*")
         releases = os.environ.get("NATS_SERVER_RELEASES", os.path.join(sys.prefix, "releases"))
         programs = {"ours": [os.environ.get("NATS_RS_BIN", PROGRAM), "serve"],
@@ -105,7 +105,7 @@ class Side:
             listen: "127.0.0.1:{ports["client"]}"
             leafnodes {{ listen: "127.0.0.1:{ports["leaf"]}", {self.access.tls} }}
             mqtt {{ listen: "127.0.0.1:{ports["mqtt"]}" }}
-            jetstream {{ store_dir: "{path}" }}
+            jetstream {{ store_dir: "{path}", {self.jetstream} }}
             {self.access.tls}
             {self.access.config}
             """
