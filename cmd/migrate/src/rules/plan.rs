@@ -128,6 +128,7 @@ impl Survey<'_> {
         {
             found.push("another migration is copying it".to_owned());
         }
+        found.extend(self.exceeded_limits(saved));
         found.extend(unsupported_level(&config.metadata));
         let features = stream_features(config).chain(saved.consumers.values().flat_map(consumer_features));
         for feature in features.filter(|feature| feature.level > self.target.account.api.level) {
@@ -145,6 +146,32 @@ impl Survey<'_> {
             ));
         }
         found.dedup();
+        found
+    }
+
+    /// Which limits for a single stream or consumer it would exceed in the target's account.
+    fn exceeded_limits(&self, saved: &SavedStream) -> Vec<String> {
+        let (account, wanted) = (&self.target.account, &saved.wanted);
+        let limits = account.tiers.get(&format!("R{}", wanted.num_replicas)).map_or(account.limits, |tier| tier.limits);
+        let bytes_max = match wanted.storage {
+            StorageType::Memory => limits.memory_max_stream_bytes,
+            StorageType::File => limits.storage_max_stream_bytes,
+        };
+        let consumers = i64::try_from(saved.consumers.len()).unwrap_or(i64::MAX).max(wanted.max_consumers);
+        let pending = saved.consumers.values().map(|it| it.max_ack_pending).max().unwrap_or(0);
+        let mut found = Vec::new();
+        for (name, need, limit) in [
+            ("max_bytes", wanted.max_bytes, bytes_max),
+            ("max_consumers", consumers, limits.max_consumers),
+            ("max_ack_pending", pending, limits.max_ack_pending),
+        ] {
+            if (1..need).contains(&limit) {
+                found.push(format!("it needs {name} {need}; the target's account allows {limit}"));
+            }
+        }
+        if limits.max_bytes_required && wanted.bytes_max().is_none() {
+            found.push("the target's account requires max_bytes".to_owned());
+        }
         found
     }
 

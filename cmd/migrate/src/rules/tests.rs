@@ -190,6 +190,26 @@ fn a_plan_names_all_that_forbids_a_migration() {
 }
 
 #[test]
+fn a_plan_applies_the_limits_for_single_streams_and_consumers() {
+    let streams = [info("S", |it| it.max_bytes = 2), info("T", |_| {})];
+    let consumers = ["a", "b"].map(|name| {
+        let config = Some(ConsumerConfig { durable_name: name.to_owned(), max_ack_pending: 2, ..Default::default() });
+        ConsumerInfo { stream_name: "S".to_owned(), name: name.to_owned(), config, ..Default::default() }
+    });
+    let objections = |limit: i64, requires_bytes: bool| {
+        let mut target = facts(5);
+        let limits = &mut target.account.tiers.entry("R1".to_owned()).or_default().limits;
+        (limits.storage_max_stream_bytes, limits.max_consumers, limits.max_ack_pending) = (limit, limit, limit);
+        limits.max_bytes_required = requires_bytes;
+        Survey { consumers: &consumers, ..survey(&target, &streams, &[]) }.plan().objections
+    };
+    assert!([-1, 0, 2].into_iter().all(|limit| objections(limit, false).is_empty()));
+    let text = |name: &str| format!("stream S: it needs {name} 2; the target's account allows 1");
+    assert_eq!(objections(1, false), ["max_bytes", "max_consumers", "max_ack_pending"].map(text));
+    assert_eq!(objections(2, true), ["stream T: the target's account requires max_bytes"]);
+}
+
+#[test]
 fn origins_come_before_the_streams_that_depend_on_them() {
     let streams = [
         info("A", |it| it.sources = vec![origin("B")]),
