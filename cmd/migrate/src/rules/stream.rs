@@ -167,7 +167,9 @@ pub(crate) fn mirror(wanted: &StreamConfig, created_ns: i64, id: &str, target: &
     }
     // With another value of any of these, the mirror holds the wrong messages and starts over.
     let StreamConfig { max_msgs_per_subject, allow_msg_ttl, max_bytes, .. } = config;
-    let origin = short_hash(&format!("{created_ns} {max_msgs_per_subject} {allow_msg_ttl} {max_bytes}"));
+    // It also starts over for these. The consumers need them before the commit, and the target could refuse them after it.
+    let layout = serde_json::json!([config.num_replicas, config.placement, config.max_consumers]);
+    let origin = short_hash(&format!("{created_ns} {max_msgs_per_subject} {allow_msg_ttl} {max_bytes} {layout}"));
     config.metadata.insert(MARK_KEY.to_owned(), format!("{id} {origin}"));
     config
 }

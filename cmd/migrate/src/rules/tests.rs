@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use cmd_base::output::View;
 use jetstream_api::{
-    ConsumerConfig, ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamConfig, StreamInfo, StreamSource,
+    ConsumerConfig, ConsumerInfo, DeliverPolicy, Placement, RetentionPolicy, StreamConfig, StreamInfo, StreamSource,
     StreamSourceInfo, StreamState,
 };
 
@@ -96,6 +96,17 @@ fn a_mirror_has_only_limits_that_drop_nothing_of_its_source() {
         mirror.msgs_per_subject_max()
     };
     assert_eq!([per_subject(1, false), per_subject(5, true), per_subject(5, false)], [Some(1), Some(5), None]);
+}
+
+#[test]
+fn a_mirror_starts_over_when_its_source_is_scaled_or_moved() {
+    let mark = |info: StreamInfo| stream::mirror(&info.config, 1, "id", &facts(5)).metadata;
+    let before = mark(info("S", |_| {}));
+    let placement = Some(Placement { cluster: "east".to_owned(), ..Placement::default() });
+    assert_ne!(mark(info("S", |it| it.num_replicas = 3)), before);
+    assert_ne!(mark(info("S", |it| it.placement = placement)), before);
+    assert_ne!(mark(info("S", |it| it.max_consumers = 2)), before);
+    assert_eq!(mark(info("S", |it| it.max_msgs = 2)), before);
 }
 
 #[test]
