@@ -196,6 +196,10 @@ impl Survey<'_> {
                 "Jobs that these streams have taken from a work queue, but not acknowledged yet, stay in that queue.",
             ),
             (
+                config.retention == RetentionPolicy::WorkQueue && saved.consumers.values().any(|it| it.max_deliver > 0),
+                "Jobs that have reached max_deliver and are still in these work queues may be delivered again.",
+            ),
+            (
                 saved.method == Method::CopyLater,
                 "These mirrors arrive after the pause, and skip messages that their origin removes until then.",
             ),

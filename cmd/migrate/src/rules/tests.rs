@@ -179,6 +179,18 @@ fn a_plan_names_the_consumers_that_repeat_messages_or_change_their_policy() {
 }
 
 #[test]
+fn a_plan_names_the_work_queues_whose_failed_jobs_return() {
+    let (target, streams) = (facts(5), [info("S", |it| it.retention = RetentionPolicy::WorkQueue)]);
+    let is_named = |max_deliver| {
+        let config = Some(ConsumerConfig { durable_name: "C".to_owned(), max_deliver, ..Default::default() });
+        let consumers = [ConsumerInfo { stream_name: "S".to_owned(), config, ..Default::default() }];
+        let plan = Survey { consumers: &consumers, ..survey(&target, &streams, &[]) }.plan();
+        plan.losses.iter().any(|loss| loss.text.contains("max_deliver") && loss.affected == ["S"])
+    };
+    assert!(is_named(3) && !is_named(-1));
+}
+
+#[test]
 fn a_plan_names_all_that_forbids_a_migration() {
     let streams = [
         info("TAKEN", |_| {}),
