@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry};
 
+use crate::application::move_leader;
 use crate::requests::{ask, error_code, store, subscribe_everywhere};
 
 /// Waits for an advisory, given by its subject after `$JS.EVENT.ADVISORY.`, that `is_wanted` accepts.
@@ -76,6 +77,27 @@ fn the_last_replica_announces_a_quorum_that_was_lost_with_the_leader() {
     // In this order, the last server gets no vote.
     [(leader + 2) % 3, leader].into_iter().for_each(|server| cluster.kill(server).unwrap());
     advisory(&mut client, "STREAM.QUORUM_LOST.S", |_| true);
+}
+
+#[test]
+fn a_leader_that_was_paused_announces_no_lost_quorum() {
+    let (launch, tags) = (Cluster::launch(Implementation::NatsRs, 3), "server_tags: [pair]");
+    let mut cluster = launch.config_of(0, tags).config_of(1, tags).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "num_replicas": 3})).unwrap();
+    move_leader(&cluster, "S", 0);
+    let (mut client, mut other) = (cluster.client(0).unwrap(), cluster.client(1).unwrap());
+    let sid = client.subscribe("$JS.EVENT.ADVISORY.STREAM.QUORUM_LOST.*").unwrap();
+    subscribe_everywhere(&cluster, &mut other, "", "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED.S");
+    cluster.pause(0).unwrap();
+    advisory(&mut other, "STREAM.LEADER_ELECTED.S", |it| it["leader"] != Cluster::name(0));
+    cluster.resume(0).unwrap();
+    cluster.wait_current("S").unwrap();
+    cluster.wait_ready().unwrap();
+
+    // A real loss is announced after all that the pause has caused.
+    cluster.create_stream(&json!({"name": "PAIR", "num_replicas": 2, "placement": {"tags": ["pair"]}})).unwrap();
+    cluster.kill(1).unwrap();
+    assert_eq!(client.next(&sid).unwrap().json()["stream"], "PAIR");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use jetstream_meta::ClusterMetadata;
+use jetstream_meta::{ClusterMetadata, StreamRecord};
 use raft_group::StreamId;
 
 use crate::ClusterView;
@@ -21,12 +21,9 @@ impl QuorumWatch {
             return Vec::new();
         }
         for record in metadata.streams().filter(|record| !record.is_standalone) {
-            let (desired, reported) = (&record.assignment.voters, record.assignment.reported_membership());
-            let live = || desired.iter().copied().filter(|server| cluster.is_live(*server));
-            let has_quorum = live().count() * 2 > desired.len()
-                && reported.is_none_or(|reported| reported.has_quorum(|member| cluster.is_live(member.server)));
-            if !has_quorum
-                && live().min() == Some(cluster.id())
+            let live = record.assignment.voters.iter().copied().filter(|server| cluster.is_live(*server));
+            if !Self::has_quorum(record, cluster)
+                && live.min() == Some(cluster.id())
                 && cluster.leader_of(record).is_none()
                 && cluster.availability(record.id).is_some()
             {
@@ -34,5 +31,13 @@ impl QuorumWatch {
             }
         }
         self.announced.difference(&before).copied().collect()
+    }
+
+    /// Whether a majority of a stream's desired servers is live, and a quorum of its reported members.
+    #[must_use]
+    pub fn has_quorum(record: &StreamRecord, cluster: &impl ClusterView) -> bool {
+        let (desired, reported) = (&record.assignment.voters, record.assignment.reported_membership());
+        desired.iter().filter(|server| cluster.is_live(**server)).count() * 2 > desired.len()
+            && reported.is_none_or(|reported| reported.has_quorum(|member| cluster.is_live(member.server)))
     }
 }

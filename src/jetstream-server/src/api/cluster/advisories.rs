@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use jetstream::Stream;
 use jetstream_api::advisory::{Advisory, Domain, Event, OfConsumer, OfServer, OfStream};
+use jetstream_node::QuorumWatch;
 use raft_group::GroupStatus;
 use server_core::{Batch, Message, publish_internal};
 
@@ -28,10 +29,18 @@ pub(super) fn announce_leader(context: &ApiContext, owner: &Arc<StreamOwner>) {
     });
 }
 
-/// Announces that this server cannot reach a quorum of a stream's replicas. Never waits.
+/// After a pause of this process, all other servers count as offline until it has read from them or connected again.
+const LOST_QUORUM_DELAY: Duration = Duration::from_secs(3);
+
+/// Announces that this server cannot reach a quorum of a stream's replicas, if that is still so after a delay. Never waits.
 pub(super) fn announce_lost_quorum(context: &ApiContext, owner: &Arc<StreamOwner>) {
     let stream = Arc::clone(owner);
-    context.requests.schedule(Duration::ZERO, 0, move |api, batch| {
+    // A stream must regain its quorum before it loses it again, so only a few tasks wait for each.
+    context.requests.complete_after(LOST_QUORUM_DELAY, move |api, batch| {
+        let context = api.context();
+        if !context.cluster().is_some_and(|cluster| lacks_quorum(cluster, &stream)) {
+            return;
+        }
         let (config, domain) = (stream.config(), api.domain());
         let (replicas, account) = (api.members(&stream, batch), stream.account().name());
         tracing::warn!("JetStream cluster stream '{account} > {}' has NO quorum, stalled", config.name);
@@ -89,6 +98,11 @@ pub(super) fn announce_removal(context: &ApiContext, batch: &mut Batch) {
 pub(super) fn this_server(context: &ApiContext) -> (OfServer, String) {
     let info = &context.published.view().info;
     (OfServer { server: info.server_name.clone(), server_id: info.server_id.clone() }, info.cluster.clone())
+}
+
+fn lacks_quorum(cluster: &Cluster, owner: &StreamOwner) -> bool {
+    let metadata = cluster.metadata();
+    metadata.find(owner.account().name(), owner.name()).is_some_and(|record| !QuorumWatch::has_quorum(record, cluster))
 }
 
 fn replicated_consumers(stream: &Stream) -> Vec<String> {
