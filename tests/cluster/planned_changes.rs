@@ -122,3 +122,24 @@ fn a_server_that_returns_gets_leaders_except_those_that_an_operator_has_placed()
     };
     retry("the leaders", spread).unwrap();
 }
+
+#[test]
+fn a_server_gets_leaders_after_an_outage_of_all_and_with_a_new_disk() {
+    let launch = Cluster::launch(Implementation::NatsRs, 3);
+    let mut cluster = launch.adjust(|_, it| it.argument("--balance_delay").argument("100ms")).start().unwrap();
+    let names = ["A", "B", "C"];
+    for name in names {
+        cluster.create_stream(&json!({"name": name, "num_replicas": 3})).unwrap();
+    }
+    (0..3).for_each(|index| cluster.kill(index).unwrap());
+    (0..2).for_each(|index| cluster.restart(index).unwrap());
+    let leaders = |cluster: &Cluster| names.map(|name| cluster.stream_leader(name).unwrap());
+    assert!(!leaders(&cluster).contains(&2));
+    let wait_leading = |cluster: &Cluster| {
+        retry("a leader there", || leaders(cluster).contains(&2).then_some(()).ok_or("none".into())).unwrap();
+    };
+    cluster.restart(2).unwrap();
+    wait_leading(&cluster);
+    cluster.replace(2).unwrap();
+    wait_leading(&cluster);
+}

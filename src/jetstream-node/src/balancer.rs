@@ -40,17 +40,21 @@ pub struct LedGroup<'a> {
 impl Balancer {
     /// Takes the servers that are live and willing to lead. A server that returns gets leaders after `delay`, in which a rolling
     /// restart may continue, or at once if `was_drained` and has kept running. A delay of zero turns balancing off.
+    ///
+    /// A server that this process sees for the first time returns if it `has_replicas`, as after a restart of all servers.
     pub fn handle_servers(
         &mut self,
         willing: &BTreeMap<ServerId, Incarnation>,
         was_drained: impl Fn(ServerId) -> bool,
+        has_replicas: impl Fn(ServerId) -> bool,
         (now, delay): (Moment, Duration),
     ) {
         self.servers.iter_mut().for_each(|(server, (_, is_willing))| *is_willing &= willing.contains_key(server));
         for (&server, &incarnation) in willing {
             let before = self.servers.insert(server, (incarnation, true));
-            if let Some((earlier, _)) = before.filter(|before| *before != (incarnation, true) && !delay.is_zero()) {
-                let first = if earlier == incarnation && was_drained(server) { now } else { now + delay };
+            let has_returned = before.map_or_else(|| has_replicas(server), |before| before != (incarnation, true));
+            if has_returned && !delay.is_zero() {
+                let first = if before == Some((incarnation, false)) && was_drained(server) { now } else { now + delay };
                 self.rounds = Some((first, first + RETRY_SPAN));
             }
         }
@@ -106,7 +110,7 @@ mod tests {
         let mut balancer = Balancer::default();
         for last in incarnations {
             let willing = VOTERS.into_iter().zip([1, 1].into_iter().chain(*last).map(Incarnation)).collect();
-            balancer.handle_servers(&willing, |_| was_drained, (Moment::default(), delay));
+            balancer.handle_servers(&willing, |_| was_drained, |_| false, (Moment::default(), delay));
         }
         balancer
     }

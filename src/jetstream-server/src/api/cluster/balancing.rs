@@ -27,11 +27,15 @@ fn review(api: &Api, batch: &mut Batch) {
     let (node, now) = (cluster.node(), context.clock.mono());
     let servers: Vec<_> = node.servers().into_iter().chain(node.server(node.id())).collect();
     let willing = servers.iter().filter(|it| node.is_live(it.id) && !it.avoids_leadership);
-    let willing: BTreeMap<_, _> = willing.map(|it| (it.id, it.incarnation)).collect();
-    balancer.handle_servers(&willing, |server| drained.contains(&server), (now, cluster.balance_delay()));
+    let metadata = cluster.metadata();
+    // A server with a new disk has a new ID. It has returned when the metadata gives it the replicas of the old one.
+    let (replacing, willing): (Vec<&_>, Vec<&_>) =
+        willing.partition(|it| metadata.servers().any(|old| old.id != it.id && old.info.name == it.name));
+    let willing: BTreeMap<_, _> = willing.iter().map(|it| (it.id, it.incarnation)).collect();
+    let has_replicas = |server| metadata.streams().any(|it| !it.is_standalone && it.assignment.wants(server));
+    balancer.handle_servers(&willing, |server| drained.contains(&server), has_replicas, (now, cluster.balance_delay()));
     *drained = servers.iter().filter(|it| it.is_draining).map(|it| it.id).collect();
     if balancer.next_deadline().is_some_and(|due| due <= now) {
-        let metadata = cluster.metadata();
         let groups = metadata.streams().filter_map(|record| {
             Some(LedGroup { stream: record.id, leader: node.leader_of(record.id)?, voters: &record.assignment.voters })
         });
@@ -40,7 +44,7 @@ fn review(api: &Api, batch: &mut Batch) {
                 == Some(true)
         });
     }
-    if balancer.next_deadline().is_some() {
+    if balancer.next_deadline().is_some() || !replacing.is_empty() {
         schedule_review(&context);
     }
 }
