@@ -3,6 +3,7 @@
 use hashbrown::{HashMap, HashSet};
 use smallvec::SmallVec;
 use subject::SubjectTransform;
+use subject::overlap::filters_overlap;
 use subject::subject::is_valid_subject;
 use subject::transform::validate_mapping;
 
@@ -28,6 +29,22 @@ pub struct Mapping {
     /// Weighted destinations. Below 100 per cent in all, the rest is dropped if the source is among the destinations, and
     /// keeps its subject otherwise.
     pub destinations: Vec<MappingDestination>,
+}
+
+impl Mapping {
+    /// Whether a mapped subject can match `filter`. A function counts as any tokens from its place on.
+    #[must_use]
+    pub fn may_lead_to(&self, filter: &str) -> bool {
+        let is_place = |token: &str| token.strip_prefix('$').is_some_and(|number| number.parse::<u32>().is_ok());
+        self.destinations.iter().any(|destination| {
+            let mut tokens: Vec<&str> = destination.subject.split('.').collect();
+            if let Some(function) = tokens.iter().position(|token| token.starts_with("{{") || is_place(token)) {
+                tokens.truncate(function);
+                tokens.push(">");
+            }
+            filters_overlap(tokens.join("."), filter)
+        })
+    }
 }
 
 /// What becomes of a published subject.
@@ -235,6 +252,14 @@ mod tests {
     fn to(subject: &str, weight: u8, cluster: &str) -> MappingDestination {
         let cluster = (!cluster.is_empty()).then(|| cluster.to_owned());
         MappingDestination { subject: subject.into(), weight, cluster }
+    }
+
+    #[test]
+    fn a_function_may_lead_to_any_tokens() {
+        let leads =
+            |subject| Mapping { source: "a.*".into(), destinations: vec![to(subject, 100, "")] }.may_lead_to("b.c.*");
+        assert_eq!(["b.c.d", "b.$1.d", "{{split(1,-)}}"].map(leads), [true; 3]);
+        assert_eq!(["b.c", "c.$1", "$KV.$1"].map(leads), [false; 3]);
     }
 
     fn mapping(source: &str, destinations: &[MappingDestination]) -> Mapping {

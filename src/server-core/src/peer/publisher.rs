@@ -10,6 +10,7 @@ use protocol::{PeerMessage, Word, queue_names};
 use subject::Shard;
 
 use super::gateway_reply::{self, GATEWAY_REPLIES};
+use super::hand_over_queue::HAND_OVER_PREFIX;
 use super::mqtt_topics::has_denied_topic;
 use super::{Ingress, Peer, PeerKind, stored_subject};
 use crate::account_state::AccountState;
@@ -158,6 +159,7 @@ impl PeerPublisher {
             message = message.moved_to(subject);
             // The leafnode could not know the queue groups of the new subject.
             ingress.queues = ingress.queues.filter(|queues| !queues.is_empty());
+            ingress.serves_all = queue_names(sent.queues).all(|name| name.starts_with(HAND_OVER_PREFIX.as_bytes()));
             if let Some(trace) = &trace {
                 trace.mapped(batch.now.wall, subject);
             }
