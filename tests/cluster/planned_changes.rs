@@ -85,9 +85,11 @@ fn step_downs_store_each_message_once_and_in_order_wherever_it_enters() {
 }
 
 #[test]
-fn step_downs_store_the_messages_of_a_hub_that_a_mapping_leads_to_the_stream() {
+fn step_downs_store_the_messages_of_a_hub_that_a_mapping_and_an_import_lead_to_the_stream() {
     const ACCOUNTS: &str = r#"accounts {
-  APP { jetstream: enabled, users: [{user: app, password: app}], mappings: {"s.*": "t.{{wildcard(1)}}"} }
+  APP { jetstream: enabled, users: [{user: app, password: app}], exports: [{service: "t.*"}] }
+  EDGE { mappings: {"s.*": "u.{{wildcard(1)}}"}, imports: [{service: {account: APP, subject: "t.*"}, to: "u.*"}]
+         users: [{user: edge, password: edge}] }
   SYS { users: [{user: sys, password: sys}] }
 }
 system_account: SYS
@@ -95,12 +97,12 @@ no_auth_user: app"#;
     let port = ReservedPort::new().unwrap();
     let listener = format!("leafnodes {{ listen: \"{}\" }}", port.address());
     let hub = Launch::new(Implementation::NatsRs).config(listener).start().unwrap();
-    let remote = format!("leafnodes {{ remotes: [{{ url: \"nats://{}\", account: APP }}] }}", port.address());
+    let remote = format!("leafnodes {{ remotes: [{{ url: \"nats://{}\", account: EDGE }}] }}", port.address());
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).accounts(ACCOUNTS).config(remote).start().unwrap();
     cluster.create_stream(&json!({"name": "S", "subjects": ["t.*"], "num_replicas": 3})).unwrap();
     let mut at_hub = Client::connect(hub.address(), "").unwrap();
     for index in 0..3 {
-        let (mut client, probe) = (cluster.client(index).unwrap(), format!("probe.{index}"));
+        let (mut client, probe) = (cluster.client_as(index, "edge").unwrap(), format!("probe.{index}"));
         client.subscribe(&probe).unwrap();
         retry("the interest of each server at the hub", || {
             at_hub.send_request(&probe, &[], b"")?;

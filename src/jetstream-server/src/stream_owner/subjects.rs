@@ -151,8 +151,8 @@ impl Subjects {
                 let mut subjects: Vec<_> = self.subscriptions.lock().iter().map(|it| own(it.subject())).collect();
                 subjects.extend(self.announced.lock().iter().flat_map(|all| all.iter()).map(|subject| own(subject)));
                 subjects.extend(self.imported.lock().iter().map(imported));
-                add_mapping_sources(owner, &mut subjects);
-                *member = Some(Box::new(HandOverQueue::new(token).join(subjects, 1 + u32::from(is_successor))));
+                let (weight, view) = (1 + u32::from(is_successor), owner.context.published.view());
+                *member = Some(Box::new(HandOverQueue::new(token).join(subjects, weight, &view)));
             }
             Sharing::Leave => member.iter_mut().for_each(|member| member.leave()),
             Sharing::TakeNone => restrict(Intake::Nothing),
@@ -277,23 +277,6 @@ impl Subjects {
                 let (exporter, import) = (Arc::clone(&entry.state), Arc::clone(&new.import));
                 installed.push(ImportedSubject { exporter, import, subscription });
             }
-        }
-    }
-}
-
-/// Adds the subjects that an account maps to one of `subjects`. A hub chooses the copy that counts before a message is mapped,
-/// so it must know the queue group under these subjects, too.
-fn add_mapping_sources(owner: &StreamOwner, subjects: &mut Vec<(Arc<AccountState>, String)>) {
-    let view = owner.context.published.view();
-    let mut sources: Vec<(Arc<AccountState>, String)> = Vec::new();
-    for (account, subject) in &*subjects {
-        let Some(entry) = view.accounts.get(&account.name) else { continue };
-        let mappings = entry.view.config().mappings.iter().filter(|mapping| mapping.may_lead_to(subject));
-        sources.extend(mappings.map(|mapping| (Arc::clone(account), mapping.source.clone())));
-    }
-    for (account, source) in sources {
-        if !subjects.iter().any(|(known, subject)| Arc::ptr_eq(known, &account) && *subject == source) {
-            subjects.push((account, source));
         }
     }
 }

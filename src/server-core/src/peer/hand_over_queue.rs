@@ -7,14 +7,17 @@
 //!
 //! Spokes and gateways do not learn of the group. They send one copy for the whole cluster, and its receiver chooses.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::queue_names;
+use subject::overlap::filters_overlap;
 
 use super::{Peer, PeerKind, Ping};
 use crate::account_state::AccountState;
 use crate::deliver::Publisher;
 use crate::interest::RemoteMatch;
+use crate::view::ServerView;
 
 /// What the names of these groups start with. Clients may not use it.
 pub(crate) const HAND_OVER_PREFIX: &str = "_sys_hand_over_";
@@ -54,7 +57,13 @@ impl HandOverQueue {
 
     /// Announces this server as a member for each subject in its account.
     #[must_use]
-    pub fn join(self, subjects: Vec<(Arc<AccountState>, String)>, weight: u32) -> HandOverMember {
+    pub fn join(
+        self,
+        mut subjects: Vec<(Arc<AccountState>, String)>,
+        weight: u32,
+        view: &ServerView,
+    ) -> HandOverMember {
+        subjects.extend(sources_at_hubs(&subjects, view));
         let mut member = HandOverMember { queue: self, subjects, weight: 0, pings: Vec::new() };
         member.announce(weight);
         member.ping();
@@ -106,6 +115,31 @@ impl Drop for HandOverMember {
     }
 }
 
+/// Returns the other subjects that mappings and service imports lead to `subjects`, in accounts that have a hub. A hub chooses the
+/// copy that counts before those apply, so it must know the queue group under these subjects, too.
+fn sources_at_hubs(subjects: &[(Arc<AccountState>, String)], view: &ServerView) -> Vec<(Arc<AccountState>, String)> {
+    let mut open: Vec<_> = subjects.iter().map(|(account, subject)| (&account.name, subject)).collect();
+    let (mut known, mut found): (BTreeSet<_>, _) = (open.iter().copied().collect(), Vec::new());
+    while let Some((account, subject)) = open.pop() {
+        let Some(entry) = view.accounts.get(account) else { continue };
+        let config = entry.view.config();
+        let mapped = config.mappings.iter().filter(|it| it.may_lead_to(subject)).map(|it| (&entry.state, &it.source));
+        let importers = (!config.exports.is_empty()).then(|| view.accounts.values()).into_iter().flatten();
+        let imported = importers.flat_map(|importer| {
+            let imports = importer.view.service_imports().iter();
+            let leading = imports.filter(|it| it.account == *account && filters_overlap(&it.remote, subject));
+            leading.map(|it| (&importer.state, &it.local))
+        });
+        for (state, source) in mapped.chain(imported).filter(|(state, source)| known.insert((&state.name, source))) {
+            open.push((&state.name, source));
+            if !state.interest.audiences(|peer| peer.kind == PeerKind::Hub).is_empty() {
+                found.push((Arc::clone(state), source.clone()));
+            }
+        }
+    }
+    found
+}
+
 /// Returns the other server whose copy counts, if this one has to choose it.
 pub(super) fn choose<'a>(
     from: &Publisher<'_>,
@@ -122,6 +156,6 @@ fn may_choose(from: &Publisher<'_>, queue: &str) -> bool {
     from.ingress.is_none_or(|ingress| {
         ingress.is_redirected
             || !ingress.peer.kind.sends_copies()
-            || queue_names(ingress.queues.unwrap_or_default()).any(|name| name == queue.as_bytes())
+            || queue_names(ingress.named_queues).any(|name| name == queue.as_bytes())
     })
 }

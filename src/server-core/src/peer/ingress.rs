@@ -16,8 +16,8 @@ pub struct Ingress<'a> {
     pub origin: &'a Word,
     /// The queue groups to serve, separated by blanks; `None` for all.
     pub queues: Option<&'a [u8]>,
-    /// All groups are served although `queues` has names, because those only choose between two leaders of a stream.
-    pub serves_all: bool,
+    /// The groups that the sender has named, before any mapping or import.
+    pub named_queues: &'a [u8],
     /// It is a reply that was sent to this server alone, which passes it on like a message of a client.
     pub is_redirected: bool,
     /// The reply subject with its `_GR_` prefix, which only other servers see; empty if it has none.
@@ -31,7 +31,7 @@ impl<'a> Ingress<'a> {
             peer,
             origin: &peer.origin,
             queues: Some(&[]),
-            serves_all: false,
+            named_queues: &[],
             is_redirected: false,
             prefixed_reply: Word::EMPTY,
         }
@@ -63,7 +63,7 @@ impl<'a> Ingress<'a> {
 
     /// Whether this server must choose a member of a queue group.
     pub(crate) fn serves(&self, queue: &str) -> bool {
-        self.serves_all || self.queues.is_none_or(|queues| queue_names(queues).any(|name| name == queue.as_bytes()))
+        self.queues.is_none_or(|queues| queue_names(queues).any(|name| name == queue.as_bytes()))
     }
 
     /// Whether service imports apply. Routes and gateways have the same accounts, and have applied them already.

@@ -134,7 +134,7 @@ impl PeerPublisher {
         if peer.kind.is_leafnode() && has_denied_topic(&message, |stored| denies_topic(context, stored)) {
             return Ok(());
         }
-        let mut ingress = Ingress { queues: Some(sent.queues), ..Ingress::plain(peer) };
+        let mut ingress = Ingress { queues: Some(sent.queues), named_queues: sent.queues, ..Ingress::plain(peer) };
         if !sent.origin.is_empty() {
             ingress.origin = sent.origin;
         }
@@ -158,8 +158,9 @@ impl PeerPublisher {
             let Some(subject) = Word::required(subject) else { return Ok(()) };
             message = message.moved_to(subject);
             // The leafnode could not know the queue groups of the new subject.
-            ingress.queues = ingress.queues.filter(|queues| !queues.is_empty());
-            ingress.serves_all = queue_names(sent.queues).all(|name| name.starts_with(HAND_OVER_PREFIX.as_bytes()));
+            if queue_names(sent.queues).all(|name| name.starts_with(HAND_OVER_PREFIX.as_bytes())) {
+                ingress.queues = None;
+            }
             if let Some(trace) = &trace {
                 trace.mapped(batch.now.wall, subject);
             }
