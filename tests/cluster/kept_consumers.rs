@@ -27,6 +27,8 @@ fn durable_consumers_outlive_the_memory_and_the_only_disk_of_their_stream() {
         cluster.create_stream(&config).unwrap();
         ["deleted", "light"].iter().for_each(|name| app.add_consumer(stream, name, json!({"mem_storage": true})));
         ["updated", "paused"].iter().for_each(|name| app.add_consumer(stream, name, json!({})));
+        let named = json!({"name": "named", "ack_policy": "explicit", "inactive_threshold": 3_600_000_000_000_u64});
+        app.api(&format!("CONSUMER.CREATE.{stream}.named"), &json!({"stream_name": stream, "config": named}));
         app.add_consumer(stream, "updated", json!({"max_deliver": 7}));
         app.api(&format!("CONSUMER.PAUSE.{stream}.paused"), &json!({"pause_until": "2200-01-01T00:00:00Z"}));
         app.api(&format!("CONSUMER.DELETE.{stream}.deleted"), &Value::Null);

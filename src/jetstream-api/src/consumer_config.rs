@@ -184,6 +184,13 @@ impl ConsumerConfig {
         !self.durable_name.is_empty()
     }
 
+    /// Whether applications expect it to exist after a failure. The official clients create ordered consumers again by
+    /// themselves, and let them be inactive for up to five minutes.
+    #[must_use]
+    pub fn is_lasting(&self) -> bool {
+        self.is_durable() || self.inactive_threshold > Nanos::from(std::time::Duration::from_mins(5))
+    }
+
     /// Whether clients ask for messages, as against being sent them.
     #[must_use]
     pub fn is_pull(&self) -> bool {

@@ -37,11 +37,11 @@ pub(crate) fn report(stream: &mut Stream, offline: &BTreeMap<String, String>, is
     let Some((metadata, id)) = find(stream.created(), host) else { return };
     let mut names: BTreeSet<&str> = changed.iter().map(String::as_str).collect();
     if is_complete {
-        names.extend(stream.consumers().filter(|it| it.config().is_durable()).map(|it| it.name()));
+        names.extend(stream.consumers().filter(|it| it.config().is_lasting()).map(|it| it.name()));
         names.extend(metadata.consumers(id).map(|(name, _)| name.as_str()));
     }
     let definitions = names.into_iter().filter(|name| !offline.contains_key(*name)).map(|name| {
-        let consumer = stream.consumer(name).filter(|it| it.config().is_durable());
+        let consumer = stream.consumer(name).filter(|it| it.config().is_lasting());
         (name.to_owned(), consumer.map(|it| consumer_meta(it.config(), it.created()).into()))
     });
     let definitions: Vec<_> = definitions.collect();

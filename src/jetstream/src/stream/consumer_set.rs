@@ -63,7 +63,7 @@ pub(super) struct ConsumerSet {
     changed: Vec<ConsumerId>,
     /// Consumers with acknowledgements that wait for a sync.
     wanting_sync: Vec<ConsumerId>,
-    /// The durable consumers that were added, updated or removed since [`take_redefined`].
+    /// The lasting consumers that were added, updated or removed since [`take_redefined`].
     redefined: Vec<String>,
     deadlines: Deadlines<Moment>,
     maintenance: Deadlines<Timestamp>,
@@ -100,14 +100,14 @@ impl ConsumerCounts {
     }
 }
 
-/// Returns the names of the durable consumers that were added, updated or removed since the last call. Names may repeat.
+/// Returns the names of the lasting consumers that were added, updated or removed since the last call. Names may repeat.
 #[inline]
 pub fn take_redefined(stream: &mut super::Stream) -> Vec<String> {
     std::mem::take(&mut stream.consumers.set.redefined)
 }
 
-fn durable_name(consumer: &Consumer) -> Option<String> {
-    consumer.config().is_durable().then(|| consumer.name().to_owned())
+fn lasting_name(consumer: &Consumer) -> Option<String> {
+    consumer.config().is_lasting().then(|| consumer.name().to_owned())
 }
 
 impl ConsumerSet {
@@ -115,7 +115,7 @@ impl ConsumerSet {
     pub(super) fn insert(&mut self, consumer: Consumer) {
         self.remove(consumer.name());
         self.last_id += 1;
-        self.redefined.extend(durable_name(&consumer));
+        self.redefined.extend(lasting_name(&consumer));
         let id = ConsumerId(self.last_id);
         self.filters.insert(id, consumer.config().filters());
         if consumer.has_strays() {
@@ -147,13 +147,14 @@ impl ConsumerSet {
         self.maintenance.replace(id, &mut slot.maintenance_at, None);
         self.counts.combine(ConsumerCounts::of(slot.consumer.config()), u64::saturating_sub);
         debug_assert!(self.counts.all == self.slots.len() as u64, "the counts follow the consumers");
-        self.redefined.extend(durable_name(&slot.consumer));
+        self.redefined.extend(lasting_name(&slot.consumer));
         Some(slot.consumer)
     }
 
     /// Notes that a consumer has got another configuration.
     pub(super) fn record_update(&mut self, name: &str) {
-        self.redefined.extend(self.get(name).and_then(durable_name));
+        // It may have been a lasting one until now.
+        self.redefined.push(name.to_owned());
     }
 
     /// Takes the first consumer out, in the order of their names.
