@@ -22,6 +22,19 @@ fn wait_for_logs(cluster: &Cluster, what: &str, is_met: impl Fn(&[u8]) -> bool) 
     }
 }
 
+fn has_secret(bytes: &[u8]) -> bool {
+    bytes.split(|byte| *byte != b'x').any(|run| run.len() >= 1000)
+}
+
+/// Starts a cluster whose logs all have the first message of the stream `S`.
+fn cluster_with_secret() -> Cluster {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    create(&cluster, "S");
+    store_one(cluster.server(0), "S", 1, 1000);
+    wait_for_logs(&cluster, "the message", has_secret);
+    cluster
+}
+
 #[test]
 fn the_log_stays_within_a_share_of_the_storage_limit() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).jetstream("max_file_store: 16MB").start().unwrap();
@@ -46,7 +59,6 @@ fn an_erased_message_leaves_the_log_and_other_streams_keep_theirs() {
     create(&cluster, "S");
     store_one(cluster.server(0), "S", 1, 1000);
     store(cluster.server(0), "S", 2..=2);
-    let has_secret = |bytes: &[u8]| bytes.split(|byte| *byte != b'x').any(|run| run.len() >= 1000);
     wait_for_logs(&cluster, "the message", has_secret);
     // A repeated deletion is an error, so the state decides.
     drop(cluster.api("STREAM.MSG.DELETE.S", &json!({"seq": 1})));
@@ -60,6 +72,24 @@ fn an_erased_message_leaves_the_log_and_other_streams_keep_theirs() {
     }
     wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
     expect_messages(&cluster, "OTHER", 3);
+}
+
+#[test]
+fn an_erased_message_leaves_the_log_although_its_stream_is_deleted() {
+    let cluster = cluster_with_secret();
+    // A repeated deletion is an error, so the files decide.
+    drop(cluster.api("STREAM.MSG.DELETE.S", &json!({"seq": 1})));
+    drop(cluster.api("STREAM.DELETE.S", &Value::Null));
+    wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
+}
+
+#[test]
+fn an_erased_message_leaves_the_logs_of_former_replicas() {
+    let cluster = cluster_with_secret();
+    cluster.api("STREAM.UPDATE.S", &json!({"name": "S", "subjects": ["S"], "num_replicas": 1})).unwrap();
+    cluster.wait_current("S").unwrap();
+    drop(cluster.api("STREAM.MSG.DELETE.S", &json!({"seq": 1})));
+    wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
 }
 
 #[test]

@@ -23,6 +23,7 @@ mod node;
 mod owners;
 mod read_ahead;
 mod receiver;
+mod removed_logs;
 mod servers;
 mod spare_file;
 mod workers;
