@@ -113,6 +113,20 @@ fn a_cache_fetches_accounts_and_their_exporters_over_a_route() {
     });
 }
 
+#[test]
+fn a_login_succeeds_although_the_first_lookup_of_its_account_is_lost() -> support::Result<()> {
+    let (operator, [a]) = (Operator::new(), account_keys());
+    let cache = start(OURS, &operator.config("resolver { type: cache, dir: \"@DIR@/jwt\", timeout: \"60s\" }", &[]))?;
+    let (mut admin, jwt) = (operator.admin(&cache)?, operator.account(&a, json!({})));
+    admin.run(&format!("SUB $SYS.REQ.ACCOUNT.{}.CLAIMS.LOOKUP 77\r\n", a.public_key()))?;
+    let mut client = Client::begin(&cache, Some(&user(&a, json!({}))), json!({}))?;
+    admin.0.read_message()?;
+    let reply = admin.0.read_message()?.reply;
+    admin.0.send(format!("PUB {reply} {}\r\n{jwt}\r\n", jwt.len()))?;
+    assert_eq!(client.line()?, ACCEPTED);
+    Ok(())
+}
+
 /// Serves JWTs by the last part of the path; returns its configuration line, and counts the requests for each key.
 fn account_server(pages: HashMap<String, String>) -> (String, Arc<Mutex<HashMap<String, usize>>>) {
     let (listener, requests) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(Mutex::new(HashMap::new())));

@@ -15,12 +15,17 @@ const FETCHES_MAX: usize = 16 * 1024;
 const MISSES_MAX: u8 = 5;
 const MISS_PERIOD: Duration = Duration::from_secs(1);
 
+/// A lookup or its response is lost while routes connect. It is repeated after this pause, which doubles each time.
+const REPEAT_PAUSE: Duration = Duration::from_millis(250);
+
 /// An account, and a login to it; without a login, the account waits to be published.
 pub(super) type Waiter = (AccountName, Option<oneshot::Sender<()>>);
 
 struct Fetch {
     until: Moment,
-    /// The servers that may still have the account.
+    /// Its time in `repeats`, if it is a lookup.
+    repeat_at: Option<Moment>,
+    /// The responses that may still bring the account.
     sources: u64,
     /// At most one for each connection and for each change of a loaded account.
     waiters: Vec<Waiter>,
@@ -30,6 +35,8 @@ struct Fetch {
 pub(super) struct Fetches {
     running: BTreeMap<AccountName, Fetch>,
     deadlines: BTreeSet<(Moment, AccountName)>,
+    /// When lookups are repeated, each with the pause that ends then.
+    repeats: BTreeMap<(Moment, AccountName), Duration>,
     misses: BTreeMap<AccountName, u8>,
     /// When the periods of `misses` end, in order.
     period_ends: VecDeque<(Moment, AccountName)>,
@@ -56,7 +63,24 @@ impl Fetches {
 
     pub(super) fn begin(&mut self, key: AccountName, until: Moment, sources: u64) {
         self.deadlines.insert((until, key.clone()));
-        self.running.insert(key, Fetch { until, sources, waiters: Vec::new() });
+        self.running.insert(key, Fetch { until, repeat_at: None, sources, waiters: Vec::new() });
+    }
+
+    /// Has the lookup of a running fetch repeated until that ends.
+    pub(super) fn repeat(&mut self, key: AccountName, now: Moment) {
+        if let Some(fetch) = self.running.get_mut(&key) {
+            fetch.repeat_at = Some(now + REPEAT_PAUSE);
+            self.repeats.insert((now + REPEAT_PAUSE, key), REPEAT_PAUSE);
+        }
+    }
+
+    /// Returns an account whose lookup is due again. Its fetch then waits for `sources` further responses.
+    pub(super) fn take_repeat(&mut self, now: Moment, sources: u64) -> Option<AccountName> {
+        let ((_, key), pause) = self.repeats.first_entry().filter(|first| first.key().0 <= now)?.remove_entry();
+        let (fetch, pause) = (self.running.get_mut(&key)?, pause * 2);
+        (fetch.repeat_at, fetch.sources) = (Some(now + pause), fetch.sources.saturating_add(sources));
+        self.repeats.insert((now + pause, key.clone()), pause);
+        Some(key)
     }
 
     /// Keeps a waiter until a running fetch ends.
@@ -83,6 +107,9 @@ impl Fetches {
     pub(super) fn finish(&mut self, key: &str, missed_at: Option<Moment>) -> Vec<Waiter> {
         let Some((key, fetch)) = self.running.remove_entry(key) else { return Vec::new() };
         self.deadlines.remove(&(fetch.until, key.clone()));
+        if let Some(at) = fetch.repeat_at {
+            self.repeats.remove(&(at, key.clone()));
+        }
         if let Some(now) = missed_at {
             let misses = self.misses.entry(key.clone()).or_default();
             *misses += 1;

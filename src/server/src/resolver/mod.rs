@@ -188,6 +188,10 @@ impl Resolver {
         while let Some(key) = self.fetches.overdue(now, grace) {
             self.finish(key.as_str());
         }
+        let sources = self.lookup_sources();
+        while let Some(key) = self.fetches.take_repeat(now, sources) {
+            self.services.look_up(&key);
+        }
         if self.retry_at <= now {
             self.retry_at = now + RETRY_INTERVAL;
             self.store.retry(self.shared.peering.accounts.names().into_iter());
@@ -214,9 +218,7 @@ impl Resolver {
             Source::Directory(_) if self.store.is_full() && !self.store.options.has_peers() => return,
             Source::Directory(directory) => {
                 self.services.look_up(&key);
-                // A full resolver also responds to its own lookup.
-                let silent = u64::from(directory.options.is_cache);
-                (directory.options.fetch_timeout, self.shared.events.active_servers().saturating_sub(silent))
+                (directory.options.fetch_timeout, self.lookup_sources())
             }
             Source::Url(server) => {
                 let (server, key, downloads) = (Arc::clone(server), key.clone(), self.downloads.0.clone());
@@ -228,7 +230,15 @@ impl Resolver {
                 (DOWNLOAD_TIME_MAX + FETCH_TIMEOUT, 1)
             }
         };
-        self.fetches.begin(key, now + timeout, sources);
+        self.fetches.begin(key.clone(), now + timeout, sources);
+        if matches!(self.store.source, Source::Directory(_)) {
+            self.fetches.repeat(key, now);
+        }
+    }
+
+    /// Returns how many servers may respond to a lookup. A full resolver also responds to its own.
+    fn lookup_sources(&self) -> u64 {
+        self.shared.events.active_servers().saturating_sub(u64::from(!self.store.is_full()))
     }
 
     fn handle_fetched(&mut self, key: &str, token: &str) {
