@@ -218,3 +218,8 @@ async def run(main):
                     process.kill()
             for process in processes:
                 await process.wait() if isinstance(process, asyncio.subprocess.Process) else process.wait()
+            # A client that reconnects can swallow a cancellation, and `asyncio.run` would wait for it for good.
+            while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
+                for task in tasks:
+                    task.cancel()
+                await asyncio.wait(tasks, timeout=0.1)

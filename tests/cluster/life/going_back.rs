@@ -198,7 +198,9 @@ fn there_and_back(variant: Variant) {
     let second_pass = ["--go-version", version, "--reports", &files[0], &files[1], &files[2]];
     let (status, refusal) = prepare(&cluster, 0, &second_pass[..5]);
     assert!(status == 8 && refusal.contains("--without N3"), "{refusal}");
-    assert_eq!((prepare(&cluster, 0, &second_pass).0, undo(&store(&cluster, 0)).0), (0, 0));
+    let (status, plan) = prepare(&cluster, 0, &second_pass);
+    assert_eq!(status, 0, "{plan}");
+    assert_eq!(undo(&store(&cluster, 0)).0, 0);
     let plans = [0, 1, 2].map(|index| prepare(&cluster, index, &second_pass));
     let hash = |plan: &str| plan.lines().find(|line| line.contains("the hash")).map(str::to_owned);
     for (status, plan) in &plans {
