@@ -57,6 +57,9 @@ pub struct RequestState {
     /// The bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
     #[serde(default, skip_serializing_if = "is_zero")]
     stored_bytes: u64,
+    /// The stream whose name the meta group has reserved for this restore. Servers of older versions drop it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    reserved: Option<u64>,
 }
 
 /// What a server does with an update that the meta group has not made yet.
@@ -114,6 +117,12 @@ impl RequestState {
     #[must_use]
     pub fn stored_bytes(&self) -> u64 {
         self.stored_bytes
+    }
+
+    /// Returns the stream that the meta group has reserved for this restore; `None` if an older server has relayed the request.
+    #[must_use]
+    pub fn reserved_stream(&self) -> Option<StreamId> {
+        self.reserved.map(StreamId)
     }
 
     /// Whether it has waited in this stage.
@@ -230,7 +239,8 @@ impl Submission {
     #[must_use]
     pub fn next(self, done: &Done) -> RequestState {
         let record = done.streams.first();
-        RequestState::at(match self.0 {
+        let reserved = record.filter(|_| matches!(self.0, Submitted::Restore)).map(|it| it.id.0);
+        let stage = match self.0 {
             Submitted::Creation(earlier) => {
                 Stage::Done { is_changed: done.is_changed || record.is_some_and(|it| Some(it.created) == earlier) }
             }
@@ -240,7 +250,8 @@ impl Submission {
                 Stage::Deleted { stream: record.map_or(0, |it| it.id.0), leader: record.and(leader).map(|it| it.0) }
             }
             Submitted::Other => Stage::Done { is_changed: done.is_changed },
-        })
+        };
+        RequestState { reserved, ..RequestState::at(stage) }
     }
 }
 

@@ -203,14 +203,18 @@ impl Reconciler {
     /// Returns the record under which server `own` may begin to receive the backup of a stream. The caller continues with
     /// [`Self::begin_restore`], and reports [`StreamReport::Failed`] if any step fails.
     ///
-    /// Returns `None` if the name was deleted since the request has reserved it; it may be reserved for another restore by now.
+    /// Returns `None` if the name was deleted since the request has reserved it. It may be reserved for another restore by now, and a
+    /// request that went by the name alone would put its messages under the other one's configuration. So the record must be the one
+    /// of [`RequestState::reserved_stream`](crate::RequestState::reserved_stream).
     pub fn take_reservation(
         &mut self,
         metadata: &ClusterMetadata,
         own: ServerId,
         (account, stream): (&str, &str),
+        reserved: Option<StreamId>,
     ) -> Option<Arc<StreamRecord>> {
-        metadata.find(account, stream).filter(|record| self.reservations.take(record, own)).cloned()
+        let record = metadata.find(account, stream).filter(|record| reserved.is_none_or(|id| id == record.id))?;
+        self.reservations.take(record, own).then(|| Arc::clone(record))
     }
 
     /// Takes the response to an [`Action::Offer`].

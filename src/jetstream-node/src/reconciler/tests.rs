@@ -403,15 +403,19 @@ fn a_reservation_is_given_back_unless_a_restore_takes_it() {
     let (metadata, mut reconciler) =
         (Arc::new(ClusterMetadata::of(vec![reserved(1), reserved(2)], Vec::new())), Reconciler::default());
     reconciler.handle_metadata([StreamId(1), StreamId(2)]);
-    assert!(reconciler.take_reservation(&metadata, ServerId(2), ("A", "S1")).is_none());
-    assert!(reconciler.take_reservation(&metadata, OWN.server, ("A", "S1")).is_some());
+    let mut take = |server, id| reconciler.take_reservation(&metadata, server, ("A", "S1"), Some(StreamId(id)));
+    assert!(take(ServerId(2), 1).is_none());
+    assert!(take(OWN.server, 7).is_none(), "the request of a deleted reservation has taken the next one");
+    assert!(take(OWN.server, 1).is_some());
     let mut given_back = |seconds| {
         let now = Moment::default() + Duration::from_secs(seconds);
         let round = reconciler.plan((OWN.server, now), Arc::clone(&metadata), |_| None, Vec::new());
         round.reports.into_iter().map(|(stream, _)| stream.0).collect::<Vec<_>>()
     };
     assert_eq!([0, 2, 5, 10].map(&mut given_back), [vec![], vec![], vec![2], vec![]]);
-    assert!(["S1", "S2"].iter().all(|name| reconciler.take_reservation(&metadata, OWN.server, ("A", name)).is_none()));
+    assert!(
+        ["S1", "S2"].iter().all(|name| reconciler.take_reservation(&metadata, OWN.server, ("A", name), None).is_none())
+    );
 }
 
 #[test]

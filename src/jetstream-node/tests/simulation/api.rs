@@ -268,7 +268,8 @@ impl World {
             }
             (Command::Restore(_, backup), Stage::Restoring { .. }) => {
                 let own = self.servers[slot].id;
-                let reserved = self.reconciler(slot).take_reservation(&metadata, own, (ACCOUNT, &call.name));
+                let stream = call.state.reserved_stream();
+                let reserved = self.reconciler(slot).take_reservation(&metadata, own, (ACCOUNT, &call.name), stream);
                 let Some(record) = reserved else { return self.reject(slot, call, &not_leading()) };
                 let delay = self.disk_delay(slot) + self.thread_delay();
                 self.schedule_input(slot, delay, Input::Uploaded(record, backup.clone()));

@@ -126,7 +126,7 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Option<Answer> {
     if !matches!(call.stage(), Stage::Restoring { .. }) {
         return Answer::unless_deferred::<RestoreStarted>(reserve(call, cluster, name));
     }
-    let Some(record) = cluster.take_reservation(call.state().name.as_str(), name) else {
+    let Some(record) = cluster.take_reservation((call.state().name.as_str(), name), &call.envelope.state) else {
         return Answer::unless_deferred::<RestoreStarted>(Err(ErrorCode::ClusterNotAvail.error()));
     };
     let started = start(call, (*record.config).clone(), Some(Arc::clone(&record)));

@@ -68,7 +68,8 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Result<(), ApiError> {
     if !matches!(call.stage(), Stage::Restoring { .. }) {
         return reserve(call, cluster, name, request);
     }
-    let record = cluster.take_reservation(account.name(), name).ok_or_else(|| ErrorCode::ClusterNotAvail.error())?;
+    let reserved = cluster.take_reservation((account.name(), name), &call.envelope.state);
+    let record = reserved.ok_or_else(|| ErrorCode::ClusterNotAvail.error())?;
     let started = start(call, &request, (*record.config).clone(), Some(Arc::clone(&record)));
     started.inspect_err(|error| cluster.report(record.id, StreamReport::Failed(error.clone())))
 }

@@ -12,7 +12,8 @@ use clock::{Moment, Rng};
 use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{StoredStream, StreamRecord};
 use jetstream_node::{
-    COMMIT_DELAY, Idle, QuorumWatch, ReconcileRound, Reconciler, StaleLogs, StreamName, creation_report, name_of,
+    COMMIT_DELAY, Idle, QuorumWatch, ReconcileRound, Reconciler, RequestState, StaleLogs, StreamName, creation_report,
+    name_of,
 };
 use parking_lot::{Condvar, Mutex, MutexGuard, RwLock};
 use server_core::Batch;
@@ -120,8 +121,8 @@ impl Cluster {
     }
 
     /// See [`Reconciler::take_reservation`].
-    pub(crate) fn take_reservation(&self, account: &str, stream: &str) -> Option<Arc<StreamRecord>> {
-        self.reconciler.core().take_reservation(&self.metadata(), self.node.id(), (account, stream))
+    pub(crate) fn take_reservation(&self, names: (&str, &str), request: &RequestState) -> Option<Arc<StreamRecord>> {
+        self.reconciler.core().take_reservation(&self.metadata(), self.node.id(), names, request.reserved_stream())
     }
 
     /// Lets `place` put a restored stream under its name, and enters it. It serves when the meta group has noted that.

@@ -90,7 +90,7 @@ mod tests {
             let envelope: Envelope = serde_json::from_str(&text).expect("it is known");
             assert_eq!(serde_json::to_string(&envelope).expect("it is JSON"), text);
         }
-        let text = r#"{"client":null,"cluster":"C","stage":"New","held":{"secs":0,"nanos":0},"hops":0,"deleting":[18446744073709551615,-1],"stored_bytes":5,"waiting":"r"}"#;
+        let text = r#"{"client":null,"cluster":"C","stage":"New","held":{"secs":0,"nanos":0},"hops":0,"deleting":[18446744073709551615,-1],"stored_bytes":5,"reserved":6,"waiting":"r"}"#;
         let envelope: Envelope = serde_json::from_str(text).expect("it is known");
         assert_eq!(serde_json::to_string(&envelope).expect("it is JSON"), text);
     }
