@@ -31,6 +31,7 @@ fn an_account_moves_and_returns() {
         for sides in ["2.12.8 ours", "2.10.26 ours", "go*3 ours", "go ours*3", "go*3 ours*3 operator"] {
             run(&format!("{sides} commit"));
         }
+        run("2.10.26 ours commit mqtt");
     }
 }
 

@@ -45,6 +45,14 @@ pub fn stream_features(config: &StreamConfig) -> impl Iterator<Item = Feature> +
     ])
 }
 
+/// Removes `allow_msg_ttl` from a stream of MQTT if a server with API level `level` lacks it. Returns whether it was removed.
+///
+/// nats-rs adds the setting by itself, for the message expiry of MQTT 5, and would add it again if a user removed it. So it must not
+/// keep an installation from going back to nats-server 2.10, whose MQTT has no expiry.
+pub fn fit_mqtt_stream(config: &mut StreamConfig, level: u64) -> bool {
+    level == 0 && config.name.starts_with("$MQTT_") && std::mem::take(&mut config.allow_msg_ttl)
+}
+
 /// The features that a consumer uses and that not every server has.
 pub fn consumer_features(config: &ConsumerConfig) -> impl Iterator<Item = Feature> + use<> {
     used([

@@ -130,7 +130,7 @@ impl Survey<'_> {
         }
         found.extend(self.exceeded_limits(saved));
         found.extend(unsupported_level(&config.metadata));
-        let features = stream_features(config).chain(saved.consumers.values().flat_map(consumer_features));
+        let features = stream_features(&saved.wanted).chain(saved.consumers.values().flat_map(consumer_features));
         for feature in features.filter(|feature| feature.level > self.target.account.api.level) {
             found.push(format!("{} needs nats-server {} on the target", feature.name, first_release(feature.level)));
         }
@@ -210,6 +210,10 @@ impl Survey<'_> {
             (
                 stream::is_mqtt(config),
                 "MQTT clients get no acknowledgements from the fence until they connect to the target.",
+            ),
+            (
+                config.allow_msg_ttl && !saved.wanted.allow_msg_ttl,
+                "Stored messages of MQTT 5 no longer expire, because the target lacks allow_msg_ttl.",
             ),
             (
                 !saved.consumers.is_empty() && !self.source.pauses(),

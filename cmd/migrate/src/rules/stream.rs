@@ -4,7 +4,8 @@ use std::borrow::Cow;
 
 use jetstream_api::headers::STREAM_SOURCE;
 use jetstream_api::{
-    DiscardPolicy, ExternalStream, Nanos, RetentionPolicy, StreamConfig, StreamInfo, StreamSource, short_hash,
+    DiscardPolicy, ExternalStream, Nanos, RetentionPolicy, StreamConfig, StreamInfo, StreamSource, fit_mqtt_stream,
+    short_hash,
 };
 use serde::{Deserialize, Serialize};
 
@@ -91,6 +92,7 @@ pub(crate) fn wanted(
     target: &Facts,
 ) -> StreamConfig {
     let mut config = portable(config);
+    fit_mqtt_stream(&mut config, target.account.api.level);
     if let Some(earlier) = earlier {
         config.placement = config.placement.or_else(|| earlier.placement.clone());
         if source.cluster.is_none() {

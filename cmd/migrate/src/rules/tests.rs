@@ -110,6 +110,16 @@ fn a_mirror_starts_over_when_its_source_is_scaled_or_moved() {
 }
 
 #[test]
+fn only_the_streams_of_mqtt_give_up_their_expiry_for_an_old_target() {
+    let (target, expiring) = (facts(0), |name| info(name, |it| it.allow_msg_ttl = true));
+    let streams = [expiring("$MQTT_msgs"), expiring("OWN")];
+    let plan = survey(&target, &streams, &[]).plan();
+    assert!(matches!(&plan.objections[..], [only] if only.contains("OWN")), "{:?}", plan.objections);
+    assert!(plan.losses.iter().any(|it| it.text.contains("no longer expire") && it.affected == ["$MQTT_msgs"]));
+    assert!(stream::wanted(&streams[0].config, None, &facts(5), &facts(1)).allow_msg_ttl);
+}
+
+#[test]
 fn fenced_and_staged_streams_accept_no_publishes() {
     let config = info("S", |it| (it.sources, it.allow_direct) = (vec![origin("O")], true)).config;
     let fenced = stream::fenced(&config).expect("it has subjects");

@@ -5,7 +5,8 @@ use std::fmt;
 use std::str::FromStr;
 
 use jetstream_api::{
-    Feature, consumer_features, first_release, read_consumer_config, read_stream_config, stream_features,
+    Feature, consumer_features, first_release, fit_mqtt_stream, read_consumer_config, read_stream_config,
+    stream_features,
 };
 use serde_json::{Value, json};
 
@@ -144,10 +145,12 @@ impl Layout {
         (losses, notes): (&mut Remarks, &mut Remarks),
     ) -> Result<Option<PlacedStream>, String> {
         let label = record.label();
-        let config = read_stream_config(record.config.to_string().as_bytes()).map_err(|it| format!("{label}: {it}"))?;
+        let mut config =
+            read_stream_config(record.config.to_string().as_bytes()).map_err(|it| format!("{label}: {it}"))?;
         if let Some(reason) = record.obstacle.as_ref().or(config.1.as_ref()) {
             return Err(format!("stream {label} cannot be given to nats-server: {reason}"));
         }
+        let loses_expiry = self.version == GoVersion::OLDEST && fit_mqtt_stream(&mut config.0, 0);
         self.version.check(&format!("stream {label}"), stream_features(&config.0))?;
         let mut peers: Vec<u64> = record.voters.iter().copied().filter(|id| reports.contains_key(id)).collect();
         let is_whole = |it: &Replica| it.damage.is_none() && (it.digest.is_some() || record.is_standalone);
@@ -184,6 +187,10 @@ impl Layout {
             record.config["num_replicas"] = json!(peers.len());
             notes.add("assigns fewer replicas, because the others are lost or differ, to", label.clone());
             self.reduced.push((record.account.clone(), record.name.clone(), configured));
+        }
+        if loses_expiry {
+            record.config["allow_msg_ttl"] = json!(false);
+            notes.add("removes allow_msg_ttl, so that stored messages of MQTT 5 no longer expire, from", label.clone());
         }
         if self.version == GoVersion::OLDEST && config.0.first_seq > 0 && best.is_some() {
             record.config["first_seq"] = json!(0);
@@ -325,6 +332,21 @@ mod tests {
         assert!(Layout::choose(&all, &[], version).unwrap_err().contains("being moved"));
         all[0].cluster = 7;
         assert!(Layout::choose(&all, &[], version).unwrap_err().contains("n0 is from another cluster"));
+    }
+
+    #[test]
+    fn the_streams_of_mqtt_lose_their_expiry_only_for_a_release_without_it() {
+        let mut all = reports([(1, 1, "x"); 3]);
+        for report in &mut all {
+            let (stream, replica) = (&mut report.streams[0], &mut report.replicas[0]);
+            (stream.name, replica.name) = ("$MQTT_msgs".into(), "$MQTT_msgs".into());
+            stream.config["name"] = json!("$MQTT_msgs");
+        }
+        for (version, expires) in [(GoVersion(10), false), (GoVersion(11), true)] {
+            let layout = Layout::choose(&all, &[], version).unwrap();
+            assert_eq!(layout.streams[0].record.config["allow_msg_ttl"], expires);
+            assert_eq!(layout.notes.is_empty(), expires, "{:?}", layout.notes);
+        }
     }
 
     #[test]
