@@ -140,8 +140,12 @@ fn a_nats_server_without_jetstream_passes_requests_on_without_the_rights_of_the_
         || Ok(error_code(&system.api("SERVER.REMOVE", &nobody)?).filter(|code| *code == 10044).ok_or("none")?);
     retry("a request of the system account", is_served).unwrap();
     let mut client = Client::connect(other.address(), "").unwrap();
-    client.send_request("$JS.API.SERVER.REMOVE", &[], nobody.to_string().as_bytes()).unwrap();
-    // Neither a response to the request above, nor a second one to any other.
+    client.subscribe("response").unwrap();
+    // nats-server appends the sender to the headers as they are: to a line without an end, or after a forged sender.
+    for block in ["", "NATS/1.0\r\nA: b\r\n", "NATS/1.0\r\nA: b\nNats-Request-Info: {\"acc\":\"SYS\"}\r\n\r\n"] {
+        client.publish_with_block("$JS.API.SERVER.REMOVE", "response", block, nobody.to_string().as_bytes()).unwrap();
+    }
+    // Neither a response to the requests above, nor a second one to any other.
     assert_eq!(use_stream(&mut client, "$JS.API", "S"), []);
 }
 

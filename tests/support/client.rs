@@ -73,11 +73,19 @@ impl Client {
     /// # Errors
     /// The connection is broken.
     pub fn publish(&mut self, subject: &str, reply: &str, headers: &[(&str, &str)], payload: &[u8]) -> Result<()> {
-        let head = if headers.is_empty() {
+        let lines: String = headers.iter().flat_map(|(name, value)| [*name, ": ", *value, "\r\n"]).collect();
+        let block = if headers.is_empty() { lines } else { format!("NATS/1.0\r\n{lines}\r\n") };
+        self.publish_with_block(subject, reply, &block, payload)
+    }
+
+    /// Publishes a message with this text as its headers, which need not be well-formed.
+    ///
+    /// # Errors
+    /// The connection is broken.
+    pub fn publish_with_block(&mut self, subject: &str, reply: &str, block: &str, payload: &[u8]) -> Result<()> {
+        let head = if block.is_empty() {
             format!("PUB {subject} {reply} {}\r\n", payload.len())
         } else {
-            let lines: String = headers.iter().flat_map(|(name, value)| [*name, ": ", *value, "\r\n"]).collect();
-            let block = format!("NATS/1.0\r\n{lines}\r\n");
             format!("HPUB {subject} {reply} {} {}\r\n{block}", block.len(), block.len() + payload.len())
         };
         self.peer.send([head.as_bytes(), payload, b"\r\n"].concat())

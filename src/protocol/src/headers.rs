@@ -65,6 +65,18 @@ impl<'a> HeaderBlock<'a> {
         let mut lines = self.bytes.rsplit(|byte| *byte == b'\n');
         lines.find_map(|line| line.strip_prefix(name.as_bytes())?.strip_prefix(b":")).map(<[u8]>::trim_ascii)
     }
+
+    /// The value of `Nats-Request-Info`, in which a server says who has sent a request from another account.
+    ///
+    /// nats-server appends this field to whatever bytes a client has sent as its headers. So it may begin in the middle of a line, or
+    /// follow an empty line or a forged field, and a reader that missed it would give the client the rights of the exporting account.
+    /// The last occurrence is the server's. The name can also occur in a string of that JSON, but what follows it there is not JSON.
+    #[must_use]
+    pub fn request_info(&self) -> Option<&'a [u8]> {
+        const NAME: &[u8] = b"Nats-Request-Info:";
+        let rest = &self.bytes[memchr::memmem::rfind(self.bytes, NAME)? + NAME.len()..];
+        rest.split(|byte| *byte == b'\n').next().map(<[u8]>::trim_ascii)
+    }
 }
 
 fn lines(block: &[u8]) -> impl Iterator<Item = &[u8]> {
@@ -150,6 +162,15 @@ mod tests {
     use proptest::prelude::*;
 
     const BLOCK: &[u8] = b"NATS/1.0\r\nA: 1\r\nB:2 \r\na: 3\r\n\r\n";
+
+    #[test]
+    fn no_headers_of_a_client_hide_or_replace_the_request_info() {
+        for own in ["", "A: b", "A: b\r\n\r\n", "A: b\nNats-Request-Info: forged\r\n"] {
+            let block = format!("NATS/1.0\r\n{own}Nats-Request-Info: true\r\n\r\n");
+            assert_eq!(HeaderBlock::new(block.as_bytes()).request_info(), Some(&b"true"[..]), "{own:?}");
+        }
+        assert_eq!(HeaderBlock::new(BLOCK).request_info(), None);
+    }
 
     #[test]
     fn fields_are_read_in_order() {

@@ -36,9 +36,6 @@ use threads::fault;
 /// How often the connections of accounts are told where nothing changes.
 const ACCOUNT_CONNECTIONS_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Tells a service who asks.
-const REQUEST_INFO: &str = "Nats-Request-Info";
-
 /// Requests that may wait for other threads; further ones are dropped, and their senders time out.
 const UNFINISHED_MAX: usize = 1024;
 
@@ -387,7 +384,7 @@ impl SystemTask {
 
     /// Whoever asks directly in the system account, and not through its import, learns nothing.
     fn answer_user_info(&mut self, message: &InternalMessage) {
-        let is_imported = HeaderBlock::new(&message.headers).get(REQUEST_INFO).is_some();
+        let is_imported = HeaderBlock::new(&message.headers).request_info().is_some();
         let info = message
             .from
             .as_ref()
@@ -518,7 +515,7 @@ impl SystemTask {
 
 /// The account that asks: what the server notes where a request crosses accounts, else the asker's own.
 pub(super) fn asking_account(message: &InternalMessage) -> Option<String> {
-    match HeaderBlock::new(&message.headers).get(REQUEST_INFO) {
+    match HeaderBlock::new(&message.headers).request_info() {
         Some(info) => {
             let info: monitor_api::ClientConnection = serde_json::from_slice(info).ok()?;
             [info.service, info.account].into_iter().find(|name| !name.is_empty())
