@@ -48,6 +48,11 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
+fn a_stored_subject_with_white_space_is_named_and_not_sent() {
+    run_script("hostile_subject", "go ours");
+}
+
+#[test]
 fn the_bench_finds_every_acknowledged_message() {
     run_script("bench", "cutover --gigabytes 0.001 --keys 200 --streams 4 --accounts 2 --rate 100");
 }

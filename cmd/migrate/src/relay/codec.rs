@@ -3,6 +3,7 @@
 //! Source: NATS documentation, "Client Protocol" and "Leaf Node Protocol".
 
 use bytes::{Buf, Bytes, BytesMut};
+use protocol::Word;
 
 /// The longest line, and the longest message that a server can be configured to accept.
 const LINE_LEN_MAX: usize = 1 << 20;
@@ -93,7 +94,7 @@ fn number(word: &[u8]) -> Option<u64> {
 }
 
 /// Appends a message whose reply subject is made of these parts.
-pub(crate) fn encode(out: &mut Vec<u8>, role: Role, subject: &[u8], reply: &[&[u8]], headers: &[u8], payload: &[u8]) {
+pub(crate) fn encode(out: &mut Vec<u8>, role: Role, subject: &Word, reply: &[&Word], headers: &[u8], payload: &[u8]) {
     let total = headers.len() + payload.len();
     let (verb, sizes) = match (role, headers.len()) {
         (Role::Client, 0) => ("PUB ", format!(" {total}\r\n")),
@@ -106,7 +107,7 @@ pub(crate) fn encode(out: &mut Vec<u8>, role: Role, subject: &[u8], reply: &[&[u
     if !reply.is_empty() {
         out.push(b' ');
     }
-    for part in reply.iter().copied().chain([sizes.as_bytes(), headers, payload, b"\r\n"]) {
+    for part in reply.iter().map(|word| &***word).chain([sizes.as_bytes(), headers, payload, b"\r\n"]) {
         out.extend_from_slice(part);
     }
 }
@@ -119,7 +120,14 @@ mod tests {
     #[test]
     fn a_message_is_complete_at_its_last_byte_and_keeps_its_headers() {
         let (mut sent, headers) = (Vec::new(), b"NATS/1.0\r\nb: 1\r\na:\xff\r\n\r\n");
-        encode(&mut sent, Role::Leaf, b"s", &[b"r.", b"1"], headers, b"x\r\n");
+        encode(
+            &mut sent,
+            Role::Leaf,
+            Word::constant(b"s"),
+            &[Word::constant(b"r."), Word::constant(b"1")],
+            headers,
+            b"x\r\n",
+        );
         for cut in 0..sent.len() {
             assert_eq!(decode(&mut BytesMut::from(&sent[..cut]), Role::Leaf), Ok(None), "at {cut}");
         }
@@ -166,7 +174,9 @@ mod tests {
                 for operation in operations {
                     let Operation::Message(got) = operation else { continue };
                     let mut sent = Vec::new();
-                    encode(&mut sent, Role::Leaf, &got.subject, &[&got.reply[..]], &got.headers, &got.payload);
+                    let [subject, reply] =
+                        [&got.subject, &got.reply].map(|it| Word::new(it).expect("it was a word of a line"));
+                    encode(&mut sent, Role::Leaf, subject, &[reply], &got.headers, &got.payload);
                     let expected = vec![Operation::Message(Message { sid: 0, ..got })];
                     assert_eq!(decode_in_parts(&sent, usize::MAX, Role::Leaf), (expected, None));
                 }

@@ -17,6 +17,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use jetstream_api::headers::LAST_CONSUMER;
 use jetstream_api::request::CreateConsumerRequest;
 use jetstream_api::{ConsumerConfig, StreamInfo};
+use protocol::Word;
 use serde_json::json;
 use tokio::sync::{Notify, Semaphore, mpsc, watch};
 use tokio::time::timeout;
@@ -114,8 +115,8 @@ impl Feeds {
             room: Semaphore::new(BATCHES_MAX),
             task: RefCell::default(),
         });
-        feeds.wire.subscribe(&format!("{}.CONSUMER.CREATE.>", api_prefix(id))).await;
-        feeds.wire.subscribe(&format!("{}>", feeds.confirm_prefix)).await;
+        feeds.wire.subscribe(&format!("{}.CONSUMER.CREATE.>", api_prefix(id)), Word::EMPTY).await;
+        feeds.wire.subscribe(&format!("{}>", feeds.confirm_prefix), Word::EMPTY).await;
         feeds.task.replace(Some(Task::spawn(listen(Rc::downgrade(&feeds), events))));
         feeds.wire.check_login().await.map_err(hint)?;
         let (probe, connection) = (format!("{}probe", feeds.deliver_prefix), target.jetstream.connection());
@@ -280,7 +281,7 @@ impl Session {
 
     /// Sends batches until the mirror stops confirming them.
     async fn pump(&self, mut reader: Reader, deliver_subject: &str, name: &str, sent: &Cell<u64>) -> CommandError {
-        let (feeds, feed) = (&self.feeds, &self.feed);
+        let (feeds, feed, deliver_subject) = (&self.feeds, &self.feed, Word::escaped(deliver_subject.as_bytes()));
         let (mut confirmed, mut open, mut is_idle) = (feed.confirmed.subscribe(), VecDeque::new(), false);
         loop {
             // A stream that holds room must not wait for more, or all streams could wait for each other.
@@ -324,12 +325,15 @@ impl Session {
             for Stored { seq, time, message } in batch.drain(..) {
                 count += 1;
                 let ack = format!("$JS.ACK.S.{name}.1.{seq}.{count}.{}.0@", time.nanos());
-                let (reply, headers) = ([ack.as_bytes(), &message.subject], without_origin_identity(&message.headers));
-                codec::encode(&mut out, Role::Leaf, deliver_subject.as_bytes(), &reply, &headers, &message.payload);
+                let (Some(ack), Some(subject)) = (Word::new(&ack), Word::new(&message.subject)) else {
+                    return failed(format!("the subject of message {seq} has white space"));
+                };
+                let headers = without_origin_identity(&message.headers);
+                codec::encode(&mut out, Role::Leaf, &deliver_subject, &[ack, subject], &headers, &message.payload);
             }
             let confirm = format!("{}{}.{number}", feeds.confirm_prefix, self.stream);
             let control = b"NATS/1.0 100 FlowControl Request\r\n\r\n";
-            codec::encode(&mut out, Role::Leaf, deliver_subject.as_bytes(), &[confirm.as_bytes()], control, b"");
+            codec::encode(&mut out, Role::Leaf, &deliver_subject, &[&Word::escaped(confirm.as_bytes())], control, b"");
             feeds.wire.send(out).await;
             sent.set(count);
             open.push_back((number, room));

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use cmd_base::error::CommandError;
 use jetstream_api::StreamConfig;
+use protocol::Word;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
@@ -56,7 +57,7 @@ impl Forwarder {
         let reply_prefix = format!("{}.", to.jetstream.connection().client().new_inbox());
         let ((from, requests), (to, mut responses)) =
             (Wire::open(&from.settings, None).await?, Wire::open(&to.settings, None).await?);
-        to.subscribe(&format!("{reply_prefix}>")).await;
+        to.subscribe(&format!("{reply_prefix}>"), Word::EMPTY).await;
         let ends = Rc::new(Ends { from, to, reply_prefix, forwarded: Cell::new(0), unanswered: Cell::new(0) });
         let (mode, modes) = watch::channel(Mode::Holding);
         let back = Rc::clone(&ends);
@@ -82,7 +83,7 @@ impl Forwarder {
     pub(crate) async fn add(&self, config: &StreamConfig) {
         for subject in forwarded_subjects(config) {
             // In a queue group, a message is forwarded once even if the connection of an earlier process lingers.
-            self.ends.from.subscribe(&format!("{subject} nats-rs-migrate")).await;
+            self.ends.from.subscribe(&subject, Word::constant(b"nats-rs-migrate")).await;
         }
     }
 

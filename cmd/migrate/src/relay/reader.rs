@@ -13,13 +13,14 @@ use futures_util::future::join_all;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::request::{ConsumerAction, MsgGetRequest};
 use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, RetentionPolicy, StreamInfo};
+use protocol::Word;
 use tokio::sync::mpsc;
 
 use super::codec::Message;
 use super::wire::{Event, Wire};
 use crate::rules::consumer::READER_PREFIX;
 use crate::side::Side;
-use crate::task::Task;
+use crate::task::{Task, failed};
 
 /// The most messages and bytes of one fetch. A single message may be larger.
 const BATCH_LEN: usize = 2048;
@@ -144,6 +145,12 @@ impl Reader {
                 continue;
             }
             let Some(got) = response?.filter(|got| got.seq > after) else { break };
+            // nats-server restores such subjects from a backup. In a protocol line, one would be read as further words or lines.
+            if Word::required(&got.subject).is_none() {
+                let (seq, stream) = (got.seq, &self.stream);
+                let remedy = format!("delete it with 'nats-rs stream rmm {stream} {seq}'");
+                return Err(failed(format!("the subject of message {seq} is empty or has white space; {remedy}")));
+            }
             let (subject, headers, payload) = (Bytes::from(got.subject), got.headers.into(), got.data.into());
             let message = Message { subject, headers, payload, ..Message::default() };
             (after, largest) = (got.seq, largest.max(message.len()));
@@ -205,7 +212,7 @@ impl Reader {
         if self.inbox.is_none() {
             let (inbox, (route, arrivals)) =
                 (jetstream.connection().client().new_inbox(), mpsc::channel(2 * BATCH_LEN));
-            let sid = wire.subscribe(&format!("{inbox}.*")).await;
+            let sid = wire.subscribe(&format!("{inbox}.*"), Word::EMPTY).await;
             routes.borrow_mut().retain(|_, route| !route.is_closed());
             routes.borrow_mut().insert(sid, route);
             self.inbox = Some((inbox, arrivals));

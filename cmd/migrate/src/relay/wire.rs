@@ -12,6 +12,7 @@ use bytes::BytesMut;
 use client::secret::Environment;
 use client::{ConnectionSettings, RawDialer, RawStream};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use protocol::Word;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::sync::{Notify, mpsc, oneshot};
 
@@ -43,7 +44,7 @@ enum Outgoing {
 #[derive(Default)]
 struct Shared {
     /// The lines that subscribe, by subscription. Each new connection begins with them.
-    subscriptions: RefCell<BTreeMap<u64, String>>,
+    subscriptions: RefCell<BTreeMap<u64, Vec<u8>>>,
     /// Who waits for each outstanding `PONG`.
     pings: RefCell<VecDeque<Option<oneshot::Sender<()>>>>,
     pinged: Notify,
@@ -105,28 +106,38 @@ impl Wire {
         self.outgoing.send(Outgoing::Bytes(bytes)).await.ok();
     }
 
+    /// Queues a message, unless a subject is not a word. Such a subject has no subscriber.
     pub(crate) async fn publish(&self, subject: &[u8], reply: &[&[u8]], headers: &[u8], payload: &[u8]) {
-        let mut out = Vec::new();
-        codec::encode(&mut out, self.role, subject, reply, headers, payload);
-        self.send(out).await;
+        if let Some(out) = self.encode(subject, reply, headers, payload) {
+            self.send(out).await;
+        }
     }
 
-    /// Queues a message without a payload, unless the queue is full.
+    /// The same for a message without a payload, unless the queue is full.
     pub(crate) fn try_signal(&self, subject: &str, headers: &str) {
-        let mut out = Vec::new();
-        codec::encode(&mut out, self.role, subject.as_bytes(), &[], headers.as_bytes(), b"");
-        self.outgoing.try_send(Outgoing::Bytes(out)).ok();
+        if let Some(out) = self.encode(subject.as_bytes(), &[], headers.as_bytes(), b"") {
+            self.outgoing.try_send(Outgoing::Bytes(out)).ok();
+        }
     }
 
-    /// Subscribes to a subject, which may be followed by a blank and a queue group. Returns the subscription's ID.
-    pub(crate) async fn subscribe(&self, subject: &str) -> u64 {
+    fn encode(&self, subject: &[u8], reply: &[&[u8]], headers: &[u8], payload: &[u8]) -> Option<Vec<u8>> {
+        let (mut out, reply) = (Vec::new(), reply.iter().map(|part| Word::new(*part)).collect::<Option<Vec<_>>>()?);
+        codec::encode(&mut out, self.role, Word::required(subject)?, &reply, headers, payload);
+        Some(out)
+    }
+
+    /// Subscribes to a subject, in a queue group unless that is empty. Returns the subscription's ID.
+    pub(crate) async fn subscribe(&self, subject: &str, queue: &Word) -> u64 {
         let sid = self.shared.subscriptions.borrow().last_key_value().map_or(1, |(last, _)| last + 1);
-        let line = match self.role {
-            Role::Client => format!("SUB {subject} {sid}\r\n"),
-            Role::Leaf => format!("LS+ {subject}\r\n"),
+        let (subject, id) = (Word::escaped(subject.as_bytes()), sid.to_string());
+        let words: [&[u8]; 4] = match self.role {
+            Role::Client => [b"SUB", &subject, queue, id.as_bytes()],
+            Role::Leaf => [b"LS+", &subject, queue, b""],
         };
+        let mut line = words.into_iter().filter(|word| !word.is_empty()).collect::<Vec<_>>().join(&b' ');
+        line.extend_from_slice(b"\r\n");
         self.shared.subscriptions.borrow_mut().insert(sid, line.clone());
-        self.send(line.into_bytes()).await;
+        self.send(line).await;
         sid
     }
 
@@ -203,7 +214,7 @@ async fn write(
     shared: &Shared,
     queue: &mut mpsc::Receiver<Outgoing>,
 ) -> io::Result<()> {
-    let mut out: Vec<u8> = shared.subscriptions.borrow().values().flat_map(|line| line.bytes()).collect();
+    let mut out: Vec<u8> = shared.subscriptions.borrow().values().flatten().copied().collect();
     let mut pings = tokio::time::interval(PING_INTERVAL);
     pings.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let ping = |out: &mut Vec<u8>, waiter| {
