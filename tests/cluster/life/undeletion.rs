@@ -127,3 +127,15 @@ fn deleted_streams_give_their_space_to_publishers_and_expire() {
     cluster.server(0).wait_for_log("'APP > NEW': keep_deleted has passed").unwrap();
     assert_eq!(std::fs::read_dir(super::store(&cluster, 0).join("nats-rs/.deleted")).unwrap().count(), 0);
 }
+
+#[test]
+fn a_stream_with_one_replica_returns_with_the_ids_of_removed_messages() {
+    let cluster = single("keep_deleted: 1h");
+    cluster.api("STREAM.CREATE.S", &json!({"name": "S", "max_msgs": 1})).unwrap();
+    let mut client = cluster.client(0).unwrap();
+    let mut publish = |id| client.request("S", &[("Nats-Msg-Id", id)], b"").unwrap().json();
+    assert_eq!([publish("first")["seq"].take(), publish("second")["seq"].take()], [1, 2]);
+    delete(&cluster, "S");
+    undelete(&cluster, "S");
+    assert_eq!(publish("first")["duplicate"], true);
+}

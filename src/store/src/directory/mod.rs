@@ -458,7 +458,7 @@ impl StoreDirectory {
         self.clear_own(account, stream)?;
         let (from, own) = (staged.own_stream_dir(account, stream), self.own_stream_dir(account, stream));
         create_dir_durably(&*self.disk, &own)?;
-        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS] {
+        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS] {
             if self.disk.exists(&from.join(part))? {
                 self.disk.rename(&from.join(part), &own.join(part))?;
             }
