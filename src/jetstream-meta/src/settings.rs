@@ -66,9 +66,7 @@ pub trait Observations {
     fn stats(&self, server: ServerId) -> ServerUsage;
 
     /// Returns the revision of the metadata that `server` has last announced.
-    fn revision(&self, _server: ServerId) -> u64 {
-        0
-    }
+    fn revision(&self, server: ServerId) -> u64;
 
     /// Whether this server is new in the cluster, and has streams on its disk whose offers have no response yet.
     fn brings_streams(&self) -> bool {

@@ -3,10 +3,11 @@
 //! Each server decides about the groups that it leads, from the leaders that all have announced. It does so only for a while
 //! after another server has returned, so leaders never move in a cluster whose servers keep running.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use clock::Moment;
+use jetstream_meta::ClusterMetadata;
 use raft_group::{Incarnation, ServerId, StreamId};
 
 /// The pause after moves, in which their elections end.
@@ -24,25 +25,70 @@ pub struct Balancer {
     servers: BTreeMap<ServerId, (Incarnation, bool)>,
     /// The next round, and the last one.
     rounds: Option<(Moment, Moment)>,
+    /// The servers that were being drained at the last review.
+    drained: BTreeSet<ServerId>,
+}
+
+/// A server as this one knows it from its server heartbeats.
+#[derive(Clone, Copy, Debug)]
+pub struct KnownServer<'a> {
+    /// Its ID.
+    pub id: ServerId,
+    /// Its name, which a new disk does not change.
+    pub name: &'a str,
+    /// Its process.
+    pub incarnation: Incarnation,
+    /// Whether it is live, and does not avoid leadership.
+    pub is_willing: bool,
+    /// Whether an operator drains it.
+    pub is_draining: bool,
 }
 
 /// A replicated stream that has a leader.
 #[derive(Clone, Copy, Debug)]
-pub struct LedGroup<'a> {
-    /// The stream.
-    pub stream: StreamId,
-    /// Its leader.
-    pub leader: ServerId,
+struct LedGroup<'a> {
+    stream: StreamId,
+    leader: ServerId,
     /// The servers that could lead it.
-    pub voters: &'a [ServerId],
+    voters: &'a [ServerId],
 }
 
 impl Balancer {
+    /// Takes all servers, also `own`, and runs a round if one is due. Returns whether the caller must review again soon, and not only
+    /// when a server changes.
+    ///
+    /// `delay` is how long a server that returns waits for leaders. `begin` starts a move, and returns whether it has.
+    pub fn review(
+        &mut self,
+        (own, now, delay): (ServerId, Moment, Duration),
+        (servers, metadata): (&[KnownServer<'_>], &ClusterMetadata),
+        leader_of: impl Fn(StreamId) -> Option<ServerId>,
+        begin: impl FnMut(StreamId, ServerId) -> bool,
+    ) -> bool {
+        // A server with a new disk has a new ID. It has returned when the metadata gives it the replicas of the old one.
+        let is_replacing =
+            |it: &&KnownServer<'_>| metadata.servers().any(|old| old.id != it.id && old.info.name == it.name);
+        let (replacing, willing): (Vec<&KnownServer<'_>>, Vec<_>) =
+            servers.iter().filter(|it| it.is_willing).partition(is_replacing);
+        let willing = willing.iter().map(|it| (it.id, it.incarnation)).collect();
+        let draining = servers.iter().filter(|it| it.is_draining).map(|it| it.id).collect();
+        let drained = std::mem::replace(&mut self.drained, draining);
+        let has_replicas = |server| metadata.streams().any(|it| !it.is_standalone && it.assignment.wants(server));
+        self.handle_servers(&willing, |server| drained.contains(&server), has_replicas, (now, delay));
+        if self.next_deadline().is_some_and(|due| due <= now) {
+            let groups = metadata.streams().filter_map(|record| {
+                Some(LedGroup { stream: record.id, leader: leader_of(record.id)?, voters: &record.assignment.voters })
+            });
+            self.run((own, now), &groups.collect::<Vec<_>>(), begin);
+        }
+        self.next_deadline().is_some() || !replacing.is_empty()
+    }
+
     /// Takes the servers that are live and willing to lead. A server that returns gets leaders after `delay`, in which a rolling
     /// restart may continue, or at once if `was_drained` and has kept running. A delay of zero turns balancing off.
     ///
     /// A server that this process sees for the first time returns if it `has_replicas`, as after a restart of all servers.
-    pub fn handle_servers(
+    fn handle_servers(
         &mut self,
         willing: &BTreeMap<ServerId, Incarnation>,
         was_drained: impl Fn(ServerId) -> bool,
@@ -61,13 +107,12 @@ impl Balancer {
     }
 
     /// Returns when [`Self::run`] is due.
-    #[must_use]
-    pub fn next_deadline(&self) -> Option<Moment> {
+    fn next_deadline(&self) -> Option<Moment> {
         self.rounds.map(|(next, _)| next)
     }
 
     /// Proposes moves from `own` to servers that lead at least two streams less. `begin` returns whether it has begun one.
-    pub fn run(
+    fn run(
         &mut self,
         (own, now): (ServerId, Moment),
         groups: &[LedGroup<'_>],

@@ -8,6 +8,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use clock::Moment;
+use jetstream_api::Nanos;
+use jetstream_api::pull::decode_next;
 use jetstream_meta::ClusterMetadata;
 use raft_group::{Bug, Incarnation, ServerId, StreamId};
 
@@ -21,6 +23,9 @@ const REPLY_BYTES_MAX: usize = 512;
 const OF_CLIENT_MAX: usize = 64;
 const OF_PEER_MAX: usize = 1024;
 
+/// How long a request is remembered if it expires later, or never.
+const AGE_MAX: Duration = Duration::from_hours(1);
+
 /// How often expired requests are removed.
 const SWEEP_PAUSE: Duration = Duration::from_secs(10);
 
@@ -33,14 +38,32 @@ pub type Holder = (ServerId, Incarnation);
 /// One pull request.
 #[derive(Debug)]
 pub struct Pull {
-    /// Its stream.
-    pub stream: StreamId,
-    /// Its reply subject.
-    pub reply: Box<[u8]>,
+    stream: StreamId,
+    reply: Box<[u8]>,
     /// `None` if it has found no leader.
-    pub holder: Option<Holder>,
+    holder: Option<Holder>,
     /// When it is forgotten.
-    pub until: Moment,
+    until: Moment,
+}
+
+impl Pull {
+    /// Reads a pull request that has gone to `holder`, or has found no leader. Returns `None` unless its client may wait.
+    #[must_use]
+    pub fn read(
+        (reply, payload): (&[u8], &[u8]),
+        stream: StreamId,
+        holder: Option<Holder>,
+        now: Moment,
+    ) -> Option<Self> {
+        let request = decode_next(payload).ok()?;
+        let waits = match holder {
+            Some(_) => !request.no_wait || request.expires > Nanos::ZERO,
+            // A client that expects heartbeats continues to wait for them after "no responders".
+            None => request.idle_heartbeat > Nanos::ZERO,
+        };
+        let until = now + request.expires.positive().map_or(AGE_MAX, |span| span.min(AGE_MAX));
+        (waits && !reply.is_empty()).then(|| Self { stream, reply: reply.into(), holder, until })
+    }
 }
 
 /// A connection that pulls from one consumer.

@@ -85,6 +85,10 @@ impl Observations for Leaderships {
     fn stats(&self, _: ServerId) -> ServerUsage {
         ServerUsage::default()
     }
+
+    fn revision(&self, _: ServerId) -> u64 {
+        0
+    }
 }
 
 /// What the servers share.

@@ -1,7 +1,7 @@
 //! Which servers get a copy of a message, and which of them take it while two leaders share the subjects of a stream.
 
 use jetstream::InputKind;
-use jetstream_node::Sharing;
+use jetstream_node::{Intake, Sharing};
 use raft_group::StreamId;
 
 use crate::clients::ClientMessage;
@@ -18,8 +18,8 @@ pub(crate) struct Shared {
     /// Its queue group, and whether it is the successor.
     member: Option<(u64, bool)>,
     pub(crate) changed_at: u64,
-    /// It takes the copies that are routed from this time on, and those for which it is chosen in this group.
-    takes: (u64, Option<u64>),
+    /// A fence is the time at which it was raised, and a queue group is its token.
+    intake: Intake<u64, u64>,
 }
 
 /// Messages on their way to one server.
@@ -28,21 +28,30 @@ pub(crate) struct Copies {
     stream: StreamId,
     messages: Vec<ClientMessage>,
     routed_at: u64,
+    is_from_peer: bool,
     /// The queue group in which the sender has chosen this server.
     chosen_in: Option<u64>,
 }
 
 impl Shared {
-    pub(crate) fn apply(&mut self, step: Sharing, now: u64) {
+    pub(crate) fn apply(&mut self, step: Sharing, is_subscribed: bool, now: u64) {
+        if let Some(next) = self.intake.after_step((step, is_subscribed), |token| token, || Some(now)) {
+            self.intake = next;
+        }
         self.is_active = step != Sharing::End;
         match step {
             Sharing::Join { token, is_successor } => {
                 (self.member, self.changed_at) = (Some((token, is_successor)), now)
             }
             Sharing::Leave => (self.member, self.changed_at) = (None, now),
-            Sharing::TakeNone => self.takes = (u64::MAX, None),
-            Sharing::TakeChosen(token) => self.takes = (u64::MAX, Some(token)),
-            Sharing::End => (self.member, self.takes.0) = (None, self.takes.0.min(now)),
+            Sharing::TakeNone | Sharing::TakeChosen(_) => {}
+            Sharing::End => self.member = None,
+        }
+    }
+
+    pub(crate) fn subscribe(&mut self, now: u64) {
+        if let Some(next) = self.intake.after_subscribing(|| Some(now)) {
+            self.intake = next;
         }
     }
 }
@@ -75,21 +84,24 @@ impl World {
             self.count_attempts(stream, messages, 1);
             let delay = entry.map_or_else(|| self.between(100, WAY_MAX), |it| if it == slot { 10 } else { WAY_MAX });
             let chosen_in = members.iter().map(|(_, (token, _))| *token).find(|token| chosen(*token) == Some(slot));
-            let copies = Copies { stream, messages: messages.to_vec(), routed_at: self.now, chosen_in };
+            let is_from_peer = entry != Some(slot);
+            let copies = Copies { stream, messages: messages.to_vec(), routed_at: self.now, is_from_peer, chosen_in };
             self.schedule_input(slot, delay, Input::Client(copies));
         }
     }
 
-    pub(crate) fn take_copies(&mut self, slot: usize, Copies { stream, messages, routed_at, chosen_in }: Copies) {
-        let process = self.process(slot);
+    pub(crate) fn take_copies(&mut self, slot: usize, copies: Copies) {
+        let (Copies { stream, messages, routed_at, is_from_peer, chosen_in }, process) = (copies, self.process(slot));
         let Some(id) = process.running(stream).filter(|id| process.owners[id.0].has_interest()) else { return };
-        let (since, group) = process.owners[id.0].shared.takes;
-        if routed_at >= since || (group.is_some() && group == chosen_in) {
-            self.enqueue(slot, id, messages);
-        } else {
+        let (intake, peer) = (&process.owners[id.0].shared.intake, is_from_peer.then_some(()));
+        let (dropped, taken): (Vec<_>, Vec<_>) = messages.into_iter().partition(|message| {
+            intake.is_for_other((message.kind, peer), |raised, ()| routed_at < *raised, |it| chosen_in == Some(*it))
+        });
+        if !dropped.is_empty() {
             self.count("copies for another leader");
-            self.count_attempts(stream, &messages, -1);
+            self.count_attempts(stream, &dropped, -1);
         }
+        self.enqueue(slot, id, taken);
     }
 
     fn count_attempts(&mut self, stream: StreamId, messages: &[ClientMessage], more: i64) {

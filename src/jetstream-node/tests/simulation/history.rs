@@ -240,9 +240,11 @@ impl History {
     }
 
     /// Checks the consumers of a leader, or of any replica at the end, against what leaders before `epoch` have promised.
-    pub(crate) fn check_consumers(&self, epoch: Epoch, found: &[ConsumerConfig]) {
+    pub(crate) fn check_consumers(&self, epoch: Epoch, found: &[ConsumerConfig], offline: &[String]) {
         assert!(found.iter().all(|it| number_of_consumer(it) < self.consumers.len()), "a consumer of another stream");
-        for (number, consumer) in self.consumers.iter().enumerate() {
+        for (number, consumer) in
+            self.consumers.iter().enumerate().filter(|(_, it)| !offline.iter().any(|name| name == it.name))
+        {
             consumer.check_found(epoch, found.iter().find(|config| number_of_consumer(config) == number));
         }
     }

@@ -1,10 +1,12 @@
-//! One change of leader in a healthy cluster, seen by publishers that never repeat and by a worker that waits silently.
+//! One change of leader in a healthy cluster, seen by publishers that never repeat and by a worker that waits silently. Amid faults,
+//! the balancer moves leaders too.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use jetstream::InputKind;
 use jetstream_meta::StreamRecord;
-use jetstream_node::{ClusterView, Holder, OpenPulls, Pull, Puller, end_lost_pulls};
+use jetstream_node::{ClusterView, Holder, KnownServer, OpenPulls, Pull, Puller, end_lost_pulls};
 use raft_group::ServerId;
 
 use crate::api::Command;
@@ -18,6 +20,9 @@ pub(crate) const SILENT: &str = "silent";
 
 const EXPIRES: Duration = Duration::from_secs(30);
 
+/// The `balance_delay`. It is short, so that moves meet the next faults.
+const BALANCE_DELAY: Duration = Duration::from_millis(100);
+
 /// A client that pulls again only after a status.
 #[derive(Default)]
 pub(crate) struct Worker {
@@ -29,6 +34,43 @@ pub(crate) struct Worker {
 }
 
 impl World {
+    /// Lets the balancer of a server review. It rests in a healed cluster, where the checks expect no change of leader.
+    pub(crate) fn balance(&mut self, slot: usize) {
+        if !self.chaos.contains(&self.now) {
+            return;
+        }
+        let ((view, metadata), server) = (self.view(slot), &self.servers[slot]);
+        let (process, names) = (server.process.as_ref().expect("it runs"), self.slots().map(|it| format!("s{it}")));
+        let names: Vec<_> = self.servers.iter().map(|it| it.id).zip(names).collect();
+        let known = names.iter().filter_map(|(id, name)| {
+            let is_willing = view.is_live(*id) && !process.liveness.avoids_leadership(*id);
+            Some(KnownServer {
+                id: *id,
+                name,
+                incarnation: process.incarnation_of(*id)?,
+                is_willing,
+                is_draining: false,
+            })
+        });
+        let (servers, own) = (known.collect::<Vec<_>>(), (server.id, server.clock(self.now).mono, BALANCE_DELAY));
+        let leaders: BTreeMap<_, _> = metadata.streams().map(|it| (it.id, view.announced_leader(it.id))).collect();
+        let mut balancer = std::mem::take(&mut self.process(slot).balancer);
+        balancer.review(
+            own,
+            (&servers, &metadata),
+            |stream| leaders[&stream],
+            |stream, to| {
+                let id = self.process(slot).entered(stream);
+                let has_begun = id.is_some_and(|id| self.command(slot, id, |runner, shell| runner.yield_to(to, shell)));
+                if has_begun {
+                    self.count("moves of the balancer");
+                }
+                has_begun
+            },
+        );
+        self.process(slot).balancer = balancer;
+    }
+
     /// Lets the leader of a stream step down, or kills it. All messages must have been processed.
     pub(crate) fn change_leader(&mut self, is_planned: bool) -> Option<()> {
         let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
@@ -84,13 +126,16 @@ impl World {
 
     fn pull_silently(&mut self, record: &StreamRecord, consumer: usize) {
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{}.{BUSY}", record.name());
-        let body = format!(r#"{{"batch":1000,"expires":{}}}"#, EXPIRES.as_nanos());
+        let body =
+            format!(r#"{{"batch":1000,"expires":{},"idle_heartbeat":{}}}"#, EXPIRES.as_nanos(), EXPIRES.as_nanos() / 2);
         let request = message(InputKind::Pull, subject, format!("pulled.{consumer}.{SILENT}"), &body);
-        let (entry, reply) = (self.worker.entry, request.reply.as_bytes().into());
+        let entry = self.worker.entry;
         let holder = self.view(entry).0.leader_of(record).and_then(|leader| self.process_of(leader));
         let now = self.servers[entry].clock(self.now).mono;
-        let pull = Pull { stream: record.id, reply, holder, until: now + EXPIRES };
-        self.worker.open_pulls.insert(Puller { connection: 1, is_peer: false, subject_hash: 0 }, pull, now, |_| true);
+        if let Some(pull) = Pull::read((request.reply.as_bytes(), body.as_bytes()), record.id, holder, now) {
+            let puller = Puller { connection: 1, is_peer: false, subject_hash: 0 };
+            self.worker.open_pulls.insert(puller, pull, now, |_| true);
+        }
         self.request_through(entry, 0, record, Command::Traffic(request));
     }
 
@@ -104,8 +149,10 @@ impl World {
         self.worker.open_pulls = pulls;
     }
 
-    /// Returns the process of a server that the worker's server takes to be live. None restarts while the worker waits.
+    /// Returns the process of a server that the worker's server takes to be live.
     fn process_of(&self, server: ServerId) -> Option<Holder> {
-        self.view(self.worker.entry).0.is_live(server).then(|| (server, Default::default()))
+        let entry = self.worker.entry;
+        Some((server, self.servers[entry].process.as_ref()?.incarnation_of(server)?))
+            .filter(|_| self.view(entry).0.is_live(server))
     }
 }

@@ -40,7 +40,7 @@ const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 37] = [
+const PATHS: [&str; 38] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -64,6 +64,7 @@ const PATHS: [&str; 37] = [
     "late effects",
     "linearizable reads",
     "move",
+    "moves of the balancer",
     "new leaders with consumers of memory streams",
     "orphans",
     "overdue requests",

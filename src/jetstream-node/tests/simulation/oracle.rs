@@ -306,8 +306,12 @@ impl World {
 
     /// Checks that a new leader has all that earlier ones have promised.
     fn check_serving(&mut self, slot: usize, id: OwnerId, epoch: Epoch) {
+        let has_disk_failed = self.servers[slot].has_disk_failed;
         let owner = &mut self.servers[slot].process.as_mut().expect("the server runs").owners[id.0];
         let (stream, config) = (owner.record.id, owner.record.config.clone());
+        // A consumer whose files could not be synced is reported as offline, and keeps them. It must be back after the restart.
+        let is_excused = has_disk_failed && owner.runner.standalone().is_some();
+        let offline = if is_excused { owner.runner.offline_consumers().into_keys().collect() } else { Vec::new() };
         let history = self.histories.entry(stream).or_default();
         let consumers = if let Some(standalone) = owner.runner.standalone() {
             history.standalone_on.insert(slot);
@@ -337,7 +341,7 @@ impl World {
             let first = owner.runner.led_stream().filter(|_| is_first);
             first.map_or(consumers, |stream| stream.consumers().map(|it| it.config().clone()).collect())
         };
-        history.check_consumers(epoch, &consumers);
+        history.check_consumers(epoch, &consumers, &offline);
         let cases = [
             (config.retention == RetentionPolicy::Interest, "new leaders with interest retention"),
             (config.storage == StorageType::Memory, "new leaders with consumers of memory streams"),

@@ -345,7 +345,7 @@ impl World {
             history.check_order();
             for slot in record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)) {
                 let applied = self.servers[slot].applied(record.id).expect("it was read");
-                history.check_consumers((GroupId(u64::MAX), 0), &consumers_of(applied));
+                history.check_consumers((GroupId(u64::MAX), 0), &consumers_of(applied), &[]);
                 history.check_contents((GroupId(u64::MAX), 0), |seq| applied.store().contains(seq));
                 history.check_consumed(|seq| applied.store().contains(seq));
             }

@@ -13,13 +13,13 @@ use jetstream_meta::{
     ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId, Routes,
     ServerInfo, ServerUsage, SnapshotJob, StreamRecord, StreamReport, Tuning,
 };
-use jetstream_node::{Receipt, RunnerInput, Tenure, retires};
+use jetstream_node::{Balancer, Receipt, RunnerInput, Tenure, retires};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
-    AnnouncedLeaders, HEARTBEAT_INTERVAL, HostEffect, HostInput, Item, LeaderEligibility, Leaders, Liveness, LocalPeer,
-    LogChange, LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerHeartbeat, ServerId,
-    Settings, Start, StreamId, WindowBudget,
+    AnnouncedLeaders, HEARTBEAT_INTERVAL, HostEffect, HostInput, Incarnation, Item, LeaderEligibility, Leaders,
+    Liveness, LocalPeer, LogChange, LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange,
+    ServerHeartbeat, ServerId, Settings, Start, StreamId, WindowBudget,
 };
 use store::{CreationJournal, StoreDirectory};
 
@@ -84,6 +84,9 @@ pub(crate) struct Process {
     pub(crate) reconciler: Driver,
     /// The revision of the metadata that each other server has announced.
     pub(crate) revisions: BTreeMap<ServerId, u64>,
+    /// The process of each other server, by its last server heartbeat.
+    incarnations: BTreeMap<ServerId, Incarnation>,
+    pub(crate) balancer: Balancer,
     /// By [`OwnerId`].
     pub(crate) owners: Vec<Owner>,
     /// The owners that get the inputs of their groups.
@@ -153,6 +156,7 @@ pub(crate) enum Input {
 struct Observed<'a> {
     leaders: &'a AnnouncedLeaders,
     liveness: &'a Liveness,
+    revisions: &'a BTreeMap<ServerId, u64>,
     is_adopting: bool,
     now: Moment,
 }
@@ -160,6 +164,10 @@ struct Observed<'a> {
 impl Observations for Observed<'_> {
     fn leader(&self, stream: StreamId) -> Option<ServerId> {
         self.leaders.newest(stream).filter(|server| self.liveness.is_live(*server, self.now))
+    }
+
+    fn revision(&self, server: ServerId) -> u64 {
+        self.revisions.get(&server).copied().unwrap_or(0)
     }
 
     fn brings_streams(&self) -> bool {
@@ -240,9 +248,11 @@ impl World {
         call: impl FnOnce(&mut Meta, MetaContext<'_>) -> T,
     ) -> Option<T> {
         let now = self.servers[slot].clock(self.now);
-        let Process { meta, liveness, leaders, touched, reconciler, .. } = self.servers[slot].process.as_mut()?;
+        let Process { meta, liveness, leaders, touched, reconciler, revisions, .. } =
+            self.servers[slot].process.as_mut()?;
         touched.insert(Task::Meta);
-        let observations = &Observed { leaders, liveness, is_adopting: reconciler.core.is_adopting(), now: now.mono };
+        let observations =
+            &Observed { leaders, liveness, revisions, is_adopting: reconciler.core.is_adopting(), now: now.mono };
         Some(call(meta.as_mut()?, MetaContext { now, servers: liveness, observations }))
     }
 
@@ -310,6 +320,8 @@ impl World {
             requests: BTreeMap::new(),
             reconciler: Driver::default(),
             revisions: BTreeMap::new(),
+            incarnations: BTreeMap::new(),
+            balancer: Balancer::default(),
             owners: Vec::new(),
             registered: BTreeMap::new(),
             found_logs,
@@ -484,6 +496,7 @@ impl World {
         if now >= process.heartbeat_due {
             process.heartbeat_due = now + HEARTBEAT_INTERVAL;
             self.slots().filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
+            self.balance(slot);
         }
         while let Some(change) = self.process(slot).liveness.handle_deadline(now) {
             self.tell(slot, Some(change));
@@ -520,7 +533,8 @@ impl World {
     }
 
     fn receive_heartbeat(&mut self, slot: usize, sender: ServerId, heartbeat: &ServerHeartbeat) {
-        let Process { log_trust, liveness, revisions, .. } = self.process(slot);
+        let Process { log_trust, liveness, revisions, incarnations, .. } = self.process(slot);
+        incarnations.insert(sender, heartbeat.incarnation);
         revisions.insert(sender, u64::from_le_bytes(*heartbeat.stats.first_chunk().expect("our own")));
         let change = liveness.handle_heartbeat(sender, heartbeat);
         liveness.set_eligibility(
@@ -763,6 +777,15 @@ impl World {
 }
 
 impl Process {
+    /// Returns the process of a server, as far as this one knows it.
+    pub(crate) fn incarnation_of(&self, server: ServerId) -> Option<Incarnation> {
+        if server == self.log_trust.server() {
+            Some(self.log_trust.incarnation())
+        } else {
+            self.incarnations.get(&server).copied()
+        }
+    }
+
     /// Returns the owner of a stream, unless it has ended.
     pub(crate) fn running(&self, stream: StreamId) -> Option<OwnerId> {
         self.owners.iter().rposition(|owner| owner.record.id == stream && !owner.has_ended).map(OwnerId)

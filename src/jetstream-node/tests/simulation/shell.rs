@@ -177,8 +177,12 @@ impl World {
         let is_registered = self.process(slot).registered.get(&stream) == Some(&id);
         let (now, owner) = (self.now, self.owner(slot, id));
         match effect {
-            Effect::Share(step) => owner.shared.apply(step, now),
-            Effect::Subscribe(_) => owner.is_subscribed = true,
+            Effect::Share(step) => owner.shared.apply(step, owner.is_subscribed, now),
+            Effect::Subscribe(_) if owner.is_subscribed => {}
+            Effect::Subscribe(_) => {
+                owner.is_subscribed = true;
+                owner.shared.subscribe(now);
+            }
             Effect::Unsubscribe => owner.is_subscribed = false,
             Effect::Show(availability) => owner.shown = availability,
             Effect::Tenure(tenure) => owner.tenure = tenure,

@@ -1,12 +1,10 @@
 //! [`ApiContext`]: what requests need of the server.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use jetstream_node::Balancer;
 use parking_lot::Mutex;
-use raft_group::ServerId;
 
 use super::queue::RequestQueue;
 use crate::cluster::Cluster;
@@ -21,8 +19,8 @@ pub(crate) struct ApiContext {
     cluster: Option<Arc<Cluster>>,
     /// Whether a look for lost pull requests is scheduled.
     pub(super) has_pull_review: AtomicBool,
-    /// With the servers that were draining at its last review. Only a review takes the lock, before the claims of streams.
-    pub(super) balancer: Mutex<(Balancer, BTreeSet<ServerId>)>,
+    /// Only a review takes the lock, before the claims of streams.
+    pub(super) balancer: Mutex<Balancer>,
     /// Whether such a review is scheduled.
     pub(super) has_balance_review: AtomicBool,
     /// The directory and the index of the orphan that is being compared, for its next page.

@@ -31,17 +31,11 @@ pub(crate) struct Subjects {
     announced: Mutex<Option<Box<[String; 4]>>>,
     /// Which copies it takes in a cluster; `None` for all.
     intake: ArcSwapOption<Intake>,
-    /// Whether that also concerns the messages of this server's clients.
+    /// A copy of [`Intake::is_shared`], which spares the messages of this server's clients the load.
     is_shared: AtomicBool,
 }
 
-/// Which of the messages that reach the subscriptions are meant for this server.
-enum Intake {
-    /// Those that were routed after it began to serve, or for which it was chosen while it took over.
-    Fenced(Fence, Option<HandOverQueue>),
-    Chosen(HandOverQueue),
-    Nothing,
-}
+type Intake = jetstream_node::Intake<Fence, HandOverQueue>;
 
 /// One subscription in an exporting account.
 struct ImportedSubject {
@@ -91,8 +85,8 @@ impl Subjects {
     pub(crate) fn subscribe(&self, owner: &StreamOwner, subjects: &[String]) {
         let mut announced = self.announced.lock();
         if announced.is_none() && !self.is_retired() {
-            if !self.is_shared.load(Ordering::Acquire) {
-                self.raise_fence(owner, subjects, None);
+            if owner.context.is_clustered() {
+                self.change_intake(|intake| intake.after_subscribing(|| raise_fence(owner, subjects)));
             }
             let wanted =
                 consumer_subjects(owner.context.settings().domain.as_deref(), owner.account.name(), &owner.name);
@@ -103,47 +97,32 @@ impl Subjects {
         self.set_subjects(owner, subjects);
     }
 
-    /// Keeps out the copies of messages that other servers have routed before this one served the stream, see [`Fence`].
-    fn raise_fence(&self, owner: &StreamOwner, subjects: &[String], queue: Option<HandOverQueue>) {
-        if !owner.context.is_clustered() {
-            return;
+    /// The caller holds the stream's claim.
+    fn change_intake(&self, change: impl FnOnce(&Intake) -> Option<Intake>) {
+        if let Some(next) = change(self.intake.load().as_deref().unwrap_or(&Intake::default())) {
+            let is_shared = next.is_shared();
+            self.intake.store(Some(Arc::new(next)));
+            self.is_shared.store(is_shared, Ordering::Release);
         }
-        let (own, view) = (owner.account.state(), owner.context.published.view());
-        let imported =
-            view.accounts.get(&own.name).into_iter().flat_map(|entry| {
-                subjects.iter().flat_map(|subject| entry.view.shadow_subscriptions(subject.as_bytes()))
-            });
-        let exporters = imported.filter_map(|shadow| Some(&view.accounts.get(&shadow.import.account)?.state));
-        self.intake.store(Fence::raise(exporters.chain([own])).map(|fence| Arc::new(Intake::Fenced(fence, queue))));
     }
 
-    /// Whether a message is meant for another leader, which may store it or have stored it.
+    /// See [`Intake::is_for_other`].
     #[inline]
     pub(super) fn is_for_other(&self, kind: InputKind, message: &InternalDelivery<'_>) -> bool {
         let peer = message.from.filter(|from| from.kind.peer_index().is_some());
-        let follows_interest = matches!(kind, InputKind::Publish | InputKind::Ack | InputKind::FlowReply);
-        if !follows_interest || (peer.is_none() && !self.is_shared.load(Ordering::Acquire)) {
-            return false;
-        }
         let chooses = |queue: &HandOverQueue| queue.chooses(message.copies, message.subject);
-        match self.intake.load().as_deref() {
-            None => false,
-            Some(Intake::Fenced(fence, queue)) => {
-                kind == InputKind::Publish
-                    && peer.is_some_and(|it| fence.stops(it))
-                    && !queue.as_ref().is_some_and(chooses)
-            }
-            Some(Intake::Chosen(queue)) => !chooses(queue),
-            Some(Intake::Nothing) => true,
-        }
+        (peer.is_some() || self.is_shared.load(Ordering::Acquire))
+            && self
+                .intake
+                .load()
+                .as_ref()
+                .is_some_and(|it| it.is_for_other((kind, peer), |fence, peer| fence.stops(peer), chooses))
     }
 
     /// Takes a step in sharing the subjects with another leader. The caller keeps `member` between the steps.
     pub(super) fn share(&self, owner: &StreamOwner, step: Sharing, member: &mut Option<Box<HandOverMember>>) {
-        let restrict = |intake| {
-            self.intake.store(Some(Arc::new(intake)));
-            self.is_shared.store(true, Ordering::Release);
-        };
+        let fence = || raise_fence(owner, &owner.config().subjects);
+        self.change_intake(|intake| intake.after_step((step, self.is_subscribed()), HandOverQueue::new, fence));
         match step {
             Sharing::Join { token, is_successor } => {
                 let own = |subject: &str| (Arc::clone(owner.account.state()), subject.to_owned());
@@ -155,20 +134,8 @@ impl Subjects {
                 *member = Some(Box::new(HandOverQueue::new(token).join(subjects, weight, &view)));
             }
             Sharing::Leave => member.iter_mut().for_each(|member| member.leave()),
-            Sharing::TakeNone => restrict(Intake::Nothing),
-            Sharing::TakeChosen(token) => restrict(Intake::Chosen(HandOverQueue::new(token))),
-            Sharing::End => {
-                // The fence comes first, so that all that is sent without the queue group follows its PONG.
-                match self.intake.load().as_deref().filter(|_| self.is_subscribed()) {
-                    Some(Intake::Chosen(queue)) => {
-                        self.raise_fence(owner, &owner.config().subjects, Some(queue.clone()))
-                    }
-                    Some(Intake::Nothing) => self.raise_fence(owner, &owner.config().subjects, None),
-                    Some(Intake::Fenced(..)) | None => {}
-                }
-                self.is_shared.store(false, Ordering::Release);
-                *member = None;
-            }
+            Sharing::TakeNone | Sharing::TakeChosen(_) => {}
+            Sharing::End => *member = None,
         }
     }
 
@@ -279,6 +246,18 @@ impl Subjects {
             }
         }
     }
+}
+
+/// Raises a [`Fence`] on the connections that carry the stream's subjects, in its account and in those that export them.
+fn raise_fence(owner: &StreamOwner, subjects: &[String]) -> Option<Fence> {
+    let (own, view) = (owner.account.state(), owner.context.published.view());
+    let imported = view
+        .accounts
+        .get(&own.name)
+        .into_iter()
+        .flat_map(|entry| subjects.iter().flat_map(|subject| entry.view.shadow_subscriptions(subject.as_bytes())));
+    let exporters = imported.filter_map(|shadow| Some(&view.accounts.get(&shadow.import.account)?.state));
+    Fence::raise(exporters.chain([own]))
 }
 
 impl InternalReceiver for StreamOwner {

@@ -8,9 +8,7 @@ use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use jetstream_api::Nanos;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb};
-use jetstream_api::pull::decode_next;
 use jetstream_node::{ClusterView, Holder, Pull, Puller, end_lost_pulls, visible};
 use raft_group::ServerId;
 use server_core::{Batch, InternalDelivery};
@@ -25,9 +23,6 @@ const STATUS: &[u8] = b"NATS/1.0 409 Leadership Change\r\n\r\n";
 /// The interval in which lost requests look for a leader.
 const REVIEW_PAUSE: Duration = Duration::from_millis(50);
 
-/// How long a request is remembered if it expires later, or never.
-const AGE_MAX: Duration = Duration::from_hours(1);
-
 /// Remembers a message if it is a pull request that may wait. `holder` is where it does; `None` if it has found no leader.
 pub(super) fn remember(
     context: &ApiContext,
@@ -40,20 +35,11 @@ pub(super) fn remember(
     else {
         return;
     };
-    let (Ok(request), Some(from)) = (decode_next(message.payload), message.from) else { return };
-    let waits = match holder {
-        Some(_) => !request.no_wait || request.expires > Nanos::ZERO,
-        // A client that expects heartbeats continues to wait for them after "no responders".
-        None => request.idle_heartbeat > Nanos::ZERO,
-    };
-    let Some(stream) = visible(&cluster.metadata(), account.name(), stream).map(|record| record.id) else { return };
-    if !waits || message.reply.is_empty() {
-        return;
-    }
-    let (now, span) = (context.clock.mono(), request.expires.positive().map_or(AGE_MAX, |span| span.min(AGE_MAX)));
+    let (stream, now) = (visible(&cluster.metadata(), account.name(), stream).map(|it| it.id), context.clock.mono());
+    let pull = stream.and_then(|stream| Pull::read((message.reply, message.payload), stream, holder, now));
+    let (Some(pull), Some(from)) = (pull, message.from) else { return };
     let subject_hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(message.subject);
     let puller = Puller { connection: from.id.0, is_peer: from.kind.peer_index().is_some(), subject_hash };
-    let pull = Pull { stream, reply: message.reply.into(), holder, until: now + span };
     account.open_pulls.lock().insert(puller, pull, now, |reply| account.state().has_receiver(reply));
     // The review for a server that has just gone offline may have run before the insertion.
     if holder.is_none_or(|(server, _)| !cluster.is_live(server)) {
