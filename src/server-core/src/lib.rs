@@ -6,6 +6,7 @@
 
 mod account_directory;
 mod account_state;
+mod barrier;
 mod batch;
 mod connection;
 mod content_encoding;
@@ -33,6 +34,7 @@ pub mod wire_trace;
 
 pub use account_directory::AccountDirectory;
 pub use account_state::{AccountCounters, AccountState};
+pub use barrier::DeliveryBarrier;
 pub use batch::{Batch, Stall, Touched};
 pub use connection::{
     Connection, ConnectionCommand, ConnectionCounters, ConnectionDetails, ConnectionId, ConnectionKind, PeerAddress,

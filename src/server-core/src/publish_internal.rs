@@ -65,7 +65,7 @@ pub(crate) fn count_at_once<R>(
     deliver: impl FnOnce(&mut Batch) -> R,
 ) -> R {
     let before = std::mem::take(&mut batch.out_elsewhere);
-    let result = deliver(batch);
+    let result = counters.barrier.hold(batch, deliver);
     let there = std::mem::replace(&mut batch.out_elsewhere, before);
     there.add_to(&counters.out_messages, &counters.out_bytes, &counters.peers);
     result

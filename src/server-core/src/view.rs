@@ -176,6 +176,8 @@ impl ServerView {
 /// Counters of the whole server; threads add once per read.
 #[derive(Debug, Default)]
 pub struct ServerCounters {
+    /// Which threads are delivering.
+    pub barrier: crate::DeliveryBarrier,
     /// Messages received.
     pub in_messages: AtomicU64,
     /// Bytes of them.

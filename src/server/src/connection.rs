@@ -382,7 +382,8 @@ impl Driver {
         #[cfg(test)]
         crate::tests::break_on_trigger(bytes);
         self.session.handle_mail(&mut batch);
-        crate::read_barrier::handle_read(&mut batch, |batch| self.session.handle_bytes(batch, bytes));
+        let barrier = &context.shared.published.counters.barrier;
+        barrier.handle_read(&mut batch, |batch| self.session.handle_bytes(batch, bytes));
         if bytes.len() >= FLUSH_NOW_MIN {
             batch.flush();
         } else if batch.has_touched() {

@@ -25,7 +25,6 @@ mod peers;
 mod process_files;
 mod process_stats;
 mod publish_view;
-mod read_barrier;
 mod readiness;
 mod registry;
 mod reload;
