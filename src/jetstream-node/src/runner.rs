@@ -21,7 +21,7 @@ use jetstream::{
     TraceResult, consumer_store_config,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig, json};
-use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec, WorkDone, log_problems};
+use jetstream_replica::{Applied, LocalFault, ReplicaRole, ReplicaStatus, StreamSpec, WorkDone, log_problems};
 use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
 use store::{Deletion, Position, ScrubStep, SyncOutcome};
 
@@ -202,6 +202,17 @@ impl StreamRunner {
             (RunnerInput::Done(done), Role::Replicated(it)) => it.replica.handle_done(*done, host.context().now.mono),
             _ => {}
         }
+    }
+
+    /// Whether the next round may begin or end a leadership. That takes time for each consumer, so no network thread may run it.
+    #[must_use]
+    #[inline]
+    pub fn may_change_leader(&self) -> bool {
+        let Role::Replicated(replicated) = &self.role else { return false };
+        let (group, is_leading) = (replicated.replica.group(), replicated.replica.role() == ReplicaRole::Leading);
+        group.is_some_and(|it| {
+            if is_leading { it.is_handing_over() } else { it.leader().is_none() || it.leadership().is_some() }
+        })
     }
 
     /// Whether the caller may pass the messages of clients in this round. Otherwise they wait.

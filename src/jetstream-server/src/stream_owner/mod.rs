@@ -320,7 +320,9 @@ impl StreamOwner {
     /// Handles what waits, unless another thread does so: that one checks the inbox again when it is done.
     fn run_claimed(&self, rounds: usize, batch: &mut Batch) {
         let Some(running) = self.running.try_lock() else { return };
-        if !disk::may_wait() && (self.config.load().storage == StorageType::File || running.workspace.needs_disk()) {
+        let is_in_files = || self.config.load().storage == StorageType::File;
+        if !disk::may_wait() && (is_in_files() || running.workspace.needs_disk() || running.runner.may_change_leader())
+        {
             drop(running);
             return self.me.upgrade().into_iter().for_each(|me| self.context.workers.run(me));
         }

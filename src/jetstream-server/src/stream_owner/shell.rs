@@ -131,7 +131,7 @@ impl<'a> Shell<'a> {
                 (self.workspace.is_holding, is_due) = (false, true);
                 self.owner.inbox.lock().hold(false);
             }
-            if std::mem::take(&mut self.ends_rounds) {
+            if std::mem::take(&mut self.ends_rounds) || (!disk::may_wait() && runner.may_change_leader()) {
                 break;
             }
         }
@@ -312,7 +312,10 @@ impl Host for Shell<'_> {
             }
             Effect::EraseLog => registration.into_iter().for_each(|it| it.erase_compacted()),
             Effect::SlowingFor(server) => self.report_slowing(server),
-            Effect::Event(event) => self.workspace.events.push(event),
+            Effect::Event(event) => {
+                debug_assert!(disk::may_wait() || !matches!(event, Event::Leading), "a network thread builds a leader");
+                self.workspace.events.push(event);
+            }
         }
     }
 
