@@ -33,8 +33,7 @@ const PASSED_BYTES_MAX: usize = 64 << 20;
 const CONFIRMATION_WAIT_MAX: Duration = Duration::from_millis(1500);
 const CONFIRMATION_POLL_MIN: Duration = Duration::from_millis(1);
 
-/// A confirmation does not cover what a stream is republishing at that moment, nor all threads of a nats-server. The old leader
-/// waits this long for such messages.
+/// A confirmation does not cover all threads of a nats-server. The old leader waits this long for their messages.
 const GRACE: Duration = Duration::from_millis(10);
 
 /// One replica's part in a planned change of leader.
@@ -42,6 +41,8 @@ pub(crate) struct HandOver {
     token: u64,
     /// The leadership that ends.
     of: (GroupId, Term),
+    /// The term of the first entry after that leadership, once the log has one.
+    next_term: Option<Term>,
     is_requested: bool,
     /// The old leader; on that one, the successor once it leads.
     partner: Option<ServerId>,
@@ -89,7 +90,18 @@ impl HandOver {
 
     fn new(token: u64, of: (GroupId, Term), is_requested: bool, partner: Option<ServerId>, since: Moment) -> Box<Self> {
         let (stage, passed) = (if partner.is_some() { Stage::Expecting } else { Stage::Giving }, VecDeque::new());
-        Box::new(Self { token, of, is_requested, partner, stage, since, confirmed: None, passed_bytes: 0, passed })
+        Box::new(Self {
+            token,
+            of,
+            next_term: None,
+            is_requested,
+            partner,
+            stage,
+            since,
+            confirmed: None,
+            passed_bytes: 0,
+            passed,
+        })
     }
 
     /// Takes a control message of another replica. Returns false if it is of another kind.
@@ -197,6 +209,7 @@ impl HandOver {
     /// Takes the step that the role and the time call for. It must precede the subscriptions of a new leader.
     pub(crate) fn review(&mut self, replica: &StreamReplica, host: &mut impl Host) {
         let now = host.context().now.mono;
+        self.next_term = self.next_term.or_else(|| replica.group()?.term_after(self.of.1));
         let is_alone = self.partner.is_some_and(|partner| !host.servers().is_live(partner, now));
         if is_alone || now >= self.since + HOLD_TIMEOUT || !self.fits(replica, host) {
             return self.end(replica, host);
@@ -247,7 +260,9 @@ impl HandOver {
 
     /// Whether the log and the role of the replica are what this stage expects.
     ///
-    /// Elections may fail. A leader in between has left an entry of its term, which a replica has before it can win.
+    /// Elections may fail. A leader in between has left an entry of its term, which a replica has before it can win. The old leader
+    /// may receive that entry together with those of a later leader, who takes all copies. If it kept its subjects then, it would turn
+    /// away messages that the other one has stored.
     fn fits(&self, replica: &StreamReplica, host: &mut impl Host) -> bool {
         let group = replica.group().filter(|group| group.identity().group == self.of.0);
         let status = replica.status(&host.servers(), host.context().now.mono).raft;
@@ -255,7 +270,8 @@ impl HandOver {
         let is_vacant = status.last_term <= self.of.1;
         match (self.is_giving(), leads(replica)) {
             (true, true) => status.term == self.of.1 && group.is_handing_over(),
-            (true, false) => is_vacant || status.last_term == status.term,
+            (true, false) if Bug::InterimLeaderOverlooked.is_on() => is_vacant || status.last_term == status.term,
+            (true, false) => is_vacant || self.next_term == Some(status.term),
             (false, true) => status.term > self.of.1,
             (false, false) => self.stage == Stage::Expecting && (is_vacant || group.leadership().is_some()),
         }

@@ -38,6 +38,7 @@ pub enum Bug {
     SuccessorTakesAllCopies,
     SuccessorOvertakes,
     HandOverEndsEarly,
+    InterimLeaderOverlooked,
     LostPullsForgotten,
     ConsumersNotKept,
 }

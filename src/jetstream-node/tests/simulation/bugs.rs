@@ -9,13 +9,13 @@ use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 33] = [
+const BUGS: [(Bug, u64, &[&str]); 34] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
-    (Bug::DistrustIgnored, 2, &["should be in doubt"]),
+    (Bug::DistrustIgnored, 3, &["should be in doubt"]),
     (Bug::OfflineLeaderIgnored, 0, &["too late"]),
-    (Bug::ReadsWithoutQuorum, 52, &["a read of key"]),
+    (Bug::ReadsWithoutQuorum, 54, &["a read of key"]),
     (Bug::ServesBeforeOwnTerm, 6, &["is lost", "assigned twice", "is back"]),
     (Bug::ServesBeforeReport, 0, &["before it is placed"]),
     (Bug::JointStateKept, 0, &["too late"]),
@@ -29,18 +29,19 @@ const BUGS: [(Bug, u64, &[&str]); 33] = [
     (Bug::DeletesBeforeReport, 4, &["without evidence"]),
     (Bug::OlderMetadataFollowed, 0, &["older metadata"]),
     (Bug::CompactsBeforeSnapshotIsDurable, 54, &["doubt without a cause"]),
-    (Bug::IdsNotInSnapshot, 18, &["stored twice"]),
+    (Bug::IdsNotInSnapshot, 42, &["stored twice"]),
     (Bug::ConsumersNotInSnapshot, 0, &["replicas differ", "consumer is lost"]),
     (Bug::AcknowledgementsNotApplied, 0, &["is forgotten"]),
     (Bug::ExpiresByOwnClock, 1, &["replicas differ"]),
-    (Bug::UnknownFilesDeleted, 6, &["without evidence"]),
+    (Bug::UnknownFilesDeleted, 12, &["without evidence"]),
     (Bug::LeavingReplicaDeleted, 1, &["without evidence"]),
     (Bug::DeletedStreamRuns, 14, &["keeps running"]),
     (Bug::ConsumerAddedInEarlierRole, 7, &["consumer is lost"]),
-    (Bug::PositionZeroIsNoState, 10, &["is not delivered by d"]),
+    (Bug::PositionZeroIsNoState, 3, &["is not delivered by d"]),
     (Bug::SuccessorTakesAllCopies, 0, &["stored twice"]),
     (Bug::SuccessorOvertakes, 0, &["reorders messages"]),
-    (Bug::HandOverEndsEarly, 10, &["acknowledgements after a step-down"]),
+    (Bug::HandOverEndsEarly, 5, &["acknowledgements after a step-down"]),
+    (Bug::InterimLeaderOverlooked, 6, &["shares its subjects with a later"]),
     (Bug::LostPullsForgotten, 1, &["silent worker"]),
     (Bug::ConsumersNotKept, 1, &["consumer is lost"]),
 ];

@@ -5,6 +5,7 @@ use jetstream_node::{Intake, Sharing};
 use raft_group::StreamId;
 
 use crate::clients::ClientMessage;
+use crate::owner::OwnerId;
 use crate::server::Input;
 use crate::world::{MS, World};
 
@@ -62,6 +63,16 @@ impl World {
         let shares =
             |slot: &usize| self.servers[*slot].owner(stream).is_some_and(|it| it.shared.is_active && it.has_interest());
         self.slots().filter(shares).collect()
+    }
+
+    /// Checks that an old leader has ended its hand-over if it knows that its successor has been replaced too.
+    pub(crate) fn check_sharing(&mut self, slot: usize, id: OwnerId) {
+        let (has_crashed, owner) = (self.has_crashed(slot), self.owner(slot, id));
+        let is_giving = owner.shared.is_active && owner.is_subscribed && owner.epoch.is_none() && !has_crashed;
+        if let Some(group) = owner.runner.replica().and_then(|it| it.local_peer()?.group()).filter(|_| is_giving) {
+            let later = group.term_after(owner.last_epoch.1).and_then(|next| group.term_after(next));
+            assert!(later.is_none(), "an old leader shares its subjects with a later one than its successor");
+        }
     }
 
     /// Sends a copy to each of `receivers` and of the sharers. Those of a client with a fixed `entry` keep their order.

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation};
 use jetstream_meta::{Phase, StreamRecord};
 use jetstream_node::{Fate, Progress};
-use raft_group::{HostInput, Incarnation, LogChange, RaftLog, StreamId};
+use raft_group::{HostInput, Incarnation, Leaders, Leadership, LogChange, RaftLog, StreamId};
 
 use crate::server::{Files, Input};
 use crate::world::{Event, MS, World};
@@ -52,6 +52,9 @@ impl World {
                 self.schedule_input(slot, span, Input::Stop);
                 "clean restart"
             }
+            7 if is_running && self.servers[slot].disk_hangs_until <= self.now && self.one_in(3) => {
+                self.hang_disk(slot)
+            }
             7 => {
                 self.servers[slot].is_disk_slow ^= true;
                 "slow disk"
@@ -85,6 +88,40 @@ impl World {
             if self.one_in(2) || !self.cut_all_power() {
                 self.kill(slot);
             }
+        }
+    }
+
+    /// Cuts a server that has just won the election of a hand-over off from the old leader, and kills it when the others have its entry.
+    pub(crate) fn ambush_successor(&mut self, slot: usize, stream: StreamId) {
+        let old = self.sharers_of(stream).into_iter().find(|other| *other != slot);
+        if let Some(old) = old.filter(|_| self.chaos.contains(&self.now) && self.one_in(3)) {
+            self.links[slot][old].is_cut = true;
+            self.count_fault("successor cut off from the old leader", slot);
+            let delay = self.between(2 * MS, 20 * MS);
+            self.schedule(delay, Event::Ambush(slot));
+        }
+    }
+
+    /// Lets a disk hang for longer than the 2 s after which its server notices that.
+    fn hang_disk(&mut self, slot: usize) -> &'static str {
+        let span = self.between(2100 * MS, 4000 * MS);
+        self.servers[slot].disk_hangs_until = self.now + span;
+        self.schedule_input(slot, 2000 * MS, Input::DiskHangs(true));
+        self.schedule_input(slot, span, Input::DiskHangs(false));
+        "hanging disk"
+    }
+
+    /// What `raft-node` does meanwhile: the other servers hear that this one leads nothing, although its replicas still do.
+    pub(crate) fn report_hang(&mut self, slot: usize, hangs: bool) {
+        let (own, process) = (self.servers[slot].id, self.process(slot));
+        process.liveness.set_avoids_leadership(hangs || process.has_log_failed);
+        let claims = process.leaders.of(own).groups.into_iter().map(|claim| Leadership { leads: !hangs, ..claim });
+        let leaders = Leaders { is_complete: false, groups: claims.collect() };
+        if !leaders.groups.is_empty() {
+            self.announce(slot, &leaders);
+        }
+        if hangs {
+            self.pass_all(slot, || HostInput::StepDown);
         }
     }
 

@@ -13,6 +13,7 @@ mod copies;
 mod faults;
 mod history;
 mod leader_changes;
+mod log_writer;
 mod manager;
 mod network;
 mod operator;
@@ -40,7 +41,7 @@ const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 38] = [
+const PATHS: [&str; 39] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -58,6 +59,7 @@ const PATHS: [&str; 38] = [
     "duplicates",
     "groups begun by standalone streams",
     "groups ended",
+    "hanging disk",
     "held requests",
     "jobs of ended streams",
     "joint changes",

@@ -136,6 +136,7 @@ impl World {
             (result, runner.advance(shell) == Delivered::More || (!messages.is_empty() && runner.is_accepting(shell)))
         });
         self.owner(slot, id).messages = messages;
+        self.check_sharing(slot, id);
         while let Ok(call) = self.process(slot).resumed.1.try_recv() {
             let delay = self.thread_delay();
             self.schedule_input(slot, delay, Input::Handle(call));

@@ -169,6 +169,8 @@ impl World {
     /// Ends all faults, and restarts the servers whose logs or syncs have failed, as their operator would.
     fn heal(&mut self) {
         self.heal_network();
+        let hangs_until = self.servers.iter().map(|server| server.disk_hangs_until).max().unwrap_or(0);
+        self.run_for(hangs_until.saturating_sub(self.now));
         for slot in self.slots() {
             let server = &mut self.servers[slot];
             server.is_disk_slow = false;

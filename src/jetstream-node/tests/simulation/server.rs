@@ -60,6 +60,8 @@ pub(crate) struct Server {
     /// Until the cluster adopts it.
     pub(crate) brought: Option<Brought>,
     pub(crate) is_disk_slow: bool,
+    /// No sync, and no read or write of the log, that begins before this time ends before it.
+    pub(crate) disk_hangs_until: u64,
     /// Whether its stores may fail or hold damaged bytes.
     pub(crate) is_disk_bad: bool,
     /// Whether a sync of its disk was made to fail in this run.
@@ -149,6 +151,8 @@ pub(crate) enum Input {
     /// Verifies all blocks.
     Scrub,
     Removed,
+    /// The server notices that its disk hangs, or that it responds again.
+    DiskHangs(bool),
     Drain,
     Stop,
 }
@@ -191,6 +195,7 @@ impl Server {
             image: None,
             brought: None,
             is_disk_slow: false,
+            disk_hangs_until: 0,
             is_disk_bad: false,
             has_disk_failed: false,
             skew: rng.below(2_000_000_000) as i64,
@@ -414,6 +419,7 @@ impl World {
                 self.slots().filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
                 self.pass_all(slot, || HostInput::StepDown);
             }
+            Input::DiskHangs(hangs) => self.report_hang(slot, hangs),
             Input::Removed => return self.replace_removed(slot),
             Input::Stop => return self.stop_cleanly(slot),
         }
@@ -692,6 +698,9 @@ impl World {
             HostEffect::Announce(leadership) => {
                 let (own, leaders) = (self.servers[slot].id, Leaders { is_complete: false, groups: vec![leadership] });
                 self.process(slot).leaders.record(own, &leaders);
+                if leadership.leads {
+                    self.ambush_successor(slot, stream);
+                }
                 self.announce(slot, &leaders);
             }
             HostEffect::Record(trust_record) => {
@@ -702,77 +711,17 @@ impl World {
         }
     }
 
-    fn announce(&mut self, slot: usize, leaders: &Leaders) {
+    pub(crate) fn announce(&mut self, slot: usize, leaders: &Leaders) {
         for other in self.slots().filter(|other| *other != slot) {
             self.send(slot, self.servers[other].id, Item::Leaders(leaders.clone()));
         }
     }
 
-    fn plan_ambush(&mut self, slot: usize) {
+    pub(crate) fn plan_ambush(&mut self, slot: usize) {
         if self.chaos.contains(&self.now) && self.one_in(10) {
             let delay = self.between(0, 15 * MS);
             self.schedule(delay, Event::Ambush(slot));
         }
-    }
-
-    pub(crate) fn disk_delay(&mut self, slot: usize) -> u64 {
-        if self.servers[slot].is_disk_slow { self.between(20 * MS, 400 * MS) } else { self.between(200, 4 * MS) }
-    }
-
-    fn queue_write(&mut self, slot: usize, stream: StreamId, change: LogChange) {
-        if let LogChange::Write(write) = &change
-            && let Some(raft_group::Payload::Membership(membership)) = write.entries.last().map(|entry| &entry.payload)
-            && self.servers[slot].local_peer(stream).and_then(|it| it.group()?.leadership()).is_some()
-        {
-            self.count(if membership.is_joint() { "joint changes" } else { "other changes of members" });
-            self.plan_ambush(slot);
-        }
-        self.process(slot).queued.push(change);
-        self.begin_write(slot);
-    }
-
-    fn begin_write(&mut self, slot: usize) {
-        let process = self.process(slot);
-        if process.writing.is_empty() && !process.queued.is_empty() {
-            process.writing = std::mem::take(&mut process.queued);
-            let delay = self.disk_delay(slot);
-            self.schedule_input(slot, delay, Input::Written);
-        }
-    }
-
-    fn finish_write(&mut self, slot: usize) {
-        let batch = std::mem::take(&mut self.process(slot).writing);
-        if self.process(slot).has_log_failed || self.servers[slot].files.log.write(&batch).is_err() {
-            return self.fail_log(slot);
-        }
-        for change in batch {
-            if let LogChange::Write(write) = change {
-                let identity = write.state.identity;
-                self.pass(slot, identity.stream, HostInput::Written(identity.peer, write.number));
-            }
-        }
-        self.begin_write(slot);
-    }
-
-    /// Waits until the log has written what is queued.
-    pub(crate) fn flush_log(&mut self, slot: usize) {
-        while !self.process(slot).writing.is_empty() {
-            self.finish_write(slot);
-        }
-    }
-
-    /// Stops all groups. The process continues, and sends server heartbeats.
-    fn fail_log(&mut self, slot: usize) {
-        if self.has_crashed(slot) || std::mem::replace(&mut self.process(slot).has_log_failed, true) {
-            return;
-        }
-        self.log_line(format_args!("s{slot} log fails"));
-        self.count("failed logs");
-        let (own, none) = (self.servers[slot].id, Leaders { is_complete: true, groups: Vec::new() });
-        self.process(slot).leaders.record(own, &none);
-        self.process(slot).liveness.set_avoids_leadership(true);
-        self.announce(slot, &none);
-        self.pass_all(slot, || HostInput::LogFailed);
     }
 }
 

@@ -208,6 +208,21 @@ impl RaftGroup {
         self.driver.last()
     }
 
+    /// Returns the lowest term above `term` of which the log has an entry, or at which it starts.
+    #[must_use]
+    pub fn term_after(&self, term: Term) -> Option<Term> {
+        let (log, mut found) = (&self.driver.node.raft.raft_log, None);
+        let (mut low, mut high) = (log.first_index() - 1, log.last_index() + 1);
+        while low < high {
+            let middle = low + (high - low) / 2;
+            match log.term(middle).ok().filter(|other| *other > term) {
+                Some(later) => (found, high) = (Some(later), middle),
+                None => low = middle + 1,
+            }
+        }
+        found
+    }
+
     /// Returns the last entry that is applied, or waits as an output.
     #[must_use]
     pub fn applied_index(&self) -> LogIndex {
