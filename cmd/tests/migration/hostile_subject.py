@@ -8,7 +8,7 @@ import json
 import sys
 import time
 
-from sides import PATIENCE, Side, Tool, run, until
+from sides import PATIENCE, Side, Tool, run
 
 SUBJECT = b"w 0\r\n\r\nLMSG LEAK 0\r\n\r\nLMSG x"
 
@@ -49,14 +49,10 @@ async def main(folder):
     leaks = await new.client.subscribe("LEAK")
     await new.client.flush()
 
-    await tool.run_until("Estimated", "start", "--from", old.url, "--to", new.url, "--leaf", new.leaf)
-
-    async def is_named():
-        await new.client.flush()
-        assert not leaks.pending_msgs, "the subject was read as protocol"
-        return "stream rmm W 1" in await tool.run("status")
-
-    await until("the name of the message", is_named)
+    lines = ("Stream W: the subject of message 1 ", "The target is current")
+    await tool.run_until(lines, "start", "--from", old.url, "--to", new.url, "--leaf", new.leaf)
+    await new.client.flush()
+    assert not leaks.pending_msgs and not await new.messages("W"), "the subject was read as protocol"
     await old.api("STREAM.MSG.DELETE.W", {"seq": 1})
     await tool.run_until("Forwarding", "cutover", "--max-pause", f"{PATIENCE}s")
     assert list(await new.messages("W")) == [2] and not leaks.pending_msgs

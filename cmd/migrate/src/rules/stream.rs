@@ -47,7 +47,11 @@ impl Method {
             return if is_small || takes_jobs { Self::Copy } else { Self::CopyLater };
         }
         // A mirror cannot hold counters. MQTT's consumers must keep their deliver policy, which only a backup allows.
-        if config.allow_msg_counter || is_mqtt(config) || !target.promotes() { Self::Copy } else { Self::Follow }
+        let needs_backup = config.allow_msg_counter || is_mqtt(config);
+        // When nats-server promotes a mirror, it finds schedules only in the blocks that it has read from disk since their last
+        // write. The others never run, also not after a restart.
+        let loses_schedules = config.allow_msg_schedules && !target.is_nats_rs;
+        if needs_backup || loses_schedules || !target.promotes() { Self::Copy } else { Self::Follow }
     }
 
     pub(crate) fn text(self) -> &'static str {

@@ -120,6 +120,13 @@ fn only_the_streams_of_mqtt_give_up_their_expiry_for_an_old_target() {
 }
 
 #[test]
+fn schedules_reach_nats_server_only_in_a_backup() {
+    let timer = info("S", |it| it.allow_msg_schedules = true);
+    let method = |is_nats_rs| stream::Method::of(&timer, &[], &Facts { is_nats_rs, ..facts(5) });
+    assert_eq!([true, false].map(method), [stream::Method::Follow, stream::Method::Copy]);
+}
+
+#[test]
 fn fenced_and_staged_streams_accept_no_publishes() {
     let config = info("S", |it| (it.sources, it.allow_direct) = (vec![origin("O")], true)).config;
     let fenced = stream::fenced(&config).expect("it has subjects");
