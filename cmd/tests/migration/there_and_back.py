@@ -174,6 +174,9 @@ async def picture(side, quiet):
     found = {name: (await side.messages(name), (await side.state(name))["last_seq"]) for name in quiet}
     for info in await side.listed("STREAM.LIST", "streams"):
         config = {key: value for key, value in info["config"].items() if value and key not in ("num_replicas", "metadata")}
+        if config["name"].startswith("$MQTT_") and SOURCE.startswith("2.10"):
+            # Only nats-rs has it, and the plan names its loss.
+            config.pop("allow_msg_ttl", None)
         assert all(key.startswith("_nats.") for key in info["config"].get("metadata", {})), info
         found[f"the configuration of {config['name']}"] = config
     for info in await side.listed("CONSUMER.LIST.GAPS", "consumers"):

@@ -17,7 +17,7 @@ use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, StreamConfig, StreamInfo};
 use serde::{Deserialize, Serialize};
 
-use super::stream::{Method, portable};
+use super::stream::{self, Method, portable};
 
 /// The format of the state file.
 pub(crate) const FORMAT: u32 = 1;
@@ -73,8 +73,14 @@ pub(crate) struct SavedStream {
 
 impl SavedStream {
     /// Whether `info` is of this stream, and not of a later one with its name.
+    ///
+    /// In a cluster of nats-server, the replicas of a restored stream have different times of creation, so that time changes with
+    /// the leader. A fence must be lifted all the same. No application creates a fenced stream, and a mirror has nothing of its own.
     pub(crate) fn is(&self, info: &StreamInfo) -> bool {
+        let config = &info.config;
+        let is_same_mirror = config.mirror.is_some() && config.mirror == self.config.mirror;
         self.created_ns == created_ns(info)
+            || (!stream::is_marked(config) && (stream::is_parked(config) || is_same_mirror))
     }
 
     /// Whether the stream still has the saved configuration.

@@ -200,6 +200,11 @@ pub(crate) fn mark<'a>(config: &'a StreamConfig, id: &str) -> Option<&'a str> {
     config.metadata.get(MARK_KEY)?.strip_prefix(id)?.strip_prefix(' ')
 }
 
+/// Whether any migration has created a stream and not activated it.
+pub(crate) fn is_marked(config: &StreamConfig) -> bool {
+    config.metadata.contains_key(MARK_KEY)
+}
+
 /// The only subject of a fenced stream.
 pub(crate) fn parked_subject(stream: &str) -> String {
     format!("$MIGRATE.parked.{stream}")

@@ -127,6 +127,15 @@ fn schedules_reach_nats_server_only_in_a_backup() {
 }
 
 #[test]
+fn a_fenced_stream_is_recognised_although_its_next_leader_reports_another_time_of_creation() {
+    let (target, open) = (facts(5), info("S", |_| {}));
+    let saved = survey(&target, &[], &[]).saved(&open);
+    let later = |config| StreamInfo { config, created: Some(clock::Timestamp::from_nanos(7)), ..open.clone() };
+    assert!(saved.is(&later(stream::fenced(&open.config).expect("it has subjects"))));
+    assert!(!saved.is(&later(open.config.clone())) && !saved.is(&later(stream::staged(&open.config, "id"))));
+}
+
+#[test]
 fn fenced_and_staged_streams_accept_no_publishes() {
     let config = info("S", |it| (it.sources, it.allow_direct) = (vec![origin("O")], true)).config;
     let fenced = stream::fenced(&config).expect("it has subjects");
