@@ -13,7 +13,7 @@ use jetstream::{
 };
 use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType, StreamConfig, read_stored_consumer};
 use store::{
-    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore, Purge,
+    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore,
     ReplicaStore, StoreConfig, StoreDirectory, StoreLocation,
 };
 
@@ -105,12 +105,7 @@ impl ReplicaFiles {
                 Box::new(FileStore::create(location, local)?)
             }
         };
-        let first_seq = config.first_seq;
-        let mut applied = Applied::new(config, store)?;
-        if first_seq > 1 {
-            applied.store_mut().purge(&Purge::Below(first_seq))?;
-        }
-        Ok(applied)
+        Applied::new(config, store)
     }
 
     /// Makes a replica of files that no usable snapshot describes, as a single server would recover them. The consumers are those of the

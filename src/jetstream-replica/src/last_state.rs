@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use jetstream_api::read_stream_config;
 use raft_group::{Payload, RaftLog, StreamId};
 use store::{NewMessage, Purge};
 use store_format::FormatError;
@@ -28,27 +29,29 @@ pub struct LastState {
     pub has_log: bool,
     stored_seq: u64,
     last_seq: u64,
+    is_configured: bool,
     time: Timestamp,
 }
 
 impl LastState {
-    /// Reads a replica whose blocks end with `stored_seq`. Without a snapshot it begins at the `first_seq` of its
-    /// configuration.
+    /// Reads a replica whose blocks end with `stored_seq`. It begins at the `first_seq` of the first configuration in its log,
+    /// as [`Applied`](crate::Applied) does.
     ///
     /// # Errors
     /// The snapshot or an entry is damaged or from a newer version.
     pub fn read(
         snapshot: Option<&StoreSnapshot>,
-        (first_seq, stored_seq): (u64, u64),
+        stored_seq: u64,
         log: Option<(&dyn RaftLog, StreamId)>,
     ) -> Result<Self, FormatError> {
-        let mut state = Self { stored_seq, last_seq: first_seq.saturating_sub(1), ..Self::default() };
+        let mut state = Self { stored_seq, ..Self::default() };
         let (mut group, mut index) = (None, 0);
         if let Some(snapshot) = snapshot {
-            let (snapshotted_group, entry, consumers) = snapshotted_consumers(&snapshot.replica)?;
+            let (snapshotted_group, entry, consumers, is_configured) = snapshotted_consumers(&snapshot.replica)?;
             (state.consumers, state.last_seq, state.time) =
                 (consumers, snapshot.index.last_seq, snapshot.index.last_time);
             (group, index) = (Some(snapshotted_group), entry.index);
+            state.is_configured = state.last_seq > 0 || is_configured;
         }
         let Some((log, stream)) = log else { return Ok(state) };
         let continuing = log.states().into_iter().filter(|it| {
@@ -81,6 +84,9 @@ impl LastState {
             Change::Append { message: NewMessage { subject, headers, payload }, place } => {
                 let (seq, timestamp) = place.unwrap_or((self.last_seq.saturating_add(1), self.time));
                 self.advance(&Record { kind: RecordKind::Message, seq, timestamp, subject, headers, payload }, hasher);
+            }
+            Change::Config(json) if !std::mem::replace(&mut self.is_configured, true) => {
+                self.last_seq = read_stream_config(json).map_or(0, |(config, _)| config.first_seq.saturating_sub(1));
             }
             Change::Time(time) => self.time = self.time.max(*time),
             Change::Skip { count, time } => {

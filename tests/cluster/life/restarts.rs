@@ -172,3 +172,21 @@ fn a_server_without_a_quorum_is_not_ready_and_serves_its_own_streams() {
     publish(&cluster, "R3", 1..=2);
     wait_readyz(&cluster, 0);
 }
+
+#[test]
+fn messages_keep_their_sequences_when_the_log_is_replayed_after_an_update_of_first_seq() {
+    let mut cluster = three();
+    let with_first = |name, first_seq: u64| json!({"name": name, "num_replicas": 3, "first_seq": first_seq});
+    let streams = [("RAISED", 1, 1000), ("DROPPED", 50, 0)];
+    for (name, first, later) in streams {
+        cluster.create_stream(&with_first(name, first)).unwrap();
+        publish(&cluster, name, first..=first + 2);
+        cluster.api(&format!("STREAM.UPDATE.{name}"), &with_first(name, later)).unwrap();
+        cluster.wait_current(name).unwrap();
+    }
+    (0..3).for_each(|index| cluster.kill(index).unwrap());
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    for (name, first, _) in streams {
+        publish(&cluster, name, first + 3..=first + 3);
+    }
+}

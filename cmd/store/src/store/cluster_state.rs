@@ -49,7 +49,7 @@ pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) ->
             };
             let snapshot = snapshot.as_deref().map(decode).transpose()?;
             let stored_seq = Picture::load(&reader, &mut |_| {})?.totals.last_seq;
-            let last = LastState::read(snapshot.as_ref(), (config.first_seq, stored_seq), log)?;
+            let last = LastState::read(snapshot.as_ref(), stored_seq, log)?;
             // Without either, the files are all that there is.
             (snapshot.is_some() || last.has_log).then(|| describe(last)).transpose()
         };

@@ -319,6 +319,7 @@ impl Applied {
             Change::Config(json) => {
                 let config = read_config(&self.config.name, json)?;
                 store.update_config(configured(store.config(), &config))?;
+                self.begin_at(config.first_seq)?;
                 self.config = Arc::new(config);
             }
             Change::ConfigVersion(version) => self.config_version = Some(*version),
@@ -341,6 +342,17 @@ impl Applied {
                     Err(error) => return Err(error.into()),
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// Lets a state that no leader has configured, and that has used no sequence, begin at `first_seq`.
+    ///
+    /// An update may change that setting, without any effect. So the value must come from the first configuration in the log, and not
+    /// from the cluster metadata: a replica that replays the log later would otherwise give the messages other sequences.
+    pub(crate) fn begin_at(&mut self, first_seq: u64) -> Result<(), LocalFault> {
+        if self.config_version.is_none() && self.store.last_seq() == 0 && first_seq > 1 {
+            self.store.purge(&store::Purge::Below(first_seq))?;
         }
         Ok(())
     }

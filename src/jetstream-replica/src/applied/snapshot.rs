@@ -358,12 +358,12 @@ pub(crate) fn describe_snapshot(
     Ok((snapshot, read_config(stream, config)?))
 }
 
-/// Returns the group, the last entry and the consumers in the bytes that a replica has added to a snapshot.
+/// Returns the group, the last entry, the consumers, and whether a leader has configured the state, from the bytes that a replica has added to a snapshot.
 pub(crate) fn snapshotted_consumers(
     bytes: &[u8],
-) -> Result<(GroupId, EntryId, BTreeMap<u64, AppliedConsumer>), FormatError> {
+) -> Result<(GroupId, EntryId, BTreeMap<u64, AppliedConsumer>, bool), FormatError> {
     let (group, entry, _, rest) = decode(bytes)?;
-    Ok((GroupId(group.number), entry, rest.consumers.into_iter().collect()))
+    Ok((GroupId(group.number), entry, rest.consumers.into_iter().collect(), rest.config_version.is_some()))
 }
 
 fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {

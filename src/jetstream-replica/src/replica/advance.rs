@@ -249,7 +249,10 @@ impl StreamReplica {
         let Some(id) = self.group().map(|group| EntryId { index: group.applied_index(), term: group.term() }) else {
             return Ok(());
         };
-        self.contents.open(&self.files, &self.spec.config, context)?.skip_to(id);
+        let applied = self.contents.open(&self.files, &self.spec.config, context)?;
+        applied.skip_to(id);
+        // A first leader assigns sequences before its first round, which has this configuration, is applied.
+        applied.begin_at(self.spec.config.first_seq)?;
         let (first_consumers, is_blank) = (std::mem::take(&mut self.first_consumers), self.is_blank());
         let Some(applied) = self.contents.take() else { return Ok(()) };
         let (created, account, domain) = (self.spec.created, self.spec.account.clone(), self.settings.domain.clone());
