@@ -253,6 +253,11 @@ impl Planner<'_> {
     }
 
     fn place_new(&mut self, request: &StreamRequest, config: StreamConfig) -> Result<StreamRecord, ApiError> {
+        // A second stream from one request would undo a confirmed deletion, and assign the sequences of the first one again.
+        let earlier = request.attempt.and_then(Attempt::earlier);
+        if earlier.is_some_and(|time| self.metadata.find_dropped(&request.account, &request.name, time).is_some()) {
+            return Err(ErrorCode::StreamCreate.because("the stream was deleted before its creation was confirmed"));
+        }
         let wanted = Wanted { stored_bytes: request.stored_bytes, ..Wanted::new(&config) };
         let (cluster, voters, bootstrap_server) = if let Some(server) = request.stored_on {
             let found = self.metadata.server(server).filter(|it| !it.is_leaving).zip(self.incarnation_of(server));

@@ -75,6 +75,7 @@ fn a_repeated_request_recognises_the_effect_of_its_first_attempt() {
 
     network.request(delete(attempt(3, false))).unwrap();
     assert_eq!(code(network.request(delete(attempt(3, true)))), 0);
+    assert_eq!(code(network.request(Request::Create(new("S", attempt(1, true))))), 10049, "it has created S twice");
     let successor = network.create(config("S", 3)).unwrap().streams[0].id;
     assert_eq!((code(network.request(delete(attempt(3, true)))), network.record("S").id), (0, successor));
     // The first attempt of this one has had no effect.
