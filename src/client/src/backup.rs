@@ -21,6 +21,10 @@ use crate::jetstream::{JetStream, stream_name};
 /// The longest chunk of a restore, if the server takes messages that long.
 const CHUNK_LEN_MAX: usize = 512 * 1024;
 
+/// How often, and after which pause, the first chunk of a restore is repeated if it has found no subscriber.
+const INTEREST_WAITS: u32 = 100;
+const INTEREST_PAUSE: Duration = Duration::from_millis(20);
+
 /// Statuses from here on mean that something failed.
 const FAILURE: u16 = 300;
 
@@ -123,10 +127,19 @@ impl JetStream {
         let started: RestoreStarted = self.ask_text(&path, request.into_bytes()).await?;
         let connection = self.connection();
         let chunk_len = connection.client().server_info().max_payload.clamp(1024, CHUNK_LEN_MAX);
+        let mut interest_waits = INTEREST_WAITS;
         loop {
-            let chunk = give(chunk_len).map_err(|source| Error::Input { source })?;
+            let chunk = Bytes::from(give(chunk_len).map_err(|source| Error::Input { source })?);
             let is_end = chunk.is_empty();
-            let answer = connection.request_within(&started.deliver_subject, Bytes::from(chunk), idle).await?;
+            // In a cluster of nats-server, the response can overtake the interest in the subject that it names.
+            let answer = loop {
+                match connection.request_within(&started.deliver_subject, chunk.clone(), idle).await {
+                    Err(Error::NoResponders { .. }) if interest_waits > 0 => interest_waits -= 1,
+                    answer => break answer?,
+                }
+                tokio::time::sleep(INTEREST_PAUSE).await;
+            };
+            interest_waits = 0;
             // A chunk is answered by nothing unless the restore has failed; the end is answered by the stream.
             if answer.payload.is_empty() && !is_end {
                 continue;
