@@ -75,7 +75,8 @@ impl SavedStream {
     /// Whether `info` is of this stream, and not of a later one with its name.
     ///
     /// In a cluster of nats-server, the replicas of a restored stream have different times of creation, so that time changes with
-    /// the leader. A fence must be lifted all the same. No application creates a fenced stream, and a mirror has nothing of its own.
+    /// the leader. A fence must be lifted all the same. No application creates a fenced stream. A mirror has no fenced subject,
+    /// so a later one of the same origin counts as this one too.
     pub(crate) fn is(&self, info: &StreamInfo) -> bool {
         let config = &info.config;
         let is_same_mirror = config.mirror.is_some() && config.mirror == self.config.mirror;

@@ -358,7 +358,8 @@ pub(crate) fn describe_snapshot(
     Ok((snapshot, read_config(stream, config)?))
 }
 
-/// Returns the group, the last entry, the consumers, and whether a leader has configured the state, from the bytes that a replica has added to a snapshot.
+/// Returns the group, the last entry, the consumers, and whether a leader has configured the state, from the bytes that a replica has
+/// added to a snapshot.
 pub(crate) fn snapshotted_consumers(
     bytes: &[u8],
 ) -> Result<(GroupId, EntryId, BTreeMap<u64, AppliedConsumer>, bool), FormatError> {
