@@ -78,6 +78,7 @@ impl Survey<'_> {
             config: stream::portable(&info.config),
             wanted: stream::wanted(&info.config, earlier, self.source, self.target),
             created_ns: created_ns(info),
+            reported_ns: info.ts.map_or(0, clock::Timestamp::nanos),
             method: Method::of(info, self.streams, self.target),
             consumers: configs.filter(|(_, config)| consumer::is_moved(config)).collect(),
             final_seq: 0,

@@ -64,6 +64,9 @@ pub(crate) struct SavedStream {
     /// The configuration that it gets on the target.
     pub(crate) wanted: StreamConfig,
     pub(crate) created_ns: i64,
+    /// When the source reported it, by the source's clock; 0 if the report has no time.
+    #[serde(default)]
+    pub(crate) reported_ns: i64,
     pub(crate) method: Method,
     /// The durable consumers by their names.
     pub(crate) consumers: BTreeMap<String, ConsumerConfig>,
@@ -75,13 +78,13 @@ impl SavedStream {
     /// Whether `info` is of this stream, and not of a later one with its name.
     ///
     /// In a cluster of nats-server, the replicas of a restored stream have different times of creation, so that time changes with
-    /// the leader. A fence must be lifted all the same. No application creates a fenced stream. A mirror has no fenced subject,
-    /// so a later one of the same origin counts as this one too.
+    /// the leader. A fence must be lifted all the same. So a fenced stream, or a mirror of the same origin, counts as this one if
+    /// it was created before this one was saved. A later one must not count, because the end of a migration deletes it.
     pub(crate) fn is(&self, info: &StreamInfo) -> bool {
         let config = &info.config;
         let is_same_mirror = config.mirror.is_some() && config.mirror == self.config.mirror;
-        self.created_ns == created_ns(info)
-            || (!stream::is_marked(config) && (stream::is_parked(config) || is_same_mirror))
+        let looks_fenced = !stream::is_marked(config) && (stream::is_parked(config) || is_same_mirror);
+        self.created_ns == created_ns(info) || (looks_fenced && created_ns(info) <= self.reported_ns)
     }
 
     /// Whether the stream still has the saved configuration.

@@ -128,11 +128,23 @@ fn schedules_reach_nats_server_only_in_a_backup() {
 
 #[test]
 fn a_fenced_stream_is_recognised_although_its_next_leader_reports_another_time_of_creation() {
-    let (target, open) = (facts(5), info("S", |_| {}));
+    let (target, open) = (facts(5), StreamInfo { ts: Some(clock::Timestamp::from_nanos(7)), ..info("S", |_| {}) });
     let saved = survey(&target, &[], &[]).saved(&open);
     let later = |config| StreamInfo { config, created: Some(clock::Timestamp::from_nanos(7)), ..open.clone() };
     assert!(saved.is(&later(stream::fenced(&open.config).expect("it has subjects"))));
     assert!(!saved.is(&later(open.config.clone())) && !saved.is(&later(stream::staged(&open.config, "id"))));
+}
+
+#[test]
+fn a_later_mirror_or_fenced_stream_of_the_same_name_is_never_deleted() {
+    let at = |nanos| Some(clock::Timestamp::from_nanos(nanos));
+    let mirror = info("S", |it| (it.subjects, it.mirror) = (Vec::new(), Some(Box::new(origin("O")))));
+    for first in [mirror, info("S", |_| {})].map(|it| StreamInfo { created: at(1), ts: at(7), ..it }) {
+        let saved = survey(&facts(5), &[], &[]).saved(&first);
+        let config = stream::fenced(&first.config).unwrap_or(first.config.clone());
+        let is_kept = |created| saved.has_strays(&StreamInfo { created, config: config.clone(), ..first.clone() });
+        assert_eq!([at(1), at(2), at(8)].map(is_kept), [false, false, true]);
+    }
 }
 
 #[test]
