@@ -320,7 +320,7 @@ pub trait File: fmt::Debug + Send + Sync {
 
     /// Forces the bytes, and the length needed to read them, to the device.
     ///
-    /// After a failure the bytes may be lost for good even if a later call succeeds: never retry.
+    /// After a failure the bytes may be lost for good even if a later call succeeds: never retry. Reads then return what the device has.
     ///
     /// # Errors
     /// The device fails.

@@ -136,6 +136,16 @@ struct RealFile {
 }
 
 impl RealFile {
+    /// Syncs the file, and drops it from the page cache if that fails.
+    ///
+    /// Linux marks pages as clean when it could not write them, and keeps them. The next process would read messages there that the
+    /// device lacks, sync the file without an error, and acknowledge their repetitions as duplicates. A power failure would then lose
+    /// them. Without those pages, it finds what a power failure leaves.
+    fn sync(&self, sync: fn(&fs::File) -> io::Result<()>) -> Result<()> {
+        wait_for(|| sync(&self.file).inspect_err(|_| self.advise(crate::Advice::NotCached)))
+            .map_err(self.error(Operation::Sync))
+    }
+
     fn error(&self, operation: Operation) -> impl FnOnce(io::Error) -> Error {
         move |source| Error::new(operation, &self.path, source)
     }
@@ -154,11 +164,11 @@ impl File for RealFile {
     }
 
     fn sync_data(&self) -> Result<()> {
-        wait_for(|| self.file.sync_data()).map_err(self.error(Operation::Sync))
+        self.sync(fs::File::sync_data)
     }
 
     fn sync_all(&self) -> Result<()> {
-        wait_for(|| self.file.sync_all()).map_err(self.error(Operation::Sync))
+        self.sync(fs::File::sync_all)
     }
 
     fn set_len(&self, len: u64) -> Result<()> {

@@ -82,9 +82,16 @@ impl Inode {
         }
     }
 
-    /// A failed sync: the kernel takes the pages for clean although they never reached the device.
+    /// A failed sync: the written pages never reach the device, and leave the cache. The length of the file stays.
     pub(super) fn sync_failed(&mut self) {
-        self.unsynced.clear();
+        self.seen.clone_from(&self.durable);
+        for change in self.unsynced.drain(..) {
+            let len = match change {
+                ByteChange::Write { offset, bytes } => self.seen.len().max(offset.saturating_add(bytes.len())),
+                ByteChange::SetLen(len) => len,
+            };
+            self.seen.resize(len, 0);
+        }
     }
 
     pub(super) fn flip(&mut self, offset: usize, mask: u8) -> bool {

@@ -100,6 +100,7 @@ fn faults_hit_the_operation_that_they_name() {
     file.write_all_at(b"2", 1).expect("the rule is used up");
     write(&disk, "b", b"other files are unharmed").sync_data().expect("not its path");
     assert!(file.sync_data().expect_err("the rule is due").is_disk_full());
+    assert_eq!(disk.contents(&path("a")), Some(vec![0; 2]), "no later process reads what the device lacks");
     file.sync_data().expect("the rule is used up");
     disk.sync_dir(Path::new("/d")).expect("no fault is set");
     let after = disk.after_crash(CrashOutcome::Lost).contents(&path("a"));
