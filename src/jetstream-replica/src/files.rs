@@ -13,7 +13,7 @@ use jetstream::{
 };
 use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType, StreamConfig, read_stored_consumer};
 use store::{
-    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, MemoryStore,
+    ConsumerStore, ConsumerStoreConfig, Durability, FileConsumerStore, FileStore, FoundAsset, Label, MemoryStore,
     ReplicaStore, StoreConfig, StoreDirectory, StoreLocation,
 };
 
@@ -75,6 +75,18 @@ impl ReplicaFiles {
             },
             Err(fault) => FoundFiles::Damaged(fault),
         }
+    }
+
+    /// Whether [`Self::release`] has made a stream of these files, so that no log can make them again.
+    ///
+    /// A log that was never compacted replaces files without a snapshot. But the removal of a log is not synced, so a power failure
+    /// can bring back that of a group which the stream has left. If the stream has been scaled up again by then, the cluster metadata
+    /// no longer shows that, and replaying the log would drop all that was acknowledged in between.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub(crate) fn has_left_group(&self) -> Result<bool, LocalFault> {
+        Ok(self.location().is_some() && self.directory.label(&self.account, self.name(), Label::Standalone)?.is_some())
     }
 
     /// Opens the replica as [`FoundSnapshot::open`] does, and writes its metadata if that is damaged or outdated.
@@ -208,6 +220,7 @@ impl ReplicaFiles {
                 // Only the snapshot records the lost messages, and it is removed below.
                 let lost = applied.store().lost().seqs.clone();
                 applied.stop(group)?;
+                self.directory.set_label(&self.account, self.name(), Label::Standalone, Some(""))?;
                 self.directory.remove_snapshot(&self.account, self.name())?;
                 let mut stream = self.open_standalone(config, domain, context)?;
                 if let Some(store) = stream.store_as_mut::<FileStore>().filter(|_| !lost.is_empty()) {

@@ -35,23 +35,24 @@ impl Contents {
     /// The snapshot cannot be read for another reason than damage.
     pub(super) fn find(files: &ReplicaFiles, logs: &[StoredLog]) -> Result<Self, LocalFault> {
         Ok(match files.find() {
+            FoundFiles::Nothing if !logs.is_empty() && files.has_left_group()? => Self::WithoutSnapshot,
             FoundFiles::Nothing => Self::Empty,
             FoundFiles::WithSnapshot(found) if found.raft_snapshot().is_some() => Self::WithSnapshot(found),
             FoundFiles::Damaged(fault) if !is_damage(&fault) => return Err(fault),
             FoundFiles::WithSnapshot(_) | FoundFiles::WithoutSnapshot | FoundFiles::Damaged(_) => {
-                Self::without_snapshot(logs)
+                Self::without_snapshot(files, logs)?
             }
         })
     }
 
     /// Returns the contents of files whose snapshot is missing or useless. A log that was never compacted needs none.
-    pub(super) fn without_snapshot(logs: &[StoredLog]) -> Self {
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub(super) fn without_snapshot(files: &ReplicaFiles, logs: &[StoredLog]) -> Result<Self, LocalFault> {
         let mut used = logs.iter().filter(|log| log.state.last > 0).peekable();
-        if used.peek().is_some() && used.all(|log| log.state.start.index == 0) {
-            Self::Empty
-        } else {
-            Self::WithoutSnapshot
-        }
+        let is_whole = used.peek().is_some() && used.all(|log| log.state.start.index == 0);
+        Ok(if is_whole && !files.has_left_group()? { Self::Empty } else { Self::WithoutSnapshot })
     }
 
     /// Describes the contents to a new local peer.

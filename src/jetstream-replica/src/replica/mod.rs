@@ -185,7 +185,7 @@ impl StreamReplica {
                             spec.account,
                             spec.config.name
                         );
-                        contents = Contents::without_snapshot(replayable);
+                        contents = Contents::without_snapshot(&files, replayable)?;
                         if !matches!(contents, Contents::WithoutSnapshot) || !contents::is_damage_to_blocks(&fault) {
                             continue;
                         }

@@ -10,11 +10,13 @@ use jetstream::{Input, InputKind, Outputs, Stream, StreamContext, store_config};
 use jetstream_api::request::MsgDeleteRequest;
 use jetstream_api::{StorageType, StreamConfig};
 use jetstream_replica::{Applied, EntryId, FoundFiles, Group, LeaderParts, LocalFault, ReplicaFiles, StreamLeader};
+use raft_group::{Assignment, BootstrapServer, GroupId, StreamId};
 use store::{DirectoryKeys, Durability, FileStore, MemoryStore, Position, StoreConfig, StoreDirectory};
 use store_format::cipher::{Cipher, ServerKey};
 
 use crate::cluster::{Everybody, START, config, consumer, text};
 use crate::picture::Picture;
+use crate::trio::Trio;
 
 fn replica_files(disk: &SimDisk, config: &StreamConfig, is_encrypted: bool) -> ReplicaFiles {
     let keys = DirectoryKeys { cipher: Cipher::ChaCha, current: ServerKey::new("key"), previous: None };
@@ -160,6 +162,29 @@ fn a_crash_at_any_point_leaves_a_whole_replica_or_a_whole_stream() {
         }
     }
     assert!(outcomes.iter().all(|count| *count > 10), "{outcomes:?}");
+}
+
+#[test]
+fn the_log_of_a_group_that_a_stream_has_left_is_not_replayed_after_a_scale_up() {
+    let config = stream_config("file");
+    let mut trio = Trio::new(config.clone());
+    trio.publish(3);
+    (0..3).for_each(|server| trio.stop(server));
+    // The stream continues without its group, and a power failure undoes the removal of the log.
+    let files = replica_files(&trio.servers[0].disk, &config, false);
+    let FoundFiles::WithSnapshot(found) = files.find() else { panic!("a clean stop writes a snapshot") };
+    with_context(|context| {
+        let mut stream = files.release(files.open(*found).unwrap(), &Group::default(), None, context).unwrap();
+        publish(&mut stream, "s.a", "Nats-Msg-Id: alone", context);
+        files.adopt(stream, context).unwrap().0.store_mut().flush().unwrap();
+    });
+    trio.start(0);
+    let log_trust = &trio.servers[0].log_trust;
+    let own = BootstrapServer { server: log_trust.server(), incarnation: log_trust.incarnation() };
+    trio.spec.assignment = Arc::new(Assignment::new(StreamId(1), GroupId(2), own, vec![own.server]));
+    trio.try_open(0).unwrap();
+    let leader = trio.leader();
+    assert_eq!(trio.applied(leader).store().state().msgs, 4);
 }
 
 #[test]

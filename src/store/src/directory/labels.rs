@@ -23,6 +23,8 @@ pub enum Label {
     Orphan,
     /// An operator wants the cluster to take the stream over. Each line names a server that has a replica of it.
     Adopt,
+    /// The stream has left a Raft group, so its files have changes that no log has. It has no text.
+    Standalone,
 }
 
 impl Label {
@@ -32,6 +34,7 @@ impl Label {
         let name = match self {
             Self::Orphan => "orphan",
             Self::Adopt => "adopt",
+            Self::Standalone => "standalone",
         };
         own_stream_dir(store_dir, account, stream).join(name)
     }
