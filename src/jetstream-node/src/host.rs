@@ -8,7 +8,7 @@ use jetstream::{ConsumerId, Footprint, StreamContext, SubscriptionChange};
 use jetstream_api::{StorageType, StreamConfig};
 use jetstream_meta::{ClusterMetadata, StreamReport};
 use jetstream_replica::{ReplicaSettings, Work};
-use raft_group::{HostEffect, Liveness, LogTrust, Message, ServerId, StoredLog, StreamId};
+use raft_group::{HostEffect, Liveness, LogState, LogTrust, Message, ServerId, StoredLog, StreamId};
 use store::SyncRequest;
 
 use crate::{Storage, Tenure};
@@ -47,6 +47,9 @@ pub trait Host {
 
     /// Reads the Raft logs that this server has of a stream.
     fn take_logs(&mut self, stream: StreamId) -> Vec<StoredLog>;
+
+    /// Lets [`Self::take_logs`] return these logs once more. No replica has used them.
+    fn keep_logs(&mut self, logs: Vec<LogState>);
 }
 
 /// What a runner asks its host to do.

@@ -26,6 +26,7 @@ mod route;
 mod runner;
 mod standalone;
 mod storage;
+mod tenure;
 mod waiters;
 
 pub use balancer::{Balancer, KnownServer};
@@ -48,7 +49,8 @@ pub use response::{
     ChangeKind, Receipt, Settling, confirms_restore, creation_failure, no_consumer_store, no_stream_store,
 };
 pub use route::{ClusterView, Responder, Routing, Stage, visible};
-pub use runner::{Progress, RunnerInput, StreamRunner, Tenure, not_leading};
+pub use runner::{Progress, RunnerInput, StreamRunner, not_leading};
 pub use standalone::{MaintenanceJob, MaintenanceStep};
 pub use storage::{Ending, Fate, OfflineStream, Storage};
+pub use tenure::Tenure;
 pub use waiters::{Answer, Waiter};

@@ -11,13 +11,14 @@ use jetstream_meta::StreamReport;
 use jetstream_replica::{
     Applied, LocalFault, Maintenance, ReplicaOutput, ReplicaParts, ReplicaRole, StreamLeader, StreamReplica, StreamSpec,
 };
-use raft_group::{HostEffect, HostInput, ReadId, ServerId};
+use raft_group::{Bug, HostEffect, HostInput, ReadId, ServerId};
 
 use crate::hand_over::HandOver;
 use crate::host::{Availability, Effect, Event, Host};
 use crate::kept_consumers;
-use crate::runner::{Tenure, not_leading};
+use crate::runner::not_leading;
 use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
+use crate::tenure::Tenure;
 use crate::waiters::{Waiter, Waiters};
 
 /// How long the messages of a stream that was standalone wait for it to lead its new group.
@@ -53,8 +54,12 @@ impl Replicated {
         let (stream, now) = (spec.assignment.stream, host.context().now.mono);
         let awaits_lead_until = contents.is_some().then(|| now + LEAD_WAIT_MAX);
         let (settings, log_trust, logs) = (host.replica_settings(stream), &host.log_trust(), host.take_logs(stream));
-        let replica =
-            StreamReplica::open(ReplicaParts { settings, spec, log_trust, logs, contents }, host.context().rng)?;
+        let states = logs.iter().map(|log| log.state).filter(|_| !Bug::FailedOpenForgetsLogs.is_on()).collect();
+        let opened =
+            StreamReplica::open(ReplicaParts { settings, spec, log_trust, logs, contents }, host.context().rng);
+        // A full disk is a reason to try again. Without its logs, the replica would then report that it has no entries, and quorum
+        // recovery would continue without messages that only this server has.
+        let replica = opened.inspect_err(|_| host.keep_logs(states))?;
         let (reading, next_reads) = (None, Vec::new());
         Ok(Box::new(Self {
             replica,

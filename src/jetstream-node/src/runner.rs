@@ -31,6 +31,7 @@ use crate::replicated::Replicated;
 use crate::response::Receipt;
 use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
 use crate::storage::{Ending, Fate};
+use crate::tenure::Tenure;
 use crate::waiters::{Answer, Waiter, Waiters};
 
 /// Messages to clients are published in the middle of a round when they have so many bytes.
@@ -73,13 +74,6 @@ pub enum RunnerInput {
     Synced(SyncTarget, SyncOutcome),
 }
 
-/// The time in which a runner runs one [`Stream`]: standalone, or during one leadership.
-///
-/// Between two tenures, other servers may change the stream, and the positions of its store start again. So a check or a position
-/// holds only for its own tenure.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tenure(pub u32);
-
 /// The result of a command that needs syncs or work to end first.
 #[derive(Debug)]
 #[must_use]
@@ -88,13 +82,6 @@ pub enum Progress<T> {
     Waits,
     /// It is done.
     Done(T),
-}
-
-impl Tenure {
-    pub(crate) fn end(&mut self, host: &mut impl Host) {
-        self.0 = self.0.wrapping_add(1);
-        host.perform(Effect::Tenure(*self));
-    }
 }
 
 impl Reason {
@@ -393,7 +380,18 @@ impl StreamRunner {
     /// Returns the file work that [`Self::add_consumer`] would do, if there is any.
     pub fn start_consumer_creation(&self, new: &NewConsumer, host: &mut impl Host) -> Option<ConsumerCreation> {
         let Role::Standalone(standalone) = &self.role else { return None };
-        ConsumerCreation::of(new, standalone.stream.config(), host).filter(|_| new.checked_in == self.tenure)
+        let is_allowed = new.checked_in == self.tenure && self.check_consumer_name(&new.config.name).is_ok();
+        ConsumerCreation::of(new, standalone.stream.config(), host).filter(|_| is_allowed)
+    }
+
+    /// Checks that a name is not that of an offline consumer, whose files a new one would replace.
+    ///
+    /// # Errors
+    /// 10195, with the reason why it is offline.
+    pub fn check_consumer_name(&self, name: &str) -> Result<(), ApiError> {
+        self.offline_consumers()
+            .remove(name)
+            .map_or(Ok(()), |reason| Err(ErrorCode::ConsumerOfflineReason.because(reason)))
     }
 
     /// Gives the stream of a single server another configuration, which the caller has checked. It is durable on return, and
@@ -411,7 +409,7 @@ impl StreamRunner {
     ///
     /// # Errors
     /// As [`Stream::add_consumer`]; 10104 if its store cannot be created; 10059 if the stream has ended; 10008 if the replica does
-    /// not serve, or the request was checked in an earlier tenure.
+    /// not serve, or the request was checked in an earlier tenure; as [`Self::check_consumer_name`].
     pub fn add_consumer<T>(
         &mut self,
         new: impl Into<NewConsumer>,
@@ -419,6 +417,7 @@ impl StreamRunner {
         then: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<(T, Receipt), ApiError> {
         let new: NewConsumer = new.into();
+        self.check_consumer_name(&new.config.name)?;
         match &mut self.role {
             Role::Standalone(standalone) if new.checked_in == self.tenure => standalone.add_consumer(new, host)?,
             Role::Replicated(replicated) if new.checked_in == self.tenure => {

@@ -41,6 +41,7 @@ pub enum Bug {
     InterimLeaderOverlooked,
     LostPullsForgotten,
     ConsumersNotKept,
+    FailedOpenForgetsLogs,
 }
 
 impl Bug {

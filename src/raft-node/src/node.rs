@@ -341,6 +341,12 @@ impl Node {
         self.logs.read_ahead.take(log, &states, others, self.clock.mono())
     }
 
+    /// Takes back logs that a replica could not use.
+    pub fn keep_logs(&self, states: Vec<raft_group::LogState>) {
+        let mut found = self.logs.found.lock();
+        states.into_iter().for_each(|state| found.entry(state.identity.stream).or_default().push(state));
+    }
+
     /// Lets streams whose owners have stopped take their logs once more. Waits for the disk.
     pub fn find_logs_again(&self, streams: &BTreeSet<StreamId>) {
         if streams.is_empty() {

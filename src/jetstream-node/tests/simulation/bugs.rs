@@ -9,7 +9,7 @@ use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 34] = [
+const BUGS: [(Bug, u64, &[&str]); 35] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
@@ -44,6 +44,7 @@ const BUGS: [(Bug, u64, &[&str]); 34] = [
     (Bug::InterimLeaderOverlooked, 6, &["shares its subjects with a later"]),
     (Bug::LostPullsForgotten, 1, &["silent worker"]),
     (Bug::ConsumersNotKept, 1, &["consumer is lost"]),
+    (Bug::FailedOpenForgetsLogs, 61, &["forgets its logs"]),
 ];
 
 #[test]

@@ -68,7 +68,9 @@ impl World {
     /// Checks that an old leader has ended its hand-over if it knows that its successor has been replaced too.
     pub(crate) fn check_sharing(&mut self, slot: usize, id: OwnerId) {
         let (has_crashed, owner) = (self.has_crashed(slot), self.owner(slot, id));
-        let is_giving = owner.shared.is_active && owner.is_subscribed && owner.epoch.is_none() && !has_crashed;
+        // The oracle does not follow the leadership of an obsolete owner, so one that leads would count as an old leader.
+        let has_resigned = owner.epoch.is_none() && !owner.is_obsolete;
+        let is_giving = owner.shared.is_active && owner.is_subscribed && has_resigned && !has_crashed;
         if let Some(group) = owner.runner.replica().and_then(|it| it.local_peer()?.group()).filter(|_| is_giving) {
             let later = group.term_after(owner.last_epoch.1).and_then(|next| group.term_after(next));
             assert!(later.is_none(), "an old leader shares its subjects with a later one than its successor");

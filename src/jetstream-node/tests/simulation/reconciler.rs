@@ -287,7 +287,13 @@ impl World {
         match action {
             Action::OpenReplica(record, spec) => {
                 let id = self.add_owner(slot, StreamRunner::unopened(record.config.storage), record.clone());
+                let logs = self.process(slot).found_logs.get(&record.id).cloned();
                 let opened = self.call(slot, id, |runner, shell| runner.open_replica(spec.clone(), shell));
+                let are_kept = self.process(slot).found_logs.get(&record.id) == logs.as_ref();
+                assert!(
+                    opened.is_ok() || are_kept || self.has_crashed(slot),
+                    "a replica that cannot be opened forgets its logs"
+                );
                 opened.inspect_err(|_| self.owner(slot, id).has_ended = true)?;
                 self.enter(slot, id, record);
                 self.command(slot, id, |runner, shell| runner.start(shell));

@@ -8,12 +8,12 @@ use jetstream_api::{RetentionPolicy, StorageType};
 use jetstream_meta::{ClusterMetadata, Phase, Request, StreamRecord};
 use jetstream_node::Idle;
 use jetstream_replica::ReplicaRole;
-use raft_group::GroupId;
+use raft_group::{GroupId, StreamId};
 
 use crate::api::Command;
 use crate::consumers::{BUSY, IDLE, number_of_consumer};
 use crate::manager::NAMES;
-use crate::operator::KINDS;
+use crate::operator::{ACCOUNT, KINDS};
 use crate::oracle::consumers_of;
 use crate::server::{Input, NEXT_LEVEL};
 use crate::shell::storage;
@@ -202,7 +202,11 @@ impl World {
         let must_reopen = processes.any(|process| process.reconciler.core.idle().values().any(is_faulty));
         let limit = if may_rebootstrap || must_reopen { 10 * SECOND } else { 2 * SECOND };
         let start = self.now;
-        self.expect("leaders", limit, |world| world.any_stream(World::lacks_leader));
+        let mut replaced = BTreeSet::new();
+        self.expect("leaders", limit, |world| {
+            world.delete_blocked_streams(&mut replaced);
+            world.any_stream(World::lacks_leader)
+        });
         self.expect("writes", 10 * SECOND - (self.now - start), |world| {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
@@ -226,6 +230,26 @@ impl World {
             )
         });
         self.oracle.healthy_since = Some(self.now);
+    }
+
+    /// Does what docs/reliability.md tells an operator about a new stream with one replica that the unreadable files of its
+    /// predecessor keep offline, because its server has restarted since the placement.
+    fn delete_blocked_streams(&mut self, deleted: &mut BTreeSet<StreamId>) {
+        for record in self.records().iter().filter(|record| record.is_standalone) {
+            let (placed, key) = (record.assignment.bootstrap_server, (ACCOUNT.into(), record.name().to_owned()));
+            let Some(process) = self.slot_of(placed.server).and_then(|it| self.servers[it].process.as_ref()) else {
+                continue;
+            };
+            let is_blocked = process.log_trust.incarnation() != placed.incarnation
+                && matches!(process.reconciler.core.idle().get(&key), Some(Idle::Faulty(why)) if why.contains("meta.inf"));
+            let history = self.history(record.id);
+            let is_unused = history.acknowledged.is_empty() && history.consumers.is_empty();
+            let name = NAMES.into_iter().find(|name| *name == record.name());
+            if let Some(name) = name.filter(|_| is_blocked && is_unused && deleted.insert(record.id)) {
+                self.count("new streams that old files keep offline");
+                self.delete_stream(name);
+            }
+        }
     }
 
     pub(crate) fn has_meta_leader(&self) -> bool {

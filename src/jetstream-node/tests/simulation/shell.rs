@@ -110,6 +110,10 @@ impl<'a> Host for Shell<'a> {
     fn take_logs(&mut self, stream: StreamId) -> Vec<StoredLog> {
         self.found_logs.remove(&stream).into_iter().flatten().map(|state| self.log.load(state)).collect()
     }
+
+    fn keep_logs(&mut self, logs: Vec<LogState>) {
+        logs.into_iter().for_each(|state| self.found_logs.entry(state.identity.stream).or_default().push(state));
+    }
 }
 
 impl World {

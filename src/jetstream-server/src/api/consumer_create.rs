@@ -34,9 +34,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let account = call.admit()?;
     let mut request = check_consumer_request(&request, subject, call.api.cluster().is_none())?;
     let owner = find(call.api.cluster(), account, &request.stream_name)?;
-    if let Some(reason) = owner.offline_consumers(call.batch).remove(&request.config.name) {
-        return Err(ErrorCode::ConsumerOfflineReason.because(reason));
-    }
+    owner.query(call.batch, |runner, _| runner.check_consumer_name(&request.config.name)).transpose()?;
     let stream = owner.config();
     adapt_to_sourcing(call, &mut request, &stream);
     let tier = account.consumers_by_tier(&stream, std::iter::once(&request.config)).into_keys().next();

@@ -367,6 +367,10 @@ impl Host for Shell<'_> {
     fn take_logs(&mut self, stream: StreamId) -> Vec<StoredLog> {
         self.node().take_logs(stream)
     }
+
+    fn keep_logs(&mut self, logs: Vec<raft_group::LogState>) {
+        self.node().keep_logs(logs);
+    }
 }
 
 impl Deref for Servers {
