@@ -4,8 +4,8 @@
 use std::fs;
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -41,6 +41,9 @@ const FLOOD_BYTES: usize = 32 * 1024;
 
 /// How an honest client's answer may be delayed, in the worst hundredth.
 const LATENCY_P99_MAX: Duration = Duration::from_millis(250);
+
+/// The tests run one after the other, or the load of one would count as the latency of the other's server.
+static TURN: Mutex<()> = Mutex::new(());
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Attack {
@@ -224,6 +227,7 @@ fn check_files_limit() {
 
 #[test]
 fn hostile_connections_cost_little_and_are_dropped_on_time() {
+    let _turn = TURN.lock();
     check_files_limit();
     let server = start_server();
     // Buffers and threads that serve everybody are there before the count begins.
@@ -275,6 +279,7 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
 
 #[test]
 fn subscribers_that_take_nothing_are_dropped_and_others_are_served() {
+    let _turn = TURN.lock();
     let server = start_server();
     let before = server.process().resident_bytes().expect("read");
     let honest = Honest::start(&server);

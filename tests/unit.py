@@ -21,6 +21,8 @@ from dataclasses import dataclass, field
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CARGO = os.environ.get("CARGO", "cargo")
 PROGRAM_SECONDS_MAX = 900
+# These compare latencies with a limit, so no other program runs beside them.
+ALONE = ["hostile"]
 
 
 @dataclass
@@ -105,8 +107,11 @@ def main():
         sys.exit(f"tests/unit.py: no test program is named {' or '.join(sys.argv[1:])}")
     # The long ones first, so that none runs alone at the end.
     programs.sort(key=lambda program: not program.is_integration and program.name != "store")
+    for program in programs:
+        if program.name in ALONE:
+            run(program, variables)
     with concurrent.futures.ThreadPoolExecutor(2) as runners:
-        list(runners.map(lambda program: run(program, variables), programs))
+        list(runners.map(lambda program: run(program, variables), [it for it in programs if it.name not in ALONE]))
     skipped = [f"{program}::{test}" for program in programs for test in program.skipped]
     for test in skipped:
         print(f"SKIPPED: {test}")

@@ -1,7 +1,7 @@
 //! Every receiver gets everything that is published in one write, also while the server reloads and other clients
 //! subscribe, unsubscribe and disconnect.
 
-use std::time::Instant;
+use std::time::Duration;
 
 use rustix::process::Signal;
 use support::Random;
@@ -97,15 +97,17 @@ fn every_message_of_a_burst_arrives_although_its_receivers_are_silent() {
     for round in 0..rounds(100) {
         let audience = random.below(AUDIENCES);
         let burst = burst(audience, &mut random);
+        println!("round {round}: {} messages for audience {audience}", burst.len());
         disturb(&site, audience, &mut guest, &mut random);
         publishers[usize::from(random.chance(1, 2))].send(publish(&burst));
-        let written = Instant::now();
+        // While one receiver waits, the messages of the later ones arrive too.
+        let mut longest = Duration::ZERO;
         let receivers = audiences.iter_mut().zip(0..).find(|(_, number)| *number == audience);
-        for (place, receiver) in receivers.into_iter().flat_map(|(receivers, _)| receivers).enumerate() {
-            println!("round {round}: {} messages for receiver {place} of audience {audience}", burst.len());
+        for receiver in receivers.into_iter().flat_map(|(receivers, _)| receivers) {
             let wanted = burst.iter().filter(|(subject, _)| receiver.subjects.contains(subject));
-            let last = receiver.client.expect(wanted.map(|(subject, payload)| (subject.as_str(), &payload[..])));
-            punctuality.note(last - written);
+            let waited = receiver.client.expect(wanted.map(|(subject, payload)| (subject.as_str(), &payload[..])));
+            longest = longest.max(waited);
+            punctuality.note(longest);
         }
         // The guest reads what it has received, or the server would close its connection in the end.
         guest.settle();

@@ -1,6 +1,6 @@
 //! A client that subscribes and from then on only reads.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use support::{Message, Peer, Result};
 
@@ -103,10 +103,15 @@ impl Client {
         }
     }
 
-    /// Expects precisely these messages, each by its subject and payload; returns when the last one was there.
-    pub(crate) fn expect<'a>(&mut self, messages: impl IntoIterator<Item = (&'a str, &'a [u8])>) -> Instant {
+    /// Expects precisely these messages, each by its subject and payload; returns the longest wait for one of them.
+    ///
+    /// The time for all of them would measure how fast this client reads.
+    pub(crate) fn expect<'a>(&mut self, messages: impl IntoIterator<Item = (&'a str, &'a [u8])>) -> Duration {
+        let mut longest = Duration::ZERO;
         for (number, (subject, payload)) in messages.into_iter().enumerate() {
+            let start = Instant::now();
             let message = self.next().unwrap_or_else(|error| panic!("message {number}, to {subject}: {error}"));
+            longest = longest.max(start.elapsed());
             assert!(
                 message.subject == subject && message.payload == payload,
                 "message {number} is to {} with {} bytes, not to {subject} with {} bytes",
@@ -115,6 +120,6 @@ impl Client {
                 payload.len()
             );
         }
-        Instant::now()
+        longest
     }
 }

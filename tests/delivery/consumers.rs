@@ -1,7 +1,5 @@
 //! A push consumer serves a returning subscriber at once, however long it had none.
 
-use std::time::Instant;
-
 use crate::client::Client;
 use crate::{Punctuality, Site, rounds};
 
@@ -31,8 +29,7 @@ fn a_receiver_that_returns_is_served_at_once() {
         publisher.next().expect("the message is stored");
         for (number, client) in clients.iter_mut().enumerate() {
             client.send(format!("SUB d.{number} {round}\r\n"));
-            let subscribed = Instant::now();
-            punctuality.note(client.expect([("s", payload.as_bytes())]) - subscribed);
+            punctuality.note(client.expect([("s", payload.as_bytes())]));
             client.send(format!("UNSUB {round}\r\n"));
             // Otherwise the consumer may send the next message just as the subscription ends, and never repeats it.
             client.settle();
