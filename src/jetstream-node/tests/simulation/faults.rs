@@ -130,8 +130,10 @@ impl World {
         let (kind, skip, span) = (self.below(4), self.between(0, 3), self.between(200 * MS, 1500 * MS));
         let is_freed = kind == 2 && !self.one_in(3);
         self.schedule(span, if is_freed { Event::FreeSpace(slot) } else { Event::Ambush(slot) });
+        // With `sync_interval`, a failed sync loses acknowledged writes, as a power failure does.
+        let takes_only_copy = kind == 3 && !self.may_lose(slot, Loss::Cache);
         let server = &mut self.servers[slot];
-        if kind < 2 {
+        if kind < 2 || takes_only_copy {
             server.files.log.fail_next_sync();
             return "failed sync of the log";
         }

@@ -512,7 +512,7 @@ fn a_full_disk_keeps_changes_and_a_failed_sync_refuses_them() {
     assert!(matches!(store.update_acks(1, 1), Err(Error::Poisoned { .. })));
     drop(store);
     disk.heal();
-    assert_eq!(open(&disk, config).0.state().delivered.consumer_seq, 3);
+    assert_eq!(open(&disk, config).0.state().delivered.consumer_seq, 2, "what the device lacks is not read");
 }
 
 #[test]
