@@ -67,6 +67,18 @@ fn servers_verify_and_pin_each_other() {
 }
 
 #[test]
+fn servers_agree_on_a_post_quantum_key() {
+    let identity = Identity::of(&authority("trusted"));
+    let block = identity.block("curve_preferences: [X25519MLKEM768]");
+    run(MIXES, &[Kind::Route], |network, kind| {
+        let a = network.start("A", &[ACCOUNTS, &kind.accepting(&block)]);
+        let b = network.start("B", &[ACCOUNTS, &kind.soliciting("A", &block)]);
+        a.await_peer(kind);
+        exchange_as("one", &[&a, &b]);
+    });
+}
+
+#[test]
 fn wrong_certificates_are_rejected() {
     let (trusted, other) = (authority("trusted"), authority("other"));
     let good = Identity::of(&trusted);

@@ -1,15 +1,17 @@
-//! Certificates that WebPKI rejects for their form alone, and the signatures of certificates.
+//! What TLS needs beyond rustls: certificates that WebPKI rejects for their form alone, signatures, and a hybrid key exchange.
 //!
 //! Server and tools accept the same ones: the server from clients, the tools from servers. Owns no connection and reads no file.
 
 pub mod der;
 mod direct;
+mod key_exchange;
 mod server_trust;
 mod server_verifier;
 mod signature;
 mod summary;
 
 pub use direct::{Authorities, Usage, is_about_form, key_of};
+pub use key_exchange::{X25519_MLKEM768, provider};
 pub use server_trust::ServerTrust;
 pub use server_verifier::{Presented, ServerVerifier};
 pub use signature::{is_signed_by, verify_signature};

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use certificates::{Presented, ServerTrust, ServerVerifier, key_of};
 
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
@@ -60,7 +60,7 @@ impl TlsFiles {
 
     /// As [`TlsFiles::client_config`], for connections of `dialer`, which knows the names that servers have.
     pub(crate) fn config_for(&self, dialer: Option<&Arc<Dialer>>) -> Result<ClientConfig, Error> {
-        let provider = Arc::new(ring::default_provider());
+        let provider = Arc::new(certificates::provider());
         let own = match (&self.certificate, &self.key) {
             (None, None) => None,
             (Some(certificate), Some(key)) => Some(own_certificate(certificate, key, &provider)?),

@@ -226,6 +226,18 @@ pub fn auth_error_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.CLIENT.AUTH.ERR")
 }
 
+/// OCSP has rejected a connection.
+#[must_use]
+pub fn ocsp_peer_reject_event(server_id: &str) -> String {
+    format!("$SYS.SERVER.{server_id}.OCSP.PEER.CONN.REJECT")
+}
+
+/// OCSP has rejected a certificate of a peer's chain.
+#[must_use]
+pub fn ocsp_link_invalid_event(server_id: &str) -> String {
+    format!("$SYS.SERVER.{server_id}.OCSP.PEER.LINK.INVALID")
+}
+
 /// Asks a server to read its configuration again.
 #[must_use]
 pub fn reload_request(server_id: &str) -> String {

@@ -144,7 +144,7 @@ pub(crate) const CACHE: &[Field<OcspCacheOptions>] = &[
         }
     }),
     Field::new(&["local_store"], FieldKind::Text, "Directory of the cache (_rc_).", |o, e, r| {
-        if let Some(folder) = r.text(e) {
+        if let Some(folder) = r.text(e).filter(|folder| !folder.is_empty()) {
             o.folder = folder;
         }
     }),

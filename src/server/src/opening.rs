@@ -113,8 +113,8 @@ impl Driver {
             .tls
             .soliciting(dial.tls.as_ref(), &shared.clock)
             .map_err(|error| self.handshake_failed(&error.to_string()))?;
-        let stream = tls.connect(dial);
-        let early = self.run_handshake(stream, &tls.checks, Greeting::default(), Vec::new()).await;
+        let dial = dial.clone();
+        let early = self.run_handshake(|| tls.connect(&dial), &tls.checks, Greeting::default(), Vec::new()).await;
         self.set_known();
         early
     }
@@ -245,21 +245,24 @@ impl Driver {
             return Err(reason);
         }
         self.log(&LogLine::Debug("Starting TLS client connection handshake".to_owned()));
-        self.run_handshake(tls.accept(), &tls.checks, greeting, ahead).await
+        self.run_handshake(|| tls.accept(), &tls.checks, greeting, ahead).await
     }
 
     async fn run_handshake(
         &mut self,
-        stream: Result<TlsStream, rustls::Error>,
+        new_stream: impl Fn() -> Result<TlsStream, rustls::Error>,
         tls: &PeerChecks,
         greeting: Greeting,
         ahead: Vec<u8>,
     ) -> Result<Vec<u8>, ClosedReason> {
         let start = self.now();
-        let stream = stream.map_err(|error| self.handshake_failed(&error.to_string()))?;
+        let stream = new_stream().map_err(|error| self.handshake_failed(&error.to_string()))?;
         self.link.begin_tls(stream).map_err(|error| self.handshake_failed(&error.to_string()))?;
         let early = self.shake_hands(ahead, start + tls.timeout).await?;
-        self.check_peer(tls, start + tls.timeout).await?;
+        if let Err(reason) = self.check_peer(tls, start + tls.timeout).await {
+            new_stream().into_iter().for_each(|unused| self.link.refuse_certificate(unused));
+            return Err(reason);
+        }
         self.record_peer(greeting)?;
         // What others have put into the queue meanwhile had to wait.
         self.connection.outbound.resume(&mut self.context.batch.borrow_mut().pool);
@@ -317,7 +320,14 @@ impl Driver {
         let checked = threads::tasks::run_blocking(move || check.check(&chain));
         match tokio::time::timeout(until.since(self.now()), checked).await {
             Ok(Some(Ok(()))) => Ok(()),
-            Ok(Some(Err(rejected))) => Err(self.handshake_failed(&rejected.to_string())),
+            Ok(Some(Err(rejected))) => {
+                let is_server = self.session.peer().is_some_and(|peer| peer.dial().is_some());
+                let verdict = if is_server { "server not OCSP valid" } else { "client not OCSP valid" };
+                let reason = self.handshake_failed(&format!("{verdict}: {}", rejected.reason));
+                let (shared, kind) = (&self.context.shared, self.connection.kind.name());
+                shared.events.ocsp_rejected(&mut self.context.batch.borrow_mut(), shared, kind, verdict, *rejected);
+                Err(reason)
+            }
             Ok(None) => Err(self.handshake_failed("the check of the client's certificate was cut short")),
             Err(_) => Err(self.handshake_failed("the authorities took too long")),
         }

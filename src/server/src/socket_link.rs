@@ -168,6 +168,17 @@ impl SocketLink {
         }) || self.tls.get().is_some_and(|side| side.has_waiting.load(Ordering::Acquire))
     }
 
+    /// Tells the client that its certificate is rejected, if that can be done without waiting. `unused` takes the place of the
+    /// stream, so that nothing more is sent.
+    pub(crate) fn refuse_certificate(&self, unused: TlsStream) {
+        let Some(side) = self.tls.get() else { return };
+        let stream = std::mem::replace(&mut *side.stream.lock(), unused);
+        side.has_waiting.store(false, Ordering::Release);
+        if let Some(records) = stream.into_refusal() {
+            let _is_closed_anyway = self.send(&records);
+        }
+    }
+
     /// Says goodbye as TLS wants it, if that can be done without waiting.
     pub(crate) fn send_close(&self) {
         if let Some(side) = self.tls.get() {

@@ -7,14 +7,15 @@ use std::time::Duration;
 use account::{AccountName, CalloutError, DenyReason};
 use clock::Timestamp;
 use monitor_api::{
-    ClientConnection, ClientCredentials, ClientInfo, ConnectEvent, DataStats, DisconnectEvent, EventHeader, event_type,
-    server_subject,
+    ClientConnection, ClientCredentials, ClientInfo, ConnectEvent, DataStats, DisconnectEvent, EventHeader,
+    OcspPeerEvent, event_type, server_subject,
 };
 use protocol::ClosedReason;
 use server_core::{AccountState, Batch, Connection, Published, ServerView};
 
 use super::{Events, event_id, publish_event};
 use crate::network::Shared;
+use crate::tls::PeerRejected;
 
 /// What happened to a client's connection.
 #[derive(Debug, Clone, Copy)]
@@ -83,6 +84,34 @@ impl Events {
         let mut event = self.end_event(batch, connection, &entry.state, ClosedReason::AuthenticationFailure);
         event.reason = format!("Auth callout: {error}");
         publish_event(batch, &shared.published, &view, &entry.state, subject, &event);
+        batch.flush();
+    }
+
+    /// Publishes that OCSP has rejected a connection, and which certificate was the cause. `verdict` is the reason of the former.
+    pub(crate) fn ocsp_rejected(
+        &self,
+        batch: &mut Batch,
+        shared: &Shared,
+        kind: &str,
+        verdict: &str,
+        rejected: PeerRejected,
+    ) {
+        let (view, PeerRejected { peer, link, reason }) = (shared.published.view(), rejected);
+        let Some(system) = &view.system_account else { return };
+        batch.begin(shared.clock.now());
+        let (now, server_id) = (batch.now.wall, &view.info.server_id);
+        let mut publish = |subject: String, name, event| {
+            let header = EventHeader::new(name, event_id(batch), now);
+            let event = OcspPeerEvent { header, peer: peer.clone(), server: self.server_info(now), ..event };
+            publish_event(batch, &shared.published, &view, system, &subject, &event);
+        };
+        if link.is_some() {
+            let event = OcspPeerEvent { link, reason, ..OcspPeerEvent::default() };
+            publish(server_subject::ocsp_link_invalid_event(server_id), event_type::OCSP_PEER_LINK_INVALID, event);
+        }
+        let event =
+            OcspPeerEvent { kind: Some(kind.to_owned()), reason: verdict.to_owned(), ..OcspPeerEvent::default() };
+        publish(server_subject::ocsp_peer_reject_event(server_id), event_type::OCSP_PEER_REJECT, event);
         batch.flush();
     }
 

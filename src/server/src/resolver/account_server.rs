@@ -45,8 +45,8 @@ impl AccountServer {
             "http" => None,
             "https" => {
                 let name = ServerName::try_from(url.host.clone()).map_err(io::Error::other)?;
-                let tls =
-                    SolicitingTls::build(&tls.cloned().unwrap_or_default(), None, clock).map_err(io::Error::other)?;
+                let tls = SolicitingTls::build(&tls.cloned().unwrap_or_default(), &Arc::default(), clock)
+                    .map_err(io::Error::other)?;
                 Some((tls.client_config(name.clone()).map_err(io::Error::other)?, name))
             }
             _ => return Err(io::Error::other("the URL must start with http:// or https://")),

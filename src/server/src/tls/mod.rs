@@ -11,6 +11,7 @@ mod pins;
 mod provider;
 mod published;
 mod rate;
+mod refusal;
 mod renewal;
 mod soliciting;
 mod stream;
@@ -30,7 +31,8 @@ use server_core::PeerCertificate;
 
 use self::certificates::Certificates;
 pub(crate) use self::certificates::validity;
-use ocsp::{PeerCheck, Staple, StapleContext, StapleError};
+pub(crate) use ocsp::PeerRejected;
+use ocsp::{AnswerCache, PeerCheck, Staple, StapleContext, StapleError};
 pub(crate) use pins::{close_unpinned, is_pinned};
 use provider::Offer;
 use rate::HandshakeRate;
@@ -125,12 +127,7 @@ pub(crate) struct PeerChecks {
 }
 
 impl PeerChecks {
-    fn build(
-        block: &TlsOptions,
-        cache: Option<&options::OcspCacheOptions>,
-        offer: &Offer,
-        clock: &Clock,
-    ) -> Result<Self, TlsError> {
+    fn build(block: &TlsOptions, cache: &Arc<AnswerCache>, offer: &Offer, clock: &Clock) -> Result<Self, TlsError> {
         let mut checks = Self { timeout: block.timeout_or_default(), ocsp: None };
         if let Some(peer) = block.verification.ocsp.as_ref().filter(|peer| peer.verify) {
             let roots = verifier::read_roots(block.verification.ca_file.as_deref())?;
@@ -172,7 +169,7 @@ pub fn check_tls(options: &options::Options) -> Result<(), TlsError> {
         let offer = provider::offer(&block.protocol)?;
         client_config(block, &offer, &Arc::new(load_certificates(&listener, block, &offer)?))?;
     }
-    published::read_soliciting(options, &Clock::real()).map(|_| ())
+    published::read_soliciting(options, &Arc::default(), &Clock::real()).map(|_| ())
 }
 
 /// What a handshake found out about the client.
@@ -192,6 +189,7 @@ impl ListenerTls {
     pub(crate) fn build(
         options: &ClientTlsOptions,
         store_dir: Option<&str>,
+        cache: &Arc<AnswerCache>,
         clock: &Clock,
     ) -> Result<Option<Self>, TlsError> {
         let Some(block) = &options.block else { return Ok(None) };
@@ -203,7 +201,7 @@ impl ListenerTls {
         if block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify) && !block.verification.verify {
             return Err(TlsError::OcspWithoutVerify);
         }
-        let checks = PeerChecks::build(block, options.ocsp_cache.as_ref(), &offer, clock)?;
+        let checks = PeerChecks::build(block, cache, &offer, clock)?;
         Ok(Some(Self {
             config,
             certificates,
@@ -320,6 +318,7 @@ fn client_config(
         // A ticket would let a client in again whose certificate is no longer good.
         config.session_storage = Arc::new(rustls::server::NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
+        config.enable_secret_extraction = block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify);
         config.ignore_client_order = true;
         return Ok(config);
     }

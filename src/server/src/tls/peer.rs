@@ -1,12 +1,14 @@
 //! What a client's certificate says: for monitoring, for pinning, and as an identity.
 
 use account::{CertificateAttribute, PeerIdentity};
-use data_encoding::HEXLOWER;
+use data_encoding::{BASE64, HEXLOWER};
+use monitor_api::CertificateInfo;
 use rustls::pki_types::CertificateDer;
 use server_core::PeerCertificate;
 use sha2::{Digest, Sha256};
 use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
+use x509_parser::x509::X509Name;
 
 /// Certificates of a chain that monitoring shows.
 const SHOWN_MAX: usize = 16;
@@ -33,6 +35,17 @@ pub(super) fn describe(chain: &[CertificateDer<'_>]) -> Vec<PeerCertificate> {
     chain.iter().take(SHOWN_MAX).filter_map(describe).collect()
 }
 
+/// A certificate as events about OCSP show it.
+pub(super) fn certificate_info(certificate: &X509Certificate<'_>) -> CertificateInfo {
+    let text = |name| PeerIdentity::new(Vec::new(), Vec::new(), Vec::new(), &attributes(name)).subject().to_owned();
+    CertificateInfo {
+        subject: text(certificate.subject()),
+        issuer: text(certificate.issuer()),
+        fingerprint: BASE64.encode(&Sha256::digest(certificate.as_raw())),
+        raw: BASE64.encode(certificate.as_raw()),
+    }
+}
+
 /// Whom a certificate names.
 pub(super) fn identity(certificate: &CertificateDer<'_>) -> Option<PeerIdentity> {
     parse(certificate).map(|parsed| identity_of(&parsed))
@@ -56,11 +69,13 @@ fn identity_of(certificate: &X509Certificate<'_>) -> PeerIdentity {
             }
         }
     }
+    PeerIdentity::new(emails, dns_names, uris, &attributes(certificate.subject()))
+}
+
+fn attributes(name: &X509Name<'_>) -> Vec<Vec<CertificateAttribute>> {
     let attribute = |attribute: &x509_parser::x509::AttributeTypeAndValue<'_>| CertificateAttribute {
         oid: attribute.attr_type().to_id_string(),
         value: attribute.as_str().ok().map(str::to_owned),
     };
-    let subject: Vec<Vec<_>> =
-        certificate.subject().iter_rdn().map(|relative| relative.iter().map(attribute).collect()).collect();
-    PeerIdentity::new(emails, dns_names, uris, &subject)
+    name.iter_rdn().map(|relative| relative.iter().map(attribute).collect()).collect()
 }

@@ -22,7 +22,8 @@ const SUITES: [SupportedCipherSuite; 9] = [
 ];
 
 /// Every curve by its name in the configuration, best first.
-static CURVES: [(&str, &dyn SupportedKxGroup); 3] = [
+static CURVES: [(&str, &dyn SupportedKxGroup); 4] = [
+    ("X25519MLKEM768", certificates::X25519_MLKEM768),
     ("X25519", ring::kx_group::X25519),
     ("CurveP256", ring::kx_group::SECP256R1),
     ("CurveP384", ring::kx_group::SECP384R1),
@@ -110,7 +111,7 @@ mod tests {
         let offer = offer(&TlsProtocol::default()).expect("defaults");
         assert_eq!(offer.provider.cipher_suites.len(), 9);
         assert_eq!(names(&offer)[0], "TLS_AES_128_GCM_SHA256");
-        assert_eq!((offer.provider.kx_groups.len(), offer.versions.len()), (3, 2));
+        assert_eq!((offer.provider.kx_groups.len(), offer.versions.len()), (4, 2));
         assert!(offer.left_out.is_empty());
     }
 

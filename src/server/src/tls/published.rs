@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use clock::Clock;
+use monitor_api::OcspCacheVarz;
 use options::{ClientTlsOptions, HandshakeFirst, Options, TlsOptions};
 use rustls::ServerConfig;
 use server_links::PortKind;
 use tokio::sync::mpsc;
 
-use super::ocsp::Renewed;
+use super::ocsp::{AnswerCache, Renewed};
 use super::watch::{Due, FileWatch, LoadedFiles};
 use super::{ListenerTls, SolicitingTls, TlsError};
 use crate::client_port::ClientPort;
@@ -21,6 +22,7 @@ pub(crate) struct PublishedTls {
     clients: ArcSwap<ClientTls>,
     peers: ArcSwap<PeerTls>,
     monitor: Arc<ArcSwapOption<ServerConfig>>,
+    cache: ArcSwap<AnswerCache>,
     /// What the settings were built from. Each reload brings another `Arc`.
     options: ArcSwapOption<Options>,
 }
@@ -31,6 +33,7 @@ pub(crate) struct PreparedTls {
     clients: ClientTls,
     peers: PeerTls,
     monitor: Option<Arc<ServerConfig>>,
+    cache: Arc<AnswerCache>,
     options: Arc<Options>,
 }
 
@@ -78,7 +81,11 @@ pub(super) fn peer_listeners(options: &Options) -> [ClientTlsOptions; 3] {
 }
 
 /// Reads the files of every block with which this server may connect to another.
-pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Arc<SolicitingTls>>, TlsError> {
+pub(super) fn read_soliciting(
+    options: &Options,
+    cache: &Arc<AnswerCache>,
+    clock: &Clock,
+) -> Result<Vec<Arc<SolicitingTls>>, TlsError> {
     let own = [PortKind::Route, PortKind::Gateway].map(|kind| kind.listen(options).port.and(kind.tls(options)));
     let gateways: Vec<_> =
         options.gateway.gateways.iter().map(|remote| options.gateway.tls_for(&remote.name)).collect();
@@ -87,12 +94,17 @@ pub(super) fn read_soliciting(options: &Options, clock: &Clock) -> Result<Vec<Ar
         .chain(gateways.iter().map(Option::as_ref))
         .chain(hubs)
         .flatten()
-        .map(|block| build_soliciting(block, options, clock))
+        .map(|block| build_soliciting(block, options, cache, clock))
         .collect()
 }
 
-fn build_soliciting(block: &TlsOptions, options: &Options, clock: &Clock) -> Result<Arc<SolicitingTls>, TlsError> {
-    let tls = SolicitingTls::build(block, options.tls.ocsp_cache.as_ref(), clock)?;
+fn build_soliciting(
+    block: &TlsOptions,
+    options: &Options,
+    cache: &Arc<AnswerCache>,
+    clock: &Clock,
+) -> Result<Arc<SolicitingTls>, TlsError> {
+    let tls = SolicitingTls::build(block, cache, clock)?;
     tls.requiring_staples(options.tls.ocsp.as_ref(), clock).map(Arc::new)
 }
 
@@ -102,18 +114,22 @@ impl PreparedTls {
     /// # Errors
     /// Files, keys and names that can't be used, certificates without a good answer.
     pub(crate) fn read(options: &Arc<Options>, clock: &Clock) -> Result<Self, TlsError> {
+        let cache = Arc::new(AnswerCache::new(options.tls.ocsp_cache.as_ref()));
         let build = |listener: &ClientTlsOptions| {
-            ListenerTls::build(listener, options.jetstream.store_dir.as_deref(), clock).map(|tls| tls.map(Arc::new))
+            ListenerTls::build(listener, options.jetstream.store_dir.as_deref(), &cache, clock)
+                .map(|tls| tls.map(Arc::new))
         };
         let mut clients = ClientTls::default();
         for (place, listener) in clients.iter_mut().zip(client_listeners(options)) {
             *place = build(&listener)?;
         }
         let [routes, gateways, leafnodes] = peer_listeners(options).each_ref().map(build);
-        let peers =
-            PeerTls { listeners: [routes?, gateways?, leafnodes?], soliciting: read_soliciting(options, clock)? };
+        let peers = PeerTls {
+            listeners: [routes?, gateways?, leafnodes?],
+            soliciting: read_soliciting(options, &cache, clock)?,
+        };
         let monitor = clients[ClientPort::Standard as usize].as_ref().map(|tls| tls.monitoring_config()).transpose()?;
-        Ok(Self { clients, peers, monitor, options: Arc::clone(options) })
+        Ok(Self { clients, peers, monitor, cache, options: Arc::clone(options) })
     }
 
     /// The files of each block.
@@ -132,7 +148,7 @@ impl PreparedTls {
         let blocks = client_listeners(options).into_iter().chain(peer_listeners(options));
         for (index, (place, block)) in listeners.zip(blocks).enumerate() {
             let Some(due) = place.as_ref().and_then(|tls| watch.due(&tls.files)) else { continue };
-            let built = ListenerTls::build(&block, options.jetstream.store_dir.as_deref(), clock);
+            let built = ListenerTls::build(&block, options.jetstream.store_dir.as_deref(), &self.cache, clock);
             let outcome = built.and_then(|built| {
                 let Some(tls) = built else { return Ok(()) };
                 tls.certificates.check_validity(clock.wall())?;
@@ -146,7 +162,7 @@ impl PreparedTls {
         }
         for place in &mut self.peers.soliciting {
             let Some(due) = watch.due(&place.files) else { continue };
-            let outcome = build_soliciting(&place.block, options, clock).and_then(|tls| {
+            let outcome = build_soliciting(&place.block, options, &self.cache, clock).and_then(|tls| {
                 tls.certificates.check_validity(clock.wall())?;
                 *place = tls;
                 Ok(())
@@ -174,8 +190,10 @@ impl PublishedTls {
     /// These can't be read.
     pub(crate) fn soliciting(&self, block: Option<&TlsOptions>, clock: &Clock) -> Result<Arc<SolicitingTls>, TlsError> {
         let prepared = self.peers.load().soliciting.iter().find(|tls| Some(&tls.block) == block).cloned();
-        prepared
-            .map_or_else(|| SolicitingTls::build(&block.cloned().unwrap_or_default(), None, clock).map(Arc::new), Ok)
+        prepared.map_or_else(
+            || SolicitingTls::build(&block.cloned().unwrap_or_default(), &self.cache.load_full(), clock).map(Arc::new),
+            Ok,
+        )
     }
 
     fn listeners(&self) -> Vec<Arc<ListenerTls>> {
@@ -185,6 +203,11 @@ impl PublishedTls {
     /// The settings for the monitoring port, which follow every reload.
     pub(crate) fn monitor(&self) -> &Arc<ArcSwapOption<ServerConfig>> {
         &self.monitor
+    }
+
+    /// The counts of the OCSP cache since the last reload, if there is one.
+    pub(crate) fn ocsp_cache(&self) -> Option<OcspCacheVarz> {
+        self.cache.load().varz()
     }
 
     /// Puts settings in force: new handshakes get them.
@@ -211,6 +234,7 @@ impl PublishedTls {
         self.peers.store(Arc::new(prepared.peers));
         self.clients.store(Arc::new(prepared.clients));
         self.monitor.store(prepared.monitor);
+        self.cache.store(prepared.cache);
         self.options.store(Some(prepared.options));
     }
 
@@ -220,6 +244,7 @@ impl PublishedTls {
             clients: ClientTls::clone(&self.clients.load()),
             peers: PeerTls::clone(&self.peers.load()),
             monitor: self.monitor.load_full(),
+            cache: self.cache.load_full(),
             options: self.options.load_full()?,
         })
     }

@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use ::certificates::{Presented, ServerTrust, ServerVerifier};
 use clock::Clock;
-use options::{OcspCacheOptions, OcspOptions, TlsOptions};
+use options::{OcspOptions, TlsOptions};
 use rustls::client::Resumption;
 use rustls::pki_types::ServerName;
 use rustls::{ClientConfig, Error};
 use server_links::{Dial, PortKind};
 
 use super::certificates::Certificates;
-use super::ocsp::{Staple, StapleCheck};
+use super::ocsp::{AnswerCache, Staple, StapleCheck};
 use super::provider::{self, Offer};
 use super::watch::LoadedFiles;
 use super::{PeerChecks, TlsError, TlsStream, verifier};
@@ -31,7 +31,7 @@ pub(crate) struct SolicitingTls {
 }
 
 impl SolicitingTls {
-    pub(crate) fn build(block: &TlsOptions, cache: Option<&OcspCacheOptions>, clock: &Clock) -> Result<Self, TlsError> {
+    pub(crate) fn build(block: &TlsOptions, cache: &Arc<AnswerCache>, clock: &Clock) -> Result<Self, TlsError> {
         let files = LoadedFiles::before_reading(block);
         let offer = provider::offer(&block.protocol)?;
         let trust = if block.verification.is_insecure {

@@ -302,6 +302,12 @@ impl TlsStream {
         }
     }
 
+    /// Ends an accepted connection. Returns the records that tell the client that its certificate is rejected.
+    pub(crate) fn into_refusal(self) -> Option<Vec<u8>> {
+        let Side::Accepting(connection) = self.connection else { return None };
+        Some([self.outgoing.get(self.outgoing_sent..)?, &super::refusal::bad_certificate(connection)?].concat())
+    }
+
     fn is_newest(&self) -> bool {
         self.connection.state().protocol_version() == Some(rustls::ProtocolVersion::TLSv1_3)
     }

@@ -53,7 +53,9 @@ impl Workshop {
     fn listener(&self, certificates: Vec<CertificatePair>, verification: PeerVerification) -> ListenerTls {
         let block = TlsOptions { certificates, verification, ..TlsOptions::default() };
         let options = ClientTlsOptions { block: Some(block), ..ClientTlsOptions::default() };
-        ListenerTls::build(&options, None, &Clock::real()).expect("good options").expect("there is a block")
+        ListenerTls::build(&options, None, &Arc::default(), &Clock::real())
+            .expect("good options")
+            .expect("there is a block")
     }
 
     fn client(&self, name: &str, identity: Option<&CertificatePair>) -> ClientConnection {
@@ -420,8 +422,10 @@ fn what_cannot_be_used_is_said_with_the_file() {
         };
         let block = TlsOptions { certificates, verification, ..TlsOptions::default() };
         let options = ClientTlsOptions { block: Some(block), ..ClientTlsOptions::default() };
-        let error =
-            ListenerTls::build(&options, None, &Clock::real()).map(|_| ()).expect_err("it can't be used").to_string();
+        let error = ListenerTls::build(&options, None, &Arc::default(), &Clock::real())
+            .map(|_| ())
+            .expect_err("it can't be used")
+            .to_string();
         error.replace(&format!("{}/", Path::new(&workshop.path("")).display()), "").replace(&workshop.path(""), "")
     };
     let pair = |cert_file: &str, key_file: &str| CertificatePair {
@@ -436,4 +440,21 @@ fn what_cannot_be_used_is_said_with_the_file() {
     assert_eq!(swapped, "error parsing certificate one-key.pem: it contains no certificate");
     std::fs::write(workshop.path("empty.pem"), "").expect("written");
     assert_eq!(build(vec![one], Some("empty.pem")), "error parsing certificate empty.pem: it contains no certificate");
+}
+
+#[test]
+fn a_client_that_is_rejected_after_its_handshake_gets_the_alert_for_a_bad_certificate() {
+    let workshop = Workshop::new();
+    let ocsp = Some(options::OcspPeerOptions { verify: true, ..options::OcspPeerOptions::default() });
+    let verification =
+        PeerVerification { ca_file: Some(workshop.path("ca.pem")), verify: true, ocsp, ..PeerVerification::default() };
+    let listener = workshop.listener(vec![workshop.issue("server", &["localhost"])], verification);
+    for version in [&rustls::version::TLS12, &rustls::version::TLS13] {
+        let client = workshop.client_of("localhost", Some(&workshop.issue("client", &["client"])), version);
+        let mut wire = Wire::new(client, &listener, 1000);
+        assert_eq!(wire.carry(), Ok(Progress::Open));
+        wire.client.read_tls(&mut &wire.server.into_refusal().expect("it is open")[..]).expect("it is read");
+        let error = wire.client.process_new_packets().expect_err("it is rejected");
+        assert_eq!(error, rustls::Error::AlertReceived(rustls::AlertDescription::BadCertificate));
+    }
 }

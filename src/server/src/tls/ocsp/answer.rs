@@ -93,6 +93,9 @@ pub(super) fn request(certificate: &X509Certificate<'_>, issuer: &X509Certificat
 
 /// Reads an answer and checks that it is about `certificate` and signed by its issuer or the issuer's delegate.
 ///
+/// The delegate must be valid at `now`. That is `None` for an answer that has passed this check before: a revocation outlasts the
+/// certificate of its responder.
+///
 /// # Errors
 /// Why it proves nothing.
 pub(super) fn read(
@@ -100,7 +103,7 @@ pub(super) fn read(
     certificate: &X509Certificate<'_>,
     issuer: &X509Certificate<'_>,
     algorithms: &WebPkiSupportedAlgorithms,
-    now: Timestamp,
+    now: Option<Timestamp>,
 ) -> Result<Answer, AnswerError> {
     let mut response = Reader(bytes).enter(SEQUENCE).ok_or(AnswerError::Damaged)?;
     let status = response.take(ENUMERATED).and_then(|status| status.contents.first().copied());
@@ -140,7 +143,7 @@ impl<'a> Signed<'a> {
         &self,
         issuer: &X509Certificate<'_>,
         algorithms: &WebPkiSupportedAlgorithms,
-        now: Timestamp,
+        now: Option<Timestamp>,
     ) -> Result<(), AnswerError> {
         let is_by = |key: &SubjectPublicKeyInfo<'_>| {
             verify_signature(algorithms, key, self.algorithm, self.data.whole, self.signature)
@@ -163,10 +166,10 @@ impl<'a> Signed<'a> {
 }
 
 /// Whether a certificate was made for answering, and has not expired.
-fn may_answer(certificate: &X509Certificate<'_>, now: Timestamp) -> bool {
+fn may_answer(certificate: &X509Certificate<'_>, now: Option<Timestamp>) -> bool {
     let usage = certificate.extended_key_usage().ok().flatten();
-    let (seconds, validity) = (now.nanos() / 1_000_000_000, certificate.validity());
-    let is_valid = validity.not_before.timestamp() <= seconds && seconds <= validity.not_after.timestamp();
+    let validity = certificate.validity().not_before.timestamp()..=certificate.validity().not_after.timestamp();
+    let is_valid = now.is_none_or(|now| validity.contains(&(now.nanos() / 1_000_000_000)));
     is_valid && usage.is_some_and(|usage| usage.value.ocsp_signing)
 }
 

@@ -10,26 +10,28 @@ mod staple;
 mod staple_check;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use clock::Clock;
-use options::{OcspCacheOptions, OcspPeerOptions};
+use options::OcspPeerOptions;
 use rustls::crypto::WebPkiSupportedAlgorithms;
 use rustls::pki_types::CertificateDer;
 
-pub(crate) use peer::PeerCheck;
+pub(crate) use cache::AnswerCache;
+pub(crate) use peer::{PeerCheck, PeerRejected};
 pub(crate) use staple::{Renewed, Staple, StapleContext, StapleError};
 pub(crate) use staple_check::StapleCheck;
 
 /// Checks clients as `options` say; `roots` are the authorities that sign them.
 pub(crate) fn peer_check(
     options: &OcspPeerOptions,
-    cache: Option<&OcspCacheOptions>,
+    cache: &Arc<AnswerCache>,
     roots: Vec<CertificateDer<'static>>,
     algorithms: WebPkiSupportedAlgorithms,
     clock: &Clock,
 ) -> PeerCheck {
-    let cache = cache.map_or_else(|| cache::AnswerCache::new(&OcspCacheOptions::default()), cache::AnswerCache::new);
-    PeerCheck { options: options.clone(), roots, algorithms, cache: Arc::new(cache), clock: clock.clone() }
+    cache.is_used.store(true, Ordering::Relaxed);
+    PeerCheck { options: options.clone(), roots, algorithms, cache: Arc::clone(cache), clock: clock.clone() }
 }
 
 #[cfg(test)]

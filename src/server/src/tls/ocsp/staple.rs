@@ -23,8 +23,8 @@ const RESPONDER_TIMEOUT: Duration = Duration::from_secs(5);
 /// When an answer without an end is renewed.
 const RENEW_DEFAULT: Duration = Duration::from_hours(24);
 
-/// How soon one that is over, or could not be renewed, is asked for again.
-const RENEW_MIN: Duration = Duration::from_mins(2);
+/// How soon one that could not be renewed is asked for again.
+const RETRY_INTERVAL: Duration = Duration::from_mins(2);
 
 /// What becomes of a certificate whose answer was renewed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -151,7 +151,7 @@ impl Staple {
             }
             Err(error) => {
                 tracing::error!("Bad OCSP status update for certificate '{file}': {error}, trying again in 2m0s");
-                *self.due.lock() = self.context.clock.wall() + RENEW_MIN;
+                *self.due.lock() = self.context.clock.wall() + RETRY_INTERVAL;
                 Renewed::Stays
             }
         };
@@ -162,7 +162,7 @@ impl Staple {
     /// Sends an answer along from now on, until half of its time is over.
     fn attach(&self, bytes: Vec<u8>, answer: Answer) {
         let now = self.context.clock.wall();
-        let wait = answer.next_update.map_or(RENEW_DEFAULT, |end| (end.since(now) / 2).max(RENEW_MIN));
+        let wait = answer.next_update.map_or(RENEW_DEFAULT, |end| end.since(now) / 2);
         *self.due.lock() = now + wait;
         self.served.staple(Some(bytes));
     }
@@ -176,7 +176,7 @@ impl Staple {
     fn read(&self, bytes: &[u8]) -> Result<Answer, String> {
         let [own, issuer] = self.parsed().ok_or("the certificate is damaged")?;
         let now = self.context.clock.wall();
-        let answer = answer::read(bytes, &own, &issuer, &self.context.algorithms, now);
+        let answer = answer::read(bytes, &own, &issuer, &self.context.algorithms, Some(now));
         let answer = answer.map_err(|error| error.to_string())?;
         let is_current = answer.is_current(now, Duration::ZERO, RENEW_DEFAULT);
         if is_current { Ok(answer) } else { Err("the answer is not current".to_owned()) }

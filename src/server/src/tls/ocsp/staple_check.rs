@@ -33,7 +33,7 @@ impl StapleCheck {
             .find(|issuer| certificates::is_signed_by(&own, issuer, &self.algorithms))
             .ok_or("the issuer of the certificate is not known")?;
         let (now, defaults) = (self.clock.wall(), OcspPeerOptions::default());
-        let answer = answer::read(presented.staple, &own, &issuer, &self.algorithms, now)
+        let answer = answer::read(presented.staple, &own, &issuer, &self.algorithms, Some(now))
             .map_err(|error| format!("invalid OCSP staple: {error}"))?;
         if !answer.is_current(now, defaults.clock_skew, defaults.ttl_without_next_update) {
             return Err("the OCSP staple of the other server is not current".to_owned());

@@ -7,7 +7,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use clock::{Clock, Timestamp};
-use options::{CertificatePair, OcspMode, OcspOptions};
+use options::{CertificatePair, OcspCacheOptions, OcspMode, OcspOptions};
 use rcgen::{
     BasicConstraints, CertificateParams, CustomExtension, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
     SigningKey,
@@ -15,7 +15,6 @@ use rcgen::{
 use x509_parser::certificate::X509Certificate;
 
 use super::answer::{self, AnswerError, Status};
-use super::cache::AnswerCache;
 use super::*;
 use crate::tls::certificates::Certificates;
 use certificates::der::{
@@ -139,7 +138,7 @@ fn answers_are_believed_only_from_the_issuer_or_its_delegate() {
     let (own, issuer) = (parse(&certificate), parse(&authority.certificate));
     assert_eq!(answer::responders(&own), ["http://a/"]);
     let request = answer::request(&own, &issuer);
-    let read = |bytes: &[u8]| answer::read(bytes, &own, &issuer, &algorithms(), now());
+    let read = |bytes: &[u8]| answer::read(bytes, &own, &issuer, &algorithms(), Some(now()));
     for (code, status) in [(GOOD, Status::Good), (REVOKED, Status::Revoked), (UNKNOWN, Status::Unknown)] {
         let answer = read(&authority.answer(&request, code, PAST, SOON)).expect("a good signature");
         assert_eq!((answer.status, answer.next_update), (status, der::time(SOON.as_bytes())));
@@ -189,15 +188,15 @@ fn answers_hold_for_their_time() {
 fn clients_are_asked_about_once_and_refused_when_revoked() {
     let authority = Arc::new(Authority::new());
     let clock = Clock::simulated(now());
+    let folder = tempfile::tempdir().expect("a folder");
     let check = |status: u8, times: usize, change: &dyn Fn(&mut OcspPeerOptions)| {
         let answering = Arc::clone(&authority);
         let (url, asked, thread) = respond(times, move |request| answering.answer(request, status, PAST, SOON));
         let (certificate, _) = authority.issue(&url, |_| ());
         let mut options = OcspPeerOptions { verify: true, ..OcspPeerOptions::default() };
         change(&mut options);
-        let cache = OcspCacheOptions { is_local: false, ..OcspCacheOptions::default() };
         let roots = vec![authority.certificate.clone()];
-        let check = peer_check(&options, Some(&cache), roots, algorithms(), &clock);
+        let check = peer_check(&options, &cache_in(folder.path()), roots, algorithms(), &clock);
         let verdicts = [check.check(std::slice::from_ref(&certificate)).is_ok(), check.check(&[certificate]).is_ok()];
         if times > 0 {
             thread.join().expect("asked as often as expected");
@@ -219,23 +218,113 @@ fn clients_are_asked_about_once_and_refused_when_revoked() {
     assert_eq!(check(GOOD, 0, &impatient(false)).0, [false; 2]);
     assert_eq!(check(GOOD, 0, &impatient(true)).0, [true; 2]);
     let stranger = Authority::new();
-    let foreign = peer_check(&OcspPeerOptions::default(), None, vec![stranger.certificate], algorithms(), &clock);
+    let foreign =
+        peer_check(&OcspPeerOptions::default(), &Arc::default(), vec![stranger.certificate], algorithms(), &clock);
     let (certificate, _) = authority.issue("http://a/", |_| ());
     assert!(foreign.check(&[certificate]).is_err(), "the issuer is not known");
 }
 
+fn cache_in(folder: &Path) -> Arc<AnswerCache> {
+    let folder = folder.to_string_lossy().into_owned();
+    Arc::new(AnswerCache::new(Some(&OcspCacheOptions { folder, ..OcspCacheOptions::default() })))
+}
+
+/// A check that admits a client if its responder cannot be reached.
+fn lenient(authority: &Authority, cache: &Arc<AnswerCache>, clock: &Clock) -> PeerCheck {
+    let options = OcspPeerOptions { verify: true, allows_unreachable: true, ..OcspPeerOptions::default() };
+    peer_check(&options, cache, vec![authority.certificate.clone()], algorithms(), clock)
+}
+
 #[test]
-fn answers_outlive_the_server_in_the_cache_folder() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let options = OcspCacheOptions {
-        folder: folder.path().join("_rc_").to_string_lossy().into_owned(),
-        ..OcspCacheOptions::default()
+fn answers_outlive_the_server_and_are_counted_unless_the_cache_is_off() {
+    let (authority, folder) = (Arc::new(Authority::new()), tempfile::tempdir().expect("a folder"));
+    let (answering, clock) = (Arc::clone(&authority), Clock::simulated(now()));
+    let (url, asked, thread) = respond(3, move |request| answering.answer(request, GOOD, PAST, SOON));
+    let chain = [authority.issue(&url, |_| ()).0];
+    let counts = |cache: Arc<AnswerCache>| {
+        assert_eq!(cache.varz(), None, "no block uses it");
+        let check = lenient(&authority, &cache, &clock);
+        assert!(check.check(&chain).is_ok() && check.check(&chain).is_ok());
+        let varz = cache.varz().map(|varz| (varz.cache_hits, varz.cache_misses, varz.cached_good_responses));
+        (varz, asked.load(Ordering::Relaxed))
     };
-    AnswerCache::new(&options).put("a1", b"answer".to_vec(), now());
-    let later = AnswerCache::new(&options);
-    assert_eq!((later.get("a1"), later.get("a2")), (Some(b"answer".to_vec()), None));
-    let nowhere = AnswerCache::new(&OcspCacheOptions { is_local: false, ..options });
-    assert_eq!(nowhere.get("a1"), None);
+    assert_eq!(counts(cache_in(folder.path())), (Some((1, 1, 1)), 1));
+    assert_eq!(counts(cache_in(folder.path())), (Some((2, 0, 1)), 1));
+    let off = OcspCacheOptions { is_local: false, ..OcspCacheOptions::default() };
+    assert_eq!(counts(Arc::new(AnswerCache::new(Some(&off)))), (None, 3));
+    thread.join().expect("asked as often as expected");
+}
+
+#[test]
+fn a_forged_or_outdated_answer_is_not_taken_for_an_unreachable_responder() {
+    let authority = Arc::new(Authority::new());
+    for (signer, end, cause) in [(Arc::new(Authority::new()), SOON, "not signed"), (authority.clone(), PAST, "window")]
+    {
+        let (url, _, thread) = respond(1, move |request| signer.answer(request, GOOD, PAST, end));
+        let check = lenient(&authority, &Arc::default(), &Clock::simulated(now()));
+        let rejected = check.check(&[authority.issue(&url, |_| ()).0]).expect_err("it proves nothing");
+        assert!(rejected.reason.contains(cause) && rejected.peer.issuer == "CN=Test Authority", "{rejected:?}");
+        assert_eq!(rejected.link, Some(rejected.peer));
+        thread.join().expect("asked once");
+    }
+}
+
+#[test]
+fn a_revocation_in_the_cache_of_nats_server_outlasts_the_migration() {
+    let (authority, folder) = (Authority::new(), tempfile::tempdir().expect("a folder"));
+    // This responder cannot be asked.
+    let chain = [authority.issue("http:///", |_| ()).0];
+    let check = || lenient(&authority, &cache_in(folder.path()), &Clock::simulated(now())).check(&chain).is_ok();
+    assert!(check());
+    let request = answer::request(&parse(&chain[0]), &parse(&authority.certificate));
+    let mut stream = Vec::new();
+    store_format::compression::compress_stream(&authority.answer(&request, REVOKED, PAST, PAST), &mut stream);
+    let (key, resp) = (crate::tls::peer::certificate_info(&parse(&chain[0])), data_encoding::BASE64.encode(&stream));
+    let file = serde_json::json!({ key.fingerprint: { "subject": "", "resp_status": "revoked", "resp": resp } });
+    std::fs::write(folder.path().join("cache.json"), file.to_string()).expect("written");
+    assert!(!check());
+}
+
+#[test]
+fn a_revocation_outlasts_the_certificate_of_its_responder() {
+    let (authority, folder) = (Authority::new(), tempfile::tempdir().expect("a folder"));
+    let (delegate, key) = authority.issue("http:///", |params| {
+        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::OcspSigning];
+        params.not_after = rcgen::date_time_ymd(2026, 1, 3);
+    });
+    let (url, _, thread) = respond(1, move |request| signed(request, REVOKED, PAST, SOON, &key, Some(&delegate)));
+    let chain = [authority.issue(&url, |_| ()).0];
+    let check = |time| lenient(&authority, &cache_in(folder.path()), &Clock::simulated(time)).check(&chain);
+    assert!(check(now()).is_err());
+    thread.join().expect("asked once");
+    assert!(check(now() + Duration::from_hours(72)).is_err());
+}
+
+#[test]
+fn a_peer_cannot_lead_the_check_around_a_revoked_authority() {
+    let root = Arc::new(Authority::new());
+    let answering = Arc::clone(&root);
+    let (url, _, thread) = respond(1, move |request| answering.answer(request, REVOKED, PAST, SOON));
+    let named = |name: &str| {
+        let mut params = CertificateParams::default();
+        params.distinguished_name.push(DnType::CommonName, name);
+        params
+    };
+    let (revoked, revoked_key) = root.issue(&url, |params| {
+        params.distinguished_name = named("Revoked").distinguished_name;
+        params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    });
+    let sign = |name: &str, key: &KeyPair, issuer: &Issuer<'_, &KeyPair>| {
+        named(name).signed_by(key, issuer).expect("a certificate").der().clone()
+    };
+    let key = KeyPair::generate().expect("a key");
+    let good = named("Good").signed_by(&key, &root.issuer).expect("a certificate").der().clone();
+    let own = sign("Own", &key, &Issuer::new(named("Revoked"), &revoked_key));
+    let imitation = sign("Revoked", &revoked_key, &Issuer::new(named("Good"), &key));
+    let check = lenient(&root, &Arc::default(), &Clock::simulated(now()));
+    let rejected = check.check(&[own, imitation, revoked, good]).expect_err("its authority is revoked");
+    assert_eq!(rejected.link.map(|link| link.subject).as_deref(), Some("CN=Revoked"));
+    thread.join().expect("asked once");
 }
 
 fn serve(authority: &Authority, folder: &Path, url: &str, must: bool) -> Certificates {
@@ -317,6 +406,20 @@ fn staples_are_renewed_when_half_of_their_time_is_over() {
     assert!(again.take_due());
     assert_eq!(again.renew(), Renewed::Stop);
     thread.join().expect("asked as often as expected");
+}
+
+#[test]
+fn a_staple_that_is_valid_for_seconds_is_renewed_before_its_end() {
+    let (authority, folder) = (Arc::new(Authority::new()), tempfile::tempdir().expect("a folder"));
+    let (answering, clock) = (Arc::clone(&authority), Clock::simulated(now()));
+    let (url, _, thread) = respond(1, move |request| answering.answer(request, GOOD, PAST, "20260102000010Z"));
+    let certificates = serve(&authority, folder.path(), &url, true);
+    let context = StapleContext { algorithms: algorithms(), clock: clock.clone(), folder: None };
+    let (served, roots) = (certificates.iter().next().expect("one"), [authority.certificate.clone()]);
+    let staple = Staple::begin(served, None, &roots, &context).expect("good").expect("asked for");
+    clock.advance(Duration::from_secs(5));
+    assert!(staple.take_due());
+    thread.join().expect("asked once");
 }
 
 #[test]
