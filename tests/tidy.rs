@@ -173,12 +173,11 @@ const SETTINGS_OF_OPTIONS: [&str; 13] = [
 ];
 
 /// Settings without effect, each with its key, which `docs/supported.md` must list.
-const SETTINGS_WITHOUT_EFFECT: [(&str, &str); 7] = [
+const SETTINGS_WITHOUT_EFFECT: [(&str, &str); 6] = [
     ("concurrent_io_max", "max_concurrent_io"),
     ("meta_compact_bytes", "meta_compact_size"),
     ("meta_compact_entries", "meta_compact"),
     ("meta_compacts_in_sync", "meta_compact_sync"),
-    ("migration", "jetstream_cluster_migrate"),
     ("replicates_in_account", "cluster_traffic"),
     ("save_interval", "save_interval"),
 ];

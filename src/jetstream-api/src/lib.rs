@@ -11,7 +11,7 @@ pub mod advisory;
 mod api_error;
 mod api_level;
 pub mod api_subjects;
-mod base64;
+pub mod base64;
 mod consumer_check;
 mod consumer_config;
 mod consumer_request;

@@ -42,6 +42,11 @@ pub(crate) enum Change {
         name: String,
         definition: Option<Bytes>,
     },
+    /// Sets whether a server is a leafnode, which never votes in the meta group.
+    Leafnode {
+        server: ServerId,
+        is_leafnode: bool,
+    },
 }
 
 /// The metadata of the cluster as a whole.
@@ -92,7 +97,7 @@ impl Change {
             | Self::MembershipChange(_)
             | Self::DropStream(_)
             | Self::Forget(_) => Level::FIRST,
-            Self::Consumer { .. } => Level::SECOND,
+            Self::Consumer { .. } | Self::Leafnode { .. } => Level::SECOND,
         }
     }
 
@@ -107,7 +112,8 @@ impl Change {
             | Self::Counters { .. }
             | Self::PutServer(_)
             | Self::DropServer { .. }
-            | Self::Consumer { .. } => None,
+            | Self::Consumer { .. }
+            | Self::Leafnode { .. } => None,
         }
     }
 }
@@ -169,4 +175,5 @@ variants! { Change:
     7 => DropStream(dropped),
     8 => Forget(stream),
     9 => Consumer { stream, name, definition },
+    10 => Leafnode { server, is_leafnode },
 }

@@ -11,6 +11,7 @@
 //! | `leader/` | the leader's state for one term: proposals, responses that wait, quorum recoveries |
 //! | `planner/` | decisions, as changes to a copy of the metadata: streams, placement, moves, servers, leaders |
 //! | [`admission`] | which streams an account may have; a single server calls it too |
+//! | `leafnodes.rs` | what a hub relays for a leafnode |
 //! | `stored_stream.rs` | what a server does with the files that it finds: follow, delete, offer, or keep as an orphan |
 //! | [`take_over`] | which replicas of a cluster of nats-servers continue |
 //! | `change.rs`, `message.rs`, `snapshot.rs` | the bytes of entries, of messages between servers, and of the snapshot |
@@ -23,6 +24,7 @@ mod change;
 mod codec;
 mod error;
 mod leader;
+mod leafnodes;
 mod message;
 mod meta;
 mod metadata;
@@ -41,9 +43,10 @@ mod tests;
 
 pub use admission::{AccountPolicy, Totals};
 pub use error::Error;
+pub use leafnodes::Filtered;
 pub use meta::Meta;
 pub use metadata::{ClusterMetadata, Load};
-pub use output::{MemberState, MetaOutput, MetaStatus};
+pub use output::{HubStanding, MemberState, MetaOutput, MetaStatus};
 pub use record::{ClusterId, Dropped, Origin, Phase, ServerInfo, ServerRecord, StreamRecord, Unsupported};
 pub use request::{Attempt, Done, Offer, Request, RequestId, StreamReport, StreamRequest};
 pub use settings::{MetaContext, MetaSettings, Observations, Routes, ServerUsage, Tuning};

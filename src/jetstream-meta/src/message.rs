@@ -94,6 +94,14 @@ impl MetaMessage {
         }
     }
 
+    /// Whether a server sends it that neither leads nor founds the meta group. No other message of a leafnode counts.
+    pub(crate) fn is_of_learner(&self) -> bool {
+        matches!(
+            self,
+            Self::Hello { .. } | Self::Applied(_) | Self::Reports { .. } | Self::Offer { .. } | Self::Received { .. }
+        )
+    }
+
     pub(crate) fn decode(bytes: &[u8]) -> Decoded<Self> {
         Self::read(&mut Cursor::new(bytes))
     }

@@ -31,6 +31,8 @@ pub struct ClusterMetadata {
     servers_version: u64,
     servers: Arc<BTreeMap<ServerId, ServerRecord>>,
     removed: Set<ServerId>,
+    /// Those of `servers` that extend the cluster over a leafnode connection.
+    leafnodes: Set<ServerId>,
     loads: BTreeMap<ServerId, Sums>,
     streams: Map<StreamId, Arc<StreamRecord>>,
     accounts: Map<Arc<str>, Account>,
@@ -201,6 +203,12 @@ impl ClusterMetadata {
         self.servers.values()
     }
 
+    /// Whether a server is a member that extends the cluster over a leafnode connection. It never votes in the meta group.
+    #[must_use]
+    pub fn is_leafnode(&self, id: ServerId) -> bool {
+        self.leafnodes.contains(&id)
+    }
+
     /// Returns what is placed on a server.
     #[must_use]
     pub fn load(&self, server: ServerId) -> Load {
@@ -285,10 +293,13 @@ impl ClusterMetadata {
             Change::DropServer { server, is_removed } => {
                 self.servers_version = self.servers_version.saturating_add(1);
                 Arc::make_mut(&mut self.servers).remove(&server);
+                self.leafnodes.remove_mut(&server);
                 if is_removed {
                     self.removed.insert_mut(server);
                 }
             }
+            Change::Leafnode { server, is_leafnode: true } => self.leafnodes.insert_mut(server),
+            Change::Leafnode { server, is_leafnode: false } => _ = self.leafnodes.remove_mut(&server),
             Change::PutStream(record) => self.put(record),
             Change::MembershipChange(place) => {
                 if let Some(record) = self.stream(place.assignment.stream) {
@@ -343,7 +354,8 @@ impl ClusterMetadata {
         let Self { revision, last_number, servers_version, .. } = *self;
         let removed = self.removed.iter().map(|&server| Change::DropServer { server, is_removed: true });
         let rest = [Change::Head(self.head.clone()), Change::Counters { revision, last_number, servers_version }];
-        removed.chain(self.servers().cloned().map(Change::PutServer)).chain(rest)
+        let leafnodes = self.leafnodes.iter().map(|&server| Change::Leafnode { server, is_leafnode: true });
+        removed.chain(self.servers().cloned().map(Change::PutServer)).chain(leafnodes).chain(rest)
     }
 
     fn put(&mut self, record: Arc<StreamRecord>) {

@@ -64,6 +64,17 @@ pub struct MetaStatus {
     pub has_unkept_consumers: bool,
 }
 
+/// How a server stands with the JetStream of a hub.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum HubStanding {
+    /// It has no such hub, or has not joined it yet.
+    Unrelated,
+    /// It is a member of the hub's meta group.
+    Member,
+    /// It has streams of another cluster, and does not join. The text has the remedy.
+    Conflict(String),
+}
+
 /// How far a server is in the meta group. It prints as a sentence for health checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum MemberState {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use raft_group::{BootstrapServer, ServerId};
+use raft_group::{BootstrapServer, LinkKind, ServerId};
 
 use crate::message::Hello;
 use crate::settings::MetaContext;
@@ -15,17 +15,18 @@ pub(crate) struct Peers(BTreeMap<ServerId, Peer>);
 #[derive(Debug)]
 struct Peer {
     hello: Arc<Hello>,
+    kind: LinkKind,
     /// The revision of the metadata that its server follows.
     applied: u64,
 }
 
 impl Peers {
     /// Returns whether the hello is new or has changed.
-    pub(crate) fn insert(&mut self, server: ServerId, hello: Arc<Hello>) -> bool {
+    pub(crate) fn insert(&mut self, server: ServerId, kind: LinkKind, hello: Arc<Hello>) -> bool {
         let old = self.0.remove(&server);
-        let is_news = old.as_ref().is_none_or(|old| old.hello != hello);
+        let is_news = old.as_ref().is_none_or(|old| old.hello != hello || old.kind != kind);
         let applied = old.filter(|old| old.hello.cluster == hello.cluster).map_or(0, |old| old.applied);
-        self.0.insert(server, Peer { hello, applied });
+        self.0.insert(server, Peer { hello, kind, applied });
         is_news
     }
 
@@ -39,6 +40,15 @@ impl Peers {
 
     pub(crate) fn iter(&self) -> impl Iterator<Item = (ServerId, &Hello)> {
         self.0.iter().map(|(server, peer)| (*server, &*peer.hello))
+    }
+
+    /// Returns this server and those of its cluster or supercluster. Only they bootstrap or rescue a cluster together.
+    pub(crate) fn direct(&self) -> impl Iterator<Item = (ServerId, &Hello)> {
+        self.iter().filter(|(server, _)| self.kind(*server) == Some(LinkKind::Direct))
+    }
+
+    pub(crate) fn kind(&self, server: ServerId) -> Option<LinkKind> {
+        self.0.get(&server).map(|peer| peer.kind)
     }
 
     /// Returns the current incarnation of a live server.

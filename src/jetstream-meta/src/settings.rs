@@ -5,7 +5,7 @@ use std::time::Duration;
 use clock::Now;
 use jetstream_api::ServerLimits;
 use level::Level;
-use raft_group::{Liveness, RaftContext, ServerId, StreamId};
+use raft_group::{LinkKind, Liveness, RaftContext, ServerId, StreamId};
 
 use crate::record::ServerInfo;
 
@@ -70,6 +70,16 @@ pub trait Observations {
 
     /// Whether this server is new in the cluster, and has streams on its disk whose offers have no response yet.
     fn brings_streams(&self) -> bool {
+        false
+    }
+
+    /// Returns how another server is connected, from before its first message.
+    fn link_kind(&self, _server: ServerId) -> LinkKind {
+        LinkKind::Direct
+    }
+
+    /// Whether this server has a remote that leads, or may lead, to a hub with the same JetStream.
+    fn has_hub(&self) -> bool {
         false
     }
 }

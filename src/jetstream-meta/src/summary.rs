@@ -67,6 +67,10 @@ impl ClusterMetadata {
                 let fields = vec![("consumer", json::encode(name)), ("stream_id", json::encode(&id.0))];
                 (if definition.is_some() { "keep-consumer" } else { "forget-consumer" }, fields)
             }
+            Change::Leafnode { server, is_leafnode } => (
+                "mark-leafnode",
+                vec![("server", json::encode(&self.name_of(*server))), ("leafnode", json::encode(is_leafnode))],
+            ),
             Change::Forget(_) => ("forget-stream", Vec::new()),
         };
         fields.extend(change.stream().map(|id| ("stream_id", json::encode(&id.0))));

@@ -49,7 +49,7 @@ fn counted(bytes: &[u8]) -> Vec<u8> {
     out
 }
 
-fn record() -> StreamRecord {
+pub(crate) fn record() -> StreamRecord {
     let [a, b, c] = [11, 12, 13].map(ServerId);
     let assignment = Assignment {
         version: 8,

@@ -236,7 +236,7 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
     Field::new(
         &["jetstream_cluster_migrate", "js_cluster_migrate"],
         FieldKind::BooleanOrMap,
-        "Has no effect: stream leaders stay when the connection to the hub is lost.",
+        "Hand leaderships to other servers while the hub is lost, or after leader_migrate_delay (false).",
         read_migration,
     ),
     Field::new(

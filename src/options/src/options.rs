@@ -71,10 +71,34 @@ impl Options {
             || !self.leafnodes.remotes.is_empty()
     }
 
-    /// Whether JetStream is shared with the servers of a cluster or a supercluster.
+    /// Whether JetStream is shared with the servers of a cluster, a supercluster or a hub.
     #[must_use]
     pub fn has_clustered_jetstream(&self) -> bool {
-        self.jetstream.is_enabled && (self.cluster.listen.port.is_some() || self.gateway.listen.port.is_some())
+        let extends = || self.will_extend() && self.system_remotes().next().is_some();
+        self.jetstream.is_enabled && (self.cluster.listen.port.is_some() || self.gateway.listen.port.is_some() || extends())
+    }
+
+    /// Whether `extension_hint` says that this server shares the JetStream of its hub.
+    #[must_use]
+    pub fn will_extend(&self) -> bool {
+        self.jetstream.extension_hint.as_deref() == Some("will_extend")
+    }
+
+    /// Whether a first start waits for a hub to show whether it has the same JetStream, if there is such a remote.
+    #[must_use]
+    pub fn awaits_hub(&self) -> bool {
+        self.jetstream.extension_hint.as_deref() != Some("no_extend")
+    }
+
+    /// The remotes over which this server may extend the JetStream of a hub: those of the system account.
+    ///
+    /// As with nats-server, it does not extend over a remote whose `deny_imports` cover the subjects of its Raft groups.
+    pub fn system_remotes(&self) -> impl Iterator<Item = &crate::RemoteLeafOptions> {
+        let system = self.system_account();
+        self.leafnodes.remotes.iter().filter(move |remote| {
+            let denies_raft = remote.denials.imports.iter().any(|denied| subject::overlap::is_subset("$NRG.>", denied));
+            !remote.is_disabled && system.is_some() && remote.account == system && !denies_raft
+        })
     }
 
     /// How long a client may take to authenticate: as configured, else 2 s, or with TLS 1 s more than the handshake.

@@ -1,7 +1,6 @@
 //! Valid settings that do not do what their names suggest.
 
 use crate::error::Warning;
-use crate::leaf_remote::LeaderMigration;
 use crate::options::Options;
 use crate::origin::Origins;
 use crate::server::LONG_ACK_SUBJECTS;
@@ -44,16 +43,6 @@ pub fn surprises(options: &Options, origins: &Origins) -> Vec<Warning> {
             warn(path, format!("{path:?} has no effect: {reason}"));
         }
     }
-    for (index, remote) in options.leafnodes.remotes.iter().enumerate() {
-        if remote.migration != LeaderMigration::Off {
-            let key = "jetstream_cluster_migrate";
-            let reason = "stream leaders stay on this server when the remote disconnects";
-            warn(
-                &format!("leafnodes.remotes.{index}.{key}"),
-                format!("{key:?} is enabled, but has no effect: {reason}"),
-            );
-        }
-    }
     warnings
 }
 
@@ -78,7 +67,6 @@ mod tests {
             ("jetstream {", "max_concurrent_io: 8", "}"),
             ("accounts { A { jetstream {", "cluster_traffic: owner", "} } }"),
             ("ocsp_cache { type: local,", "save_interval: 60", "}"),
-            ("leaf { remotes: [{ url: \"nats://h:1\",", "jetstream_cluster_migrate: true", "}] }"),
         ] {
             let (found, key) = (warnings(&format!("{block}\n{setting}\n{end}")), setting.split(':').next());
             let [warning] = found.as_slice() else { panic!("{setting}: {found:?}") };

@@ -13,22 +13,19 @@ use crate::origin::Origins;
 pub enum Subsystem {
     /// Keys of JetStream's stores from a TPM.
     Tpm,
-    /// One JetStream for a leafnode and its hub.
-    Extension,
     /// An account resolver without an operator.
     ResolverAlone,
 }
 
 impl Subsystem {
     /// What this server does not have yet.
-    pub const UNBUILT: [Self; 3] = [Self::Tpm, Self::Extension, Self::ResolverAlone];
+    pub const UNBUILT: [Self; 2] = [Self::Tpm, Self::ResolverAlone];
 
     /// The key that switches it on.
     #[must_use]
     pub fn key(self) -> &'static str {
         match self {
             Self::Tpm => "jetstream.tpm",
-            Self::Extension => "jetstream.extension_hint",
             Self::ResolverAlone => "resolver",
         }
     }
@@ -36,9 +33,6 @@ impl Subsystem {
     /// That it is enabled, as a message says it.
     #[must_use]
     pub fn description(self) -> String {
-        if self == Self::Extension {
-            return format!("{:?} is \"will_extend\", which extends the JetStream of a hub", self.key());
-        }
         let how = if self == Self::ResolverAlone { " without \"operator\"" } else { "" };
         format!("{:?} is enabled{how}", self.key())
     }
@@ -47,7 +41,6 @@ impl Subsystem {
     fn paths(self) -> &'static [&'static str] {
         match self {
             Self::Tpm => &["jetstream.tpm"],
-            Self::Extension => &["jetstream.extension_hint"],
             Self::ResolverAlone => &["resolver"],
         }
     }
@@ -57,7 +50,6 @@ impl Subsystem {
     pub fn is_enabled(self, options: &Options) -> bool {
         match self {
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
-            Self::Extension => options.jetstream.extension_hint.as_deref() == Some("will_extend"),
             Self::ResolverAlone => {
                 !options.operator.is_enabled()
                     // Without an operator there is nothing that a resolver in memory could be asked for.

@@ -393,11 +393,13 @@ impl Check<'_> {
                 self.fail(&["jetstream.domain"], "invalid domain name: may not contain ., * or >");
             }
         }
-        if !jetstream.is_enabled || self.options.cluster.listen.port.is_none() {
+        let has_routes = self.options.cluster.listen.port.is_some();
+        let extends = self.options.will_extend() && self.options.has_clustered_jetstream();
+        if !jetstream.is_enabled || !has_routes && !extends {
             return;
         }
         let lacks_server = self.options.server.name.is_none();
-        let lacks_cluster = self.options.cluster.name.is_none() && self.options.gateway.name.is_none();
+        let lacks_cluster = has_routes && self.options.cluster.name.is_none() && self.options.gateway.name.is_none();
         self.fail_if(lacks_server, &["jetstream"], "jetstream cluster requires `server_name` to be set");
         self.fail_if(lacks_cluster, &["jetstream"], "jetstream cluster requires `cluster.name` to be set");
         if let Some(hint) = &jetstream.extension_hint

@@ -152,6 +152,9 @@ pub struct PeerInfo {
     /// `log` or `bulk` if this connection carries nothing but these frames.
     #[serde(skip_serializing_if = "is_default")]
     pub route_frames: String,
+    /// In the response to a leafnode's CONNECT: the hub grants [`PeerConnect::shares_jetstream`].
+    #[serde(skip_serializing_if = "is_default")]
+    pub shares_jetstream: bool,
 }
 
 /// Allowed and denied subjects; a blank and a queue group may follow each.
@@ -253,6 +256,12 @@ pub struct PeerConnect {
     /// The leafnode's account uses the JetStream of a hub without a domain. nats-server ignores this, and always lets it.
     #[serde(skip_serializing_if = "is_default")]
     pub uses_hub_jetstream: bool,
+    /// The leafnode extends the JetStream of the hub or, if it has none, uses it. nats-server ignores this.
+    #[serde(skip_serializing_if = "is_default")]
+    pub shares_jetstream: bool,
+    /// As in [`PeerInfo`]. Only leafnodes send it, and only in the system account; it is also their request to carry frames.
+    #[serde(skip_serializing_if = "is_default")]
+    pub implementation: String,
 }
 
 impl std::fmt::Debug for PeerConnect {

@@ -55,6 +55,11 @@ impl<'a> Reader<'a> {
         self.rest.is_empty()
     }
 
+    /// Returns the bytes that were not read, without a copy.
+    pub(crate) fn into_rest(self) -> Bytes {
+        self.whole.slice(self.whole.len() - self.rest.len()..)
+    }
+
     pub(crate) fn skip(&mut self, count: usize) {
         self.rest = self.rest.get(count..).unwrap_or_default();
     }

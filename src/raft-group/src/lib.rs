@@ -46,6 +46,7 @@ mod memory_log;
 mod message;
 mod output;
 mod quorum_recovery;
+mod relay;
 mod settings;
 #[cfg(test)]
 mod tests;
@@ -73,6 +74,7 @@ pub use memory_log::MemoryLog;
 pub use message::{Body, Item, Leaders, Leadership, LogSummary, Message, RaftMessage, Report, ServerHeartbeat};
 pub use output::Output;
 pub use quorum_recovery::{QuorumRecovery, RecoveryOutput};
+pub use relay::{CarrierId, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage, RelayTable};
 pub use settings::{LogClaims, Settings, WindowBudget};
 pub use wire::{
     ENTRY_BYTES_MAX, FRAME_BYTES_MAX, FRAME_KIND, FrameContent, decode_content, decode_frame, encode_frame,

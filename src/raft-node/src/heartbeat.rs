@@ -31,6 +31,7 @@ struct State {
     free_bytes: u64,
     is_draining: bool,
     is_over_limit: bool,
+    has_lost_hub: bool,
     /// The problem that was last logged.
     logged: Option<HealthProblem>,
     step_down_due: Moment,
@@ -56,6 +57,19 @@ impl Health {
             drop(state);
             self.wake();
         }
+    }
+
+    /// Sets whether this server should hand its leaderships to servers that still reach their hub.
+    pub(crate) fn set_lost_hub(&self, has_lost_hub: bool) {
+        if std::mem::replace(&mut self.state.lock().has_lost_hub, has_lost_hub) == has_lost_hub {
+            return;
+        }
+        if has_lost_hub {
+            tracing::warn!("JetStream hands its leaderships to other servers: a leafnode remote has lost its hub");
+        } else {
+            tracing::info!("JetStream can lead on this server again: its leafnode remotes are connected");
+        }
+        self.wake();
     }
 
     /// Has the next server heartbeat sent now.
@@ -111,7 +125,7 @@ impl Node {
         let (health_problem, eligibility) = (state.health_monitor.health_problem(), state.health_monitor.eligibility());
         let is_news = std::mem::replace(&mut state.logged, health_problem.clone()) != health_problem;
         let is_draining = state.is_draining || self.published.is_drained();
-        let avoids_leadership = eligibility.avoids_leadership || is_draining || state.is_over_limit;
+        let avoids_leadership = eligibility.avoids_leadership || is_draining || state.is_over_limit || state.has_lost_hub;
         let eligibility = LeaderEligibility { avoids_leadership, ..eligibility };
         let steps_down = eligibility.avoids_leadership && now.mono >= state.step_down_due;
         if steps_down {
@@ -139,6 +153,7 @@ impl Node {
             self.repeat_leaderships(reclaims);
         }
         self.owners.drop_expired(now.mono);
+        self.review_relay();
 
         let due = silence_ends.into_iter().fold(now.mono + HEARTBEAT_INTERVAL, Moment::min);
         // A CPU limit pauses a process at fixed intervals, and the heartbeats could always fall between two pauses.

@@ -7,13 +7,14 @@
 //! | `log_writer.rs` | the queue of the log, and the two threads that sync it |
 //! | `read_ahead.rs`, `spare_file.rs` | for the start: the logs of streams that open next, and space on a full disk |
 //! | `link.rs`, `receiver.rs` | one connection: the frames that leave, and those that arrive |
+//! | `relay.rs` | the links of leafnodes, which travel inside other connections |
 //! | `servers.rs`, `leaders.rs` | the other servers, and who leads which group |
 //! | `heartbeat.rs`, `workers.rs` | the server heartbeat thread; the threads for events to all groups and for the maintenance of the log |
 //!
-//! Locks are taken in this order: `servers`, then `leaders` or the batch for events, then a link's frame or an owner's
+//! Locks are taken in this order: the relay's, `servers`, then `leaders` or the batch for events, then a link's frame or an owner's
 //! inbox. The logs that are read ahead come before those that were found, and the purger before the log's queue and
 //! whatever owners take. No other lock is held while another one is taken, and a [`NodeListener`] is called
-//! without any but the purger's, which only the maintenance thread takes.
+//! without any but those that only one thread takes: the purger's, and that of a relayed link's receiver.
 
 mod heartbeat;
 mod leaders;
@@ -23,6 +24,7 @@ mod node;
 mod owners;
 mod read_ahead;
 mod receiver;
+mod relay;
 mod removed_logs;
 mod servers;
 mod spare_file;

@@ -10,8 +10,10 @@ use clock::Moment;
 use level::Level;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::{ClosedReason, Frame};
-use raft_group::{FRAME_KIND, FrameContent, Item, Lane, ServerId, StreamId};
+use raft_group::{FRAME_KIND, FrameContent, Item, Lane, LinkKind, ServerId, StreamId};
 use server_core::{Batch, BufferPool, ConnectionCommand, Owner, ReplicationSender};
+
+use crate::relay::frame_start;
 
 /// While more bytes wait for a server, appends to it are dropped.
 const CONGESTION_BYTES: usize = 16 << 20;
@@ -23,10 +25,13 @@ const GATHERED_BYTES_MAX: usize = 192 << 10;
 /// The first item after that period takes the others along. If none comes within this time, the server heartbeat thread writes them.
 const GATHER_GRACE: Duration = Duration::from_millis(1);
 
-/// One connection. The items of all groups that run in one batch become one frame, and one write.
+/// One connection, or a relayed link inside one. The items of all groups that run in one batch become one frame, and one write.
 #[derive(Debug)]
 pub(crate) struct Link {
     pub(crate) peer: ReplicationSender,
+    pub(crate) kind: LinkKind,
+    /// Unless the link is direct, what precedes the content of each frame.
+    head: Vec<u8>,
     frame: Mutex<OpenFrame>,
     /// Cleared when the connection is closed or replaced; what still arrives on it is dropped.
     is_open: AtomicBool,
@@ -48,8 +53,15 @@ struct OpenFrame {
 
 impl Link {
     pub(crate) fn new(peer: ReplicationSender, level: Arc<AtomicU8>) -> Self {
+        Self::relayed(peer, level, LinkKind::Direct, Vec::new())
+    }
+
+    /// A link that shares its connection, and carries both lanes.
+    pub(crate) fn relayed(peer: ReplicationSender, level: Arc<AtomicU8>, kind: LinkKind, head: Vec<u8>) -> Self {
         Self {
             peer,
+            kind,
+            head,
             frame: Mutex::default(),
             is_open: AtomicBool::new(true),
             is_foreign: AtomicBool::new(false),
@@ -59,6 +71,10 @@ impl Link {
 
     pub(crate) fn lane(&self) -> Lane {
         if self.peer.is_bulk { Lane::Bulk } else { Lane::Log }
+    }
+
+    pub(crate) fn is_relayed(&self) -> bool {
+        self.kind != LinkKind::Direct
     }
 
     pub(crate) fn is_open(&self) -> bool {
@@ -148,14 +164,22 @@ impl Link {
     /// Appends the frame under its lock, so that frames keep their order.
     fn finish(&self, OpenFrame { content, line, .. }: &mut OpenFrame, pool: &mut BufferPool) {
         content.finish(|content| {
+            // The connection outlives a relayed link, and its other end would take the frame for one of the next link.
+            if self.is_relayed() && !self.is_open() {
+                return;
+            }
             line.clear();
-            Frame { kind: FRAME_KIND, content }.write_line(line);
+            if self.is_relayed() {
+                *line = frame_start(&self.head, content.len());
+            } else {
+                Frame { kind: FRAME_KIND, content }.write_line(line);
+            }
             self.peer.connection.outbound.append_protocol_parts(&[line, content], 0, pool);
         });
     }
 
     pub(crate) fn close(&self, reason: ClosedReason) {
-        if self.is_open.swap(false, Ordering::AcqRel) {
+        if self.is_open.swap(false, Ordering::AcqRel) && !self.is_relayed() {
             self.peer.connection.send(ConnectionCommand::Close(reason));
         }
     }
@@ -176,6 +200,11 @@ pub(crate) struct Links(ArcSwap<BTreeMap<(ServerId, Lane), Arc<Link>>>);
 impl Links {
     pub(crate) fn get(&self, server: ServerId, lane: Lane) -> Option<Arc<Link>> {
         self.0.load().get(&(server, lane)).cloned()
+    }
+
+    /// Returns the link that carries a lane.
+    pub(crate) fn carrying(&self, server: ServerId, lane: Lane) -> Option<Arc<Link>> {
+        self.get(server, lane).or_else(|| self.get(server, Lane::Log).filter(|link| link.is_relayed()))
     }
 
     /// Calls `act` with the link for the log of each server of this cluster.

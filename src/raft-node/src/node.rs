@@ -15,7 +15,7 @@ use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
 use raft_group::{
     DataLossCause, DiskSpace, EngineLog, HealthProblem, Hello, HostInput, Incarnation, Item, Lane, Liveness, LogChange,
-    LogState, LogTrust, RaftLog, Report, ServerId, Settings, Start, StoredLog, StreamId,
+    LogState, LogTrust, RaftLog, Reachable, RelayTable, Report, ServerId, Settings, Start, StoredLog, StreamId,
 };
 use server_core::{Batch, Published};
 use store::DirectoryKeys;
@@ -26,6 +26,7 @@ use crate::link::Links;
 use crate::log_writer::LogWriter;
 use crate::owners::Owners;
 use crate::read_ahead::ReadAhead;
+use crate::relay::Relay;
 use crate::servers::Servers;
 use crate::spare_file;
 use crate::workers::Workers;
@@ -100,6 +101,7 @@ pub struct Node {
     /// A copy of the liveness in `servers`, which groups read without a lock.
     pub(crate) liveness: ArcSwap<Liveness>,
     pub(crate) links: Links,
+    pub(crate) relay: Relay,
     /// The level of the cluster, which the links share.
     pub(crate) level: Arc<AtomicU8>,
     pub(crate) leaders: RwLock<raft_group::AnnouncedLeaders>,
@@ -147,7 +149,7 @@ impl Node {
         published: &Arc<Published>,
         clock: &Clock,
     ) -> Result<Arc<Self>, NodeError> {
-        if options.cluster.routes.is_empty() {
+        if options.cluster.routes.is_empty() && options.system_remotes().next().is_none() {
             return Err(NodeError::NoRoutes);
         }
         let (disk, directory): (Arc<dyn Disk>, _) = (Arc::new(RealDisk), raft_directory(store_dir));
@@ -178,6 +180,9 @@ impl Node {
         let tags = options.server.tags.clone();
         let now = clock.now();
         let liveness = Liveness::new(id, incarnation, now.mono);
+        let info = &published.view().info;
+        let (name, nats_id, cluster) = (info.server_name.clone(), info.server_id.clone(), info.cluster.clone());
+        let own = Reachable { server: id, name, nats_id, cluster, ..Reachable::default() };
         Ok(Arc::new_cyclic(|me| Self {
             id,
             published: Arc::clone(published),
@@ -204,6 +209,7 @@ impl Node {
             )),
             liveness: ArcSwap::from_pointee(liveness),
             links: Links::default(),
+            relay: Relay::new(RelayTable::new(own, incarnation, options.cluster.listen.port.is_some())),
             level: Arc::new(level::Level::FIRST.0.into()),
             leaders: RwLock::default(),
             health: Health::default(),
@@ -271,6 +277,7 @@ impl Node {
     /// Writes what is queued, records a clean stop, and closes the links. The owners have stopped.
     pub fn stop(&self) {
         self.published.replication_host.lock().take();
+        self.close_relay();
         self.close_links();
         self.health.stop();
         self.workers.stop();

@@ -196,7 +196,7 @@ impl Node {
             self.deliver(to, item, batch);
             return true;
         }
-        let Some(link) = self.links.get(to, lane).filter(|link| link.carries(&item)) else { return false };
+        let Some(link) = self.links.carrying(to, lane).filter(|link| link.carries(&item)) else { return false };
         if let Item::Message(stream, message) = &item
             && message.is_droppable()
             && link.is_congested()

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
 use protocol::ClosedReason;
 use raft_group::{
-    ClockOrigin, ClusterClock, DataLossCause, Hello, HostInput, Incarnation, Item, Lane, LeaderEligibility, Liveness,
+    ClockOrigin, ClusterClock, DataLossCause, Hello, HostInput, Incarnation, Item, Lane, LeaderEligibility, LinkKind, Liveness,
     RaftLog, ServerChange, ServerHeartbeat, ServerId, ServerStats,
 };
 use server_core::Neighbours;
@@ -43,6 +43,8 @@ pub struct ServerState {
     pub is_foreign: bool,
     /// Its connection for the log is open.
     pub is_linked: bool,
+    /// How that is, or last was, connected.
+    pub link_kind: LinkKind,
     /// Whether it hands its leaderships over, because it stops.
     pub is_draining: bool,
     /// It should lead no group.
@@ -107,6 +109,12 @@ struct Other {
     heard: Option<Moment>,
     /// That of its system's clock, by its last server heartbeat.
     clock_origin: ClockOrigin,
+}
+
+impl Other {
+    fn is_leafnode(&self) -> bool {
+        self.state.link_kind == LinkKind::Leafnode
+    }
 }
 
 impl Servers {
@@ -181,6 +189,11 @@ impl Node {
         servers.neighbours.as_ref().map_or_else(|| vec!["all routes".to_owned()], |it| it.unanswered.clone())
     }
 
+    /// Whether a remote leads, or may lead, to a hub with the same JetStream.
+    pub fn has_hub(&self) -> bool {
+        self.servers.lock().neighbours.as_ref().is_none_or(|it| it.has_hub)
+    }
+
     /// Sets the usage of accounts, which the next server heartbeat carries.
     pub fn set_usage(&self, usage: Bytes) {
         let mut servers = self.servers.lock();
@@ -212,7 +225,13 @@ impl Node {
         }
         let servers = &mut *self.servers.lock();
         if servers.others.len() >= SERVERS_MAX {
-            servers.others.retain(|_, other| other.state.is_linked);
+            let unlinked = servers.others.extract_if(.., |_, other| !other.state.is_linked);
+            let leafnodes = unlinked.filter(|(_, other)| other.is_leafnode());
+            leafnodes.for_each(|(id, _)| servers.liveness.forget(id));
+        }
+        if link.is_relayed() && self.links.get(id, Lane::Log).is_some_and(|current| !current.is_relayed()) {
+            link.close(ClosedReason::DuplicateRoute);
+            return Ok(());
         }
         let other = servers.others.entry(id).or_default();
         let is_new_incarnation = hello.incarnation > other.state.incarnation;
@@ -222,7 +241,8 @@ impl Node {
             let name = &other.state.name;
             return Err(format!("it has the same store directory as another run of server {name:?}; {COPIED}"));
         }
-        if servers.is_closed || !link.is_open() || !is_new_incarnation && peer.serial < other.serials[lane as usize] {
+        let is_outdated = !is_new_incarnation && !link.is_relayed() && peer.serial < other.serials[lane as usize];
+        if servers.is_closed || !link.is_open() || is_outdated {
             link.close(ClosedReason::DuplicateRoute);
             return Ok(());
         }
@@ -235,6 +255,7 @@ impl Node {
         if is_new_incarnation || lane == Lane::Log {
             (state.name, state.nats_id, state.cluster) =
                 (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
+            state.link_kind = link.kind;
             state.take_hello(hello);
         }
         state.is_linked |= lane == Lane::Log;
@@ -298,7 +319,9 @@ impl Node {
         let stats = ServerStats::decode(&heartbeat.stats).map_err(|error| error.to_string())?;
         // Only the first server heartbeat of an incarnation can show that the disk is an old image. No group may hear that server
         // before the loss is on disk, and this thread must not wait for that. So the server has to connect again.
+        // The word of a leafnode does not count: with one heartbeat, it could make all servers of its hub distrust their logs.
         if !self.liveness().is_current(from, heartbeat.incarnation)
+            && link.kind != LinkKind::Leafnode
             && self.logs.trust.load().is_contradicted_by(heartbeat)
         {
             self.workers.record_contradiction(heartbeat.clone());
@@ -348,7 +371,8 @@ impl Node {
 
     fn review_clock(&self, servers: &mut Servers) {
         let now = self.clock.now();
-        let live = servers.others.iter().filter(|(id, _)| servers.liveness.is_live(**id, now.mono));
+        // Many leafnodes without a time source must not outvote their hub.
+        let live = servers.others.iter().filter(|(id, it)| servers.liveness.is_live(**id, now.mono) && !it.is_leafnode());
         let origins: Vec<_> = live.map(|(_, other)| other.clock_origin).collect();
         self.clock_origin.store(servers.clock.review(now, &origins).0.nanos(), Ordering::Relaxed);
     }
@@ -391,6 +415,7 @@ impl Node {
     }
 
     pub(crate) fn record_neighbours(&self, neighbours: Neighbours) {
+        self.health.set_lost_hub(neighbours.has_lost_hub);
         let mut servers = self.servers.lock();
         if servers.neighbours.as_ref() != Some(&neighbours) {
             servers.neighbours = Some(neighbours);
@@ -401,7 +426,7 @@ impl Node {
     /// By how much the clocks of the live servers are ahead.
     pub(crate) fn clock_offsets(&self, now: Moment) -> Vec<i64> {
         let servers = self.servers.lock();
-        let live = servers.others.iter().filter(|(id, _)| servers.liveness.is_live(**id, now));
+        let live = servers.others.iter().filter(|(id, it)| servers.liveness.is_live(**id, now) && !it.is_leafnode());
         live.map(|(_, other)| other.state.clock_offset_nanos).collect()
     }
 
@@ -428,7 +453,8 @@ impl Node {
     /// Shows the liveness to the groups, and then tells them of a change.
     fn publish(&self, servers: &mut Servers, change: Option<ServerChange>) {
         self.liveness.store(Arc::new(servers.liveness.clone()));
-        if servers.expected.take_if(|expected| servers.liveness.has_heard(*expected, self.clock.mono())).is_some() {
+        let leafnodes = || servers.others.values().filter(|other| other.is_leafnode()).count();
+        if servers.expected.take_if(|it| servers.liveness.has_heard(*it + leafnodes(), self.clock.mono())).is_some() {
             self.workers.record_ready();
         }
         let Some(change) = change else { return };

@@ -235,7 +235,13 @@ impl Batch {
 
     /// Appends protocol bytes to a connection's queue, to be written with the batch.
     pub fn append_protocol(&mut self, connection: &Arc<Connection>, bytes: &[u8]) {
-        let appended = connection.outbound.append_protocol(bytes, self.number, &mut self.pool);
+        self.append_protocol_parts(connection, &[bytes]);
+    }
+
+    /// The same for one operation in several parts.
+    #[inline]
+    pub fn append_protocol_parts(&mut self, connection: &Arc<Connection>, parts: &[&[u8]]) {
+        let appended = connection.outbound.append_protocol_parts(parts, self.number, &mut self.pool);
         if let Appended::Queued { first, full } = appended {
             self.record_appended(connection, first, full);
         }

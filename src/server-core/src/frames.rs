@@ -1,12 +1,13 @@
 //! The seam between the connections that carry replicated JetStream and the part of the server that reads their frames.
 
 use std::fmt::Debug;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use protocol::Frame;
 
 use crate::batch::Batch;
-use crate::connection::Connection;
+use crate::connection::{Connection, ConnectionCommand};
 
 /// A connection that has logged in and carries only frames.
 #[derive(Debug)]
@@ -25,17 +26,81 @@ pub struct ReplicationSender {
     pub cluster: String,
 }
 
+/// A leafnode connection of the system account that also carries frames.
+#[derive(Debug)]
+pub struct LeafnodeCarrier {
+    /// The connection.
+    pub connection: Arc<Connection>,
+    /// Whether this server is the leafnode.
+    pub is_solicited: bool,
+    /// The `server_id` of the other server.
+    pub server_id: String,
+    /// Its name.
+    pub name: String,
+    /// The name of its cluster.
+    pub cluster: String,
+}
+
+/// How this server's JetStream stands with that of a hub.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum HubState {
+    /// It has no such hub, or has not joined it yet.
+    #[default]
+    Unrelated,
+    /// It is a member of the hub's meta group.
+    Member,
+    /// It is meant to be one, and cannot. The text has the cause and the remedy.
+    Conflict(String),
+}
+
+/// The [`HubState`], and the leafnode connections whose rules depend on it. The lock is a leaf.
+#[derive(Debug, Default)]
+pub struct HubStateCell(Mutex<(HubState, Vec<Weak<Connection>>)>);
+
+impl HubStateCell {
+    /// Returns the state.
+    pub fn get(&self) -> HubState {
+        self.0.lock().0.clone()
+    }
+
+    /// Has a connection check its rules after each later change.
+    pub fn watch(&self, connection: &Arc<Connection>) {
+        let watchers = &mut self.0.lock().1;
+        watchers.retain(|watcher| watcher.strong_count() > 0);
+        watchers.push(Arc::downgrade(connection));
+    }
+
+    /// Sets the state, and returns whether it has changed.
+    pub fn set(&self, state: HubState) -> bool {
+        let mut cell = self.0.lock();
+        if std::mem::replace(&mut cell.0, state) == cell.0 {
+            return false;
+        }
+        let watchers: Vec<_> = cell.1.iter().filter_map(Weak::upgrade).collect();
+        drop(cell);
+        watchers.iter().for_each(|connection| connection.send(ConnectionCommand::Reauthorize));
+        true
+    }
+}
+
 /// What is known of the servers that the configuration names.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Neighbours {
     /// `host:port` of those that are not linked, and may have JetStream.
     pub unanswered: Vec<String>,
+    /// Whether a remote leads, or may lead, to a hub with the same JetStream.
+    pub has_hub: bool,
+    /// Whether a remote with `jetstream_cluster_migrate` has been without its hub for its delay.
+    pub has_lost_hub: bool,
 }
 
 /// The part of this server that replicates JetStream. No method waits.
 pub trait ReplicationHost: Debug + Send + Sync {
     /// Takes a new connection.
     fn open(self: Arc<Self>, link: ReplicationSender, batch: &mut Batch) -> Box<dyn FrameReceiver>;
+
+    /// Takes a leafnode connection on which both servers have agreed to extend JetStream.
+    fn open_leafnode(self: Arc<Self>, carrier: LeafnodeCarrier) -> Box<dyn FrameReceiver>;
 
     /// Notes that the connection to a server has closed, and that a new one has failed.
     fn handle_refused(&self, server_id: &str);

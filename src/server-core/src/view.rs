@@ -216,6 +216,8 @@ pub struct Published {
     pub event_source: Arc<EventSource>,
     /// Set while this server replicates JetStream.
     pub replication_host: parking_lot::Mutex<Option<Arc<dyn crate::ReplicationHost>>>,
+    /// Whether this server extends the JetStream of a hub.
+    pub hub_state: crate::HubStateCell,
 }
 
 impl Published {
@@ -229,6 +231,7 @@ impl Published {
             counters: ServerCounters::default(),
             event_source: Arc::default(),
             replication_host: parking_lot::Mutex::default(),
+            hub_state: crate::HubStateCell::default(),
         }
     }
 

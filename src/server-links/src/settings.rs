@@ -325,7 +325,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
         jetstream: server.jetstream,
         domain: options.jetstream.domain.clone().unwrap_or_default(),
         implementation: server.implementation.clone(),
-        frames: if options.has_clustered_jetstream() && kind != PortKind::Leafnode { REPLICATION_VERSION } else { 0 },
+        frames: if options.has_clustered_jetstream() { REPLICATION_VERSION } else { 0 },
         ..PeerInfo::default()
     };
     match kind {

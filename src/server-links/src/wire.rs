@@ -8,7 +8,7 @@ use std::time::Duration;
 use clock::Moment;
 use options::Compression;
 use protocol::{ClosedReason, PeerGrammar, PeerInfo, ServerError};
-use server_core::{Batch, Connection, LogLine, PeerTraits, Ping, ServerView, SessionOutput, wire_trace};
+use server_core::{Batch, Connection, LogLine, PeerTraits, Ping, Published, ServerView, SessionOutput, wire_trace};
 
 use crate::compression::Level;
 use crate::exchange::Exchange;
@@ -134,6 +134,7 @@ pub(crate) struct Timers {
 #[derive(Debug)]
 pub(crate) struct Wire {
     pub(crate) kind: PortKind,
+    pub(crate) published: Arc<Published>,
     pub(crate) peering: Arc<Peering>,
     pub(crate) settings: Arc<PeerSettings>,
     pub(crate) view: Arc<ServerView>,

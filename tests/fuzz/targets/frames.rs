@@ -39,3 +39,13 @@ pub fn run_items(input: &[u8]) {
         assert_eq!(decode_content(&written.into()), Ok(vec![item]));
     }
 }
+
+/// What leafnodes and hubs relay is rejected, or is read the same after it has been written. The input is also tried as a head
+/// with a valid checksum.
+pub fn run_relayed(input: &[u8]) {
+    let fields = &input[..input.len().min(123)];
+    let head = [&[fields.len() as u8 + 4], fields, &crc32c::crc32c(fields).to_le_bytes()].concat();
+    for message in [input.to_vec(), head].into_iter().filter_map(|bytes| RelayMessage::decode(&bytes.into()).ok()) {
+        assert_eq!(RelayMessage::decode(&[&message.head(), message.content()].concat().into()), Ok(message));
+    }
+}

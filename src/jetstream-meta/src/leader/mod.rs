@@ -13,7 +13,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Rng};
 use jetstream_api::{ApiError, ErrorCode};
-use raft_group::{Message, Report, ServerId, StreamId};
+use raft_group::{LinkKind, Message, Report, ServerId, StreamId};
 use subject::Sublist;
 
 use self::draft::Draft;
@@ -158,8 +158,13 @@ impl MetaLeader {
         batch: u64,
         reports: Vec<(StreamId, StreamReport)>,
     ) {
-        for (stream, report) in reports {
+        let is_stranger =
+            context.peers.kind(from).is_none_or(|kind| kind == LinkKind::Leafnode) && self.draft.metadata.server(from).is_none();
+        for (stream, report) in reports.into_iter().filter(|_| !is_stranger) {
             let Some(record) = self.draft.metadata.stream(stream).cloned() else { continue };
+            if self.draft.metadata.is_leafnode(from) && !record.assignment.servers_with_data.contains(&from) {
+                continue;
+            }
             let is_bootstrap_server = record.assignment.bootstrap_server.server == from;
             match report {
                 StreamReport::CommittedMembership(reported) => {

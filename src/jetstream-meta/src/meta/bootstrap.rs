@@ -37,14 +37,14 @@ pub(super) fn first_metadata(
     peers: &Peers,
     context: MetaContext<'_>,
 ) -> ClusterMetadata {
-    let common_level = || peers.iter().map(|(_, hello)| hello.level).min().unwrap_or(Level::FIRST);
+    let common_level = || peers.direct().map(|(_, hello)| hello.level).min().unwrap_or(Level::FIRST);
     let level = if head.former.is_empty() { common_level() } else { old.level() };
     let mut metadata = old.clone();
     for server in old.servers() {
         metadata.apply(Change::PutServer(ServerRecord { is_voter: false, ..server.clone() }));
     }
     let mut present: Vec<_> = peers
-        .iter()
+        .direct()
         .filter(|(id, hello)| context.is_live(*id) && !old.has_removed(*id) && hello.level >= level)
         .collect();
     present.sort_by_key(|(id, hello)| (*id != context.own(), hello.info.name.as_str()));
@@ -61,6 +61,10 @@ pub(super) fn first_metadata(
             voters += 1;
             let (info, level, is_voter) = (hello.info.clone(), hello.level, voters <= VOTERS_MAX);
             metadata.apply(Change::PutServer(ServerRecord { id, info, level, is_voter, is_leaving: false }));
+            // Former leafnodes continue on their own.
+            if metadata.is_leafnode(id) {
+                metadata.apply(Change::Leafnode { server: id, is_leafnode: false });
+            }
         }
     }
     for record in old.streams() {

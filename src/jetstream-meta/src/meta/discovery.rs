@@ -8,6 +8,8 @@
 //! The routes of a seed server name no other server, so an empty seed cannot tell a first start from a lost disk. It
 //! gives the others time to connect. If they come later, their leader claims it, and it leaves the cluster that it has begun.
 //!
+//! A hub neither waits for its leafnodes nor follows their clusters. A leafnode joins the cluster of its hub; see `extension`.
+//!
 //! # States
 //!
 //! - **Searching** (no `head`): exchanges hellos. It becomes *joining* when a peer has metadata, and *proposing* when
@@ -26,11 +28,12 @@ use std::time::Duration;
 
 use clock::{Moment, Rng};
 use level::Level;
-use raft_group::{LogPoint, ServerId};
+use raft_group::{LinkKind, LogPoint, ServerId};
 
 use crate::change::Head;
 use crate::message::{ClusterIdentity, Hello, MetaMessage};
 use crate::peers::Peers;
+use crate::record::ClusterId;
 use crate::settings::{MetaContext, Routes};
 
 /// The time in which all peers must agree. Their agreement binds them for twice as long.
@@ -54,6 +57,8 @@ pub(super) struct Holdings {
     /// It is alone, and neither has streams nor offers any.
     pub(super) is_provisional: bool,
     pub(super) has_streams: bool,
+    /// It is a leafnode, and no server on its side has a stream.
+    pub(super) may_join_hub: bool,
 }
 
 #[derive(Default)]
@@ -121,13 +126,13 @@ impl Discovery {
     }
 
     /// Returns whether the hello is new or has changed.
-    pub(super) fn handle_hello(&mut self, from: ServerId, hello: Arc<Hello>, is_request: bool, domain: &str) -> bool {
+    pub(super) fn handle_hello(&mut self, (from, kind): (ServerId, LinkKind), hello: Arc<Hello>, is_request: bool, domain: &str) -> bool {
         if is_request {
             self.greeted.remove(&from);
         }
         if hello.info.domain == domain {
             self.strangers.remove(&from);
-            return self.peers.insert(from, hello);
+            return self.peers.insert(from, kind, hello);
         }
         if self.strangers.insert(from, hello.info.name.clone()).is_none() {
             tracing::error!("JetStream cluster refuses server {}: it has another JetStream domain", hello.info.name);
@@ -138,7 +143,7 @@ impl Discovery {
     /// Returns the hellos that are due, and whether this server's has changed. With `repeats`, all are due.
     pub(super) fn greet(&mut self, own: ServerId, hello: Hello, repeats: bool) -> (Vec<(ServerId, MetaMessage)>, bool) {
         let hello = Arc::new(hello);
-        let is_news = self.peers.insert(own, hello.clone());
+        let is_news = self.peers.insert(own, LinkKind::Direct, hello.clone());
         if is_news {
             self.greeted.clear();
         }
@@ -171,7 +176,7 @@ impl Discovery {
 
     /// Follows the cluster of a peer if this server should, or none. Returns whether that is a change.
     pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, holdings: Holdings) -> bool {
-        let (Holdings { is_alone, is_provisional, has_streams }, now) = (holdings, context.now.mono);
+        let (Holdings { is_alone, is_provisional, has_streams, may_join_hub }, now) = (holdings, context.now.mono);
         self.started.set(true, now);
         // The servers that had the metadata have lost it too. Without this, the empty ones would wait for each other.
         let is_abandoned = self.head.is_some()
@@ -193,8 +198,12 @@ impl Discovery {
         let rescued = self.head.as_ref().and_then(|own| current().find(|it| it.former.contains(&own.cluster)));
         let is_former = |it: &ClusterIdentity| self.head.as_ref().is_some_and(|own| own.former.contains(&it.id));
         let claimed = self.metadata_versions().find(|(server, it)| Some(*server) == claimant && !is_former(it));
-        let chosen = rescued.or(claimed.map(|(_, cluster)| cluster)).or_else(|| match &self.head {
+        let of_hub = self.other_cluster_of_hub().filter(|_| may_join_hub);
+        let of_hub = of_hub.and_then(|id| offered().find(|it| it.id == id));
+        let chosen = rescued.or(claimed.map(|(_, cluster)| cluster)).or(of_hub).or_else(|| match &self.head {
             None => best(),
+            // It would return from the cluster of its hub to one that its neighbours are about to leave.
+            Some(_) if self.has_metadata && self.has_hub() => None,
             Some(own) if self.has_metadata => best()
                 .filter(|it| is_provisional && it.id != own.cluster && (!it.is_provisional || it.id < own.cluster))
                 .filter(|it| !is_former(it)),
@@ -215,10 +224,30 @@ impl Discovery {
         true
     }
 
-    /// Returns the connected servers that have metadata, with its cluster.
+    /// Whether a server of a hub is connected that has metadata.
+    pub(super) fn has_hub(&self) -> bool {
+        self.clusters_of_hub().next().is_some()
+    }
+
+    /// Returns the cluster of the hub, unless this server belongs to it or follows its rescue.
+    pub(super) fn other_cluster_of_hub(&self) -> Option<ClusterId> {
+        let own = self.head.as_ref()?;
+        // While a hub is rescued, some of its servers still have the former cluster.
+        let is_related = |it: &ClusterIdentity| it.id == own.cluster || it.former.contains(&own.cluster);
+        let best = self.clusters_of_hub().min_by_key(|it| (it.is_provisional, it.id))?;
+        (!self.clusters_of_hub().any(is_related)).then_some(best.id)
+    }
+
+    fn clusters_of_hub(&self) -> impl Iterator<Item = &ClusterIdentity> {
+        let of_hub = self.metadata_versions().filter(|(server, _)| self.peers.kind(*server) == Some(LinkKind::Hub));
+        of_hub.map(|(_, cluster)| cluster)
+    }
+
+    /// Returns the connected servers that have metadata, with its cluster. Leafnodes are left out.
     pub(super) fn metadata_versions(&self) -> impl Iterator<Item = (ServerId, &ClusterIdentity)> {
         self.peers
             .iter()
+            .filter(|(server, _)| self.peers.kind(*server) != Some(LinkKind::Leafnode))
             .filter_map(|(server, hello)| Some((server, hello.cluster.as_ref().filter(|it| it.has_metadata)?)))
     }
 
@@ -251,7 +280,7 @@ impl Discovery {
         let new = || Round { number: rng.next_u64(), end: now + ROUND, agreed: BTreeSet::from([own]) };
         let round = self.round.get_or_insert_with(new);
         let others: Vec<_> =
-            self.peers.iter().map(|(server, _)| server).filter(|it| !round.agreed.contains(it)).collect();
+            self.peers.direct().map(|(server, _)| server).filter(|it| !round.agreed.contains(it)).collect();
         if is_new || repeats {
             controls.extend(others.iter().map(|server| (*server, MetaMessage::MayBootstrap { round: round.number })));
         }
@@ -318,13 +347,14 @@ impl Discovery {
 
     /// Returns the server that begins a new cluster, if one may begin.
     fn first_server(&self, routes: &Routes, now: Moment) -> Option<ServerId> {
-        let is_forced = self.peers.iter().any(|(_, hello)| hello.is_forced);
+        let is_forced = self.peers.direct().any(|(_, hello)| hello.is_forced);
         let is_free = |hello: &Hello| hello.cluster.as_ref().is_none_or(|cluster| is_forced && !cluster.has_metadata);
-        let has_waited = self.peers.iter().count() >= SERVERS_WITHOUT_WAIT || self.started.is_over(now);
+        let has_waited = self.peers.direct().count() >= SERVERS_WITHOUT_WAIT || self.started.is_over(now);
         let may_begin = !self.has_metadata
             && (is_forced || (routes.missing.is_empty() && self.head.is_none() && has_waited))
-            && self.peers.iter().all(|(_, hello)| is_free(hello));
-        let candidates = self.peers.iter().filter(|_| may_begin);
+            && !self.has_hub()
+            && self.peers.direct().all(|(_, hello)| is_free(hello));
+        let candidates = self.peers.direct().filter(|_| may_begin);
         candidates.min_by_key(|(server, hello)| (&hello.info.name, *server)).map(|(server, _)| server)
     }
 

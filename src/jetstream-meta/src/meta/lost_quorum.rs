@@ -19,7 +19,9 @@ impl Meta {
             let follows = |hello: &Hello| hello.cluster.as_ref().map(|cluster| cluster.id) == self.cluster_id();
             peers.iter().any(|(server, hello)| hello.info.name == name && turn.is_live(server) && follows(hello))
         };
-        if self.end.is_none() || !metadata.servers().all(|server| is_present(&server.info.name)) {
+        // Leafnodes are often away, and can form no quorum.
+        let mut of_hub = metadata.servers().filter(|server| !metadata.is_leafnode(server.id));
+        if self.end.is_none() || self.is_leafnode() || !of_hub.all(|server| is_present(&server.info.name)) {
             return false;
         }
         let has_store = |server: ServerId| self.discovery.metadata_versions().any(|(other, _)| other == server);

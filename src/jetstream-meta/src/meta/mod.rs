@@ -2,6 +2,7 @@
 
 mod bootstrap;
 mod discovery;
+mod extension;
 mod lost_quorum;
 mod outbox;
 mod replica;
@@ -16,7 +17,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Rng};
 use raft_group::{
-    DataLossCause, HostEffect, HostInput, Lane, LocalPeer, LogPoint, LogTrust, Member, Message, Output, RaftSnapshot,
+    DataLossCause, HostEffect, HostInput, Lane, LinkKind, LocalPeer, LogPoint, LogTrust, Member, Message, Output, RaftSnapshot,
     Refusal, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId, TrustRecord,
 };
 
@@ -62,6 +63,8 @@ pub struct Meta {
     /// Whether this incarnation has had the leader's metadata as a member that is not leaving. A removal that it learns of
     /// before that came before its start.
     has_served: bool,
+    /// Why this leafnode does not join the cluster of its hub.
+    hub_conflict: Option<String>,
     shown: Shown,
     tick_due: Moment,
     seal_due: Option<Moment>,
@@ -119,6 +122,7 @@ impl Meta {
             behind: Vec::new(),
             end: None,
             has_served: false,
+            hub_conflict: None,
             shown: Shown::default(),
             tick_due: Moment::default(),
             seal_due: None,
@@ -314,9 +318,11 @@ impl Meta {
         let its = self.discovery.peers.hello(from).and_then(|hello| hello.cluster.as_ref()).map(|cluster| cluster.id);
         let is_foreign = its.is_some_and(|its| Some(its) != self.cluster_id());
         let context = Context { settings: &self.settings, peers: &self.discovery.peers, turn };
+        let kind = if from == turn.own() { LinkKind::Direct } else { turn.observations.link_kind(from) };
         match control {
+            _ if kind == LinkKind::Leafnode && !control.is_of_learner() => {}
             MetaMessage::Hello { hello, is_request } => {
-                if self.discovery.handle_hello(from, hello, is_request, &self.settings.server.domain) {
+                if self.discovery.handle_hello((from, kind), hello, is_request, &self.settings.server.domain) {
                     self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
                     self.shown.applied = None;
                     self.dismiss_removed();
@@ -328,7 +334,7 @@ impl Meta {
                 }
             }
             MetaMessage::Agreed { round } => self.discovery.handle_agreed(from, round),
-            MetaMessage::Refused(_) if is_foreign => self.discovery.handle_claim(from),
+            MetaMessage::Refused(_) if is_foreign && kind == LinkKind::Direct => self.discovery.handle_claim(from),
             MetaMessage::Refused(_) if self.discovery.is_just_claimed(turn.now.mono) => {}
             _ if is_foreign => {}
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
@@ -574,11 +580,12 @@ impl Meta {
     }
 
     fn review_discovery(&mut self, turn: MetaContext<'_>, has_leader: bool, is_tick: bool) {
+        let may_join_hub = self.review_hub(turn);
         let metadata = self.leader.as_ref().map_or(&self.replica.metadata, MetaLeader::draft);
         let has_streams = metadata.stream_count() > 0;
         let is_alone = self.discovery.has_metadata && self.shown.is_current && metadata.servers().count() == 1;
         let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
-        let is_changed = self.discovery.choose_cluster(turn, Holdings { is_alone, is_provisional, has_streams });
+        let is_changed = self.discovery.choose_cluster(turn, Holdings { is_alone, is_provisional, has_streams, may_join_hub });
         if has_leader || !self.discovery.has_metadata {
             self.end = None;
         } else if let Some(local_peer) = self.replica.local_peer.as_mut().filter(|_| is_tick) {

@@ -53,11 +53,16 @@ impl Meta {
     /// Bootstraps a new meta group from this server's metadata, if that is still one of `cluster` and has no leader.
     pub(super) fn rescue(&mut self, turn: MetaContext<'_>, cluster: ClusterId) {
         let old = self.discovery.head.as_ref().filter(|head| head.cluster == cluster && self.discovery.has_metadata);
-        let Some(old) = old.filter(|_| self.end.is_some()) else { return };
+        let Some(old) = old.filter(|_| self.end.is_some() && !self.follows_hub(turn)) else { return };
         tracing::warn!("JetStream cluster {cluster} is rescued: the meta group is bootstrapped again from this server");
         let former = [cluster].into_iter().chain(old.former.iter().copied()).take(FORMER_MAX).collect();
         self.discovery.record_rescue(turn.now.mono);
         self.bootstrap(former);
+    }
+
+    /// Whether this server must leave a rescue to its hub. A leafnode that is only cut off would begin a second cluster.
+    fn follows_hub(&self, turn: MetaContext<'_>) -> bool {
+        self.is_leafnode() && turn.observations.has_hub()
     }
 
     /// Bootstraps a meta group. Its metadata is made when the local peer asks for the first snapshot.
@@ -111,11 +116,11 @@ impl Meta {
 
     fn request_bootstrap(&mut self, turn: MetaContext<'_>, is_dry: bool) -> Result<Done, ApiError> {
         // The request reaches all servers, and the first ones may have bootstrapped the cluster already.
-        let is_requested = self.discovery.peers.iter().any(|(_, hello)| hello.is_forced);
+        let is_requested = self.discovery.peers.direct().any(|(_, hello)| hello.is_forced);
         if self.discovery.metadata_versions().next().is_some() && !is_requested {
             return Err(ErrorCode::ClusterRescue.because("a connected server has a cluster already"));
         }
-        let mut names: Vec<_> = self.discovery.peers.iter().map(|(_, hello)| hello.info.name.as_str()).collect();
+        let mut names: Vec<_> = self.discovery.peers.direct().map(|(_, hello)| hello.info.name.as_str()).collect();
         names.sort_unstable();
         let notes = vec![format!("a new cluster begins with {}", names.join(", "))];
         let missing = self.discovery.missing();
@@ -132,6 +137,9 @@ impl Meta {
             return Ok(Done::default());
         }
         let refuse = |reason| ErrorCode::ClusterRescue.because(reason);
+        if self.follows_hub(turn) {
+            return Err(refuse("this server is a leafnode; send the request to a server of its hub"));
+        }
         let cluster = self.discovery.head.as_ref().map(|head| head.cluster);
         let candidates = self.discovery.log_ends(turn).ok_or_else(|| refuse("the meta group has a leader"))?;
         let (Some(cluster), Some((_, bootstrap_server))) = (cluster, candidates.iter().max().copied()) else {

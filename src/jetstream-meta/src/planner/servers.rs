@@ -5,7 +5,7 @@ use std::sync::Arc;
 use jetstream_api::request::ServerRemoveRequest;
 use jetstream_api::{ApiError, ErrorCode};
 use level::{Level, Upgrade};
-use raft_group::ServerId;
+use raft_group::{LinkKind, ServerId};
 
 use super::{Planner, label};
 use crate::change::{Change, Head};
@@ -16,6 +16,9 @@ use crate::request::Done;
 
 /// The voters of the meta group. Further servers are learners.
 pub(crate) const VOTERS_MAX: usize = 5;
+
+/// No further leafnode joins a cluster with so many servers. The rest of a group's 1,024 members is kept for the hub.
+const SERVERS_WITH_LEAFNODES_MAX: usize = 512;
 
 impl ClusterMetadata {
     /// Returns the server that a request names.
@@ -48,6 +51,10 @@ impl Planner<'_> {
         if namesake.as_ref().is_some_and(|other| self.is_live(other.id)) {
             return Err(format!("another server has the name {name}"));
         }
+        let is_leafnode = self.context.peers.kind(id) == Some(LinkKind::Leafnode);
+        if is_leafnode {
+            self.check_leafnode(id, hello)?;
+        }
         let known = self.metadata.server(id);
         let (is_voter, is_leaving) =
             known.or(namesake.as_ref()).map_or((false, false), |it| (it.is_voter, it.is_leaving));
@@ -55,6 +62,9 @@ impl Planner<'_> {
         let was_renamed = known.is_some_and(|known| known.info.cluster != hello.info.cluster);
         if known != Some(&record) {
             self.change(Change::PutServer(record));
+        }
+        if self.metadata.is_leafnode(id) != is_leafnode {
+            self.change(Change::Leafnode { server: id, is_leafnode });
         }
         for record in if was_renamed { self.streams_on(id) } else { Vec::new() } {
             let is_there =
@@ -73,11 +83,31 @@ impl Planner<'_> {
         Ok(())
     }
 
+    /// Checks that a leafnode takes nothing from a server of the hub: its place, its replicas, or the streams of its cluster.
+    fn check_leafnode(&self, id: ServerId, hello: &Hello) -> Result<(), String> {
+        self.metadata.check_leafnode(id)?;
+        let (name, cluster) = (&hello.info.name, &hello.info.cluster);
+        let of_hub = || self.metadata.servers().filter(|server| !self.metadata.is_leafnode(server.id));
+        if of_hub().any(|server| server.info.name == *name) {
+            Err(format!("the leafnode {name} has the name of a server of its hub; give it another server_name"))
+        } else if of_hub().any(|server| server.info.cluster == *cluster) {
+            Err(format!("the leafnode {name} has the cluster name of its hub, {cluster}; give it another one"))
+        } else if !self.metadata.is_leafnode(id)
+            && self.metadata.server_named(name).is_none()
+            && self.metadata.servers().count() >= SERVERS_WITH_LEAFNODES_MAX
+        {
+            Err(format!("the cluster has no room for the leafnode {name}; remove leafnodes that no longer exist"))
+        } else {
+            Ok(())
+        }
+    }
+
     /// Fills the places of voters, and replaces those that are `lost`.
     pub(crate) fn review_servers(&mut self, lost: &[ServerId]) {
         loop {
             let voters: Vec<_> = self.metadata.servers().filter(|server| server.is_voter).collect();
             let learners = self.metadata.servers().filter(|it| !it.is_voter && !it.is_leaving && self.is_live(it.id));
+            let learners = learners.filter(|it| !self.metadata.is_leafnode(it.id));
             // The voters of a supercluster are spread over its clusters.
             let neighbours =
                 |it: &&ServerRecord| voters.iter().filter(|voter| voter.info.cluster == it.info.cluster).count();

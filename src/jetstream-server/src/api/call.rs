@@ -149,10 +149,11 @@ impl Api {
         }
         let (pending, held) = (answer.waits_for.take(), answer.holds.take());
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
-        let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit };
+        let detour = self.response_detour(message);
+        let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit, detour };
         match pending {
             // A stream publishes in its own account, which must not receive the response to the system account.
-            Some((owner, receipt)) if owner.account().name() != message.account.name.as_str() => {
+            Some((owner, receipt)) if detour.is_some() || owner.account().name() != message.account.name.as_str() => {
                 let context = self.context();
                 let finish = move |result, _: &mut Outputs| {
                     context.requests.complete(move |api, batch| sending.publish(result, held, api, batch));
@@ -213,15 +214,21 @@ struct Sending {
     answer: Answer,
     /// What is told of it, but for the answer itself.
     audit: Option<Audit>,
+    /// The server that publishes it instead of this one.
+    detour: Option<raft_group::ServerId>,
 }
 
 impl Sending {
     /// Publishes it in the account of the request.
     fn publish(self, result: Result<(), ApiError>, held: Option<Held>, api: &Api, batch: &mut Batch) {
-        let (account, mut outputs) = (Arc::clone(&self.message.account), Outputs::default());
+        let (request, detour, mut outputs) = (Arc::clone(&self.message), self.detour, Outputs::default());
         self.finish(result, &mut outputs);
         for output in outputs.iter() {
-            api.publish(batch, &account, (output.subject, output.reply), output.headers(), output.payload());
+            let (headers, payload) = (output.headers(), output.payload());
+            match detour.filter(|_| output.subject == request.reply.as_bytes()) {
+                Some(server) => api.send_response(server, &request, (headers, payload), batch),
+                None => _ = api.publish(batch, &request.account, (output.subject, output.reply), headers, payload),
+            }
         }
         held.iter().for_each(|held| release(held, batch));
     }

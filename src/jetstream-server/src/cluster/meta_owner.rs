@@ -9,14 +9,14 @@ use clock::{Clock, Moment, Rng};
 use disk::RealDisk;
 use jetstream_api::ErrorCode;
 use jetstream_meta::{
-    ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations, Request,
+    ClusterMetadata, HubStanding, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations, Request,
     RequestId, Routes, ServerInfo, ServerUsage, StreamReport,
 };
 use options::Options;
 use parking_lot::{Condvar, Mutex};
-use raft_group::{HostInput, Report, ServerId, StreamId};
+use raft_group::{HostInput, LinkKind, Report, ServerId, StreamId};
 use raft_node::{GroupOwner, LogKind, Registration};
-use server_core::Batch;
+use server_core::{Batch, HubState};
 use threads::fault::Fault;
 
 use super::{Cluster, Completion, Removal};
@@ -161,6 +161,15 @@ impl Observations for Cluster {
     fn brings_streams(&self) -> bool {
         self.is_adopting_streams()
     }
+
+    fn link_kind(&self, server: ServerId) -> LinkKind {
+        // A server that is forgotten already gets the least trust.
+        self.node.server(server).map_or(LinkKind::Leafnode, |server| server.link_kind)
+    }
+
+    fn has_hub(&self) -> bool {
+        self.node.has_hub()
+    }
 }
 
 /// Returns what the meta replica takes from the configuration.
@@ -239,6 +248,7 @@ impl Driver {
         }
         owner.leader.store(None);
         owner.core.lock().take();
+        self.context.published.hub_state.set(HubState::Unrelated);
         for done in std::mem::take(&mut self.waiting).into_values() {
             done(Err(ErrorCode::ClusterNotAvail.error()), &mut self.batch);
         }
@@ -285,8 +295,9 @@ impl Driver {
                 meta.stop();
             }
             outputs.extend(std::iter::from_fn(|| meta.poll_output(turn)));
-            let deadline = meta.next_deadline();
+            let (deadline, standing) = (meta.next_deadline(), meta.hub_standing());
             drop((core, liveness));
+            self.show_standing(standing);
             let mut job = None;
             for output in outputs {
                 job = self.perform(output).or(job);
@@ -296,6 +307,22 @@ impl Driver {
             if snapshot.is_none() {
                 return deadline;
             }
+        }
+    }
+
+    /// Lets the leafnode connections know whether they may carry the subjects of this JetStream.
+    fn show_standing(&self, standing: HubStanding) {
+        let is_conflict = matches!(standing, HubStanding::Conflict(_));
+        let state = match standing {
+            HubStanding::Member => HubState::Member,
+            HubStanding::Conflict(text) => HubState::Conflict(text),
+            HubStanding::Unrelated => self.cluster.node.hub_refusal().map_or(HubState::Unrelated, HubState::Conflict),
+        };
+        if self.context.published.hub_state.set(state.clone())
+            && is_conflict
+            && let HubState::Conflict(text) = state
+        {
+            tracing::error!("{text}");
         }
     }
 
@@ -361,6 +388,7 @@ impl Driver {
             }
             cluster.node.set_level(metadata.level());
         }
+        cluster.node.set_metadata(Arc::clone(metadata));
         let before = cluster.metadata.swap(Arc::clone(metadata));
         for server in before.servers().filter(|server| metadata.server(server.id).is_none()) {
             cluster.node.forget(server.id);

@@ -610,13 +610,17 @@ fn unbuilt_subsystems_are_named_with_their_lines() {
 }
 
 #[test]
-fn only_the_hint_to_extend_jetstream_is_unbuilt() {
-    let named = |hint: &str| {
-        let loaded = try_load(&format!("jetstream {{ extension_hint: {hint} }}")).expect("the text is valid");
-        crate::unbuilt::unbuilt(&loaded.options, &loaded.origins).iter().map(ToString::to_string).collect::<String>()
+fn a_single_server_extends_its_hub_with_the_hint_and_a_remote_for_the_system_account() {
+    let is_clustered = |hint: &str, remote: &str| {
+        let text = format!(
+            "server_name: L\njetstream {{ {hint} }}\nleafnodes {{ remotes: [{{ url: \"nats://h:1\", {remote} }}] }}"
+        );
+        try_load(&text).expect("the text is valid").options.has_clustered_jetstream()
     };
-    assert!(named("WILL_EXTEND").starts_with("test.conf:1:13: \"jetstream.extension_hint\" is \"will_extend\""));
-    assert_eq!(named("no_extend"), "");
+    let (hint, system) = ("extension_hint: WILL_EXTEND", "account: \"$SYS\"");
+    assert!(is_clustered(hint, system));
+    assert!(!is_clustered("extension_hint: no_extend", system) && !is_clustered("", system));
+    assert!(!is_clustered(hint, "") && !is_clustered(hint, &format!("{system}, deny_imports: \">\"")));
 }
 
 #[test]

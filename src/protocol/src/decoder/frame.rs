@@ -1,4 +1,5 @@
-//! `NRF kind size` and `size` bytes: what two nats-rs servers with JetStream send on connections of their own.
+//! `NRF kind size` and `size` bytes: what two nats-rs servers with JetStream send on connections of their own, and on the
+//! leafnode connection that extends JetStream.
 
 use super::{DecoderLimits, Front, Words, bad, is_blank, parse_size, take_line};
 use crate::error::Error;
@@ -18,11 +19,16 @@ pub struct Frame<'a> {
 impl Frame<'_> {
     /// Appends the line that precedes the content.
     pub fn write_line(&self, out: &mut Vec<u8>) {
+        Self::write_line_for(self.kind, self.content.len(), out);
+    }
+
+    /// The same for a content of `size` bytes that is written in parts.
+    pub fn write_line_for(kind: u8, size: usize, out: &mut Vec<u8>) {
         let mut digits = itoa::Buffer::new();
         out.extend_from_slice(b"NRF ");
-        out.extend_from_slice(digits.format(self.kind).as_bytes());
+        out.extend_from_slice(digits.format(kind).as_bytes());
         out.push(b' ');
-        out.extend_from_slice(digits.format(self.content.len()).as_bytes());
+        out.extend_from_slice(digits.format(size).as_bytes());
         out.extend_from_slice(b"\r\n");
     }
 }

@@ -1,5 +1,6 @@
 //! The handshake of a leafnode connection, and the checks of the interest on it.
 
+mod carrier;
 mod extension;
 mod rules;
 
@@ -12,7 +13,7 @@ use clock::Moment;
 use options::{Compression, RemoteLeafOptions};
 use protocol::{ClosedReason, PeerConnect, PeerInfo, ServerError};
 use server_core::{
-    AccountState, Batch, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied, SessionOutput,
+    AccountState, Batch, HubState, InterestKey, LogLine, Peer, PeerKind, PeerTraits, PublishDenied, SessionOutput,
     is_link_subject,
 };
 use subject::subject::{is_literal, is_valid_subject};
@@ -25,6 +26,8 @@ use crate::settings::PROTOCOL;
 use crate::topology::{LeafnodeKey, Replaced};
 use crate::wire::{Failure, Handled, RIVAL_REMEDY, Wire, is_word};
 
+pub(crate) use carrier::Carrier;
+use extension::Sharing;
 use rules::LeafRules;
 
 /// The delay after an error that only a changed configuration ends.
@@ -48,6 +51,9 @@ pub(crate) struct Leafnode {
     unwanted: Vec<String>,
     /// Whether an accepted leafnode sends its JetStream requests here without a domain.
     uses_hub_jetstream: bool,
+    /// What the hub has granted.
+    sharing: Sharing,
+    pub(crate) carrier: Option<Carrier>,
     interest: Option<LeafInterest>,
     limits: AccountLimits,
     established_at: Moment,
@@ -116,16 +122,45 @@ impl Leafnode {
                 import: info.import,
                 export: info.export,
                 acc_is_sys: info.acc_is_sys,
+                connect_info: true,
+                shares_jetstream: info.shares_jetstream || self.info.shares_jetstream,
                 ..PeerInfo::clone(&self.info)
             });
             if wire.exchange.is_some() {
                 return self.refresh(wire, batch);
             }
+            wire.published.hub_state.watch(&wire.connection);
+            extension::check(wire, &remote, &self.info)?;
+            let wanted = Sharing::with_hub(&wire.settings.options, &self.info);
+            self.sharing = if self.info.shares_jetstream { wanted } else { Sharing::Separate };
             let account = self.bind(wire, &local_account(&remote))?;
             let kind = if remote.is_hub { PeerKind::Spoke } else { PeerKind::Hub };
             self.establish(wire, batch, account, kind, remote.isolation.local)?;
+            if extension::is_system_remote(&wire.settings.options, &remote) {
+                self.share_with_hub(wire, batch, wanted);
+            }
         }
         Ok(())
+    }
+
+    /// Begins to replicate on the connection of the system account, or logs why this server does not get what it has `wanted`.
+    fn share_with_hub(&mut self, wire: &mut Wire, batch: &mut Batch, wanted: Sharing) {
+        let (name, domain) = (&self.info.server_name, &self.info.domain);
+        match (wanted, self.sharing) {
+            (_, Sharing::Extended) => {
+                wire.log(LogLine::Info(extending(domain, name)));
+                self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
+            }
+            (Sharing::Separate, _) | (_, Sharing::Requests) => {}
+            (Sharing::Requests, Sharing::Separate) => {
+                let text = format!("{}; default_js_domain also lets clients use the hub", extension::mixed_error(domain));
+                wire.send_error(batch, &text);
+                wire.log(LogLine::Error(text));
+            }
+            (Sharing::Extended, Sharing::Separate) => wire.log(LogLine::Error(format!(
+                "The hub's server {name:?} does not relay the replication of this leafnode; use a user of its system account that may use \"$NRG.>\""
+            ))),
+        }
     }
 
     /// Responds to the INFO of the accepting server: first about compression, then with CONNECT.
@@ -146,8 +181,9 @@ impl Leafnode {
         if wire.negotiate(batch, &remote.compression, &self.info.compression, &offer)? {
             return Ok(());
         }
-        let PeerInfo { version, server_id, server_name: name, cluster, domain, headers, jetstream, .. } =
+        let PeerInfo { version, server_id, server_name: name, cluster, domain, headers, jetstream, implementation, .. } =
             wire.own_info();
+        let options = &wire.settings.options;
         let (user, pass) = wire.url_login();
         let mut connect = PeerConnect {
             // A user without a password may be a token.
@@ -168,6 +204,8 @@ impl Leafnode {
             remote_account: local_account(remote).to_string(),
             protocol: PROTOCOL,
             uses_hub_jetstream: rules::has_empty_default_domain(&wire.settings.options, &local_account(remote)),
+            shares_jetstream: Sharing::with_hub(options, &self.info) != Sharing::Separate,
+            implementation: if extension::is_system_remote(options, remote) { implementation } else { String::new() },
             ..PeerConnect::default()
         };
         if let Some(credentials) = self.credentials.take() {
@@ -238,12 +276,20 @@ impl Leafnode {
         connection.has_reply_permits.store(permissions.responses.is_some(), Ordering::Relaxed);
         connection
             .update_details(|details| grant.login.authorized_user().unwrap_or_default().clone_into(&mut details.user));
+        let (options, is_system) = (Arc::clone(&wire.settings.options), wire.view.is_system_account(&account));
+        self.sharing = Sharing::with_leafnode(&options, connect);
+        // Only a remote of the leafnode's system account names its implementation.
+        let wants_frames = self.sharing == Sharing::Extended && !connect.implementation.is_empty();
+        if wants_frames && !(is_system && options.jetstream.is_enabled && extension::may_replicate(&grant.permissions)) {
+            self.sharing = Sharing::Separate;
+        }
         let response = PeerInfo {
+            shares_jetstream: self.sharing != Sharing::Separate,
             client_id: connection.id.0,
             compression: String::new(),
             connect_info: true,
             remote_account: account.name.to_string(),
-            acc_is_sys: wire.view.is_system_account(&account),
+            acc_is_sys: is_system,
             import: permissions.subscribe.as_ref().map(to_wire),
             export: permissions.publish.as_ref().map(to_wire),
             ..wire.own_info()
@@ -257,7 +303,20 @@ impl Leafnode {
             account,
             if connect.is_hub { PeerKind::Hub } else { PeerKind::Spoke },
             connect.isolate,
-        )
+        )?;
+        if wants_frames && self.sharing == Sharing::Extended {
+            wire.log(LogLine::Info(extending(&connect.domain, &connect.name)));
+            self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
+        } else if is_system && extension::is_mixed(&options, connect) {
+            let text = extension::mixed_error(&connect.domain);
+            // Without a domain or without JetStream, the leafnode may not be meant to extend anything.
+            if connect.jetstream && !connect.domain.is_empty() {
+                return Err(Failure { sent: text.clone(), ..Failure::violation(text) });
+            }
+            wire.send_error(batch, &text);
+            wire.log(LogLine::Error(text));
+        }
+        Ok(())
     }
 
     /// Takes a place among the leafnodes of an account. [`Self::establish`] must follow, so that it is given back.
@@ -301,18 +360,6 @@ impl Leafnode {
         self.refresh(wire, batch)?;
         wire.confirm(batch.now.mono, &self.info, logged);
         wire.outputs.push_back(SessionOutput::Authenticated);
-        let own = &wire.view.info;
-        if own.jetstream
-            && self.info.jetstream
-            && own.domain == self.info.domain
-            && wire.view.is_system_account(&account)
-        {
-            let text = format!(
-                "JetStream is not extended over this leafnode connection; give the two sides different domains (both have {:?})",
-                own.domain
-            );
-            wire.log(LogLine::Error(text));
-        }
         Ok(())
     }
 
@@ -344,13 +391,14 @@ impl Leafnode {
     ) -> Result<(LeafRules, account::PeerRules), PermissionError> {
         let user = wire.connection.permissions.load_full().unwrap_or_default();
         let user = user.config();
-        let rules = LeafRules::of_jetstream(
-            &wire.settings.options,
-            &wire.view,
-            account,
-            &self.info.domain,
-            self.uses_hub_jetstream,
-        )?;
+        // Until a leafnode is a member, it may have a JetStream of its own, with buckets of the same names.
+        let is_early =
+            self.sharing == Sharing::Extended && self.remote.is_some() && wire.published.hub_state.get() != HubState::Member;
+        let (options, view, domain) = (&wire.settings.options, &wire.view, &self.info.domain);
+        let shared = LeafRules::of_shared_jetstream(self.sharing, domain, view.is_system_account(account), self.remote.is_none());
+        let rules = shared
+            .filter(|_| !is_early)
+            .unwrap_or_else(|| LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream))?;
         let rules = match &self.remote {
             None => rules.and(user.subscribe.as_ref(), None)?.and(Some(&denying(&self.unwanted)), None)?.of_user(user),
             Some(remote) => {
@@ -446,6 +494,11 @@ pub(crate) fn delay_after(error: &str) -> Option<Duration> {
     let delays =
         [(LOOP_ERROR, MISCONFIGURED_DELAY), (SAME_CLUSTER_ERROR, MISCONFIGURED_DELAY), (VERSION_ERROR, VERSION_DELAY)];
     delays.into_iter().find(|(text, _)| error.contains(text)).map(|(_, delay)| delay)
+}
+
+/// The line that both sides log when their connection begins to carry frames.
+fn extending(domain: &str, server: &str) -> String {
+    format!("Extending JetStream domain {domain:?} over the system account's connection with server {server:?}")
 }
 
 fn greeting(wire: &Wire) -> PeerInfo {

@@ -4,6 +4,7 @@ use account::{AccountName, PeerRules, PermissionError, PermissionsConfig, Subjec
 use options::Options;
 use server_core::{AccountState, ServerView};
 
+use super::extension::Sharing;
 use crate::permission::{JETSTREAM_SUBJECTS, denying};
 
 /// The subjects by which nats-servers replicate, in the system account.
@@ -43,6 +44,28 @@ impl LeafRules {
         let own_domain =
             (!domain.is_empty() && domain != peer_domain).then(|| denying(&[format!("$JS.{domain}.API.>")]));
         Self::default().and(Some(&denying(&denied)), Some(&denying(&denied)))?.and(own_domain.as_ref(), None)
+    }
+
+    /// What JetStream denies in an account, if the two sides have one JetStream. `None` if they do not.
+    pub(super) fn of_shared_jetstream(
+        sharing: Sharing,
+        domain: &str,
+        is_system: bool,
+        is_hub: bool,
+    ) -> Option<Result<Self, PermissionError>> {
+        let mut both: Vec<_> = REPLICATION_SUBJECTS.iter().filter(|_| is_system).map(|it| (*it).to_owned()).collect();
+        let mut to_leafnode: Vec<&str> = Vec::new();
+        match sharing {
+            Sharing::Separate => return None,
+            Sharing::Requests => to_leafnode.extend(JETSTREAM_SUBJECTS.iter().filter(|_| is_hub)),
+            // Each side has a server that takes the request, and relays it if it must.
+            Sharing::Extended => {
+                both.push(JETSTREAM_SUBJECTS[0].to_owned());
+                both.extend((!domain.is_empty()).then(|| format!("$JS.{domain}.API.>")));
+            }
+        }
+        let (both, to_leafnode) = (denying(&both), denying(&to_leafnode));
+        Some(Self::default().and(Some(&both), Some(&both)).and_then(|rules| rules.and(Some(&to_leafnode), None)))
     }
 
     /// Lets the permissions of the connection's user decide whether MQTT sessions pass the allow lists.

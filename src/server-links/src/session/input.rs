@@ -132,9 +132,20 @@ impl PeerSession {
                 }
                 continue;
             }
+            if let Some(carrier) = self.role.carrier().filter(|_| input.get(taken) == Some(&b'N')) {
+                match decode_frame(&input[taken..], CONTENT_BYTES_MAX)? {
+                    Front::Partial { needed } => return Ok(Progress { taken, needed: Some(needed) }),
+                    Front::Op(frame, length) => {
+                        carrier.handle_frame(frame, batch)?;
+                        taken += length;
+                    }
+                }
+                continue;
+            }
             match self.publish_messages(batch, input, &mut taken)? {
-                PeerDecoded::Partial { needed } => return Ok(Progress { taken, needed: Some(needed) }),
-                PeerDecoded::Op(operation, length) => {
+                None => {}
+                Some(PeerDecoded::Partial { needed }) => return Ok(Progress { taken, needed: Some(needed) }),
+                Some(PeerDecoded::Op(operation, length)) => {
                     self.handle_operation(batch, operation, input[taken])?;
                     taken += length;
                 }
@@ -155,13 +166,14 @@ impl PeerSession {
         }
     }
 
-    /// Publishes the messages from `taken` on, and returns what follows them.
+    /// Publishes the messages from `taken` on, and returns what follows them, unless that is a frame.
     fn publish_messages<'a>(
         &mut self,
         batch: &mut Batch,
         input: &'a [u8],
         taken: &mut usize,
-    ) -> Result<PeerDecoded<'a>, Failure> {
+    ) -> Result<Option<PeerDecoded<'a>>, Failure> {
+        let has_frames = self.role.carrier().is_some();
         let payload_max = match &self.role {
             _ if self.wire.exchange.is_none() => Some(0),
             Role::Leafnode(leafnode) => leafnode.payload_max(&self.wire),
@@ -181,7 +193,7 @@ impl PeerSession {
             decoded
         };
         let Some(exchange) = &mut wire.exchange else {
-            return decode(*taken).map_err(Failure::from).map_err(|failure| {
+            return decode(*taken).map(Some).map_err(Failure::from).map_err(|failure| {
                 let logged = format!("{}; check that the URL names a {} port", failure.logged, wire.kind.name());
                 if wire.dial.is_some() { Failure { logged, ..failure } } else { failure }
             });
@@ -195,9 +207,12 @@ impl PeerSession {
         };
         let accounts = (exchange.account.as_ref(), &*wire.peering.accounts);
         let next = loop {
+            if has_frames && input.get(*taken) == Some(&b'N') {
+                break Ok(None);
+            }
             let decoded = decode(*taken);
             let Ok(PeerDecoded::Op(PeerOp::Message(message), length)) = &decoded else {
-                break decoded.map_err(Failure::from);
+                break decoded.map(Some).map_err(Failure::from);
             };
             *taken += length;
             if let Err(denied) = exchange.publishers.publish(batch, &context, accounts, message, *taken)

@@ -15,7 +15,7 @@ use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, Sess
 
 use crate::credentials::Credentials;
 use crate::gateway::Gateway;
-use crate::leafnode::Leafnode;
+use crate::leafnode::{Carrier, Leafnode};
 use crate::probation::Probation;
 use crate::replication::{self, ReplicationLink};
 use crate::route::Route;
@@ -59,6 +59,12 @@ enum Role {
     Gateway(Gateway),
     Leafnode(Box<Leafnode>),
     ReplicationLink(ReplicationLink),
+}
+
+impl Role {
+    fn carrier(&mut self) -> Option<&mut Carrier> {
+        if let Self::Leafnode(leafnode) = self { leafnode.carrier.as_mut() } else { None }
+    }
 }
 
 /// The session of a route, a gateway connection, a leafnode connection, or a connection for the frames of JetStream.
@@ -113,6 +119,7 @@ impl PeerSession {
         let is_route = kind == PortKind::Route;
         let wire = Wire {
             kind,
+            published: Arc::clone(&published),
             settings: peering.settings(),
             peering,
             view,
@@ -249,6 +256,7 @@ impl PeerSession {
         if let Role::ReplicationLink(replication) = &mut self.role {
             replication.handle_traffic(batch);
         }
+        self.role.carrier().into_iter().for_each(Carrier::handle_traffic);
         self.take_input(batch, bytes);
         // Much interest may precede the response that confirms a connection.
         if let Some(until) = self.wire.timers.handshake_until.as_mut().filter(|_| self.wire.dial.is_some()) {
@@ -418,8 +426,11 @@ impl PeerSession {
     pub fn next_deadline(&self) -> Option<Moment> {
         let announce_at =
             self.wire.exchange.as_ref().filter(|exchange| !exchange.announcing.is_complete()).map(|_| self.announce_at);
-        let replication =
-            if let Role::ReplicationLink(replication) = &self.role { replication.next_deadline() } else { None };
+        let replication = match &self.role {
+            Role::ReplicationLink(replication) => replication.next_deadline(),
+            Role::Leafnode(leafnode) => leafnode.carrier.as_ref().map(Carrier::next_deadline),
+            Role::Route(_) | Role::Gateway(_) => None,
+        };
         [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
             .chain([
@@ -461,6 +472,9 @@ impl PeerSession {
         if let Role::ReplicationLink(replication) = &mut self.role {
             let handled = replication.handle_deadline(&mut self.wire, batch);
             return self.settle(batch, handled);
+        }
+        if let Some(Err(failure)) = self.role.carrier().map(|carrier| carrier.handle_deadline(&self.wire, now)) {
+            return self.fail(batch, failure);
         }
         let Some(exchange) = self.wire.exchange.as_mut().filter(|_| self.failure.is_none()) else { return };
         exchange.announcing.proceed(batch);
@@ -517,6 +531,7 @@ impl PeerSession {
         if let Role::ReplicationLink(replication) = &mut self.role {
             replication.handle_closed();
         }
+        self.role.carrier().into_iter().for_each(Carrier::handle_closed);
         let delay = self.failure.as_ref().and_then(|failure| failure.retry_delay);
         wire.peering.change(|topology| topology.closed(wire.connection.id, delay, batch.now.mono));
         match self.role {

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
-use options::RemoteLeafOptions;
+use options::{LeaderMigration, RemoteLeafOptions, ServerUrl};
 use protocol::ClosedReason;
-use server_core::ConnectionId;
+use server_core::{ConnectionId, Neighbours};
 
 use super::target::{Dial, Goal, Purpose, Target, TargetId};
 use super::{Effect, Topology};
@@ -41,7 +41,21 @@ pub(crate) enum Replaced {
     Rival,
 }
 
-/// A hub that has this server's JetStream domain and shares its system account.
+/// What a remote has found out about the JetStream of its hub.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct HubFinding {
+    /// Whether this server is meant to extend it.
+    pub(crate) is_extended: bool,
+    pub(crate) conflict: Option<DomainConflict>,
+}
+
+impl Target {
+    fn conflict(&self) -> Option<&DomainConflict> {
+        self.finding.as_ref()?.conflict.as_ref()
+    }
+}
+
+/// A hub whose JetStream this server is meant to extend, and cannot.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct DomainConflict {
     /// The name of its cluster, or else of the server.
@@ -67,7 +81,7 @@ impl Topology {
                 Some(target) => {
                     target.goal = goal;
                     // The reload may have ended the conflict.
-                    if target.conflict.is_some() {
+                    if target.conflict().is_some() {
                         target.due = Moment::default();
                     }
                 }
@@ -85,20 +99,54 @@ impl Topology {
     }
 
     /// Notes what a remote has found. After a new conflict, the connections of the other remotes check their hubs.
-    pub(crate) fn set_domain_conflict(&mut self, id: TargetId, conflict: Option<DomainConflict>) {
-        let Some(target) = self.targets.get_mut(&id).filter(|target| target.conflict != conflict) else { return };
-        target.conflict = conflict;
+    pub(crate) fn set_hub_finding(&mut self, id: TargetId, finding: HubFinding) {
+        let Some(target) = self.targets.get_mut(&id) else { return };
+        let is_news = target.conflict() != finding.conflict.as_ref();
+        target.finding = Some(finding);
+        if !is_news {
+            return;
+        }
         let remotes = self.targets.values().filter(|target| matches!(target.goal, Goal::Leafnode(_)));
         self.effects.extend(remotes.filter_map(|target| Some((target.connection?, Effect::Refresh))));
     }
 
     pub(crate) fn domain_conflict(&self) -> Option<String> {
-        self.targets.values().find_map(|target| Some(target.conflict.as_ref()?.text.clone()))
+        self.targets.values().find_map(|target| Some(target.conflict()?.text.clone()))
     }
 
     pub(crate) fn domain_conflict_with(&self, hub: &str) -> Option<String> {
-        let mut conflicts = self.targets.values().filter_map(|target| target.conflict.as_ref());
+        let mut conflicts = self.targets.values().filter_map(Target::conflict);
         conflicts.find(|conflict| conflict.hub == hub).map(|conflict| conflict.text.clone())
+    }
+
+    /// Returns what the remotes mean for replicated JetStream.
+    ///
+    /// A hub with the same JetStream counts as unanswered for good, so that its leafnodes never begin a cluster of their own.
+    /// So does one that has not responded yet, unless another one has shown that the domains differ.
+    pub(super) fn hub_neighbours(&self) -> Neighbours {
+        let options = &self.settings.options;
+        let is_of_system = |target: &&Target| {
+            matches!(&target.goal, Goal::Leafnode(own) if options.system_remotes().any(|it| it.is_same_remote(own)))
+        };
+        let remotes = || self.targets.values().filter(is_of_system);
+        let has_answer = remotes().any(|target| target.finding.is_some());
+        let hubs = remotes().filter(|target| target.finding.as_ref().map_or(!has_answer, |it| it.is_extended));
+        let urls: Vec<_> = hubs.flat_map(|target| &target.configured).map(ServerUrl::authority).collect();
+        let has_hub = !urls.is_empty();
+        Neighbours { unanswered: if options.awaits_hub() { urls } else { Vec::new() }, has_hub, has_lost_hub: self.has_lost_hub }
+    }
+
+    /// Notes whether a remote with `jetstream_cluster_migrate` has lost its hub. Returns when the next delay ends.
+    ///
+    /// A connection that is only replaced moves no leader: an attempt to open a new one must have failed.
+    pub(super) fn follow_lost_hubs(&mut self, now: Moment) -> Option<Moment> {
+        let lost_from = |target: &Target| {
+            let Goal::Leafnode(remote) = &target.goal else { return None };
+            let LeaderMigration::After(delay) = remote.migration else { return None };
+            Some(target.lost_at.filter(|_| target.failures > u64::from(target.was_connected))? + delay)
+        };
+        self.has_lost_hub = self.targets.values().filter_map(lost_from).any(|from| from <= now);
+        self.targets.values().filter_map(lost_from).filter(|from| *from > now).min()
     }
 
     /// Takes the leafnode ports of a hub's cluster.

@@ -21,7 +21,7 @@ use server_core::ConnectionId;
 use crate::settings::{PeerSettings, PortKind, configured_cluster_name};
 
 use leafnodes::AcceptedLeafnode;
-pub(crate) use leafnodes::{DomainConflict, LeafnodeKey, Replaced};
+pub(crate) use leafnodes::{DomainConflict, HubFinding, LeafnodeKey, Replaced};
 use replication::{REPLICATION_RETRY_DELAY, ReplicationLinks};
 use routes::Server;
 pub(crate) use routes::{NameVerdict, RouteRefusal, Slot};
@@ -72,6 +72,8 @@ pub(crate) struct Topology {
     is_lame_duck: bool,
     is_stopped: bool,
     has_had_routes: bool,
+    /// Whether a remote with `jetstream_cluster_migrate` has been without its hub for its delay.
+    has_lost_hub: bool,
     /// The last host name that `routes` has had. Certificates may name it instead of the address that is dialled.
     route_host: Option<String>,
     targets: BTreeMap<TargetId, Target>,
@@ -97,6 +99,7 @@ impl Topology {
             is_lame_duck: false,
             is_stopped: false,
             has_had_routes: false,
+            has_lost_hub: false,
             route_host: None,
             targets: BTreeMap::new(),
             next_target: TargetId::default(),
@@ -185,6 +188,7 @@ impl Topology {
     /// The connections to open now, and when the next one is due.
     pub(crate) fn poll_dials(&mut self, now: Moment) -> (Vec<Dial>, Option<Moment>) {
         self.follow_replication(now);
+        let migration_due = self.follow_lost_hubs(now);
         let idle = self.targets.iter().filter(|(_, target)| !target.is_busy);
         let wanted = idle.filter_map(|(id, target)| Some((target.due, self.dial_for(*id, target)?)));
         let (due, later): (Vec<_>, Vec<_>) = wanted.partition(|(due, _)| *due <= now);
@@ -194,7 +198,7 @@ impl Topology {
                 target.turn += 1;
             });
         }
-        (due.into_iter().map(|(_, dial)| dial).collect(), later.into_iter().map(|(due, _)| due).min())
+        (due.into_iter().map(|(_, dial)| dial).collect(), later.into_iter().map(|(due, _)| due).chain(migration_due).min())
     }
 
     /// The next connection that a target lacks.
@@ -215,7 +219,7 @@ impl Topology {
     /// Notes that the other server has accepted a solicited connection.
     pub(crate) fn dial_succeeded(&mut self, id: TargetId) {
         let Some(target) = self.targets.get_mut(&id) else { return };
-        (target.failures, target.was_connected) = (0, true);
+        (target.failures, target.was_connected, target.lost_at) = (0, true, None);
         target.logged.clear();
         // A server needs further routes; a cluster or hub stays busy with its one connection.
         if matches!(target.goal, Goal::Route(_) | Goal::ReplicationLink(_)) {
@@ -296,6 +300,7 @@ impl Topology {
             + Duration::from_millis(self.rng.below(JITTER_MILLIS));
         (target.is_busy, target.connection) = (false, None);
         target.failures += 1;
+        target.lost_at.get_or_insert(now);
         if !target.is_configured() && !is_alive && target.failures > retries.saturating_add(spare_retries) {
             self.targets.remove(&id);
         }

@@ -291,7 +291,7 @@ impl Topology {
 
     /// The servers that were found gone since the last call, and the state of those that the configuration names.
     pub(crate) fn take_replication_events(&mut self) -> (Vec<String>, Neighbours) {
-        let mut neighbours = Neighbours::default();
+        let mut neighbours = self.hub_neighbours();
         for (target, route) in self.route_targets().filter(|(target, _)| target.is_configured()) {
             let leads_back =
                 !route.own_addresses.is_empty() || route.is_balanced && target.failures >= BALANCER_ATTEMPTS;

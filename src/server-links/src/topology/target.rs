@@ -9,7 +9,7 @@ use clock::Moment;
 use options::{PeerAuthOptions, RemoteLeafOptions, ServerUrl, TlsOptions};
 use server_core::ConnectionId;
 
-use super::leafnodes::DomainConflict;
+use super::leafnodes::HubFinding;
 use super::replication::ReplicationLinkGoal;
 use crate::settings::PortKind;
 
@@ -138,7 +138,9 @@ pub(super) struct Target {
     /// The gateway connections that its cluster has opened to this server.
     pub(super) inbound: BTreeSet<ConnectionId>,
     /// What the last attempt of a leafnode remote has found.
-    pub(super) conflict: Option<DomainConflict>,
+    pub(super) finding: Option<HubFinding>,
+    /// Its first failure since it was last connected.
+    pub(super) lost_at: Option<Moment>,
 }
 
 impl Target {
@@ -155,7 +157,8 @@ impl Target {
             was_connected: false,
             logged: BTreeSet::new(),
             inbound: BTreeSet::new(),
-            conflict: None,
+            finding: None,
+            lost_at: None,
         }
     }
 

@@ -7,6 +7,7 @@ pub(in crate::api) use jetstream_node::Stage;
 use serde::{Deserialize, Serialize};
 use server_core::{Arrival, InternalDelivery, InternalMessage};
 
+use super::leafnodes::Entrance;
 use crate::api::audit::{describe_client, is_audited};
 use crate::context::JetStreamContext;
 
@@ -26,6 +27,9 @@ pub(in crate::api) struct Envelope {
     /// not know this field passes it back to the leader, which ignores it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(in crate::api) waiting: String,
+    /// Set once the request has crossed a leafnode connection.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(in crate::api) entrance: Option<Entrance>,
 }
 
 impl Envelope {

@@ -8,6 +8,7 @@ mod balancing;
 pub(super) mod envelope;
 pub(super) mod hash;
 pub(super) mod info;
+mod leafnodes;
 mod listener;
 pub(super) mod lists;
 pub(super) mod members;

@@ -8,9 +8,11 @@ use std::sync::Arc;
 
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_node::{ClusterView, Responder, Routing};
+use raft_group::LinkKind;
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
 use super::envelope::{Envelope, Stage};
+use super::leafnodes::{self, Entrance};
 use super::pulls;
 use crate::account::JsAccount;
 use crate::api::context::ApiContext;
@@ -69,9 +71,15 @@ pub(crate) fn route(
         }
         return true;
     }
+    let crosses_leafnode = server.as_ref().is_some_and(|server| server.link_kind != LinkKind::Direct);
     let send = |batch: &mut Batch, message: &InternalDelivery<'_>| {
-        let to = server.as_ref().map(|server| (server.name.as_str(), server.cluster.as_str()));
-        let is_sent = to.is_some_and(|to| relay(batch, &context.published.view(), message, to));
+        let is_sent = server.as_ref().is_some_and(|to| {
+            if crosses_leafnode {
+                leafnodes::send_request(cluster, to.id, message, batch)
+            } else {
+                relay(batch, &context.published.view(), message, (&to.name, &to.cluster))
+            }
+        });
         if is_sent {
             remember(message);
         }
@@ -82,6 +90,9 @@ pub(crate) fn route(
         return false;
     }
     let mut envelope = envelope.unwrap_or_else(|| Envelope::of(context, message));
+    if crosses_leafnode {
+        envelope.entrance.get_or_insert_with(|| Entrance::here(cluster, message.account));
+    }
     let hop = envelope.state.count_hop();
     if hop.is_none() || !send(batch, &envelope.around(message).as_delivery()) {
         // In operator mode, a server has no interest in an account until it has loaded it.
@@ -154,7 +165,7 @@ pub(crate) fn is_for_all(subject: &[u8]) -> bool {
 }
 
 /// Whether a stream responds by itself, without the API threads.
-fn is_traffic(request: ApiRequest<'_>) -> bool {
+pub(super) fn is_traffic(request: ApiRequest<'_>) -> bool {
     use ApiRequest::{Consumer, DirectGet, DirectGetLast};
     matches!(request, Consumer(ConsumerVerb::MsgNext, ..) | DirectGet(_) | DirectGetLast(..))
 }

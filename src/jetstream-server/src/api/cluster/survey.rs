@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use server_core::Batch;
 
 use super::info::cluster_info;
+use super::leafnodes::Carried;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::api::tasks::TaskKey;
@@ -81,6 +82,9 @@ struct ApiMessage {
     undeleted: Option<Undeleted>,
     #[serde(skip_serializing_if = "Option::is_none")]
     erased: Option<Erasure>,
+    /// Only between a hub and its leafnodes, which need the format level that has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    carried: Option<Carried>,
 }
 
 /// A deleted stream that runs again.
@@ -220,7 +224,10 @@ impl Api {
         else {
             return;
         };
-        let ApiMessage { survey, question, findings, needed_account, undeleted, erased } = control;
+        let ApiMessage { survey, question, findings, needed_account, undeleted, erased, carried } = control;
+        if let Some(carried) = carried {
+            self.take_carried(from, carried, Duration::ZERO, batch);
+        }
         if let Some(Undeleted { account, stream, created }) = undeleted {
             context.deleted.supersede(&account, &stream, clock::Timestamp::from_nanos(created));
         }
@@ -252,6 +259,11 @@ pub(super) fn handle_control(context: &ApiContext, from: ServerId, control: byte
 /// Asks a server to load an account, so that it can receive the account's requests.
 pub(super) fn ask_to_load(cluster: &Cluster, server: ServerId, account: &str, batch: &mut Batch) {
     send(cluster, server, &ApiMessage { needed_account: Some(account.to_owned()), ..ApiMessage::default() }, batch);
+}
+
+/// Sends a request or a response across a leafnode connection. Returns false if there is no link to the server.
+pub(super) fn send_carried(cluster: &Cluster, to: ServerId, carried: Carried, batch: &mut Batch) -> bool {
+    send(cluster, to, &ApiMessage { carried: Some(carried), ..ApiMessage::default() }, batch)
 }
 
 /// Lets the other servers remove their files of a deleted stream. Those that miss it keep them until they expire.

@@ -1,0 +1,138 @@
+//! Requests and responses between a hub and the leafnodes that extend its JetStream.
+//!
+//! `$JS.API.>` never crosses their leafnode connections: those belong to tenants, whose word on the stage or the client of a
+//! request cannot be taken, and they need not lead to the server that must respond. So a request travels on the link between the
+//! two servers, as a control message.
+//!
+//! The response is published as usual if the interest in it has arrived, so that it follows the interest of a new stream. But the
+//! request can overtake that interest, and an account may have no leafnode connection. The response then returns on the link.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use jetstream_api::api_subjects::ApiRequest;
+use jetstream_node::{HOLD_TIMEOUT, pause_after};
+use raft_group::ServerId;
+use serde::{Deserialize, Serialize};
+use server_core::{AccountState, Arrival, Batch, InternalDelivery, InternalMessage, OtherReceivers};
+
+use super::envelope::Envelope;
+use super::routing::{is_traffic, route_again};
+use super::survey::send_carried;
+use crate::api::call::Api;
+use crate::api::queue::Held;
+use crate::cluster::Cluster;
+
+/// A request or a response in a control message.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Carried {
+    is_response: bool,
+    account: String,
+    subject: String,
+    reply: String,
+    #[serde(with = "jetstream_api::base64")]
+    headers: Vec<u8>,
+    #[serde(with = "jetstream_api::base64")]
+    payload: Vec<u8>,
+    /// Whether subscribers, and whether services, have received the request too.
+    others: (bool, bool),
+}
+
+/// The server on which a request was before it first crossed a leafnode connection.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(in crate::api) struct Entrance {
+    server: u64,
+    /// Whether that is a leafnode on which the account has no connection to the hub.
+    is_cut_off: bool,
+}
+
+impl Entrance {
+    pub(super) fn here(cluster: &Cluster, account: &AccountState) -> Self {
+        Self { server: cluster.node().id().0, is_cut_off: is_cut_off(cluster, account) }
+    }
+}
+
+fn is_cut_off(cluster: &Cluster, account: &AccountState) -> bool {
+    cluster.metadata().is_leafnode(cluster.node().id()) && account.counters.leafnodes.load(Ordering::Relaxed) == 0
+}
+
+/// Sends a request on the link to a server. Returns whether there is one.
+pub(super) fn send_request(cluster: &Cluster, to: ServerId, request: &InternalDelivery<'_>, batch: &mut Batch) -> bool {
+    let InternalMessage { subject, reply, headers, payload, account, others, .. } = request.to_message();
+    let others = (others == OtherReceivers::Subscribers, others == OtherReceivers::Services);
+    let account = account.name.to_string();
+    send_carried(cluster, to, Carried { is_response: false, account, subject, reply, headers, payload, others }, batch)
+}
+
+impl Api {
+    /// Returns the server that must publish the response to a request, if a publication here might not reach the client.
+    pub(in crate::api) fn response_detour(&self, request: &InternalMessage) -> Option<ServerId> {
+        let cluster = self.cluster().filter(|_| request.arrival == Arrival::Relayed && !request.reply.is_empty())?;
+        let entrance = Envelope::read(&request.as_delivery())?.entrance?;
+        let account = &request.account;
+        let is_reached =
+            !entrance.is_cut_off && !is_cut_off(cluster, account) && account.has_receiver(request.reply.as_bytes());
+        Some(ServerId(entrance.server)).filter(|server| !is_reached && *server != cluster.node().id())
+    }
+
+    /// Has the server `to` publish the response to a request.
+    pub(in crate::api) fn send_response(
+        &self,
+        to: ServerId,
+        request: &InternalMessage,
+        (headers, payload): (&[u8], &[u8]),
+        batch: &mut Batch,
+    ) {
+        let (account, subject) = (request.account.name.to_string(), request.reply.clone());
+        let (headers, payload) = (headers.to_vec(), payload.to_vec());
+        let response = Carried { is_response: true, account, subject, headers, payload, ..Carried::default() };
+        if let Some(cluster) = self.cluster() {
+ send_carried(cluster, to, response, batch);
+ }
+    }
+
+    /// Takes a request or a response of another server, which has `waited` here for its account or for the client's interest.
+    pub(super) fn take_carried(&self, from: ServerId, carried: Carried, waited: Duration, batch: &mut Batch) {
+        let (context, Some(cluster)) = (self.context(), self.cluster()) else { return };
+        let view = context.published.view();
+        let state = view.accounts.get(carried.account.as_str()).map(|entry| Arc::clone(&entry.state));
+        if carried.is_response {
+            let subjects = (carried.subject.as_bytes(), &b""[..]);
+            state.iter().for_each(|state| _ = self.publish(batch, state, subjects, &carried.headers, &carried.payload));
+            return;
+        }
+        // A stream responds to these by itself, so its messages cannot take the detour.
+        let needs_interest = !carried.reply.is_empty() && ApiRequest::parse(&carried.subject).is_some_and(is_traffic);
+        let is_ready = state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
+        if !is_ready && waited < HOLD_TIMEOUT {
+            if state.is_none() && waited.is_zero() {
+                cluster.load_account(&carried.account);
+            }
+            // Accounts that this server does not know share one place, so that names cannot multiply the limit.
+            let share = state.as_ref().unwrap_or(&view.global_account).name.clone();
+            let (pause, bytes) = (pause_after(waited), carried.headers.len() + carried.payload.len() + carried.subject.len());
+            let again = move |api: &Arc<Self>, batch: &mut Batch| api.take_carried(from, carried, waited + pause, batch);
+            context.requests.hold(Held::Request, &share, (pause, bytes), again);
+            return;
+        }
+        let Carried { account: name, subject, reply, headers, payload, others, .. } = carried;
+        let Some(account) = state else {
+            // The client would get the same from an account without JetStream on this server.
+            let error = jetstream_api::ErrorCode::NotEnabledForAccount.error();
+            let payload = crate::api::answer::Answer::system_refusal(error).payload;
+            let response = Carried { is_response: true, account: name, subject: reply, payload, ..Carried::default() };
+            send_carried(cluster, from, response, batch);
+            return;
+        };
+        let others = match others {
+            (_, true) => OtherReceivers::Services,
+            (true, false) => OtherReceivers::Subscribers,
+            (false, false) => OtherReceivers::None,
+        };
+        let arrival = Arrival::Relayed;
+        let request = InternalMessage { subject, reply, headers, payload, account, from: None, others, arrival };
+        route_again(&context, self.account(&name).as_ref(), batch, &request);
+    }
+}

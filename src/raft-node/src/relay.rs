@@ -1,0 +1,373 @@
+//! [`Relay`]: the links whose frames travel inside a leafnode connection, and passing those frames on.
+//!
+//! [`RelayTable`] decides which links exist. Its effects happen under the lock, so that each connection gets a list before the
+//! frames that depend on it. Frames are filtered, passed on and delivered without the lock.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use arc_swap::ArcSwapOption;
+use bytes::Bytes;
+use jetstream_meta::ClusterMetadata;
+use parking_lot::Mutex;
+use protocol::{ClosedReason, Frame};
+use raft_group::{
+    CarrierId, FrameContent, Incarnation, Item, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage,
+    RelayTable, ServerId, ServerStats, decode_content,
+};
+use server_core::{Batch, BufferPool, Connection, ConnectionCommand, FrameReceiver, LeafnodeCarrier, ReplicationSender};
+
+use crate::link::Link;
+use crate::node::Node;
+use crate::receiver::Receiver;
+
+/// The carriers of this server, and the links that they carry.
+pub(crate) struct Relay {
+    state: Mutex<State>,
+    /// `None` until this server follows the metadata of its cluster. No leafnode is accepted before.
+    metadata: ArcSwapOption<ClusterMetadata>,
+    last_carrier: AtomicU64,
+}
+
+struct State {
+    table: RelayTable,
+    /// Each with whether it is a leafnode connection.
+    carriers: BTreeMap<CarrierId, (Arc<Connection>, bool)>,
+    ends: BTreeMap<ServerId, Arc<End>>,
+    /// The leafnodes whose claims were dropped, each with the revision of the metadata that has decided it.
+    dropped_claims: BTreeMap<CarrierId, u64>,
+    /// Why the hub does not relay for this server.
+    refusal: Option<String>,
+    is_closed: bool,
+}
+
+/// This server's end of a relayed link.
+struct End {
+    link: Arc<Link>,
+    /// Only the thread of the link's carrier takes the lock.
+    receiver: Mutex<Receiver>,
+}
+
+/// Reads the frames of one leafnode connection.
+#[derive(Debug)]
+struct LeafnodeReceiver {
+    node: Arc<Node>,
+    carrier: CarrierId,
+    peer: LeafnodeCarrier,
+    /// The refusal that was last logged. The leafnode asks five times a second.
+    logged: String,
+}
+
+impl Relay {
+    pub(crate) fn new(table: RelayTable) -> Self {
+        let (carriers, ends, dropped_claims) = Default::default();
+        let state = Mutex::new(State { table, carriers, ends, dropped_claims, refusal: None, is_closed: false });
+        Self { state, metadata: ArcSwapOption::empty(), last_carrier: AtomicU64::new(0) }
+    }
+
+    fn next_carrier(&self) -> CarrierId {
+        CarrierId(self.last_carrier.fetch_add(1, Ordering::Relaxed))
+    }
+}
+
+impl State {
+    fn send(&self, carrier: CarrierId, message: &RelayMessage) {
+        let Some((connection, _)) = self.carriers.get(&carrier) else { return };
+        let mut pool = BufferPool::default();
+        connection.outbound.append_protocol(&frame_start(&message.head(), 0), 0, &mut pool);
+        connection.outbound.flush(&mut pool);
+    }
+}
+
+impl Node {
+    /// Takes the metadata that this server follows. It decides what is relayed for leafnodes.
+    pub fn set_metadata(&self, metadata: Arc<ClusterMetadata>) {
+        self.relay.metadata.store(Some(metadata));
+        self.review_relay();
+    }
+
+    /// Returns why the hub does not relay for this leafnode, with the remedy.
+    pub fn hub_refusal(&self) -> Option<String> {
+        self.relay.state.lock().refusal.clone()
+    }
+
+    /// Sends what is repeated: a leafnode's request to its hub, and the hub's requests for claims that it has dropped.
+    pub(crate) fn review_relay(&self) {
+        let state = &mut *self.relay.state.lock();
+        state.table.attach_request().into_iter().for_each(|(hub, request)| state.send(hub, &request));
+        let revision = self.relay.metadata.load().as_ref().map_or(0, |metadata| metadata.revision());
+        let due: Vec<_> = state.dropped_claims.extract_if(.., |_, decided| *decided != revision).collect();
+        due.into_iter().for_each(|(leafnode, _)| state.send(leafnode, &RelayMessage::RepeatLeaderships));
+    }
+
+    /// Makes the replication connection with a server a carrier.
+    pub(crate) fn add_direct_carrier(self: &Arc<Self>, server: ServerId, link: &Link) -> CarrierId {
+        let (carrier, ReplicationSender { connection, server_id, name, cluster, .. }) =
+            (self.relay.next_carrier(), &link.peer);
+        let (name, nats_id, cluster) = (name.clone(), server_id.clone(), cluster.clone());
+        self.change_relay(|state| {
+            // A connection that has replaced it may be in the table already.
+            if link.is_open() {
+                state.carriers.insert(carrier, (Arc::clone(connection), false));
+                state.table.add_direct(carrier, Reachable { server, name, nats_id, cluster, ..Reachable::default() });
+            }
+        });
+        carrier
+    }
+
+    pub(crate) fn add_leafnode_carrier(self: Arc<Self>, peer: LeafnodeCarrier) -> Box<dyn FrameReceiver> {
+        let (carrier, view) = (self.relay.next_carrier(), self.published.view());
+        self.change_relay(|state| {
+            if state.is_closed {
+                return peer.connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
+            }
+            // A new name of the cluster closes all leafnode connections.
+            state.table.set_cluster(&view.info.cluster);
+            state.carriers.insert(carrier, (Arc::clone(&peer.connection), true));
+            if peer.is_solicited {
+                state.table.add_hub(carrier);
+            }
+        });
+        self.review_relay();
+        Box::new(LeafnodeReceiver { node: self, carrier, peer, logged: String::new() })
+    }
+
+    pub(crate) fn remove_carrier(self: &Arc<Self>, carrier: CarrierId) {
+        self.change_relay(|state| {
+            state.table.remove(carrier);
+            state.carriers.remove(&carrier);
+            state.dropped_claims.remove(&carrier);
+        });
+    }
+
+    /// Closes the leafnode connections. Their next ones find the JetStream that runs by then, if any.
+    pub(crate) fn close_relay(&self) {
+        let mut state = self.relay.state.lock();
+        state.is_closed = true;
+        // They hold the node.
+        state.ends.clear();
+        for (connection, _) in state.carriers.values().filter(|(_, is_leafnode)| *is_leafnode) {
+            connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
+        }
+    }
+
+    /// Takes a frame of the second kind from a server of this cluster or supercluster.
+    pub(crate) fn handle_relayed(
+        self: &Arc<Self>,
+        carrier: CarrierId,
+        content: &[u8],
+        batch: &mut Batch,
+    ) -> Result<(), String> {
+        match decode(content)? {
+            RelayMessage::Servers(list) => self.change_relay(|state| state.table.handle_servers(carrier, Some(list))),
+            RelayMessage::Frame { from, to, content } if to == self.id => {
+                self.take_frame(carrier, from, &content, batch)?;
+            }
+            frame @ RelayMessage::Frame { to, .. } => self.pass_on(carrier, to, &frame, batch),
+            RelayMessage::Attach { .. } | RelayMessage::Refused(_) | RelayMessage::RepeatLeaderships => {
+                return Err(UNEXPECTED.to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    fn change_relay<R>(self: &Arc<Self>, change: impl FnOnce(&mut State) -> R) -> R {
+        let state = &mut *self.relay.state.lock();
+        let result = change(state);
+        let effects = if state.is_closed { Vec::new() } else { state.table.take_effects() };
+        let mut closed = Vec::new();
+        for effect in effects {
+            match effect {
+                RelayEffect::Send(carrier, message) => state.send(carrier, &message),
+                RelayEffect::Close(server) => {
+                    let Some(end) = state.ends.remove(&server) else { continue };
+                    end.link.close(ClosedReason::ClientClosed);
+                    self.record_closed(server, &end.link);
+                    closed.push((server, end));
+                }
+                RelayEffect::Open(carrier, server) => {
+                    let Some((connection, _)) = state.carriers.get(&carrier) else { continue };
+                    state.ends.insert(server.server, Arc::new(self.open_end(connection, server)));
+                }
+            }
+        }
+        // A leafnode waits before it connects again, so no attempt is needed to know that the server is out of reach.
+        let lost = closed.iter().filter(|(server, _)| !state.ends.contains_key(server));
+        lost.for_each(|(_, end)| self.record_refused(&end.link.peer.server_id));
+        result
+    }
+
+    fn open_end(self: &Arc<Self>, connection: &Arc<Connection>, other: Reachable) -> End {
+        let (kind, Reachable { server, name, nats_id, cluster, .. }) = (other.link_kind(), other);
+        let connection = Arc::clone(connection);
+        let peer = ReplicationSender { connection, is_bulk: false, serial: 0, server_id: nats_id, name, cluster };
+        let head = RelayMessage::Frame { from: self.id, to: server, content: Bytes::new() }.head();
+        let link = Arc::new(Link::relayed(peer, Arc::clone(&self.level), kind, head));
+        // Under the lock, so that no later greeting precedes it.
+        let servers = self.servers.lock();
+        link.send_now(&servers.hello());
+        drop(servers);
+        End { receiver: Mutex::new(Receiver::new(Arc::clone(self), Arc::clone(&link), self.clock.mono())), link }
+    }
+
+    fn take_frame(&self, carrier: CarrierId, from: ServerId, content: &Bytes, batch: &mut Batch) -> Result<(), String> {
+        self.take_items(carrier, from, decode_content(content).map_err(|error| error.to_string())?, batch)
+    }
+
+    /// Delivers the items of a relayed link.
+    ///
+    /// # Errors
+    /// The link has failed, and begins again if the caller closes the carrier.
+    fn take_items(&self, carrier: CarrierId, from: ServerId, items: Vec<Item>, batch: &mut Batch) -> Result<(), String> {
+        let state = self.relay.state.lock();
+        let end = state.ends.get(&from).filter(|_| state.table.leads_to(carrier, from)).cloned();
+        let is_own_leafnode = state.table.leafnode(carrier).is_some();
+        drop(state);
+        let Some(end) = end else { return Ok(()) };
+        let mut receiver = end.receiver.lock();
+        receiver.handle_traffic(batch);
+        let is_forged = items.iter().any(|item| matches!(item, Item::Hello(hello) if hello.server != from));
+        let handled = if is_forged { Err("it has changed its ID".to_owned()) } else { receiver.handle_items(items, batch) };
+        match handled {
+            // The carrier belongs to other servers too, so a leafnode must not be able to close it.
+            Err(cause) if end.link.kind == LinkKind::Leafnode && !is_own_leafnode => {
+                tracing::error!("Closing the JetStream link with the leafnode {:?}: {cause}", end.link.peer.name);
+                end.link.close(ClosedReason::ProtocolViolation);
+                self.record_closed(from, &end.link);
+                Ok(())
+            }
+            Ok(()) | Err(_) => handled,
+        }
+    }
+
+    /// Passes a frame on. The queue of the next connection is bounded; if it overflows, that connection closes with its links.
+    fn pass_on(&self, from: CarrierId, to: ServerId, frame: &RelayMessage, batch: &mut Batch) {
+        let state = self.relay.state.lock();
+        let next = state.table.next_hop(from, to).and_then(|next| state.carriers.get(&next).cloned());
+        drop(state);
+        if let Some((connection, _)) = next {
+            let start = frame_start(&frame.head(), frame.content().len());
+            batch.append_protocol_parts(&connection, &[&start, frame.content()]);
+        }
+    }
+}
+
+impl LeafnodeReceiver {
+    fn handle_attach(&mut self, server: ServerId, attachment: (Incarnation, u64)) {
+        let (node, carrier, peer) = (&self.node, self.carrier, &self.peer);
+        let Some(metadata) = node.relay.metadata.load_full() else { return };
+        let (name, nats_id, cluster) = (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
+        let leafnode = Reachable { server, attachment: Some(attachment), path: 0, name, nats_id, cluster };
+        let refusal = node.change_relay(|state| {
+            let checked = metadata.check_leafnode(server);
+            let added = checked.and_then(|()| state.table.add_leafnode(carrier, leafnode, metadata.is_leafnode(node.id)));
+            let refusal = added.err()?;
+            state.table.remove(carrier);
+            state.send(carrier, &RelayMessage::Refused(refusal.clone()));
+            Some(refusal)
+        });
+        if let Some(refusal) = refusal.filter(|refusal| *refusal != self.logged) {
+            tracing::error!("JetStream is not extended to the leafnode {:?}: {refusal}", peer.name);
+            self.logged = refusal;
+        }
+    }
+
+    /// Takes a frame of this server's leafnode. Its sender is the server that has attached on this connection.
+    fn handle_leafnode_frame(&self, to: ServerId, content: Bytes, batch: &mut Batch) -> Result<(), String> {
+        let (node, carrier) = (&self.node, self.carrier);
+        let sender = node.relay.state.lock().table.leafnode(carrier).and_then(|it| Some((it.server, it.attachment?.0)));
+        let (Some((from, incarnation)), Some(metadata)) = (sender, node.relay.metadata.load_full()) else {
+            return Ok(());
+        };
+        let mut items = decode_content(&content).map_err(|error| error.to_string())?;
+        if !items.iter().all(|item| is_of_incarnation(item, incarnation)) {
+            return Err("it has sent an invalid greeting or heartbeat".to_owned());
+        }
+        let filtered = metadata.filter_items(from, &mut items);
+        if filtered.has_dropped_claims {
+            node.relay.state.lock().dropped_claims.entry(carrier).or_insert(metadata.revision());
+        }
+        if to == node.id {
+            return node.take_items(carrier, from, items, batch);
+        }
+        let mut pass_on = |content| node.pass_on(carrier, to, &RelayMessage::Frame { from, to, content }, batch);
+        if filtered.is_changed {
+            let mut rest = FrameContent::default();
+            items.iter().for_each(|item| rest.push(item));
+            rest.finish(|content| pass_on(Bytes::copy_from_slice(content)));
+        } else {
+            pass_on(content);
+        }
+        Ok(())
+    }
+
+    /// Takes the list of the hub, or its refusal.
+    fn handle_response(&self, response: Result<Vec<Reachable>, String>) {
+        let refusal = response.as_ref().err().map(|cause| format!("JetStream is not extended by the hub: {cause}"));
+        let has_changed = self.node.change_relay(|state| {
+            state.table.handle_servers(self.carrier, response.ok());
+            std::mem::replace(&mut state.refusal, refusal.clone()) != refusal
+        });
+        if has_changed {
+            refusal.iter().for_each(|refusal| tracing::error!("{refusal}"));
+            self.node.workers.record_servers_changed();
+        }
+    }
+}
+
+impl FrameReceiver for LeafnodeReceiver {
+    fn handle_traffic(&mut self, _: &mut Batch) {}
+
+    fn handle_frame(&mut self, frame: Frame<'_>, batch: &mut Batch) -> Result<(), String> {
+        if frame.kind != RELAY_FRAME_KIND {
+            return Err(format!("it has sent a frame of the unknown kind {}; upgrade this server", frame.kind));
+        }
+        match (decode(frame.content)?, self.peer.is_solicited) {
+            (RelayMessage::Attach { server, incarnation, number }, false) => {
+                self.handle_attach(server, (incarnation, number));
+            }
+            (RelayMessage::Frame { to, content, .. }, false) => self.handle_leafnode_frame(to, content, batch)?,
+            (RelayMessage::Frame { from, to, content }, true) if to == self.node.id => {
+                self.node.take_frame(self.carrier, from, &content, batch)?;
+            }
+            (RelayMessage::Servers(list), true) => self.handle_response(Ok(list)),
+            (RelayMessage::Refused(cause), true) => self.handle_response(Err(cause)),
+            (RelayMessage::RepeatLeaderships, true) => self.node.repeat_leaderships(true),
+            (_, false | true) => return Err(UNEXPECTED.to_owned()),
+        }
+        Ok(())
+    }
+
+    fn is_foreign(&self) -> bool {
+        false
+    }
+
+    fn handle_closed(&mut self) {
+        self.node.remove_carrier(self.carrier);
+    }
+}
+
+const UNEXPECTED: &str = "it has sent a frame that does not belong on this connection";
+
+/// Returns the `NRF` line and the head of a message whose content has `content_bytes`.
+pub(crate) fn frame_start(head: &[u8], content_bytes: usize) -> Vec<u8> {
+    let mut start = Vec::with_capacity(32 + head.len());
+    Frame::write_line_for(RELAY_FRAME_KIND, head.len() + content_bytes, &mut start);
+    start.extend_from_slice(head);
+    start
+}
+
+fn decode(content: &[u8]) -> Result<RelayMessage, String> {
+    // The one copy of received entries: they outlive the buffer of the read.
+    RelayMessage::decode(&Bytes::copy_from_slice(content)).map_err(|error| error.to_string())
+}
+
+/// Whether the other servers will accept an item of a leafnode. Only the server that it connects to can make it begin again.
+fn is_of_incarnation(item: &Item, incarnation: Incarnation) -> bool {
+    match item {
+        Item::Hello(hello) => hello.incarnation == incarnation,
+        Item::ServerHeartbeat(it) => it.incarnation == incarnation && ServerStats::decode(&it.stats).is_ok(),
+        Item::Leaders(_) | Item::Message(..) | Item::Report(..) | Item::Control(..) => true,
+    }
+}

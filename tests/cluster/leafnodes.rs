@@ -1,0 +1,183 @@
+//! One JetStream for a hub and its leafnodes, and leaders that follow the connection to a hub.
+
+use std::fs;
+use std::time::Duration;
+
+use rustix::process::Signal;
+use serde_json::{Value, json};
+use support::{Client, Cluster, Implementation, Launch, ReservedPort, Server, retry};
+
+use crate::conditions::store;
+use crate::links::wait_for_log;
+
+const ACCOUNTS: &str = "accounts {
+  APP { jetstream: enabled, users: [{user: app, password: app}] }
+  SYS { users: [{user: sys, password: sys}, {user: edge, password: edge}] }
+}
+system_account: SYS
+no_auth_user: app";
+
+const EXTENDS: &str = "store_dir: \"@DIR@/store\", domain: all, extension_hint: will_extend";
+
+/// The cluster `C` with the domain `all`, and the leafnode ports of its servers.
+fn start_hub(size: usize) -> (Cluster, Vec<ReservedPort>) {
+    let ports: Vec<_> = (0..size).map(|_| ReservedPort::new().unwrap()).collect();
+    let mut launch = Cluster::launch(Implementation::NatsRs, size).accounts(ACCOUNTS).jetstream("domain: all");
+    for (index, port) in ports.iter().enumerate() {
+        launch = launch.config_of(index, accept(port));
+    }
+    (launch.start().unwrap(), ports)
+}
+
+fn accept(port: &ReservedPort) -> String {
+    format!("leafnodes {{ listen: \"{}\", no_advertise: true }}", port.address())
+}
+
+fn remotes(hub: &ReservedPort, accounts: &[&str]) -> String {
+    let remote = |account: &&str| {
+        let user = if *account == "SYS" { "edge" } else { "app" };
+        format!("{{ url: \"nats://{user}:{user}@{}\", account: {account} }}", hub.address())
+    };
+    format!("leafnodes {{ remotes: [{}] }}", accounts.iter().map(remote).collect::<Vec<_>>().join(", "))
+}
+
+fn start(implementation: Implementation, name: &str, jetstream: &str, more: &str) -> Server {
+    let config =
+        format!("server_name: {name}\nhttp: \"127.0.0.1:@HTTP_PORT@\"\n{ACCOUNTS}\njetstream {{ {jetstream} }}\n{more}");
+    Launch::new(implementation).config(config).ready_patience(Duration::from_secs(60)).start().unwrap()
+}
+
+fn start_leafnode(name: &str, hub: &ReservedPort, accounts: &[&str]) -> Server {
+    let server = start(Implementation::NatsRs, name, EXTENDS, &remotes(hub, accounts));
+    wait_for_health(&server, "\"ok\"");
+    server
+}
+
+fn wait_for_health(server: &Server, text: &str) {
+    let reported = || {
+        let health = server.monitor("/healthz")?.text();
+        if health.contains(text) { Ok(()) } else { Err(health.into()) }
+    };
+    retry(text, reported).unwrap_or_else(|error| panic!("{error}\n{}", server.log()));
+}
+
+fn api(server: &Server, request: &str, body: &Value) -> Value {
+    Client::connect(server.address(), "").unwrap().api(request, body).unwrap()
+}
+
+fn wait_for_info(server: &Server, stream: &str, holds: impl Fn(&Value) -> bool) {
+    let check = || {
+        let mut client = Client::connect(server.address(), "")?;
+        client.set_patience(Duration::from_secs(3));
+        let info = client.api(&format!("STREAM.INFO.{stream}"), &Value::Null)?;
+        if holds(&info) { Ok(()) } else { Err(info.to_string().into()) }
+    };
+    retry("the stream", check).unwrap_or_else(|error| panic!("{error}\n{}", server.log()));
+}
+
+fn reload(server: &Server, old: &str, new: &str) {
+    fs::write(server.config_path(), fs::read_to_string(server.config_path()).unwrap().replace(old, new)).unwrap();
+    server.signal(Signal::HUP).unwrap();
+}
+
+#[test]
+fn a_stream_moves_between_a_hub_and_leafnodes_of_different_servers() {
+    let (hub, ports) = start_hub(3);
+    let [one, two] = [("L1", 0), ("L2", 1)].map(|(name, at)| start_leafnode(name, &ports[at], &["APP", "SYS"]));
+    let config = |cluster: &str| json!({"name": "S", "subjects": ["$KV.S"], "placement": {"cluster": cluster}});
+    let created = api(&one, "STREAM.CREATE.S", &json!({"name": "S", "subjects": ["$KV.S"]}));
+    assert_eq!(created["cluster"]["leader"], "L1", "{created}");
+    for (count, cluster) in (1..).zip(["L2", "C", "L1"]) {
+        store(hub.server(2), "$KV.S", count..=count);
+        hub.api("STREAM.UPDATE.S", &config(cluster)).unwrap();
+        wait_for_info(&two, "S", |info| {
+            let place = &info["cluster"];
+            let is_settled = place["replicas"].is_null() && place["desired"].is_null();
+            place["name"] == cluster && is_settled && info["state"]["messages"] == count
+        });
+    }
+    hub.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": {"durable_name": "C"}})).unwrap();
+    let pulled = Client::connect(two.address(), "").unwrap().pull("S", "C", &json!({"batch": 1})).unwrap();
+    assert_eq!(pulled.subject, "$KV.S");
+}
+
+#[test]
+fn a_leafnode_never_votes_and_leaves_when_its_login_is_withdrawn() {
+    let (hub, ports) = start_hub(1);
+    // Its requests are answered although their account has no connection to the hub.
+    let mut leafnode = start_leafnode("L", &ports[0], &["SYS"]);
+    let created = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S", "subjects": ["S"]}));
+    assert_eq!(created["cluster"]["leader"], "L", "{created}");
+    assert_eq!(api(&leafnode, "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
+    store(&leafnode, "S", 1..=1);
+    let body = json!({"placement": {"cluster": "L"}});
+    let stepped = hub.client_as(0, "sys").unwrap().api("META.LEADER.STEPDOWN", &body).unwrap();
+    assert_eq!(stepped["error"]["err_code"], 10005, "{stepped}");
+    leafnode.kill().unwrap();
+    leafnode.restart().unwrap();
+    wait_for_info(hub.server(0), "S", |info| info["state"]["messages"] == 1);
+
+    reload(hub.server(0), "password: edge", "password: withdrawn");
+    wait_for_log(hub.server(0), "JetStream server \"L\" is offline");
+    wait_for_health(&leafnode, "meta leader");
+    store(&leafnode, "S", 2..=2);
+    // Two voters would have no quorum now.
+    hub.create_stream(&json!({"name": "T"})).unwrap();
+}
+
+#[test]
+fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them() {
+    let (hub, ports) = start_hub(1);
+    let (route, nowhere) = (ReservedPort::new().unwrap(), ReservedPort::new().unwrap());
+    let cluster = format!("cluster {{ name: E, listen: \"{0}\", routes: [\"nats://{0}\"] }}", route.address());
+    let more = format!("{cluster}\n{}", remotes(&nowhere, &["APP", "SYS"]));
+    let leafnode = start(Implementation::NatsRs, "L", &EXTENDS.replace("will_extend", "no_extend"), &more);
+    wait_for_health(&leafnode, "\"ok\"");
+    assert!(api(&leafnode, "STREAM.CREATE.OWN", &json!({"name": "OWN"}))["error"].is_null());
+    hub.create_stream(&json!({"name": "HUB"})).unwrap();
+
+    reload(&leafnode, &nowhere.address().to_string(), &ports[0].address().to_string());
+    wait_for_health(&leafnode, "give it another domain");
+    store(&leafnode, "OWN", 1..=1);
+    assert_eq!(api(&leafnode, "STREAM.NAMES", &Value::Null)["streams"], json!(["OWN"]));
+    Client::connect(leafnode.address(), "").unwrap().request("$JS.API.STREAM.DELETE.OWN", &[], b"").unwrap();
+    wait_for_info(&leafnode, "HUB", |info| info["cluster"]["name"] == "C");
+}
+
+#[test]
+fn a_leafnode_without_jetstream_uses_that_of_the_domain_which_it_names() {
+    let (hub, ports) = start_hub(1);
+    hub.create_stream(&json!({"name": "S"})).unwrap();
+    let leafnode = start(Implementation::NatsRs, "L", "enabled: false, domain: all", &remotes(&ports[0], &["APP", "SYS"]));
+    wait_for_info(&leafnode, "S", |info| info["cluster"]["name"] == "C");
+}
+
+#[test]
+fn a_nats_server_on_either_side_is_refused_and_both_log_it() {
+    let ((hub, ports), port) = (start_hub(1), ReservedPort::new().unwrap());
+    let servers = [
+        start(Implementation::NatsServer, "go-leaf", EXTENDS, &remotes(&ports[0], &["SYS"])),
+        start(Implementation::NatsServer, "go-hub", "store_dir: \"@DIR@/store\", domain: all", &accept(&port)),
+        start(Implementation::NatsRs, "L", EXTENDS, &remotes(&port, &["SYS"])),
+    ];
+    for server in servers.iter().chain(hub.servers()) {
+        wait_for_log(server, "JetStream cannot be extended between nats-rs and nats-server");
+    }
+}
+
+#[test]
+fn a_leader_that_loses_its_hub_hands_over_with_jetstream_cluster_migrate() {
+    let ports = [(); 3].map(|()| ReservedPort::new().unwrap());
+    let mut hubs = ports.each_ref().map(|port| start(Implementation::NatsRs, "hub", "enabled: false", &accept(port)));
+    let mut launch = Cluster::launch(Implementation::NatsRs, 3);
+    for (index, port) in ports.iter().enumerate() {
+        let remotes = remotes(port, &["APP"]).replace("account:", "jetstream_cluster_migrate: true, account:");
+        launch = launch.config_of(index, remotes);
+    }
+    let edge = launch.start().unwrap();
+    let leader = crate::conditions::create(&edge, "S");
+    hubs[leader].kill().unwrap();
+    wait_for_log(edge.server(leader), "a leafnode remote has lost its hub");
+    let is_other = |name: &str| name != Cluster::name(leader);
+    wait_for_info(edge.server(leader), "S", |info| info["cluster"]["leader"].as_str().is_some_and(is_other));
+}
