@@ -42,8 +42,9 @@ fn remotes(hub: &ReservedPort, accounts: &[&str]) -> String {
 }
 
 fn start(implementation: Implementation, name: &str, jetstream: &str, more: &str) -> Server {
-    let config =
-        format!("server_name: {name}\nhttp: \"127.0.0.1:@HTTP_PORT@\"\n{ACCOUNTS}\njetstream {{ {jetstream} }}\n{more}");
+    let config = format!(
+        "server_name: {name}\nhttp: \"127.0.0.1:@HTTP_PORT@\"\n{ACCOUNTS}\njetstream {{ {jetstream} }}\n{more}"
+    );
     Launch::new(implementation).config(config).ready_patience(Duration::from_secs(60)).start().unwrap()
 }
 
@@ -148,7 +149,8 @@ fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them(
 fn a_leafnode_without_jetstream_uses_that_of_the_domain_which_it_names() {
     let (hub, ports) = start_hub(1);
     hub.create_stream(&json!({"name": "S"})).unwrap();
-    let leafnode = start(Implementation::NatsRs, "L", "enabled: false, domain: all", &remotes(&ports[0], &["APP", "SYS"]));
+    let leafnode =
+        start(Implementation::NatsRs, "L", "enabled: false, domain: all", &remotes(&ports[0], &["APP", "SYS"]));
     wait_for_info(&leafnode, "S", |info| info["cluster"]["name"] == "C");
 }
 

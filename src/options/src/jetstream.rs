@@ -290,10 +290,15 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
     Field::new(&["cipher"], FieldKind::Text, "chacha or aes (chacha).", |o, e, r| {
         o.encryption.cipher = read_cipher(e, r);
     }),
-    Field::new(&["extension_hint"], FieldKind::Text, "will_extend: a single server joins the JetStream of its hub. no_extend: a new cluster does not wait for its hub.", |o, e, r| {
-        r.text_to(e, &mut o.extension_hint);
-        o.extension_hint = o.extension_hint.take().map(|hint| hint.to_ascii_lowercase());
-    }),
+    Field::new(
+        &["extension_hint"],
+        FieldKind::Text,
+        "will_extend: a single server joins the JetStream of its hub. no_extend: a new cluster does not wait for its hub.",
+        |o, e, r| {
+            r.text_to(e, &mut o.extension_hint);
+            o.extension_hint = o.extension_hint.take().map(|hint| hint.to_ascii_lowercase());
+        },
+    ),
     Field::new(&["limits"], FieldKind::Map, "Limits of streams, consumers and requests.", |o, e, r| {
         o.limits = JetStreamLimitOptions::default();
         r.block(&mut o.limits, e, jetstream_limits::LIMITS);

@@ -75,7 +75,8 @@ impl Options {
     #[must_use]
     pub fn has_clustered_jetstream(&self) -> bool {
         let extends = || self.will_extend() && self.system_remotes().next().is_some();
-        self.jetstream.is_enabled && (self.cluster.listen.port.is_some() || self.gateway.listen.port.is_some() || extends())
+        self.jetstream.is_enabled
+            && (self.cluster.listen.port.is_some() || self.gateway.listen.port.is_some() || extends())
     }
 
     /// Whether `extension_hint` says that this server shares the JetStream of its hub.

@@ -125,7 +125,8 @@ impl Node {
         let (health_problem, eligibility) = (state.health_monitor.health_problem(), state.health_monitor.eligibility());
         let is_news = std::mem::replace(&mut state.logged, health_problem.clone()) != health_problem;
         let is_draining = state.is_draining || self.published.is_drained();
-        let avoids_leadership = eligibility.avoids_leadership || is_draining || state.is_over_limit || state.has_lost_hub;
+        let avoids_leadership =
+            eligibility.avoids_leadership || is_draining || state.is_over_limit || state.has_lost_hub;
         let eligibility = LeaderEligibility { avoids_leadership, ..eligibility };
         let steps_down = eligibility.avoids_leadership && now.mono >= state.step_down_due;
         if steps_down {

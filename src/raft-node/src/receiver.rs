@@ -121,5 +121,4 @@ impl Receiver {
         }
         Ok(())
     }
-
 }

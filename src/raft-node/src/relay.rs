@@ -16,7 +16,9 @@ use raft_group::{
     CarrierId, FrameContent, Incarnation, Item, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage,
     RelayTable, ServerId, ServerStats, decode_content,
 };
-use server_core::{Batch, BufferPool, Connection, ConnectionCommand, FrameReceiver, LeafnodeCarrier, ReplicationSender};
+use server_core::{
+    Batch, BufferPool, Connection, ConnectionCommand, FrameReceiver, LeafnodeCarrier, ReplicationSender,
+};
 
 use crate::link::Link;
 use crate::node::Node;
@@ -219,7 +221,13 @@ impl Node {
     ///
     /// # Errors
     /// The link has failed, and begins again if the caller closes the carrier.
-    fn take_items(&self, carrier: CarrierId, from: ServerId, items: Vec<Item>, batch: &mut Batch) -> Result<(), String> {
+    fn take_items(
+        &self,
+        carrier: CarrierId,
+        from: ServerId,
+        items: Vec<Item>,
+        batch: &mut Batch,
+    ) -> Result<(), String> {
         let state = self.relay.state.lock();
         let end = state.ends.get(&from).filter(|_| state.table.leads_to(carrier, from)).cloned();
         let is_own_leafnode = state.table.leafnode(carrier).is_some();
@@ -228,7 +236,8 @@ impl Node {
         let mut receiver = end.receiver.lock();
         receiver.handle_traffic(batch);
         let is_forged = items.iter().any(|item| matches!(item, Item::Hello(hello) if hello.server != from));
-        let handled = if is_forged { Err("it has changed its ID".to_owned()) } else { receiver.handle_items(items, batch) };
+        let handled =
+            if is_forged { Err("it has changed its ID".to_owned()) } else { receiver.handle_items(items, batch) };
         match handled {
             // The carrier belongs to other servers too, so a leafnode must not be able to close it.
             Err(cause) if end.link.kind == LinkKind::Leafnode && !is_own_leafnode => {
@@ -261,7 +270,8 @@ impl LeafnodeReceiver {
         let leafnode = Reachable { server, attachment: Some(attachment), path: 0, name, nats_id, cluster };
         let refusal = node.change_relay(|state| {
             let checked = metadata.check_leafnode(server);
-            let added = checked.and_then(|()| state.table.add_leafnode(carrier, leafnode, metadata.is_leafnode(node.id)));
+            let added =
+                checked.and_then(|()| state.table.add_leafnode(carrier, leafnode, metadata.is_leafnode(node.id)));
             let refusal = added.err()?;
             state.table.remove(carrier);
             state.send(carrier, &RelayMessage::Refused(refusal.clone()));

@@ -9,8 +9,8 @@ use bytes::Bytes;
 use clock::{Moment, Now, Timestamp};
 use protocol::ClosedReason;
 use raft_group::{
-    ClockOrigin, ClusterClock, DataLossCause, Hello, HostInput, Incarnation, Item, Lane, LeaderEligibility, LinkKind, Liveness,
-    RaftLog, ServerChange, ServerHeartbeat, ServerId, ServerStats,
+    ClockOrigin, ClusterClock, DataLossCause, Hello, HostInput, Incarnation, Item, Lane, LeaderEligibility, LinkKind,
+    Liveness, RaftLog, ServerChange, ServerHeartbeat, ServerId, ServerStats,
 };
 use server_core::Neighbours;
 
@@ -372,7 +372,8 @@ impl Node {
     fn review_clock(&self, servers: &mut Servers) {
         let now = self.clock.now();
         // Many leafnodes without a time source must not outvote their hub.
-        let live = servers.others.iter().filter(|(id, it)| servers.liveness.is_live(**id, now.mono) && !it.is_leafnode());
+        let live =
+            servers.others.iter().filter(|(id, it)| servers.liveness.is_live(**id, now.mono) && !it.is_leafnode());
         let origins: Vec<_> = live.map(|(_, other)| other.clock_origin).collect();
         self.clock_origin.store(servers.clock.review(now, &origins).0.nanos(), Ordering::Relaxed);
     }

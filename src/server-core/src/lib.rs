@@ -43,7 +43,9 @@ pub use connection::{
 pub use content_encoding::encode_json;
 pub use deliver::{Message, Publisher, deliver};
 pub use event_source::EventSource;
-pub use frames::{FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender};
+pub use frames::{
+    FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
+};
 pub use imports::{
     ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services, install_services_of,
     remove_services, sweep_replies,

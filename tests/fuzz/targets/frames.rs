@@ -1,7 +1,7 @@
 //! What two JetStream servers send to each other: `NRF` frames, and the items in them.
 
 use protocol::{Frame, Front, decode_frame};
-use raft_group::{FrameContent, Item, ServerStats, decode_content};
+use raft_group::{FrameContent, Item, RelayMessage, ServerStats, decode_content};
 
 pub const WORDS: &[&str] = &["NRF ", "1 ", "255 ", "0", "4096", "999999999", "\r\n", " "];
 

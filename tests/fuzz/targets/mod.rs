@@ -40,6 +40,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "s2", run: peers::run_chunks, words: &[] },
     Target { name: "nrf", run: frames::run_frames, words: frames::WORDS },
     Target { name: "raft_items", run: frames::run_items, words: &[] },
+    Target { name: "relayed", run: frames::run_relayed, words: &[] },
     Target { name: "websocket_frames", run: websocket::run_frames, words: &[] },
     Target { name: "websocket_upgrade", run: websocket::run_upgrade, words: websocket::WORDS },
     Target { name: "headers", run: headers::run, words: headers::WORDS },

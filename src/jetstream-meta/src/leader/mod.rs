@@ -158,8 +158,8 @@ impl MetaLeader {
         batch: u64,
         reports: Vec<(StreamId, StreamReport)>,
     ) {
-        let is_stranger =
-            context.peers.kind(from).is_none_or(|kind| kind == LinkKind::Leafnode) && self.draft.metadata.server(from).is_none();
+        let is_stranger = context.peers.kind(from).is_none_or(|kind| kind == LinkKind::Leafnode)
+            && self.draft.metadata.server(from).is_none();
         for (stream, report) in reports.into_iter().filter(|_| !is_stranger) {
             let Some(record) = self.draft.metadata.stream(stream).cloned() else { continue };
             if self.draft.metadata.is_leafnode(from) && !record.assignment.servers_with_data.contains(&from) {

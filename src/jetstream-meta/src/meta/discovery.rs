@@ -126,7 +126,13 @@ impl Discovery {
     }
 
     /// Returns whether the hello is new or has changed.
-    pub(super) fn handle_hello(&mut self, (from, kind): (ServerId, LinkKind), hello: Arc<Hello>, is_request: bool, domain: &str) -> bool {
+    pub(super) fn handle_hello(
+        &mut self,
+        (from, kind): (ServerId, LinkKind),
+        hello: Arc<Hello>,
+        is_request: bool,
+        domain: &str,
+    ) -> bool {
         if is_request {
             self.greeted.remove(&from);
         }

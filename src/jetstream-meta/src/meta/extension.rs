@@ -35,8 +35,10 @@ impl Meta {
         if !is_connected && self.hub_conflict.is_none() {
             return false;
         }
-        let (metadata, is_leafnode) = (self.leader.as_ref().map_or(&self.replica.metadata, |it| it.draft()), self.is_leafnode());
-        let is_on_this_side = |server: &&ServerRecord| !is_leafnode || server.info.cluster == self.settings.server.cluster;
+        let (metadata, is_leafnode) =
+            (self.leader.as_ref().map_or(&self.replica.metadata, |it| it.draft()), self.is_leafnode());
+        let is_on_this_side =
+            |server: &&ServerRecord| !is_leafnode || server.info.cluster == self.settings.server.cluster;
         let side: Vec<ServerId> = metadata.servers().filter(is_on_this_side).map(|server| server.id).collect();
         let stream = metadata.streams().find(|it| it.assignment.servers_with_data.iter().any(|it| side.contains(it)));
         let is_settled = self.discovery.has_metadata && self.shown.is_current;

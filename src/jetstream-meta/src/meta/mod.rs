@@ -17,8 +17,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use clock::{Moment, Rng};
 use raft_group::{
-    DataLossCause, HostEffect, HostInput, Lane, LinkKind, LocalPeer, LogPoint, LogTrust, Member, Message, Output, RaftSnapshot,
-    Refusal, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId, TrustRecord,
+    DataLossCause, HostEffect, HostInput, Lane, LinkKind, LocalPeer, LogPoint, LogTrust, Member, Message, Output,
+    RaftSnapshot, Refusal, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId, TrustRecord,
 };
 
 use self::discovery::{Discovery, Holdings};
@@ -585,7 +585,8 @@ impl Meta {
         let has_streams = metadata.stream_count() > 0;
         let is_alone = self.discovery.has_metadata && self.shown.is_current && metadata.servers().count() == 1;
         let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
-        let is_changed = self.discovery.choose_cluster(turn, Holdings { is_alone, is_provisional, has_streams, may_join_hub });
+        let is_changed =
+            self.discovery.choose_cluster(turn, Holdings { is_alone, is_provisional, has_streams, may_join_hub });
         if has_leader || !self.discovery.has_metadata {
             self.end = None;
         } else if let Some(local_peer) = self.replica.local_peer.as_mut().filter(|_| is_tick) {

@@ -9,8 +9,8 @@ use clock::{Clock, Moment, Rng};
 use disk::RealDisk;
 use jetstream_api::ErrorCode;
 use jetstream_meta::{
-    ClusterMetadata, HubStanding, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations, Request,
-    RequestId, Routes, ServerInfo, ServerUsage, StreamReport,
+    ClusterMetadata, HubStanding, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, MetaStatus, Observations,
+    Request, RequestId, Routes, ServerInfo, ServerUsage, StreamReport,
 };
 use options::Options;
 use parking_lot::{Condvar, Mutex};

@@ -41,7 +41,10 @@ impl Carrier {
     pub(crate) fn handle_frame(&mut self, frame: Frame<'_>, batch: &mut Batch) -> Handled {
         let Some(receiver) = &mut self.receiver else { return Ok(()) };
         receiver.handle_frame(frame, batch).map_err(|cause| {
-            Failure::violation(format!("Closing the JetStream connection with server {:?}: {cause}", self.peer.server_name))
+            Failure::violation(format!(
+                "Closing the JetStream connection with server {:?}: {cause}",
+                self.peer.server_name
+            ))
         })
     }
 
@@ -59,8 +62,9 @@ impl Carrier {
         self.open(wire);
         if PERIOD * self.silent_periods > SILENCE_MAX {
             let name = &self.peer.server_name;
-            let text =
-                format!("Stale Connection: nothing has arrived from JetStream server {name:?}; check its load and the network");
+            let text = format!(
+                "Stale Connection: nothing has arrived from JetStream server {name:?}; check its load and the network"
+            );
             return Err(Failure::logged(ClosedReason::StaleConnection, text));
         }
         if self.silent_periods.is_multiple_of(QUIET_PERIODS) {

@@ -99,11 +99,13 @@ pub(super) fn is_system_remote(options: &Options, remote: &RemoteLeafOptions) ->
 /// The remote of the system account is judged only after its login, so that the hub logs the error too.
 pub(super) fn check(wire: &Wire, remote: &RemoteLeafOptions, hub: &PeerInfo) -> Handled {
     let (Some(dial), options) = (&wire.dial, &*wire.settings.options) else { return Ok(()) };
-    let (is_system, is_extended) = (is_system_remote(options, remote), Sharing::with_hub(options, hub) == Sharing::Extended);
+    let (is_system, is_extended) =
+        (is_system_remote(options, remote), Sharing::with_hub(options, hub) == Sharing::Extended);
     let name = [&hub.cluster, &hub.server_name, &hub.server_id].into_iter().find(|name| !name.is_empty());
     let name = name.cloned().unwrap_or_default();
     let state = wire.published.hub_state.get();
-    let cause = (is_extended && shares_system_account(options, remote)).then(|| obstacle(options, hub, is_system, &state));
+    let cause =
+        (is_extended && shares_system_account(options, remote)).then(|| obstacle(options, hub, is_system, &state));
     let cause = cause.flatten();
     if is_system && is_extended && !hub.connect_info {
         return Ok(());
@@ -144,7 +146,10 @@ fn obstacle(options: &Options, hub: &PeerInfo, is_system: bool, state: &HubState
     } else if !is_system || !hub.connect_info || hub.shares_jetstream || *state == HubState::Member {
         return None;
     } else if hub.acc_is_sys {
-        ("the hub does not admit the user to replication", "allow it \"$NRG.>\", and remove empty values of default_js_domain")
+        (
+            "the hub does not admit the user to replication",
+            "allow it \"$NRG.>\", and remove empty values of default_js_domain",
+        )
     } else {
         ("the remote for the system account logs in to another account", "use a user of the hub's system account")
     };

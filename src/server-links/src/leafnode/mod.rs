@@ -181,8 +181,9 @@ impl Leafnode {
         if wire.negotiate(batch, &remote.compression, &self.info.compression, &offer)? {
             return Ok(());
         }
-        let PeerInfo { version, server_id, server_name: name, cluster, domain, headers, jetstream, implementation, .. } =
-            wire.own_info();
+        let PeerInfo {
+            version, server_id, server_name: name, cluster, domain, headers, jetstream, implementation, ..
+        } = wire.own_info();
         let options = &wire.settings.options;
         let (user, pass) = wire.url_login();
         let mut connect = PeerConnect {
@@ -280,7 +281,8 @@ impl Leafnode {
         self.sharing = Sharing::with_leafnode(&options, connect);
         // Only a remote of the leafnode's system account names its implementation.
         let wants_frames = self.sharing == Sharing::Extended && !connect.implementation.is_empty();
-        if wants_frames && !(is_system && options.jetstream.is_enabled && extension::may_replicate(&grant.permissions)) {
+        if wants_frames && !(is_system && options.jetstream.is_enabled && extension::may_replicate(&grant.permissions))
+        {
             self.sharing = Sharing::Separate;
         }
         let response = PeerInfo {
@@ -392,10 +394,16 @@ impl Leafnode {
         let user = wire.connection.permissions.load_full().unwrap_or_default();
         let user = user.config();
         // Until a leafnode is a member, it may have a JetStream of its own, with buckets of the same names.
-        let is_early =
-            self.sharing == Sharing::Extended && self.remote.is_some() && wire.published.hub_state.get() != HubState::Member;
+        let is_early = self.sharing == Sharing::Extended
+            && self.remote.is_some()
+            && wire.published.hub_state.get() != HubState::Member;
         let (options, view, domain) = (&wire.settings.options, &wire.view, &self.info.domain);
-        let shared = LeafRules::of_shared_jetstream(self.sharing, domain, view.is_system_account(account), self.remote.is_none());
+        let shared = LeafRules::of_shared_jetstream(
+            self.sharing,
+            domain,
+            view.is_system_account(account),
+            self.remote.is_none(),
+        );
         let rules = shared
             .filter(|_| !is_early)
             .unwrap_or_else(|| LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream))?;

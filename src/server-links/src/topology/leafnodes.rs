@@ -125,15 +125,17 @@ impl Topology {
     /// So does one that has not responded yet, unless another one has shown that the domains differ.
     pub(super) fn hub_neighbours(&self) -> Neighbours {
         let options = &self.settings.options;
-        let is_of_system = |target: &&Target| {
-            matches!(&target.goal, Goal::Leafnode(own) if options.system_remotes().any(|it| it.is_same_remote(own)))
-        };
+        let is_of_system = |target: &&Target| matches!(&target.goal, Goal::Leafnode(own) if options.system_remotes().any(|it| it.is_same_remote(own)));
         let remotes = || self.targets.values().filter(is_of_system);
         let has_answer = remotes().any(|target| target.finding.is_some());
         let hubs = remotes().filter(|target| target.finding.as_ref().map_or(!has_answer, |it| it.is_extended));
         let urls: Vec<_> = hubs.flat_map(|target| &target.configured).map(ServerUrl::authority).collect();
         let has_hub = !urls.is_empty();
-        Neighbours { unanswered: if options.awaits_hub() { urls } else { Vec::new() }, has_hub, has_lost_hub: self.has_lost_hub }
+        Neighbours {
+            unanswered: if options.awaits_hub() { urls } else { Vec::new() },
+            has_hub,
+            has_lost_hub: self.has_lost_hub,
+        }
     }
 
     /// Notes whether a remote with `jetstream_cluster_migrate` has lost its hub. Returns when the next delay ends.

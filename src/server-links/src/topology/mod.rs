@@ -198,7 +198,10 @@ impl Topology {
                 target.turn += 1;
             });
         }
-        (due.into_iter().map(|(_, dial)| dial).collect(), later.into_iter().map(|(due, _)| due).chain(migration_due).min())
+        (
+            due.into_iter().map(|(_, dial)| dial).collect(),
+            later.into_iter().map(|(due, _)| due).chain(migration_due).min(),
+        )
     }
 
     /// The next connection that a target lacks.

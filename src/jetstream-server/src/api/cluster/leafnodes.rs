@@ -89,8 +89,8 @@ impl Api {
         let (headers, payload) = (headers.to_vec(), payload.to_vec());
         let response = Carried { is_response: true, account, subject, headers, payload, ..Carried::default() };
         if let Some(cluster) = self.cluster() {
- send_carried(cluster, to, response, batch);
- }
+            send_carried(cluster, to, response, batch);
+        }
     }
 
     /// Takes a request or a response of another server, which has `waited` here for its account or for the client's interest.
@@ -105,15 +105,18 @@ impl Api {
         }
         // A stream responds to these by itself, so its messages cannot take the detour.
         let needs_interest = !carried.reply.is_empty() && ApiRequest::parse(&carried.subject).is_some_and(is_traffic);
-        let is_ready = state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
+        let is_ready =
+            state.as_ref().is_some_and(|state| !needs_interest || state.has_receiver(carried.reply.as_bytes()));
         if !is_ready && waited < HOLD_TIMEOUT {
             if state.is_none() && waited.is_zero() {
                 cluster.load_account(&carried.account);
             }
             // Accounts that this server does not know share one place, so that names cannot multiply the limit.
             let share = state.as_ref().unwrap_or(&view.global_account).name.clone();
-            let (pause, bytes) = (pause_after(waited), carried.headers.len() + carried.payload.len() + carried.subject.len());
-            let again = move |api: &Arc<Self>, batch: &mut Batch| api.take_carried(from, carried, waited + pause, batch);
+            let (pause, bytes) =
+                (pause_after(waited), carried.headers.len() + carried.payload.len() + carried.subject.len());
+            let again =
+                move |api: &Arc<Self>, batch: &mut Batch| api.take_carried(from, carried, waited + pause, batch);
             context.requests.hold(Held::Request, &share, (pause, bytes), again);
             return;
         }
