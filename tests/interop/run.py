@@ -2,7 +2,7 @@
 
     NATS_RS_BIN=… NATS_SERVER=… tests/interop/run.py [--client NAME]... [--replicated] [SCENARIO]...
 
-What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in tests/differences.md,
+What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in docs/differences.md,
 nats-server must come to something else. A client is one process (the runner), which is told line by line, as
 JSON, which scenario to run on which server; see nats_py/runner.py. A scenario that fails on nats-server is a fault of the scenario, and
 fails too.
@@ -160,8 +160,8 @@ def expectation(client, scenario):
 
 
 def meant_differences():
-    """The scenarios in which nats-server differs from what is expected of ours, as tests/differences.md lists them."""
-    ids = re.findall(r"^\| `clients\.([^`]+)` \|", (HERE.parent / "differences.md").read_text(), re.MULTILINE)
+    """The scenarios in which nats-server differs from what is expected of ours, as docs/differences.md lists them."""
+    ids = re.findall(r"^\| `clients\.([^`]+)` \|", (HERE.parents[1] / "docs/differences.md").read_text(), re.MULTILINE)
     for scenario in ids:
         if scenario not in SCENARIOS:
             sys.exit(f"tests/interop: differences.md names clients.{scenario}, which is no scenario")
