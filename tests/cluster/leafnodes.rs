@@ -127,6 +127,22 @@ fn a_leafnode_never_votes_and_leaves_when_its_login_is_withdrawn() {
 }
 
 #[test]
+fn a_leafnode_gets_only_streams_that_ask_for_it_and_returns_responses_above_max_payload() {
+    let (hub, ports) = start_hub(1);
+    let more = format!("server_tags: [edge]\n{}", remotes(&ports[0], &["APP", "SYS"]));
+    let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &more);
+    wait_for_health(&leafnode, "\"ok\"");
+    let created = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S", "subjects": ["S"]}));
+    assert_eq!(created["cluster"]["leader"], "L", "{created}");
+    let refused = api(hub.server(0), "STREAM.CREATE.T", &json!({"name": "T", "placement": {"tags": ["edge"]}}));
+    assert_eq!(refused["error"]["err_code"], 10005, "{refused}");
+
+    Client::connect(leafnode.address(), "").unwrap().request("S", &[], &vec![0; 1_000_000]).unwrap();
+    let stored = api(hub.server(0), "STREAM.MSG.GET.S", &json!({"seq": 1}));
+    assert_eq!(stored["message"]["data"].as_str().map(str::len), Some(1_333_336));
+}
+
+#[test]
 fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them() {
     let (hub, ports) = start_hub(1);
     let (route, nowhere) = (ReservedPort::new().unwrap(), ReservedPort::new().unwrap());

@@ -84,8 +84,9 @@ fn run(arguments: &Arguments) -> Result<usize, Box<dyn std::error::Error>> {
         side.program()?;
     }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let allowed = if left == right { Allowed::default() } else { Allowed::read(&folder.join("../docs/differences.md"))? }
-        .and(&arguments.allow);
+    let allowed =
+        if left == right { Allowed::default() } else { Allowed::read(&folder.join("../docs/differences.md"))? }
+            .and(&arguments.allow);
     let cases: Vec<Case> = read_corpus(&folder.join("wire/corpus"))?
         .into_iter()
         .filter(|case| arguments.names.is_empty() || arguments.names.iter().any(|name| case.name.contains(name)))

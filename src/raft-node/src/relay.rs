@@ -6,9 +6,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
+use clock::Moment;
 use jetstream_meta::ClusterMetadata;
 use parking_lot::Mutex;
 use protocol::{ClosedReason, Frame};
@@ -23,6 +25,9 @@ use server_core::{
 use crate::link::Link;
 use crate::node::Node;
 use crate::receiver::Receiver;
+
+/// Longer than the period of the server heartbeats, so that an idle connection has no such gap between its frames.
+const SLOW_FRAME: Duration = Duration::from_millis(300);
 
 /// The carriers of this server, and the links that they carry.
 pub(crate) struct Relay {
@@ -59,6 +64,8 @@ struct LeafnodeReceiver {
     peer: LeafnodeCarrier,
     /// The refusal that was last logged. The leafnode asks five times a second.
     logged: String,
+    /// When the last frame has ended, or the bytes of an unfinished one have last counted as traffic.
+    last_frame: Option<Moment>,
 }
 
 impl Relay {
@@ -132,7 +139,7 @@ impl Node {
             }
         });
         self.review_relay();
-        Box::new(LeafnodeReceiver { node: self, carrier, peer, logged: String::new() })
+        Box::new(LeafnodeReceiver { node: self, carrier, peer, logged: String::new(), last_frame: None })
     }
 
     pub(crate) fn remove_carrier(self: &Arc<Self>, carrier: CarrierId) {
@@ -327,9 +334,22 @@ impl LeafnodeReceiver {
 }
 
 impl FrameReceiver for LeafnodeReceiver {
-    fn handle_traffic(&mut self, _: &mut Batch) {}
+    /// On a slow line, a large frame holds up the heartbeats of all servers behind it. They must not count as offline, or a transfer
+    /// would begin again with each chunk.
+    fn handle_traffic(&mut self, batch: &mut Batch) {
+        if self.last_frame.is_none_or(|last| batch.now.mono < last + SLOW_FRAME) {
+            return;
+        }
+        self.last_frame = Some(batch.now.mono);
+        let state = self.node.relay.state.lock();
+        let ends = state.ends.iter().filter(|(server, _)| state.table.leads_to(self.carrier, **server));
+        let ends: Vec<_> = ends.map(|(_, end)| Arc::clone(end)).collect();
+        drop(state);
+        ends.iter().for_each(|end| end.receiver.lock().handle_traffic(batch));
+    }
 
     fn handle_frame(&mut self, frame: Frame<'_>, batch: &mut Batch) -> Result<(), String> {
+        self.last_frame = Some(batch.now.mono);
         if frame.kind != RELAY_FRAME_KIND {
             return Err(format!("it has sent a frame of the unknown kind {}; upgrade this server", frame.kind));
         }

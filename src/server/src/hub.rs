@@ -665,6 +665,8 @@ impl Hub {
         self.shared.events.shutdown(&self.shared.published, &self.shared.clock);
         // The recovery may have ended since the last command. If it has not, its streams have stored nothing and need no stop.
         self.record_recovery();
+        // Sessions refer to it too. If one of them were the last, a network thread would close the files of the Raft log.
+        let _outlives_the_sessions = self.jetstream.get();
         // First, so that clients with waiting pull requests are notified before their connections close.
         if self.recovery.is_none() {
             self.jetstream.stop();

@@ -111,8 +111,11 @@ impl Planner<'_> {
         self.try_select(wanted, cluster, &mut reasons).ok_or(reasons)
     }
 
+    /// Returns the clusters that take a stream which does not fit into `cluster`. Leafnodes are trusted less, and often away, so they
+    /// get only the streams that ask for them.
     pub(super) fn clusters_beside(&self, cluster: &str) -> BTreeSet<String> {
-        self.metadata.servers().map(|server| server.info.cluster.clone()).filter(|other| other != cluster).collect()
+        let of_hub = self.metadata.servers().filter(|server| !self.metadata.is_leafnode(server.id));
+        of_hub.map(|server| server.info.cluster.clone()).filter(|other| other != cluster).collect()
     }
 
     /// Returns the kept servers, followed by the chosen ones. A minority may be offline, and joins when it returns.

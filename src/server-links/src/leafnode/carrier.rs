@@ -34,8 +34,9 @@ impl Carrier {
     }
 
     /// Notes that bytes have arrived.
-    pub(crate) fn handle_traffic(&mut self) {
+    pub(crate) fn handle_traffic(&mut self, batch: &mut Batch) {
         self.silent_periods = 0;
+        self.receiver.iter_mut().for_each(|receiver| receiver.handle_traffic(batch));
     }
 
     pub(crate) fn handle_frame(&mut self, frame: Frame<'_>, batch: &mut Batch) -> Handled {

@@ -256,7 +256,7 @@ impl PeerSession {
         if let Role::ReplicationLink(replication) = &mut self.role {
             replication.handle_traffic(batch);
         }
-        self.role.carrier().into_iter().for_each(Carrier::handle_traffic);
+        self.role.carrier().into_iter().for_each(|carrier| carrier.handle_traffic(batch));
         self.take_input(batch, bytes);
         // Much interest may precede the response that confirms a connection.
         if let Some(until) = self.wire.timers.handshake_until.as_mut().filter(|_| self.wire.dial.is_some()) {

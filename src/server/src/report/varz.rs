@@ -154,7 +154,6 @@ impl Reports {
                 .map(|keys| ProxiesVarz { trusted: keys.iter().map(|key| ProxyInfo { key: key.clone() }).collect() }),
             tls_cert_not_after: configured.certificate_expiry[ClientPort::Standard as usize],
             ocsp_peer_cache: self.shared.tls.ocsp_cache(),
-            ..VarzStatistics::default()
         }
     }
 

@@ -7,6 +7,7 @@
 //! The response is published as usual if the interest in it has arrived, so that it follows the interest of a new stream. But the
 //! request can overtake that interest, and an account may have no leafnode connection. The response then returns on the link.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -23,6 +24,10 @@ use super::survey::send_carried;
 use crate::api::call::Api;
 use crate::api::queue::Held;
 use crate::cluster::Cluster;
+
+/// The sizes of a leafnode's responses that always return on the link. They may exceed the hub's `max_payload`, which would close the
+/// account's connection. Larger ones do not fit into a frame.
+const LARGE_RESPONSE_BYTES: RangeInclusive<usize> = (16 << 10)..=(48 << 20);
 
 /// A request or a response in a control message.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -68,13 +73,15 @@ pub(super) fn send_request(cluster: &Cluster, to: ServerId, request: &InternalDe
 
 impl Api {
     /// Returns the server that must publish the response to a request, if a publication here might not reach the client.
-    pub(in crate::api) fn response_detour(&self, request: &InternalMessage) -> Option<ServerId> {
+    pub(in crate::api) fn response_detour(&self, request: &InternalMessage, response_bytes: usize) -> Option<ServerId> {
         let cluster = self.cluster().filter(|_| request.arrival == Arrival::Relayed && !request.reply.is_empty())?;
         let entrance = Envelope::read(&request.as_delivery())?.entrance?;
         let account = &request.account;
         let is_reached =
             !entrance.is_cut_off && !is_cut_off(cluster, account) && account.has_receiver(request.reply.as_bytes());
-        Some(ServerId(entrance.server)).filter(|server| !is_reached && *server != cluster.node().id())
+        let is_large =
+            LARGE_RESPONSE_BYTES.contains(&response_bytes) && cluster.metadata().is_leafnode(cluster.node().id());
+        Some(ServerId(entrance.server)).filter(|server| (!is_reached || is_large) && *server != cluster.node().id())
     }
 
     /// Has the server `to` publish the response to a request.
