@@ -1,6 +1,6 @@
 //! Servers with routes between them.
 
-use std::net::TcpListener;
+use std::net::{TcpListener, TcpStream};
 
 use crate::server::{Server, arguments_of};
 
@@ -13,7 +13,7 @@ pub struct Cluster {
 
 /// Starts three servers in one cluster, with one configuration and free ports for clients and for routes.
 pub fn run_cluster(config: &str) -> Cluster {
-    let routes = free_ports().map(|port| format!("nats://127.0.0.1:{port}"));
+    let routes = [(); 3].map(|()| format!("nats://127.0.0.1:{}", free_port()));
     let start = |(number, listen): (usize, &String)| {
         let mut arguments = arguments_of(config, "-1");
         // On all interfaces, nats-server advertises no address if the machine only has the loopback interface.
@@ -27,10 +27,16 @@ pub fn run_cluster(config: &str) -> Cluster {
     Cluster { servers: routes.iter().enumerate().map(start).collect() }
 }
 
-/// Three different ports that nothing listens on at the moment.
-fn free_ports() -> [u16; 3] {
-    let listeners = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").expect("there is a free port"));
-    listeners.map(|listener| listener.local_addr().expect("a listener has an address").port())
+/// Returns a port that only a server can take.
+///
+/// It is left in the state `TIME_WAIT`. For a minute, Linux then assigns it to no socket of the tests that run beside this one.
+fn free_port() -> u16 {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("there is a free port");
+    let address = listener.local_addr().expect("a listener has an address");
+    let _client = TcpStream::connect(address).expect("it listens");
+    // The end that closes first enters `TIME_WAIT`.
+    drop(listener.accept().expect("the client has connected"));
+    address.port()
 }
 
 impl Cluster {
