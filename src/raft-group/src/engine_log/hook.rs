@@ -33,6 +33,9 @@ const SHORT_SYNC_BYTES: u64 = 96 << 10;
 /// Short syncs in a row after which zeros are written.
 const SHORT_SYNCS_MIN: u64 = 8;
 
+/// An open file without a name, and its length.
+pub(super) type Unlinked = (Arc<dyn File>, u64);
+
 pub(super) struct Shared {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) directory: PathBuf,
@@ -106,20 +109,25 @@ impl Shared {
     }
 
     /// Removes the files that the engine has dropped. The caller has synced the log since.
-    pub(super) fn remove_dropped_files(&self) -> Result<(), Error> {
-        let dropped = std::mem::take(&mut *self.dropped.lock());
+    ///
+    /// Returns them, still open and with their lengths: their space is freed when they are closed.
+    pub(super) fn remove_dropped_files(&self) -> Result<Vec<Unlinked>, Error> {
+        let (dropped, mut unlinked) = (std::mem::take(&mut *self.dropped.lock()), Vec::new());
         for name in dropped {
             let _recorded = self.change(|| {
                 self.spans.lock()[name.queue].first = name.number + 1;
                 self.store_spans()?;
                 self.record.sync_data()?;
-                self.disk.remove_file(&name.path(&self.directory))?;
-                self.lengths.lock().remove(&name);
+                let path = name.path(&self.directory);
+                let file = self.disk.open(&path, OpenMode::Write).ok();
+                self.disk.remove_file(&path)?;
+                let length = self.lengths.lock().remove(&name).map(|length| length.load(Ordering::Relaxed));
+                unlinked.extend(file.zip(length));
                 // Otherwise a power failure could leave a gap in the numbers.
                 self.disk.sync_dir(&self.directory)
             });
         }
-        self.check()
+        self.check().map(|()| unlinked)
     }
 
     /// Records a loss, and invalidates `synced`, so that a crash before `LogTrust` has recorded it cannot hide it.

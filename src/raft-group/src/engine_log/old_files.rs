@@ -12,6 +12,7 @@ use raft_engine::Command;
 use raft_engine::internals::LogQueue;
 
 use super::EngineLog;
+use super::hook::Unlinked;
 use super::scan::{Found, Place};
 use crate::error::{Error, Result};
 use crate::ids::{LogIndex, PeerId};
@@ -79,13 +80,13 @@ impl EngineLog {
         peers
     }
 
-    /// Drops files, unless more than `bytes_max` of entries would have to be moved. Returns whether it did.
+    /// Drops files, unless more than `bytes_max` of entries would have to be moved. Returns them if it did.
     pub(super) fn drop_files(
         &self,
         files: OldFiles,
         bytes_max: u64,
         between_writes: BetweenWrites<'_>,
-    ) -> Result<bool> {
+    ) -> Result<Option<Vec<Unlinked>>> {
         let (mut logs, mut revived) = (Vec::new(), Vec::new());
         for peer in self.peers() {
             let Some((first, last)) = self.indexes(peer) else {
@@ -96,7 +97,7 @@ impl EngineLog {
             revived.extend((first < first_needed).then_some(peer));
             logs.push((peer, first_needed..=last));
         }
-        let Some(mut peers) = self.check_entries(&logs, files, bytes_max)? else { return Ok(false) };
+        let Some(mut peers) = self.check_entries(&logs, files, bytes_max)? else { return Ok(None) };
         let moving = run(between_writes, || {
             self.change(|writer| {
                 for (peer, state) in revived.iter().filter_map(|peer| Some((peer, self.state(*peer)?))) {
@@ -116,7 +117,7 @@ impl EngineLog {
         })?;
         drop(moving);
         run(between_writes, || self.sync())?;
-        self.shared.remove_dropped_files().map(|()| true)
+        self.shared.remove_dropped_files().map(Some)
     }
 
     /// Reads the entries that must be moved, because the engine panics on a damaged one. Returns their peers, or `None`

@@ -9,6 +9,7 @@ use std::time::Duration;
 use clock::Moment;
 
 use super::EngineLog;
+use super::hook::Unlinked;
 use super::old_files::{BetweenWrites, OldFiles};
 use super::scan::Place;
 use crate::error::Result;
@@ -38,6 +39,11 @@ const ASKING_MAX: Duration = Duration::from_secs(20);
 
 /// One step drops one file, or several up to this size.
 const STEP_BYTES: u64 = 64 << 20;
+/// One step frees this much of the dropped files. A file system that discards blocks holds up all syncs meanwhile, for 0.1 s if
+/// it frees a whole file.
+const FREED_BYTES: u64 = 4 << 20;
+/// With less free space, dropped files are freed at once.
+const PACED_FREE_BYTES_MIN: u64 = 2 << 30;
 /// The free space that a step needs for new files, and for the state of each peer.
 const STEP_FREE_BYTES: u64 = 256 << 10;
 const STATE_BYTES: u64 = 128;
@@ -71,6 +77,8 @@ pub struct Purger {
     idle_check: (Moment, u64),
     /// The size of the files of moved entries when they were last rewritten.
     moved_bytes: u64,
+    /// The files of the last step, until their space is freed.
+    unlinked: Vec<Unlinked>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -109,7 +117,7 @@ impl Purger {
     /// Whether a purge is under way, so that the next step should follow soon.
     #[must_use]
     pub fn is_busy(&self, now: Moment) -> bool {
-        self.purge.is_some() && now >= self.paused_until
+        !self.unlinked.is_empty() || (self.purge.is_some() && now >= self.paused_until)
     }
 
     /// Takes one step, and returns the peers that should make a snapshot now.
@@ -125,7 +133,7 @@ impl Purger {
     ) -> Result<Vec<(PeerId, Retention)>> {
         log.shared.check()?;
         let (now, is_large) = (context.now, log.needs_purge());
-        if now < self.paused_until {
+        if self.free_space(log, context) || now < self.paused_until {
             return Ok(Vec::new());
         }
         if is_large && context.has_claims && context.may_grow {
@@ -159,11 +167,27 @@ impl Purger {
         if self.purge.take().is_some_and(|purge| purge.cause == Cause::Erasure) || self.erasure_due.is_some() {
             (self.erasure_due, self.paused_until) = (Some(context.now), context.now);
             self.purge = self.begin(log, context, between_writes)?;
-            while self.is_busy(context.now) {
+            while self.purge.is_some() && context.now >= self.paused_until {
                 self.drop_next(log, context, between_writes)?;
             }
         }
+        self.unlinked.clear();
         Ok(())
+    }
+
+    /// Frees a part of the dropped files, or all if the log outgrows the purge. Returns whether the step ends with that.
+    fn free_space(&mut self, log: &EngineLog, context: PurgeContext) -> bool {
+        let is_outgrown = log.shared.bytes(0) > log.settings.purge_bytes / 8 * 9;
+        let is_small = self.unlinked.iter().map(|(_, length)| length).sum::<u64>() <= FREED_BYTES;
+        if is_outgrown || is_small || context.free_bytes < PACED_FREE_BYTES_MIN {
+            self.unlinked.clear();
+        }
+        let Some((file, length)) = self.unlinked.last_mut() else { return false };
+        *length = length.saturating_sub(FREED_BYTES);
+        if *length == 0 || file.set_len(*length).is_err() {
+            self.unlinked.pop();
+        }
+        true
     }
 
     /// Returns the purge that is due.
@@ -231,7 +255,8 @@ impl Purger {
         // Writes continue meanwhile, and one that fails stops the log.
         let bytes_max = (context.free_bytes / 4).min(if is_idle { IDLE_MOVED_BYTES_MAX } else { u64::MAX });
         let has_room = context.free_bytes >= STEP_FREE_BYTES + STATE_BYTES * log.peers().len() as u64;
-        let dropped = if has_room { log.drop_files(files, bytes_max, between_writes) } else { Ok(false) };
+        let dropped = if has_room { log.drop_files(files, bytes_max, between_writes) } else { Ok(None) };
+        let dropped = dropped.map(|unlinked| unlinked.map(|files| self.unlinked = files).is_some());
         match (&dropped, files) {
             (Ok(true), OldFiles::Appended(_)) => {}
             (Ok(true), OldFiles::Moved) => (purge.drops_moved, self.moved_bytes) = (false, log.shared.bytes(1)),

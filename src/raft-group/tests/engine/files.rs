@@ -56,7 +56,7 @@ impl Place {
         EngineLog::open(Arc::new(FailingDisk(self.switches.clone())), self.root.path(), sizes)
     }
 
-    fn files(&self, extension: &str) -> Vec<PathBuf> {
+    pub(crate) fn files(&self, extension: &str) -> Vec<PathBuf> {
         let paths = fs::read_dir(self.root.path().join("log")).unwrap().map(|entry| entry.unwrap().path());
         let mut paths: Vec<_> = paths.filter(|path| path.extension().is_some_and(|its| its == extension)).collect();
         paths.sort();

@@ -119,6 +119,28 @@ fn an_erasure_spares_members_that_lag_and_waits_for_space() {
 }
 
 #[test]
+fn the_space_of_a_large_file_is_freed_in_steps_unless_the_disk_needs_it() {
+    for (free_bytes, expected) in [(1 << 40, &[9, 5, 1][..]), (1 << 30, &[9])] {
+        let (place, mut purger) = (Place::new(), Purger::default());
+        let log = place.open_with(raft_group::EngineSettings::default());
+        let large = raft_group::Entry { payload: raft_group::Payload::Data(vec![0; 9 << 20].into()), ..entry(1, 1) };
+        log.write(&[change(1, 1, 0, 1, vec![large])]).unwrap();
+        log.write(&[change(1, 1, 1, 1, Vec::new())]).unwrap();
+        let context = PurgeContext { free_bytes, ..at(0) };
+        purger.request_erasure(context.now);
+        let mut lengths = Vec::new();
+        let file = std::fs::File::open(&place.files("raftlog")[0]).unwrap();
+        while lengths.is_empty() || purger.is_busy(context.now) {
+            step(&mut purger, &log, context);
+            lengths.push(file.metadata().unwrap().len() >> 20);
+        }
+        lengths.dedup();
+        assert_eq!(lengths, expected);
+        assert!(log.used_bytes() < 1000);
+    }
+}
+
+#[test]
 fn an_idle_log_shrinks() {
     let (place, mut purger) = (Place::new(), Purger::default());
     let sizes = raft_group::EngineSettings { file_bytes: 64 << 10, purge_bytes: 1 << 20 };
