@@ -176,3 +176,16 @@ fn a_removed_server_joins_as_a_new_one_after_a_restart_and_sets_its_files_aside(
     wait_readyz(&cluster, 2);
     assert!(store(&cluster, 2).join("nats-rs/set-aside/1/nats-rs/raft/doubt").exists());
 }
+
+#[test]
+fn the_removal_of_the_meta_leader_is_confirmed_when_the_others_no_longer_need_it() {
+    let mut cluster = Cluster::launch(support::Implementation::NatsRs, 4).start().unwrap();
+    (0..4).for_each(|index| wait_readyz(&cluster, index));
+    let old = cluster.meta_leader().unwrap();
+    let mut admin = cluster.client_as(cluster.other_than(old), "sys").unwrap();
+    let response = admin.api("SERVER.REMOVE", &json!({"peer": Cluster::name(old)})).unwrap();
+    cluster.kill(old).unwrap();
+    cluster.kill(cluster.other_than(old)).unwrap();
+    assert_eq!(response["success"], true, "{response}");
+    cluster.meta_leader().unwrap();
+}

@@ -116,7 +116,7 @@ impl MetaLeader {
         if matches!(request, Request::RemoveServer(_) | Request::RescueStream { .. }) {
             self.handle_server_events(now);
         }
-        // A leader that removes itself cannot see the end, because its successor completes the change.
+        // A leader removes itself only if it has no successor yet. It cannot see the end, because that one completes the change.
         if let Request::RemoveServer(request) = request
             && let Ok(server) = self.draft.metadata.find_server(request).map(|server| server.id)
             && server != context.turn.own()

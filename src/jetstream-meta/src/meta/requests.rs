@@ -26,6 +26,8 @@ impl Meta {
             return self.outbox.add_offer(id, *offer);
         } else if let Some(result) = self.handle_own(turn, &request, false) {
             result
+        } else if self.steps_down_for(turn, &request) {
+            Err(unavailable())
         } else if let Some(leader) = self.leader.as_mut().filter(|_| self.shown.leader == Some(turn.own())) {
             return leader.submit(
                 Context { settings: &self.settings, peers: &self.discovery.peers, turn },
@@ -36,6 +38,15 @@ impl Meta {
             Err(unavailable())
         };
         self.outputs.push_back(MetaOutput::Response(id, result));
+    }
+
+    /// Hands the leadership over if a valid request removes this server. The request is repeated on the successor, which alone can
+    /// see when this server no longer counts for the quorum.
+    fn steps_down_for(&mut self, turn: MetaContext<'_>, request: &Request) -> bool {
+        let Request::RemoveServer(named) = request else { return false };
+        self.replica.metadata.find_server(named).is_ok_and(|server| server.id == turn.own())
+            && self.preview(turn, request.clone()).is_ok()
+            && !self.step_down(turn, None, false).is_err_and(|error| error.is(ErrorCode::ClusterNoPeers))
     }
 
     /// Returns what a request would do, without doing it.

@@ -6,7 +6,6 @@ use std::path::Path;
 use jetstream_meta::{Request, reencode};
 use raft_group::{Payload, RaftLog, StreamId};
 
-use crate::moves::named;
 use crate::network::{ACCOUNT, Network, config};
 use crate::streams::tagged;
 
@@ -19,7 +18,7 @@ fn samples() -> [Vec<Vec<u8>>; 3] {
     network.update(tagged("S", 3, &["!x"])).unwrap();
     network.create(config("T", 1)).unwrap();
     network.request(Request::Delete { account: ACCOUNT.into(), stream: "T".into(), attempt: None }).unwrap();
-    network.request(Request::RemoveServer(named(3))).unwrap();
+    network.remove(3).unwrap();
     network.until("n3 to leave", |it| it.process(3).is_removed);
     network.settle();
     network.process(0).meta.stop();

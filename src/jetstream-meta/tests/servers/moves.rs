@@ -134,7 +134,7 @@ fn a_cluster_shrinks_to_one_server_and_grows_again() {
     let mut removed = 0;
     for _ in 0..2 {
         removed = network.leader();
-        assert!(network.request(Request::RemoveServer(named(removed))).unwrap().plan.risks.is_empty());
+        assert!(network.remove(removed).unwrap().plan.risks.is_empty());
         network.until("the server to leave", |it| it.process(removed).is_removed);
         assert!(!network.process(removed).joins_again, "it has not restarted");
         network.settle();
@@ -194,6 +194,16 @@ fn a_server_no_longer_counts_for_the_quorum_when_its_removal_is_confirmed() {
         assert!(members.all(|member| member.server != id || member.role == raft_group::Role::Learner));
     }
     network.kill(leader);
+    network.leader();
+}
+
+#[test]
+fn a_leader_no_longer_counts_for_the_quorum_when_its_own_removal_is_confirmed() {
+    let mut network = Network::running(4, 12);
+    let old = network.leader();
+    network.remove(old).unwrap();
+    let leader = network.leader();
+    [old, leader].into_iter().for_each(|at| network.kill(at));
     network.leader();
 }
 

@@ -13,6 +13,7 @@ use jetstream_meta::{
 };
 use raft_group::{HostInput, Leaders, ServerChange, ServerId, StreamId};
 
+use crate::moves::named;
 use crate::server::{Files, Packet, Process, Shared};
 
 pub(crate) const ACCOUNT: &str = "A";
@@ -206,6 +207,15 @@ impl Network {
     pub(crate) fn request(&mut self, request: Request) -> Result<Done, ApiError> {
         let id = self.submit(request);
         self.response(id)
+    }
+
+    /// Removes a server. If that leads, the request is repeated on its successor, as a server does after error 10008.
+    pub(crate) fn remove(&mut self, at: usize) -> Result<Done, ApiError> {
+        if self.leader() == at {
+            assert_eq!(code(self.request(Request::RemoveServer(named(at)))), 10008);
+            self.until("a successor", |it| it.try_leader().is_some_and(|leader| leader != at));
+        }
+        self.request(Request::RemoveServer(named(at)))
     }
 
     pub(crate) fn preview(&mut self, request: Request) -> Result<Done, ApiError> {

@@ -8,7 +8,6 @@ use raft_group::Role;
 use store::DirectoryKeys;
 use store_format::cipher::{Cipher, ServerKey};
 
-use crate::moves::named;
 use crate::network::{ACCOUNT, Network, code, config};
 use crate::server::Process;
 
@@ -272,7 +271,7 @@ fn a_server_that_leaves_learns_that_the_name_of_its_files_is_taken() {
     let mut network = Network::running(3, 12);
     network.create(config("S", 1)).unwrap();
     let leaving = network.reported("S")[0];
-    network.request(Request::RemoveServer(named(leaving))).unwrap();
+    network.remove(leaving).unwrap();
     let request = network.submit_at(leaving, offer("S", 2, &[], 0));
     assert_eq!(code(network.response(request)), 10058);
 }
