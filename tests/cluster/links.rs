@@ -253,7 +253,7 @@ fn two_clusters_with_gateways_share_one_jetstream() {
             place.start(&[&place.cluster(name, &places.each_ref(), "", ""), &gateway, JETSTREAM])
         })
     };
-    let (east, mut west) = (start("east", &east), start("west", &west));
+    let ([_first, mut restarted, third], mut west) = (start("east", &east), start("west", &west));
     let placed = |cluster: &str| {
         let mut config = replicated("S");
         config["placement"] = json!({"cluster": cluster});
@@ -261,7 +261,7 @@ fn two_clusters_with_gateways_share_one_jetstream() {
     };
     let wait_in = |cluster: &str| {
         let arrived = || {
-            let info = api(&east[2], "STREAM.INFO.S", &Value::Null)["cluster"].clone();
+            let info = api(&third, "STREAM.INFO.S", &Value::Null)["cluster"].clone();
             let replicas = info["replicas"].as_array().cloned().unwrap_or_default();
             let names =
                 replicas.iter().filter(|it| it["current"] == true).map(|it| &it["name"]).chain([&info["leader"]]);
@@ -272,18 +272,26 @@ fn two_clusters_with_gateways_share_one_jetstream() {
         };
         retry(cluster, arrived).unwrap();
     };
-    api(&east[1], "STREAM.CREATE.S", &placed("west"));
+    api(&restarted, "STREAM.CREATE.S", &placed("west"));
     wait_in("west");
-    store(&east[2], "S", 1..=3);
+    store(&third, "S", 1..=3);
     assert_eq!(api(&west[1], "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
 
+    // A server that is ready after its start reaches the leader. A pause between probes would hide it if it did not.
+    restarted.kill().unwrap();
+    restarted.restart().unwrap();
+    let is_ready = || restarted.monitor("/readyz").is_ok_and(|probe| probe.status == 200);
+    retry("readiness", || Ok((0..500).any(|_| is_ready()).then_some(()).ok_or("not ready")?)).unwrap();
+    let rejected = connect(&restarted).request("S", &[("Nats-Expected-Stream", "other")], b"").unwrap();
+    assert!(rejected.headers.is_empty(), "{rejected:?}");
+
     // The stream moves under load, and its leader is killed on the way.
-    let leader = api(&east[2], "STREAM.INFO.S", &Value::Null)["cluster"]["leader"].clone();
+    let leader = api(&third, "STREAM.INFO.S", &Value::Null)["cluster"]["leader"].clone();
     let leader = ["W1", "W2", "W3"].iter().position(|name| leader == *name).unwrap();
     let is_finished = AtomicBool::new(false);
     let last = std::thread::scope(|scope| {
         let seqs = (4..).take_while(|_| !is_finished.load(Ordering::Relaxed));
-        let publisher = scope.spawn(|| seqs.inspect(|seq| store(&east[2], "S", *seq..=*seq)).last());
+        let publisher = scope.spawn(|| seqs.inspect(|seq| store(&third, "S", *seq..=*seq)).last());
         let finish = Finish(&is_finished);
         api(&west[2], "STREAM.UPDATE.S", &placed("east"));
         west[leader].kill().unwrap();

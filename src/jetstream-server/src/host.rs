@@ -137,7 +137,10 @@ impl JetStream {
     pub fn unreadiness(&self) -> Option<String> {
         let (cluster, mut batch) = (self.cluster()?, self.report_batch.lock());
         batch.begin(self.context.clock.now());
-        cluster.readiness(&mut batch).and_then(|()| cluster.check_routes(&self.accounts(), batch.now.wall)).err()
+        let ready = cluster.readiness(&mut batch);
+        ready
+            .and_then(|()| cluster.check_routes(&self.accounts(), &self.context.published.view(), batch.now.wall))
+            .err()
     }
 
     /// Returns how many JetStream servers this server's cluster has, also offline ones; 0 on a single server.

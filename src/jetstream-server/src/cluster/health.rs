@@ -4,7 +4,7 @@ use clock::Timestamp;
 use jetstream_meta::{MemberState, Phase, StreamRecord};
 use jetstream_node::{Availability, ClusterView, Idle, name_of};
 use raft_group::{GroupStatus, ServerId, StreamId};
-use server_core::Batch;
+use server_core::{Batch, Gateways, ServerView};
 
 use super::{Cluster, Orphan};
 use crate::account::JsAccounts;
@@ -42,23 +42,31 @@ impl Cluster {
         !is_loading && self.reconciler.core().idle().get(&name_of(record)) == Some(&Idle::WithoutAccount)
     }
 
-    /// Returns why a client of this server cannot reach a leader in its cluster.
+    /// Returns why a client of this server cannot reach a leader in its cluster, or behind a gateway.
     ///
-    /// Replication has its own connections. After a partition, they may be open before the routes that carry messages.
-    pub(crate) fn check_routes(&self, accounts: &JsAccounts, now: Timestamp) -> Result<(), String> {
+    /// Replication has its own connections. After a partition, they may be open before those that carry messages. That of a
+    /// leafnode does not count, because only some accounts have a connection to it.
+    pub(crate) fn check_routes(&self, accounts: &JsAccounts, view: &ServerView, now: Timestamp) -> Result<(), String> {
         let (own, metadata) = (self.node.id(), self.metadata());
-        let cluster = metadata.server(own).map(|server| &server.info.cluster);
         for (name, account) in accounts {
+            let interest = &account.state().interest;
             for record in metadata.streams_of(name).filter(|record| record.phase != Phase::Restoring) {
                 let leader = self.leader_of(record).filter(|leader| *leader != own).and_then(|it| metadata.server(it));
-                if let Some(leader) = leader.map(|it| &it.info).filter(|it| Some(&it.cluster) == cluster)
-                    && !account.state().interest.has_route_to(&leader.name, &record.config.subjects, now)
-                {
-                    return Err(format!(
-                        "JetStream stream '{name} > {}' has no route to {} yet",
-                        record.name(),
-                        leader.name
-                    ));
+                let Some(leader) = leader else { continue };
+                let (info, subjects) = (&leader.info, &record.config.subjects);
+                let missing = if metadata.server(own).is_some_and(|own| own.info.cluster == info.cluster) {
+                    (!interest.has_route_to(&info.name, subjects, now)).then_some(("route", &info.name))
+                } else {
+                    let gateways = view
+                        .gateways
+                        .as_ref()
+                        .filter(|_| !metadata.is_leafnode(leader.id) && !metadata.is_leafnode(own));
+                    let leads_there =
+                        |it: &Gateways| it.to(&info.cluster).is_some_and(|it| interest.has_arrived(&it, subjects, now));
+                    gateways.filter(|it| !leads_there(it)).map(|_| ("gateway", &info.cluster))
+                };
+                if let Some((kind, to)) = missing {
+                    return Err(format!("JetStream stream '{name} > {}' has no {kind} to {to} yet", record.name()));
                 }
             }
         }

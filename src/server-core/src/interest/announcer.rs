@@ -13,8 +13,8 @@ use crate::batch::Batch;
 use crate::peer::{Peer, PeerKind};
 use crate::subscription::{Receiver, Subscription};
 
-/// How long a route may take to bring the interest of the other server.
-const NEW_ROUTE_AGE_MAX: Duration = Duration::from_secs(5);
+/// How long a route or gateway may take to bring the interest of the other server.
+const NEW_PEER_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// Which peers learn of a subject that this server wants without a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -160,19 +160,23 @@ impl Interest {
         audiences.map(|audience| &audience.peer).filter(|peer| is_wanted(peer)).cloned().collect()
     }
 
-    /// Whether a route carries this account to a server, and has brought that server's interest in `subjects`.
-    ///
-    /// Nothing marks the end of the interest that a new route brings. On an older one, what is missing is missing for another
-    /// reason, such as permissions, and does not count.
+    /// Whether a route carries this account to a server, and [has brought](Self::has_arrived) that server's interest in `subjects`.
     pub fn has_route_to(&self, server: &str, subjects: &[String], now: Timestamp) -> bool {
         let routes = self.audiences(|peer| peer.kind == PeerKind::Route && peer.traits.name == server);
-        let Some(route) = routes.iter().find(|route| !route.is_closed()) else { return false };
+        routes.iter().find(|route| !route.is_closed()).is_some_and(|route| self.has_arrived(route, subjects, now))
+    }
+
+    /// Whether a connection has brought its interest in `subjects`.
+    ///
+    /// Nothing marks the end of the interest that a new connection brings. On an older one, what is missing is missing for another
+    /// reason, such as permissions, and does not count.
+    pub fn has_arrived(&self, from: &Arc<Peer>, subjects: &[String], now: Timestamp) -> bool {
         let is_wanted = |subject: &String| {
             let mut matches = Matches::default();
             self.matches(subject.as_bytes(), &mut matches);
-            matches.remote.iter().any(|found| Arc::ptr_eq(&found.destination.peer, route))
+            matches.remote.iter().any(|found| Arc::ptr_eq(&found.destination.peer, from))
         };
-        now.since(route.connection.start) >= NEW_ROUTE_AGE_MAX || subjects.iter().all(is_wanted)
+        now.since(from.connection.start) >= NEW_PEER_AGE_MAX || subjects.iter().all(is_wanted)
     }
 
     /// The route that carries this account to the server with a hash.

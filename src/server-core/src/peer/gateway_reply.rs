@@ -66,6 +66,13 @@ impl Gateways {
         self.outbound.rcu(|known| known.iter().chain([peer]).cloned().collect::<Vec<_>>());
     }
 
+    /// Returns the outbound connection to a cluster.
+    #[must_use]
+    pub fn to(&self, cluster: &str) -> Option<Arc<Peer>> {
+        let hash = name_hash(cluster);
+        self.outbound.load().iter().find(|peer| peer.traits.hash == hash && !peer.is_closed()).cloned()
+    }
+
     /// Removes one.
     pub fn remove(&self, peer: &Arc<Peer>) {
         self.outbound.rcu(|known| known.iter().filter(|other| !Arc::ptr_eq(other, peer)).cloned().collect::<Vec<_>>());
