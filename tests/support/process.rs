@@ -62,11 +62,12 @@ impl Process {
 
     /// Tells whether the process has a socket that listens on a TCP port.
     pub fn listens_on(self, port: u16) -> bool {
-        let tables = ["/proc/net/tcp", "/proc/net/tcp6"].map(|path| fs::read_to_string(path).unwrap_or_default());
-        let sockets: Vec<String> = tables.iter().flat_map(|table| listening_sockets(table, port)).collect();
+        let tables = ["/proc/net/tcp", "/proc/net/tcp6"].into_iter().flat_map(fs::File::open);
+        let mut sockets = tables.flat_map(|table| listening_sockets(table, port));
         let Ok(files) = fs::read_dir(format!("/proc/{}/fd", self.id)) else { return false };
         let targets = files.flatten().filter_map(|file| fs::read_link(file.path()).ok());
-        targets.filter_map(|target| target.into_os_string().into_string().ok()).any(|target| sockets.contains(&target))
+        let targets: Vec<_> = targets.collect();
+        sockets.any(|socket| targets.iter().any(|target| target.as_os_str() == &*socket))
     }
 
     fn status_bytes(self, field: &str) -> Result<u64> {
@@ -97,10 +98,13 @@ pub fn raise_open_files_limit() -> Result<()> {
 }
 
 /// Finds the sockets that listen on a port in a table such as `/proc/net/tcp`, named as `/proc/<id>/fd` does.
-fn listening_sockets(table: &str, port: u16) -> impl Iterator<Item = String> {
+///
+/// The kernel lists them first. The rest of the table can have thousands of closed connections, and is slow to read.
+fn listening_sockets(table: fs::File, port: u16) -> impl Iterator<Item = String> {
     let end = format!(":{port:04X}");
-    table.lines().filter_map(move |line| {
-        let columns: Vec<&str> = line.split_whitespace().collect();
+    let lines = io::BufRead::lines(io::BufReader::new(table)).map_while(io::Result::ok).skip(1);
+    lines.take_while(|line| line.split_ascii_whitespace().nth(3) == Some("0A")).filter_map(move |line| {
+        let columns: Vec<&str> = line.split_ascii_whitespace().collect();
         let [_, local, _, "0A", .., _, _] = columns.as_slice() else { return None };
         let socket = columns.get(9)?;
         local.ends_with(&end).then(|| format!("socket:[{socket}]"))
