@@ -77,3 +77,33 @@ fn core_nats_monitoring_and_replicated_streams_continue() {
     expect_messages(&cluster, "S", 7);
     assert!(!log_with(HANGS).unwrap().contains("Internal fault"));
 }
+
+#[test]
+fn a_stall_of_the_storage_that_all_servers_share_changes_no_leader() {
+    let folder = tempfile::tempdir().unwrap();
+    let Some(disk) = MountedImage::new(folder.path(), 256 << 20).unwrap() else { return };
+    let config = |index: usize| format!("jetstream {{ store_dir: {:?} }}", disk.place().join(index.to_string()));
+    let launch = Cluster::launch(Implementation::NatsRs, 3);
+    let cluster = (0..3).fold(launch, |launch, index| launch.config_of(index, config(index))).start().unwrap();
+    create(&cluster, "S");
+    store(cluster.server(0), "S", 1..=3);
+    cluster.wait_current("S").unwrap();
+    let (leader, mut publisher) = (cluster.stream_leader("S").unwrap(), cluster.client(0).unwrap());
+    let logged = cluster.server(leader).log().len();
+
+    let hang = disk.hang().unwrap();
+    let mut replies = vec![publisher.send_request("S", &[], b"waits").unwrap()];
+    publisher.flush().unwrap();
+    let is_noticed =
+        || Some(cluster.server(leader).monitor("/readyz")?).filter(|it| it.text().contains(HANGS)).ok_or("no".into());
+    retry("the hang", is_noticed).unwrap();
+    replies.push(publisher.send_request("S", &[], b"waits too").unwrap());
+    publisher.flush().unwrap();
+    drop(hang);
+
+    for (reply, seq) in replies.iter().zip(4..) {
+        assert_eq!(publisher.response(reply).unwrap().json()["seq"], seq);
+    }
+    assert_eq!(cluster.stream_leader("S").unwrap(), leader);
+    assert!(!cluster.server(leader).log()[logged..].contains("hands its leaderships"));
+}

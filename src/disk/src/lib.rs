@@ -22,5 +22,5 @@ pub use error::{Error, Operation, Result};
 pub use open_files::{IdleFile, OpenFiles};
 pub use real::RealDisk;
 pub use sim::{CrashOutcome, Fault, FaultKind, SimDisk};
-pub use waits::{Diskless, assert_may_wait, hangs, may_wait, wait_for};
+pub use waits::{ClosedAside, Diskless, assert_may_wait, hanging_for, hangs, may_wait, wait_for};
 pub use workers::work_in_order;

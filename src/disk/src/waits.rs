@@ -5,6 +5,7 @@
 
 use std::cell::Cell;
 use std::marker::PhantomData;
+use std::ops::Deref;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
@@ -80,15 +81,62 @@ pub fn wait_for<T>(operation: impl FnOnce() -> T) -> T {
 /// Whether a thread of this process has been in one operation for more than two seconds.
 #[must_use]
 pub fn hangs() -> bool {
-    let overdue_before = ORIGIN.elapsed().saturating_sub(OPERATION_MAX).as_millis() as u64;
+    hanging_for().is_some()
+}
+
+/// Returns for how long the disk [`hangs`], counted from the start of that operation.
+#[must_use]
+pub fn hanging_for() -> Option<Duration> {
     let threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
-    threads.iter().filter_map(Weak::upgrade).any(|since| since.load(Ordering::Relaxed) < overdue_before)
+    let since = threads.iter().filter_map(Weak::upgrade).map(|since| since.load(Ordering::Relaxed)).min()?;
+    ORIGIN.elapsed().checked_sub(Duration::from_millis(since)).filter(|waited| *waited > OPERATION_MAX)
+}
+
+/// A value that closes files when it is dropped. A thread that must not wait leaves that to a new one.
+#[derive(Debug)]
+pub struct ClosedAside<T: Send + 'static>(Option<T>);
+
+impl<T: Send + 'static> ClosedAside<T> {
+    /// Wraps a value.
+    pub fn new(value: T) -> Self {
+        Self(Some(value))
+    }
+}
+
+impl<T: Send + 'static> Deref for ClosedAside<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        self.0.as_ref().expect("only the drop takes it")
+    }
+}
+
+impl<T: Send + 'static> Drop for ClosedAside<T> {
+    fn drop(&mut self) {
+        if let Some(value) = self.0.take_if(|_| !may_wait()) {
+            // Without a thread, it is closed here after all.
+            let _ = std::thread::Builder::new().name("close".to_owned()).spawn(move || drop(value));
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::{Disk, RealDisk};
+
+    #[test]
+    fn a_diskless_thread_leaves_closing_to_another() {
+        struct Closes(std::sync::mpsc::Sender<bool>);
+        impl Drop for Closes {
+            fn drop(&mut self) {
+                self.0.send(may_wait()).unwrap();
+            }
+        }
+        let ((sender, closed), _diskless) = (std::sync::mpsc::channel(), Diskless::begin());
+        drop(ClosedAside::new(Closes(sender)));
+        assert!(closed.recv().unwrap());
+    }
 
     #[test]
     fn debug_builds_keep_a_diskless_thread_from_files() {

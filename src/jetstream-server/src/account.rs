@@ -44,6 +44,8 @@ pub(crate) struct JsAccount {
     has_tiers: AtomicBool,
     usage: AccountUsage,
     pub(crate) scalings: Scalings,
+    /// What all its replicas have in common.
+    pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
     api: ApiCounters,
     /// The lock is a leaf: nothing is run while it is held.
     streams: RwLock<BTreeMap<String, Arc<StreamOwner>>>,
@@ -85,6 +87,7 @@ impl JsAccount {
             has_tiers: AtomicBool::new(false),
             usage: AccountUsage::new(Arc::clone(&context.usage)),
             scalings: Scalings::default(),
+            replica_settings: Default::default(),
             api: ApiCounters::default(),
             context,
             streams: RwLock::default(),

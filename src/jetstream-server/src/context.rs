@@ -50,10 +50,10 @@ pub(crate) struct JetStreamContext {
     pub(crate) usage: Arc<Usage>,
     /// The durations of the syncs of streams with one replica, and of their consumers.
     pub(crate) sync_latency: raft_group::LatencyRecorder,
+    /// The limits that the transfers of all replicas share.
+    pub(crate) transfers: std::sync::OnceLock<jetstream_replica::SyncSettings>,
     /// Atomic batches and fast ones that are open.
     pub(crate) batches: [Arc<Shares>; 2],
-    /// What the replicas of streams share; set when the first one is opened.
-    pub(crate) replica_settings: std::sync::OnceLock<Arc<jetstream_replica::ReplicaSettings>>,
     /// The threads for transfers of replicas. Only a server in a cluster has them.
     pub(crate) transfer_pool: Arc<Pool>,
     pub(crate) workers: Arc<Pool>,
@@ -85,8 +85,8 @@ impl JetStreamContext {
             queues: settings.queues,
             usage: Arc::default(),
             sync_latency: Default::default(),
+            transfers: Default::default(),
             batches: [(); 2].map(|()| Shares::new(usize::try_from(settings.queues.batches_max).unwrap_or(usize::MAX))),
-            replica_settings: Default::default(),
             settings: ArcSwap::from_pointee(settings),
             transfer_pool: Pool::new(PoolPlan::TRANSFERS),
             workers: Pool::new(PoolPlan::workers()),

@@ -35,6 +35,7 @@ mod switch;
 mod thread_plan;
 mod timers;
 mod traffic;
+mod turns;
 mod usage;
 
 pub use host::{JetStream, JetStreamError};

@@ -2,9 +2,8 @@
 //!
 //! Waking a thread costs more than storing a message. So one kind of thread does both: the one that has run a stream continues with
 //! the sync that follows, of the stream's files or of the Raft log, and then sends the acknowledgements. Runs and jobs have
-//! separate limits, so that slow syncs never take the last thread from the readers of other streams.
+//! separate limits, so that slow syncs never take the last thread from the readers of other streams. Accounts take turns in both.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -20,6 +19,7 @@ use threads::tasks::Threads;
 
 use crate::stream_owner::StreamOwner;
 use crate::thread_plan::PoolPlan;
+use crate::turns::Turns;
 
 /// So many jobs have to wait before the reserve helps.
 const CROWD: usize = 4;
@@ -51,9 +51,9 @@ pub(crate) struct Pool {
 #[derive(Debug, Default)]
 struct State {
     /// Each stream is listed at most once.
-    runs: VecDeque<Arc<StreamOwner>>,
+    runs: Turns<Arc<StreamOwner>>,
     /// Each stream and consumer has one sync at a time.
-    jobs: VecDeque<(Arc<StreamOwner>, Job)>,
+    jobs: Turns<(Arc<StreamOwner>, Job)>,
     runs_under_way: u16,
     jobs_under_way: u16,
     /// The last one is woken first, because its memory is still in the caches.
@@ -86,7 +86,7 @@ impl Pool {
     pub(super) fn run(&self, owner: Arc<StreamOwner>) {
         if !owner.is_queued.swap(true, Ordering::AcqRel) {
             let mut state = self.state.lock();
-            state.runs.push_back(owner);
+            state.runs.push(account_of(&owner), owner);
             self.unlock(state);
         }
     }
@@ -95,7 +95,7 @@ impl Pool {
     pub(super) fn push(&self, owner: Arc<StreamOwner>, job: Job, batch: &Batch) -> bool {
         let is_own = self.plan.first_batch.wrapping_sub(batch.thread()) < self.plan.threads();
         let mut state = self.state.lock();
-        state.jobs.push_back((owner, job));
+        state.jobs.push(account_of(&owner), (owner, job));
         if !is_own {
             self.unlock(state);
         }
@@ -143,7 +143,7 @@ impl Pool {
         let mut state = self.state.lock();
         loop {
             if self.can_start_job(&state)
-                && let Some((owner, job)) = state.jobs.pop_front()
+                && let Some((owner, job)) = state.jobs.pop()
             {
                 state.jobs_under_way += 1;
                 self.unlock(state);
@@ -180,7 +180,9 @@ impl Pool {
     ) -> MutexGuard<'a, State> {
         batch.begin(clock.now());
         let end = batch.now.mono + BATCH_SPAN_MAX;
-        while let Some(owner) = state.runs.pop_front_if(|_| batch.now.mono < end) {
+        while batch.now.mono < end
+            && let Some(owner) = state.runs.pop()
+        {
             self.unlock(state);
             owner.is_queued.swap(false, Ordering::AcqRel);
             contain(batch, move |batch| owner.run_handed_over(batch));
@@ -210,6 +212,11 @@ impl Pool {
             None => {}
         }
     }
+}
+
+/// The stream keeps its account alive, so the address is unique while the stream waits.
+fn account_of(owner: &StreamOwner) -> usize {
+    Arc::as_ptr(owner.account()).addr()
 }
 
 fn contain(batch: &mut Batch, work: impl FnOnce(&mut Batch)) {

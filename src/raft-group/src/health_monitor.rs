@@ -12,6 +12,16 @@ const MIB: u64 = 1 << 20;
 /// A sync that takes longer makes the disk slow.
 const SYNC_MAX: Duration = Duration::from_secs(1);
 
+/// It must also take this many times as long as the syncs of the other servers. If all disks stall, as on shared storage, a
+/// successor would be no faster, and publishers would find no leader while the votes wait for their syncs.
+const SLOWER_MIN: u32 = 4;
+
+/// A longer sync makes a disk slow in any case.
+const COMMON_STALL_MAX: Duration = Duration::from_secs(10);
+
+/// For this long a sync of the other servers counts. The end of a common stall reaches one server before the others.
+const OTHERS_PERIOD: Duration = Duration::from_secs(2);
+
 /// A disk counts as slow for this long after a slow sync, so that leaderships do not move back and forth.
 const SLOW_PERIOD: Duration = Duration::from_secs(10);
 
@@ -33,7 +43,7 @@ pub enum HealthProblem {
         /// The reserve.
         reserve_mib: u64,
     },
-    /// A sync has taken more than a second.
+    /// A sync has taken more than a second, and much longer than on the other servers.
     #[error("the disk of the store directory takes more than 1s for a sync")]
     DiskSlow,
     /// The clock differs from that of most servers.
@@ -87,6 +97,8 @@ pub struct HealthMonitor {
     /// The reserve, while less than that is free.
     lacking_reserve: Option<u64>,
     slow_until: Option<Moment>,
+    /// The longest recent sync of the other servers, and until when it counts.
+    others_sync: (Duration, Moment),
     clock_off_since: Option<Moment>,
     now: Moment,
 }
@@ -99,10 +111,27 @@ impl HealthMonitor {
         self.lacking_reserve = (space.free_bytes < needed).then_some(reserve);
     }
 
+    /// Takes the last sync, or the one under way, of each other live server; zero if it is idle. It precedes [`Self::handle_period`].
+    pub fn handle_other_syncs(&mut self, now: Moment, mut syncs: Vec<Duration>) {
+        syncs.retain(|sync| !sync.is_zero());
+        // It takes two faster servers to replace one of three replicas.
+        syncs.sort_unstable();
+        let sync = syncs.get(1).or(syncs.first()).copied().unwrap_or_default();
+        if sync >= self.others_sync.0 || now >= self.others_sync.1 {
+            self.others_sync = (sync, now + OTHERS_PERIOD);
+        }
+    }
+
+    /// Whether a disk that takes this long is slow, compared with those of the other servers.
+    #[must_use]
+    pub fn is_slow(&self, sync: Duration) -> bool {
+        sync > self.others_sync.0.saturating_mul(SLOWER_MIN).clamp(SYNC_MAX, COMMON_STALL_MAX)
+    }
+
     /// Takes the longest sync since the last call, and by how many nanoseconds the clocks of live servers are ahead.
     pub fn handle_period(&mut self, now: Moment, longest_sync: Duration, clock_offsets: &[i64]) {
         self.now = now;
-        if longest_sync > SYNC_MAX {
+        if self.is_slow(longest_sync) {
             self.slow_until = Some(now + SLOW_PERIOD);
         }
         let is_far = |offset: &&i64| Duration::from_nanos(offset.unsigned_abs()) > CLOCK_OFFSET_MAX;
@@ -188,6 +217,27 @@ mod tests {
         for (second, millis, is_slow) in [(0, 900, false), (1, 1100, true), (10, 1, true), (11, 1, false)] {
             health_monitor.handle_period(at(second), Duration::from_millis(millis), &[]);
             assert_eq!(health_monitor.health_problem(), is_slow.then_some(HealthProblem::DiskSlow), "at {second}");
+        }
+    }
+
+    #[test]
+    fn a_disk_is_not_slow_while_the_others_stall_too() {
+        let mut health_monitor = HealthMonitor::default();
+        let periods = [
+            (1, 1100, [900, 1], false),
+            (3, 3100, [2900, 2900], false),
+            (4, 3300, [1, 1], false),
+            (6, 1100, [300, 300], false),
+            (7, 2100, [300, 300], true),
+            (20, 10_100, [9000, 9000], true),
+        ];
+        for (second, own, others, is_slow) in periods {
+            health_monitor.handle_other_syncs(
+                at(second),
+                [others, [0, 0]].concat().into_iter().map(Duration::from_millis).collect(),
+            );
+            health_monitor.handle_period(at(second), Duration::from_millis(own), &[]);
+            assert_eq!(health_monitor.health_problem().is_some(), is_slow, "at {second}");
         }
     }
 

@@ -14,6 +14,10 @@ pub const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(200);
 /// A server from which nothing has arrived for this long is offline.
 const SILENCE_MAX: Duration = Duration::from_secs(1);
 
+/// What a server allows for each of many elections at once, and for all together.
+const ELECTION_COST: Duration = Duration::from_micros(400);
+const ELECTIONS_MAX: Duration = Duration::from_secs(10);
+
 /// The time and the liveness of the servers, for one call.
 #[derive(Clone, Copy, Debug)]
 pub struct RaftContext<'a> {
@@ -49,6 +53,7 @@ pub struct Liveness {
     incarnation: Incarnation,
     started: Moment,
     eligibility: LeaderEligibility,
+    elections_end: Moment,
     /// Ordered by ID.
     others: Vec<Other>,
 }
@@ -88,7 +93,22 @@ impl Liveness {
     /// Begins with no other server.
     #[must_use]
     pub fn new(server: ServerId, incarnation: Incarnation, now: Moment) -> Self {
-        Self { server, incarnation, started: now, eligibility: LeaderEligibility::default(), others: Vec::new() }
+        let (eligibility, elections_end, others) = Default::default();
+        Self { server, incarnation, started: now, eligibility, elections_end, others }
+    }
+
+    /// Takes the number of groups of this server that an offline one has led.
+    ///
+    /// With thousands, each message of their elections waits for seconds behind the others. Timers that are meant for one group
+    /// would take that for losses: they would repeat requests and start second candidates, and so double the work. Until the
+    /// elections should be over, a group therefore has one campaign, and an idle one does not begin to tick.
+    pub fn expect_elections(&mut self, groups: usize, now: Moment) {
+        let time = ELECTION_COST.saturating_mul(u32::try_from(groups).unwrap_or(u32::MAX));
+        self.elections_end = (self.elections_end.max(now) + time).min(now + ELECTIONS_MAX);
+    }
+
+    pub(crate) fn elections_end(&self) -> Moment {
+        self.elections_end
     }
 
     /// Returns the ID of this server.

@@ -50,10 +50,18 @@ impl Default for Settings {
     }
 }
 
+/// Each account keeps this fraction of a [`WindowBudget`].
+const SHARES: u64 = 16;
+
 /// Counts the entries that the groups of a server hold in memory. Clones share the count.
+///
+/// The groups of one account may use the whole budget. Each other account then still gets a sixteenth of it, until twice the
+/// budget is in use.
 #[derive(Clone, Debug)]
 pub struct WindowBudget {
     used_bytes: Arc<AtomicU64>,
+    /// The part of one account.
+    own_bytes: Arc<AtomicU64>,
     bytes_max: u64,
 }
 
@@ -61,7 +69,13 @@ impl WindowBudget {
     /// Creates an unused budget.
     #[must_use]
     pub fn new(bytes_max: u64) -> Self {
-        Self { used_bytes: Arc::default(), bytes_max }
+        Self { used_bytes: Arc::default(), own_bytes: Arc::default(), bytes_max }
+    }
+
+    /// Returns the same budget for the groups of another account.
+    #[must_use]
+    pub fn new_share(&self) -> Self {
+        Self { own_bytes: Arc::default(), ..self.clone() }
     }
 
     /// Returns the bytes in all windows.
@@ -71,15 +85,18 @@ impl WindowBudget {
     }
 
     pub(crate) fn is_exceeded(&self) -> bool {
-        self.used_bytes() > self.bytes_max
+        let (used, max) = (self.used_bytes(), self.bytes_max);
+        used > max && (self.own_bytes.load(Ordering::Relaxed) > max / SHARES || used > max.saturating_mul(2))
     }
 
     pub(crate) fn take(&self, bytes: u64) {
         self.used_bytes.fetch_add(bytes, Ordering::Relaxed);
+        self.own_bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
     pub(crate) fn release(&self, bytes: u64) {
         self.used_bytes.fetch_sub(bytes, Ordering::Relaxed);
+        self.own_bytes.fetch_sub(bytes, Ordering::Relaxed);
     }
 }
 
@@ -107,5 +124,24 @@ impl LogClaims {
 impl Drop for LogClaim {
     fn drop(&mut self) {
         self.0.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_account_keeps_a_share_of_a_budget_that_another_has_used_up() {
+        let stalled = WindowBudget::new(1600);
+        let other = stalled.new_share();
+        stalled.take(1601);
+        other.take(100);
+        assert_eq!((stalled.is_exceeded(), other.is_exceeded(), other.used_bytes()), (true, false, 1701));
+        other.take(1);
+        assert!(other.is_exceeded(), "it has more than its share");
+        other.release(100);
+        stalled.take(1599);
+        assert!(other.is_exceeded(), "all together have twice the budget");
     }
 }

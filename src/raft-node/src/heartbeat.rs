@@ -114,14 +114,21 @@ impl Node {
 
     /// Sends one round of server heartbeats, and waits for the next. Returns false after the stop.
     pub(crate) fn run_heartbeats(&self, batch: &mut Batch) -> bool {
-        let (now, _diskless, hangs) = (self.clock.now(), disk::Diskless::begin(), disk::hangs());
+        let (now, _diskless) = (self.clock.now(), disk::Diskless::begin());
+        let hang = disk::hanging_for().unwrap_or_default();
         let (sync_latency, longest_write) = self.logs.disk.take_latencies(now.mono);
-        let longest_write = if hangs { Duration::MAX } else { longest_write };
-        let has_successor = hangs && self.servers().iter().any(|it| self.is_live(it.id) && !it.avoids_leadership);
+        let (sync_latency, longest_write) = (sync_latency.max(hang), longest_write.max(hang));
+        let mut others = self.servers();
+        others.retain(|it| self.is_live(it.id) && !it.is_foreign);
         let clock_offsets = self.clock_offsets(now.mono);
 
         let mut state = self.health.state.lock();
+        // Its successors are in its own cluster.
+        let cluster = &self.published.view().info.cluster;
+        let neighbours = others.iter().filter(|it| it.cluster == *cluster);
+        state.health_monitor.handle_other_syncs(now.mono, neighbours.map(|it| it.sync_latency).collect());
         state.health_monitor.handle_period(now.mono, longest_write, &clock_offsets);
+        let has_successor = state.health_monitor.is_slow(hang) && others.iter().any(|it| !it.avoids_leadership);
         let (health_problem, eligibility) = (state.health_monitor.health_problem(), state.health_monitor.eligibility());
         let is_news = std::mem::replace(&mut state.logged, health_problem.clone()) != health_problem;
         let is_draining = state.is_draining || self.published.is_drained();

@@ -22,8 +22,12 @@ const SMALL_BYTES_MAX: u64 = 256 << 10;
 /// One write ends with the change that reaches this size. The engine rejects batches of 2 GiB.
 const WRITE_BYTES_MAX: u64 = 64 << 20;
 
+/// An older sync says nothing about the disk as it is now.
+const RECENT_MAX: Duration = Duration::from_secs(1);
+
 pub(crate) struct LogWriter {
-    log: EngineLog,
+    /// After a stop, a connection may be the last that refers to the node.
+    log: disk::ClosedAside<EngineLog>,
     node: Weak<Node>,
     queue: Mutex<Queue>,
     /// One for each log thread.
@@ -58,6 +62,8 @@ struct Queue {
     write_began: Option<Moment>,
     /// The longest write since the server heartbeat thread last asked.
     longest_write: Duration,
+    /// When the last sync ended.
+    synced_at: Moment,
     status: LogStatus,
 }
 
@@ -72,7 +78,7 @@ impl LogWriter {
         let (has_work, turn_ended) = (Default::default(), Condvar::new());
         let (unmeasured_bytes, sync_latency) = Default::default();
         Self {
-            log,
+            log: disk::ClosedAside::new(log),
             node,
             queue: Mutex::default(),
             has_work,
@@ -93,11 +99,12 @@ impl LogWriter {
         LogStatus { used_bytes: self.log.used_bytes(), ..status }
     }
 
-    /// Returns the duration of the last sync, and that of the longest write since the last call, even if it has not ended.
+    /// Returns the duration of the last sync, or zero if that was not recent; and that of the longest write since the last call, even if it has not ended.
     pub(crate) fn take_latencies(&self, now: Moment) -> (Duration, Duration) {
         let mut queue = self.queue.lock();
         let current = queue.write_began.map(|began| now.since(began)).unwrap_or_default();
-        (queue.status.sync_latency.max(current), std::mem::take(&mut queue.longest_write).max(current))
+        let recent = if now < queue.synced_at + RECENT_MAX { queue.status.sync_latency } else { Duration::ZERO };
+        (recent.max(current), std::mem::take(&mut queue.longest_write).max(current))
     }
 
     /// Queues a change. Its write begins when the batch is flushed.
@@ -178,7 +185,8 @@ impl LogWriter {
         debug_assert!(queue.ended <= queue.submitted, "each change is written once");
         queue.status.writes += 1;
         if is_sync {
-            self.sync_latency.record(began + took, took);
+            queue.synced_at = began + took;
+            self.sync_latency.record(queue.synced_at, took);
             (queue.status.syncs, queue.status.sync_latency) = (queue.status.syncs + 1, took);
         }
         self.end_turn(queue);

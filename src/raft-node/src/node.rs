@@ -323,14 +323,11 @@ impl Node {
         self.logs.disk.flush_and_write(self, batch);
     }
 
-    /// The settings of a stream's groups.
+    /// Returns the settings of a stream's groups, with a new share of the memory for entries. An account uses the same for all.
     pub fn group_settings(&self, stream: StreamId) -> Arc<Settings> {
         let settings = &self.logs.settings;
-        if stream == StreamId::META {
-            Arc::new(Settings { syncs_entries: true, ..Settings::clone(settings) })
-        } else {
-            Arc::clone(settings)
-        }
+        let syncs_entries = settings.syncs_entries || stream == StreamId::META;
+        Arc::new(Settings { syncs_entries, budget: settings.budget.new_share(), ..Settings::clone(settings) })
     }
 
     /// Reads the logs that a stream had when the server started. Only the first call returns them.

@@ -55,7 +55,7 @@ pub struct ServerState {
     pub has_failed: bool,
     /// The free space on its disk.
     pub free_bytes: u64,
-    /// The duration of the last sync of its Raft log.
+    /// The duration of the last sync of its Raft log, or of an operation that hangs; zero while it is idle.
     pub sync_latency: Duration,
     /// By how much its clock is ahead of this server's.
     pub clock_offset_nanos: i64,
@@ -453,6 +453,11 @@ impl Node {
 
     /// Shows the liveness to the groups, and then tells them of a change.
     fn publish(&self, servers: &mut Servers, change: Option<ServerChange>) {
+        if let Some(ServerChange::Offline(id)) = change {
+            let led = self.leaders.read().of(id).groups;
+            let shared = led.iter().filter(|claim| self.owners.get(claim.stream).is_some());
+            servers.liveness.expect_elections(shared.count(), self.clock.mono());
+        }
         self.liveness.store(Arc::new(servers.liveness.clone()));
         let leafnodes = || servers.others.values().filter(|other| other.is_leafnode()).count();
         if servers.expected.take_if(|it| servers.liveness.has_heard(*it + leafnodes(), self.clock.mono())).is_some() {

@@ -344,8 +344,9 @@ impl Host for Shell<'_> {
 
     fn replica_settings(&self, stream: StreamId) -> Arc<ReplicaSettings> {
         let context = &self.owner.context;
-        let settings = context.replica_settings.get_or_init(|| {
+        let settings = self.owner.account.replica_settings.get_or_init(|| {
             let server = context.settings();
+            let transfers = || SyncSettings { bytes_in_transit_max: server.catchup_bytes_max, ..Default::default() };
             Arc::new(ReplicaSettings {
                 raft: self.node().group_settings(stream),
                 directory: context.directory.clone(),
@@ -353,7 +354,7 @@ impl Host for Shell<'_> {
                 domain: server.domain.clone(),
                 block_len: None,
                 snapshot_bytes: None,
-                sync: SyncSettings { bytes_in_transit_max: server.catchup_bytes_max, ..SyncSettings::default() },
+                sync: context.transfers.get_or_init(transfers).clone(),
             })
         });
         Arc::clone(settings)

@@ -8,7 +8,7 @@ use raft::StateRole;
 use super::driver::Driver;
 use crate::assignment::Assignment;
 use crate::bugs::Bug;
-use crate::ids::{PeerId, ServerId, Term};
+use crate::ids::{PeerId, ServerId, StreamId, Term};
 use crate::liveness::RaftContext;
 use crate::membership::Role;
 use crate::message::{Message, RaftMessage};
@@ -46,6 +46,11 @@ pub(super) struct Election {
     pub(super) refused: Option<Box<(ServerId, RaftMessage)>>,
     /// Whether it has let another candidate go first in this term. Once is enough: that one may be unable to win.
     has_given_way: bool,
+    /// Whether it has refused a candidate that is behind, so that it cannot leave the election to that one.
+    is_needed: bool,
+    has_campaigned: bool,
+    /// Amid many elections, the campaign waits until then.
+    patience: Moment,
 }
 
 impl Election {
@@ -54,7 +59,7 @@ impl Election {
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        [self.campaign_due, self.join_due, self.lease_end].into_iter().flatten().min()
+        [self.campaign_due.map(|due| due.max(self.patience)), self.join_due, self.lease_end].into_iter().flatten().min()
     }
 
     /// Whether the raft crate's own timeout must run, as the fallback.
@@ -91,6 +96,11 @@ impl Election {
         }
     }
 
+    /// Ends the wait for a candidate whose log or term is too old, see [`elections_end`].
+    pub(super) fn step_in(&mut self) {
+        self.is_needed = true;
+    }
+
     /// Forgets a leader that is offline or does not respond.
     pub(super) fn review_leader(&self, driver: &mut Driver, context: RaftContext<'_>) {
         if let Some(leader) = driver.leader() {
@@ -108,6 +118,7 @@ impl Election {
         self.has_given_way &= term == self.term && driver.leader().is_none();
         if driver.leader().is_some() {
             (self.campaign_due, self.failed_terms, self.quiet_until) = (None, 0, Moment::default());
+            (self.is_needed, self.has_campaigned) = (false, false);
         } else {
             if term != self.term {
                 self.failed_terms = RETRIES_MAX.min(self.failed_terms + 1);
@@ -123,20 +134,25 @@ impl Election {
 
     fn campaign(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
         let membership = &driver.membership;
-        let mut voters = membership.members.iter().filter(|it| it.role != Role::Learner && context.is_live(it.server));
-        let rank = voters.position(|member| member.peer == driver.peer());
+        let voters = membership.members.iter().filter(|it| it.role != Role::Learner && context.is_live(it.server));
+        let rank = voters.clone().position(|member| member.peer == driver.peer());
         let Some(rank) = rank.filter(|_| membership.has_quorum(|member| context.is_live(member.server))) else {
-            self.campaign_due = None;
+            (self.campaign_due, self.has_campaigned) = (None, false);
             return;
         };
         let avoids_leadership = context.servers.avoids_leadership(context.servers.server());
         let delay = STAGGER * rank as u32 + if avoids_leadership { AVOIDANCE_DELAY } else { Duration::ZERO };
+        let is_first = self.is_needed || voters.take(rank).all(|it| context.servers.avoids_leadership(it.server));
+        let waits = !is_first || self.has_campaigned || self.failed_terms > 0;
+        let end = Some(elections_end(driver, context)).filter(|end| waits && context.now < *end);
+        self.patience = end.map(|end| end + delay).unwrap_or_default();
         let due = *self.campaign_due.get_or_insert(context.now.max(self.quiet_until) + delay);
-        if context.now < due {
+        if context.now < due.max(self.patience) {
             return;
         }
         if driver.is_log_written() {
-            self.campaign_due = Some(context.now + RETRY);
+            (self.campaign_due, self.has_campaigned) = (Some(context.now + RETRY), true);
+            self.patience = elections_end(driver, context);
             // It fails only for messages of other kinds.
             let _ = driver.node.campaign();
         } else {
@@ -154,7 +170,8 @@ impl Election {
             return;
         }
         let delay = if is_outside { Duration::ZERO } else { RETRY };
-        if context.now >= *self.join_due.get_or_insert(context.now + delay) {
+        let patience = if is_outside { context.now } else { elections_end(driver, context) };
+        if context.now >= *self.join_due.get_or_insert(patience.max(context.now + delay)) {
             self.join_pause = (self.join_pause * 2).clamp(JOIN_PAUSE_MIN.max(delay), JOIN_PAUSE_MAX);
             self.join_due = Some(context.now + self.join_pause);
             for &server in
@@ -164,6 +181,12 @@ impl Election {
             }
         }
     }
+}
+
+/// Returns until when a group repeats nothing, see [`Liveness::expect_elections`](crate::Liveness::expect_elections). All requests
+/// depend on the meta group, so that never waits.
+pub(super) fn elections_end(driver: &Driver, context: RaftContext<'_>) -> Moment {
+    if driver.identity().stream == StreamId::META { Moment::default() } else { context.servers.elections_end() }
 }
 
 fn send_join(driver: &mut Driver, to: ServerId) {

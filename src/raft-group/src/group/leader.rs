@@ -39,6 +39,9 @@ const GATHERING_MAX: Duration = Duration::from_millis(500);
 /// clients write.
 const LAG_TICKS_MAX: u8 = 10;
 
+/// Amid many elections, a leader repeats a dropped append after this time at the latest.
+const PATIENCE_MAX: Duration = Duration::from_secs(2);
+
 /// The time after which `CommittedMembership` is reported again.
 const REPORT_PAUSE: Duration = Duration::from_millis(500);
 
@@ -150,6 +153,13 @@ impl RaftLeader {
             || self.hand_over.is_some()
             || self.catch_up.is_holding()
             || self.followers(driver, context).any(|(_, it)| it.matched < last || it.committed_index < committed)
+    }
+
+    /// Returns how long its first tick may yield to the elections of other groups: not at all if clients wait.
+    pub(super) fn patience(&self, driver: &Driver) -> Duration {
+        let is_busy = driver.committed() < driver.last() || driver.node.raft.pending_read_count() > 0;
+        let has_clients = self.is_serving && (is_busy || self.hand_over.is_some() || self.catch_up.is_holding());
+        if has_clients { Duration::ZERO } else { PATIENCE_MAX }
     }
 
     /// Returns the first entry that a follower may still need.

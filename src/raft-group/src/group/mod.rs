@@ -533,12 +533,15 @@ impl RaftGroup {
         }
         if let Body::VoteRequest { is_pre_vote: true, last, .. } = message.body
             && self.leader.is_none()
-            && message.term > self.driver.node.raft.term
         {
-            if self.driver.leader().is_some() {
+            if message.term <= self.driver.node.raft.term {
+                self.election.step_in();
+            } else if self.driver.leader().is_some() {
                 self.election.refused = Some(Box::new((server, message.clone())));
             } else if self.driver.node.raft.raft_log.is_up_to_date(last.index, last.term) {
                 self.election.give_way(&mut self.driver, from, context);
+            } else {
+                self.election.step_in();
             }
         }
         // It fails only for responses from peers that are no longer members.
@@ -759,11 +762,15 @@ impl RaftGroup {
         if !is_waiting {
             self.tick_due = None;
             self.leader.iter_mut().for_each(|leader| leader.handle_idle(driver));
-        } else if self.tick_due.is_none() {
-            self.tick_due = Some(context.now + TICK);
+            return;
+        }
+        if self.tick_due.is_none() {
             // Otherwise the silence while the group was idle could count as a lost quorum.
             driver.node.raft.election_elapsed = 0;
         }
+        let patience = self.leader.as_ref().map_or(Duration::MAX, |leader| leader.patience(driver));
+        let due = context.now + election::elections_end(driver, context).since(context.now).min(patience).max(TICK);
+        self.tick_due = Some(self.tick_due.map_or(due, |earlier| earlier.min(due)));
     }
 
     fn tick(&mut self) {

@@ -107,6 +107,34 @@ fn an_election_does_not_wait_for_the_second_candidate() {
 }
 
 #[test]
+fn amid_many_elections_a_group_has_one_candidate_unless_that_lacks_entries() {
+    for (offset, is_behind) in [(1, false), (2, false), (1, true), (2, true)] {
+        let mut world = idle_world(8);
+        let leader = world.leader().unwrap();
+        let (late, other) = ((leader + offset) % 3, (leader + 3 - offset) % 3);
+        if is_behind {
+            let before = world.oracle.acknowledged.len();
+            world.disconnect(leader, late);
+            world.input(leader, Input::Write);
+            world.expect("a write", 20 * MS, |world| world.oracle.acknowledged.len() > before);
+        }
+        let members = &world.servers[late].group().unwrap().membership().members;
+        let rank = |slot: usize| members.iter().position(|member| member.server == world.servers[slot].id);
+        let (first, elections) = (if rank(late) < rank(other) { late } else { other }, world.counts["election"]);
+        for slot in [late, other] {
+            let now = world.servers[slot].clock(world.now);
+            world.process(slot).liveness.expect_elections(10_000, now);
+        }
+        world.kill(leader);
+        // Its other groups keep it busy.
+        world.pause(late, 600 * MS);
+        let winner = if is_behind { other } else { first };
+        world.expect("the winner serves", 1200 * MS, |world| world.servers[winner].is_serving());
+        assert_eq!(world.counts["election"], elections + 1);
+    }
+}
+
+#[test]
 fn a_leader_whose_disk_hangs_resigns_if_it_cannot_hand_over() {
     let mut world = idle_world(7);
     let leader = world.leader().unwrap();
