@@ -150,3 +150,33 @@ fn a_stream_that_is_not_supported_stays_as_it_is() {
     assert_eq!(client.api("STREAM.INFO.OLD", &json!({}))["config"]["name"], json!("OLD"));
     assert!(folder.join("meta.inf").exists(), "nothing is deleted");
 }
+
+#[test]
+fn accounts_beside_the_jetstream_directory_stop_the_start() {
+    let mut server = start(Implementation::NatsRs, "store_dir: \"@DIR@/js\"");
+    Client::connect(&server).api("STREAM.CREATE.S", &json!({ "name": "S" }));
+    server.stop().expect("it stops");
+    let [right, wrong] = ["js/jetstream/$G", "js/$G"].map(|path| server.folder().join(path));
+    std::fs::rename(&right, &wrong).expect("the disk works");
+    let error = server.restart().expect_err("it would run without its streams").to_string();
+    assert!(error.contains("the streams of account \"$G\" are in"), "{error}");
+    std::fs::rename(&wrong, &right).expect("the disk works");
+    server.restart().expect("it starts");
+    Client::connect(&server).api("STREAM.INFO.S", &json!({}));
+}
+
+#[test]
+fn the_subjects_of_a_stored_mirror_are_ignored() {
+    for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
+        let mut server = start(implementation, "store_dir: \"@DIR@/js\"");
+        let mut config = json!({ "name": "M", "mirror": { "name": "S" } });
+        config = Client::connect(&server).api("STREAM.CREATE.M", &config)["config"].take();
+        server.stop().expect("it stops");
+        config["subjects"] = json!(["m"]);
+        store::StoreDirectory::new(std::sync::Arc::new(disk::RealDisk), &server.folder().join("js"), None)
+            .update_stream("$G", "M", config.to_string().as_bytes())
+            .expect("the disk works");
+        server.restart().expect("it starts");
+        assert_eq!(Client::connect(&server).api("STREAM.INFO.M", &json!({}))["config"]["subjects"], Value::Null);
+    }
+}

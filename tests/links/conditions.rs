@@ -1,12 +1,12 @@
 //! Bad conditions: our server logs the cause, and does not repeat it at each attempt as nats-server does.
 
 use serde_json::json;
-use support::Proxy;
+use support::{Implementation, Launch, Proxy};
 
 use crate::client::exchange_as;
 use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
 use crate::network::{MIXES, Node, OURS, count, eventually, run};
-use crate::scripted::{Script, converse, merge, open};
+use crate::scripted::{Script, accept, converse, listen, merge, open};
 
 /// Counts the warnings and errors that contain `cause`, ignoring case.
 fn complaints(node: &Node, cause: &str) -> usize {
@@ -199,4 +199,55 @@ fn a_peer_that_does_not_respond_to_pings_is_closed() {
         a.await_log("stale");
         eventually("connections", 0, || a.connections(kind).len());
     });
+}
+
+#[test]
+fn a_silent_handshake_ends_when_pings_would_have() {
+    run(OURS, &[Kind::Route, Kind::Gateway], |network, kind| {
+        let listener = listen(network, "X", kind);
+        let _a = network.start("A", &["ping_interval: \"50ms\", ping_max: 1", &kind.soliciting("X", "")]);
+        let mut peer = accept(&listener);
+        // Without these settings, a handshake may take 10 s.
+        let (_, is_closed) = peer.read_for(std::time::Duration::from_secs(8)).unwrap();
+        assert!(is_closed);
+    });
+}
+
+#[test]
+fn a_server_without_the_gateway_of_its_cluster_logs_that() {
+    run(MIXES, &[()], |network, ()| {
+        let a = network.start("A", &[&cluster("GA", &[], ""), &gateway("GA", &[], "")]);
+        let without = network.start("B", &[&cluster("GA", &["A"], "")]);
+        a.await_peer(Kind::Route);
+        let _other = network.start("C", &[&gateway("GB", &[("GA", "A")], "")]);
+        without.await_log("but gateway is not configured");
+    });
+}
+
+#[test]
+fn a_leafnode_that_exceeds_its_permissions_is_logged_as_by_nats_server() {
+    let user = "accounts { ONE { users: [{ user: one, password: pw, permissions: { publish: a, subscribe: a } }] } }";
+    let cases = [("%MSG b 0;;", "Publish Violation on \"b\""), ("%+ b;", "Subscription Violation on \"b\"")];
+    run(&["ours", "go"], &cases, |network, (sent, logged)| {
+        let a = network.start("A", &[user, &hub("")]);
+        let script = Script::new(network, Kind::Leaf);
+        converse(&mut script.join(network), &script.expand(sent));
+        a.await_log(logged);
+    });
+}
+
+#[test]
+fn a_port_that_is_taken_is_named_as_by_nats_server() {
+    let taken = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    for (block, logged) in [
+        ("cluster { name: C", "Error listening on router port"),
+        ("gateway { name: C", "Error listening on gateway port"),
+        ("leafnodes { no_advertise: true", "Error listening on leafnode port"),
+        ("websocket { no_tls: true", "Unable to listen for websocket connections"),
+        ("jetstream { store_dir: \"@DIR@\" }\nmqtt { max_ack_pending: 1", "Unable to listen for MQTT connections"),
+    ] {
+        let config = format!("server_name: A\n{block}, listen: \"{}\" }}", taken.local_addr().unwrap());
+        let Err(error) = Launch::new(Implementation::NatsRs).config(config).start() else { panic!("{block} starts") };
+        assert!(error.to_string().contains(logged), "{error}");
+    }
 }

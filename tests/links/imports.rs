@@ -175,6 +175,10 @@ fn the_latency_of_a_service_on_another_server_is_reported() {
         eventually("a report", true, || {
             assert_eq!(text(&requester.request("timed", "x")), "x");
             service.take().iter().map(json_of).any(|report| {
+                let parts =
+                    [&report["service"], &report["system"], &report["requestor"]["rtt"], &report["responder"]["rtt"]];
+                let sum: u64 = parts.iter().filter_map(|part| part.as_u64()).sum();
+                assert!(!b.is_ours() || report["status"] != 200 || report["total"].as_u64() <= Some(sum), "{report}");
                 report["status"] == 200 && report["requestor"]["acc"] == "TWO" && report["responder"]["acc"] == "ONE"
             })
         });

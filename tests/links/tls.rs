@@ -210,3 +210,14 @@ fn leafnodes_can_start_with_the_handshake_and_log_in_by_certificate() {
         exchange(&[h.client("two"), l.client("")]);
     });
 }
+
+#[test]
+fn the_warning_about_insecure_names_the_kind_of_connection() {
+    let identity = Identity::of(&authority("trusted"));
+    let cases = [(Kind::Route, "routes"), (Kind::Gateway, "gateways"), (Kind::Leaf, "leafnodes")];
+    run(OURS, &cases, |network, (kind, name)| {
+        let b = network.start("B", &[ACCOUNTS, &kind.soliciting("A", &identity.block("insecure: true"))]);
+        b.await_log(&format!("solicited {name} will not be verified"));
+        assert_eq!(b.logged("will not be verified"), 1);
+    });
+}

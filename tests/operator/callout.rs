@@ -273,3 +273,25 @@ fn a_user_without_a_name_keeps_that_of_its_login_and_failures_are_published() {
         Ok(())
     });
 }
+
+#[test]
+fn the_event_of_a_response_that_does_not_fit_names_the_claim() {
+    on_both(|implementation| {
+        let [issuer] = account_keys();
+        let server = start(implementation, &config(&issuer, 60, ""))?;
+        let begin = |options| Client::begin(&server, None, options);
+        let mut service = Service::new(begin(json!({"user": "AUTH", "pass": "p"}))?.accepted()?, None)?;
+        service.client.run("SUB $SYS.ACCOUNT.CLIENT.AUTH.ERR 2\r\n")?;
+        for (claims, reason) in [
+            (json!({"aud": KeyPair::new_server().public_key()}), "response is not for server"),
+            (json!({"sub": KeyPair::new_user().public_key()}), "response is not for expected user"),
+            (json!({"exp": 5}), "claim is expired"),
+        ] {
+            let _client = begin(json!({"user": "kim", "pass": "p"}))?;
+            service.respond(|request| response(request, (&issuer, claims), (&issuer, json!({"aud": "APP"}))))?;
+            let event = service.client.0.read_message()?.json();
+            assert!(event["reason"].as_str().unwrap().contains(reason), "{event}");
+        }
+        Ok(())
+    });
+}

@@ -3,6 +3,7 @@
 use support::{OFFERS_DEFLATE, Peer, Result, upgrade_request};
 
 use crate::client::{CONNECT, Socket, binary};
+use crate::logins::Certificates;
 use crate::{OURS, PATIENCE, Running, on_both};
 
 const USUAL: &str = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\
@@ -145,6 +146,16 @@ fn a_waiting_upgrade_makes_no_room_for_a_client_too_many() {
         first.data_until("PONG")?;
         let expected = "-ERR 'maximum connections exceeded' | close 1008 Maximum Connections Exceeded";
         assert_eq!(Socket::open(&server, "")?.transcript()?, expected);
+        Ok(())
+    });
+}
+
+#[test]
+fn a_plain_request_on_a_port_with_tls_is_a_bad_request() {
+    on_both(|implementation| {
+        let certificates = Certificates::new()?;
+        let server = Running::start(implementation, &certificates.block(""), "")?;
+        assert_eq!(response(&server, &upgrade_request("/", ""))?, "400");
         Ok(())
     });
 }

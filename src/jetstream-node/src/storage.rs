@@ -147,10 +147,14 @@ impl Storage {
             return Err(offline(replica.meta.ok().map(|(config, _)| config), reason.to_owned()));
         }
         let meta = found.meta.as_ref().map_err(|problem| offline(None, problem.to_string()))?;
-        let StoredConfig { config, created, unsupported } =
+        let StoredConfig { mut config, created, unsupported } =
             read_stored_stream(meta).map_err(|problem| offline(None, problem.to_string()))?;
         if let Some(reason) = unsupported {
             return Err(offline(Some(config), reason));
+        }
+        // Early nats-servers have stored such mirrors. Published messages would take the sequences of the origin.
+        if config.mirror.is_some() && !std::mem::take(&mut config.subjects).is_empty() {
+            tracing::warn!("  Detected subjects on a mirrored stream '{account} > {name}'; they are ignored");
         }
         match found.is_from_copy.then(|| self.directory.repair_stream(account, name)) {
             Some(Ok(_)) => {

@@ -1,6 +1,7 @@
 //! JetStream on this server: opening its directory, its accounts, reloads and the stop.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::{Arc, Weak};
 
 use clock::{Clock, Rng};
@@ -37,6 +38,16 @@ pub enum JetStreamError {
     NoDirectory {
         /// The file.
         dir: String,
+    },
+    /// `store_dir` names the directory of the accounts instead of the one above it.
+    #[error(
+        "the streams of account {account:?} are in {dir}, but belong in {dir}/jetstream; move the directories of the accounts there, or set store_dir to the directory that contains 'jetstream'"
+    )]
+    MisplacedAccount {
+        /// The `store_dir`.
+        dir: String,
+        /// One of the accounts in it.
+        account: String,
     },
     /// Another process has the stores, or their folder can't be written.
     #[error("cannot lock the storage directory {dir}: {source}")]
@@ -446,6 +457,10 @@ fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStre
     let jetstream = settings.store_dir.join("jetstream");
     let accounts =
         if RealDisk.exists(&jetstream).map_err(hold)? { RealDisk.list(&jetstream).map_err(hold)? } else { Vec::new() };
+    // nats-server moves such accounts, although a server with the right `store_dir` may be using them.
+    if let Some(account) = accounts.is_empty().then(|| find_account_in(&settings.store_dir)).flatten() {
+        return Err(JetStreamError::MisplacedAccount { dir: dir(), account });
+    }
     for account in accounts {
         // An account that can't be read is named when its streams are opened.
         if RealDisk.exists(&jetstream.join(&account.name).join(META_GROUP)).unwrap_or(false) {
@@ -464,6 +479,15 @@ fn take_hold(settings: &Settings, is_clustered: bool) -> Result<DirLock, JetStre
     let held = store_lock::hold(&own, "nats-rs serve").map_err(hold)?;
     store::check_level(&(Arc::new(RealDisk) as _), &settings.store_dir, crate::settings::supported_level())?;
     Ok(held)
+}
+
+/// The name of an entry of `dir` that contains streams, as the directory of an account does.
+fn find_account_in(dir: &Path) -> Option<String> {
+    let names = |dir: &Path| RealDisk.list(dir).unwrap_or_default().into_iter().map(|entry| entry.name);
+    names(dir).find(|account| {
+        let streams = dir.join(account).join("streams");
+        names(&streams).any(|stream| RealDisk.exists(&streams.join(stream).join("meta.inf")).unwrap_or(false))
+    })
 }
 
 /// Whether accounts may have what they are to have.

@@ -63,7 +63,9 @@ pub use peer::{
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
-pub use session::{Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, expiry_error};
+pub use session::{
+    Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, closed_reason_of, expiry_error,
+};
 pub use shares::{Share, Shares};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use trace::{StreamVerdict, Trace};

@@ -121,9 +121,11 @@ pub(crate) fn join_own_half(
     batch: &mut Batch,
     from: &Publisher<'_>,
     reply: &[u8],
-    half: ServiceLatency,
+    mut half: ServiceLatency,
     subject: &Arc<str>,
 ) {
+    // Here the responder is the connection to the other server, whose round trip belongs to the time in the system.
+    half.service += half.responder.as_ref().map(|peer| peer.connection.rtt).unwrap_or_default();
     let waiting = Waiting::OwnHalf(Box::new(half), Arc::clone(subject));
     if let Some((measurement, subject)) = from.account.remote_latencies.meet(reply, batch.now.mono + HALF_WAIT, waiting)
     {

@@ -169,6 +169,12 @@ impl Route {
                 wire.peering.change(|topology| topology.pin_account(id, account));
                 wire.send(batch, &info.line());
             }
+        } else if !info.gateway.is_empty() && wire.settings.options.gateway.name.is_none() {
+            wire.log(LogLine::Error(format!(
+                "Received information about gateway {:?}, but gateway is not configured; the clients of this server \
+                 do not reach other clusters until it has a gateway block too",
+                info.gateway
+            )));
         } else if !info.gateway.is_empty() {
             wire.peering.change(|topology| topology.handle_gateway_gossip(&info));
         } else if info.server_id != *id {

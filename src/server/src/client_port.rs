@@ -112,8 +112,12 @@ impl ClientPort {
     fn listen_error(self, options: &Options, source: std::io::Error) -> StartError {
         let listen = self.listen(options);
         let address = format!("{}:{}", listen.host, listen.port.map_or(0, |port| port.to_bind()));
-        let purpose = format!(" (for {} clients)", self.names(options).0);
-        StartError::Listen { address: if self == Self::Standard { address } else { address + &purpose }, source }
+        let what = match self {
+            Self::Standard => "Error listening on port",
+            Self::Websocket => "Unable to listen for websocket connections",
+            Self::Mqtt => "Unable to listen for MQTT connections",
+        };
+        StartError::Listen { what, address, source }
     }
 }
 

@@ -636,6 +636,7 @@ impl Driver {
         match line {
             LogLine::Error(text) if self.is_repeated(text) => tracing::debug!("{} - {text}", self.label()),
             LogLine::Info(text) => tracing::info!("{} - {text}", self.label()),
+            LogLine::Warning(text) => tracing::warn!("{} - {text}", self.label()),
             LogLine::Error(text) => tracing::error!("{} - {text}", self.label()),
             LogLine::Debug(text) => tracing::debug!("{} - {text}", self.label()),
         }

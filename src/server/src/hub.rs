@@ -82,8 +82,10 @@ pub enum StartError {
         source: std::io::Error,
     },
     /// A port can't be opened.
-    #[error("Error listening on port: {address}, {source}")]
+    #[error("{what}: {address}, {source}")]
     Listen {
+        /// Which port has failed, in the words of nats-server, which launchers search for.
+        what: &'static str,
         /// The address.
         address: String,
         /// What the system says.

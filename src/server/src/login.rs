@@ -72,7 +72,9 @@ pub(crate) async fn finish(context: &ThreadContext, connection: &Connection, mut
         | CalloutError::Timeout
         | CalloutError::Encryption
         | CalloutError::Token(_)
-        | CalloutError::Mismatch
+        | CalloutError::OtherUser
+        | CalloutError::OtherServer
+        | CalloutError::Expired
         | CalloutError::Issuer
         | CalloutError::Rejected(_) => Decision::Denied(DenyReason::CalloutFailed),
     }

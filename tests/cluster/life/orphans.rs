@@ -79,6 +79,9 @@ fn two_servers_that_lost_their_metadata_delete_nothing_and_continue_after_a_resc
     assert_holds(&cluster, "R3", 11);
     assert_eq!(ack_floor(&cluster, "R3"), 4);
     (0..3).for_each(|index| wait_held(&cluster, index, "R3", 11));
+    // Every server responds, so an error names its sender.
+    let refused = cluster.client_as(2, "sys").unwrap().api("META.RESCUE", &json!({"quorum_needed": 4})).unwrap();
+    assert!(refused["error"].is_object() && refused["server"].as_str().is_some_and(|it| !it.is_empty()), "{refused}");
 }
 
 #[test]

@@ -164,6 +164,11 @@ def stream_replicas_cannot_exceed_the_servers(scene):
         pass
     broker.reload(mqtt="stream_replicas: 1")
     broker.connect()
+    # The streams keep their replicas.
+    broker.configure(mqtt="stream_replicas: 3")
+    broker.restart()
+    broker.connect()
+    wait_until("a warning", lambda: "current is 1 but configuration is 3" in broker.log())
 
 
 @ours_with("$MQTT_sess", "$MQTT_msgs", "$MQTT_rmsgs", "$MQTT_qos2in", "$MQTT_out")

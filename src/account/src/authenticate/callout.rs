@@ -128,9 +128,15 @@ pub enum CalloutError {
     /// The response or its user cannot be read.
     #[error("invalid response: {0}")]
     Token(#[from] TokenError),
-    /// It may be a replay.
-    #[error("the response has expired, or is for another request or server")]
-    Mismatch,
+    /// It may be a replay of the response to another request.
+    #[error("auth callout response is not for expected user; its subject and that of its user must be the user_nkey")]
+    OtherUser,
+    /// It may be a replay of a response to another server.
+    #[error("auth callout response is not for server; its audience must be the ID of the server")]
+    OtherServer,
+    /// It may be a replay of an old response.
+    #[error("the response's claim is expired or not yet valid; check the clocks of the service and the server")]
+    Expired,
     /// It may be forged.
     #[error("the response or its user is signed with the wrong key, or for an account that is not allowed")]
     Issuer,
@@ -163,11 +169,14 @@ impl Authenticator {
         now: Timestamp,
     ) -> Result<Decision, CalloutError> {
         let response = Claims::<CalloutResponse>::decode(reply.token)?;
-        if response.subject != reply.user_key
-            || response.audience != reply.server_id
-            || !response.is_valid_at(unix_seconds(now))
-        {
-            return Err(CalloutError::Mismatch);
+        if response.subject != reply.user_key {
+            return Err(CalloutError::OtherUser);
+        }
+        if response.audience != reply.server_id {
+            return Err(CalloutError::OtherServer);
+        }
+        if !response.is_valid_at(unix_seconds(now)) {
+            return Err(CalloutError::Expired);
         }
         let service = self.valid_account(&callout.account, now).map_err(|_| CalloutError::Issuer)?;
         let is_signed =
@@ -182,7 +191,7 @@ impl Authenticator {
         }
         let claims = Claims::<User>::decode(&response.nats.jwt)?;
         if claims.subject != reply.user_key {
-            return Err(CalloutError::Mismatch);
+            return Err(CalloutError::OtherUser);
         }
         let account = match service {
             Some(service) => Some(issuer_account(&claims)).filter(|account| {

@@ -55,7 +55,7 @@ pub enum DenyReason {
     #[error("the user JWT is not valid")]
     JwtInvalid,
     /// The user JWT has expired or is not valid yet.
-    #[error("the user JWT has expired or is not valid yet")]
+    #[error("the user JWT's claim is expired or not yet valid")]
     UserExpired,
     /// The user is revoked.
     #[error("the user is revoked")]

@@ -74,12 +74,16 @@ impl Answer {
                 let payload = json::encode(&Response { r#type, error: None, body });
                 Self { payload, headers, noted: Noted::Granted, waits_for: None, holds, error: None, refuse }
             }
-            Err(error) => {
-                let response = Response { r#type, error: Some(error), body: T::default() };
-                let payload = json::encode(&response);
-                Self { payload, noted: Noted::Refused, error: response.error, refuse, ..Self::bare(Vec::new()) }
-            }
+            Err(error) => Self::refusal(r#type, error, T::default()),
         }
+    }
+
+    /// An error together with a body.
+    pub(super) fn refusal<T: ResponseBody>(r#type: &'static str, error: ApiError, body: T) -> Self {
+        let refuse = |error| Response::<T>::refused(error).encode();
+        let response = Response { r#type, error: Some(error), body };
+        let payload = json::encode(&response);
+        Self { payload, noted: Noted::Refused, error: response.error, refuse, ..Self::bare(Vec::new()) }
     }
 
     /// The error of a handler that responds later, with type `T`, if it succeeds.

@@ -493,7 +493,7 @@ impl Attached {
             Task::Draining if !self.publications.is_empty() => return Ok(false),
             Task::Draining => Task::Serving,
             Task::Starting => self.claim(batch)?,
-            Task::Loading => self.open(batch)?,
+            Task::Loading => self.open(batch, client)?,
             &mut Task::Saving { is_present } => {
                 self.stored.resume();
                 Task::Resuming { is_present }

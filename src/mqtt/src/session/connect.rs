@@ -160,8 +160,9 @@ impl Attached {
     }
 
     /// Resumes or replaces the session that was loaded, or starts a new one.
-    pub(super) fn open(&mut self, batch: &mut Batch) -> Result<Task, Refusal> {
+    pub(super) fn open(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<Task, Refusal> {
         let (findings, account) = (self.stored.take_findings(), Arc::clone(&self.stored.requests.account));
+        findings.warnings.into_iter().for_each(|warning| client.log(LogLine::Warning(warning)));
         self.reserve_will(&account)?;
         if let Some(last) = findings.last_record
             && !account.is_surveyed.swap(true, Ordering::Relaxed)

@@ -114,6 +114,8 @@ pub(crate) struct Findings {
     pub(crate) positions: Vec<Position>,
     /// The last sequence of the session records, if their stream was looked up and has some.
     pub(crate) last_record: Option<u64>,
+    /// Lines for the log about the streams that were looked up.
+    pub(crate) warnings: Vec<String>,
 }
 
 /// How far a consumer was before the session subscribed to it.
@@ -525,6 +527,7 @@ impl StoredSession {
                     findings.last_record = state.and_then(|state| state["last_seq"].as_u64());
                 }
                 let mut config = info.remove("config").unwrap_or_default();
+                findings.warnings.extend(streams::compare_replicas(name, &config, &account));
                 if streams::upgrade(name, &mut config) {
                     next.push(Step::UpdateStream(name, config));
                 }

@@ -30,6 +30,18 @@ pub(super) fn config(name: &str, account: &AccountSessions) -> Value {
     config
 }
 
+/// A warning if an existing stream does not have the configured `stream_replicas`, which only applies to new streams.
+pub(super) fn compare_replicas(name: &str, config: &Value, account: &AccountSessions) -> Option<String> {
+    let (current, wanted) = (config["num_replicas"].as_i64()?, account.server.options().mqtt.stream_replicas);
+    (wanted > 0 && wanted != current).then(|| {
+        format!(
+            "MQTT stream replicas mismatch: current is {current} but configuration is {wanted} for '{} > {name}'; \
+             change the stream with 'nats-rs stream edit --replicas'",
+            account.state.name
+        )
+    })
+}
+
 /// Enables what nats-server's streams lack: message expiry, and reading retained messages in batches. `false` if nothing
 /// was missing.
 pub(super) fn upgrade(name: &str, config: &mut Value) -> bool {

@@ -139,13 +139,7 @@ impl ClientSession {
     }
 
     pub(super) fn deny(&mut self, batch: &mut Batch, reason: DenyReason) {
-        let closed = if reason == DenyReason::ProxyNotTrusted {
-            ClosedReason::ProxyNotTrusted
-        } else if reason == DenyReason::ProxyRequired {
-            ClosedReason::ProxyRequired
-        } else {
-            ClosedReason::AuthenticationFailure
-        };
+        let closed = super::closed_reason_of(reason);
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.
             (nkey, _) if nkey.starts_with('U') => format!(" - Nkey {nkey:?}"),

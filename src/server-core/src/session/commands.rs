@@ -7,6 +7,18 @@ use super::{ClientSession, Phase, SessionOutput};
 use crate::batch::Batch;
 use crate::connection::ConnectionCommand;
 
+/// The reason that reports show for a connection whose login is denied.
+#[must_use]
+pub fn closed_reason_of(reason: DenyReason) -> ClosedReason {
+    if reason == DenyReason::ProxyNotTrusted {
+        ClosedReason::ProxyNotTrusted
+    } else if reason == DenyReason::ProxyRequired {
+        ClosedReason::ProxyRequired
+    } else {
+        ClosedReason::AuthenticationFailure
+    }
+}
+
 /// What a connected user receives when its JWT or account is no longer valid; `None` for an authorization violation.
 #[must_use]
 pub fn expiry_error(reason: DenyReason) -> Option<(ServerError, ClosedReason)> {

@@ -33,7 +33,7 @@ use crate::match_cache::MatchCache;
 use subscription_table::SubscriptionTable;
 use timers::Timers;
 
-pub use commands::expiry_error;
+pub use commands::{closed_reason_of, expiry_error};
 pub use connect::{CookieCredentials, Greeting};
 pub use translated::Admission;
 
@@ -61,6 +61,8 @@ pub enum SessionOutput {
 pub enum LogLine {
     /// Something an operator should see.
     Error(String),
+    /// What works, but may not be intended.
+    Warning(String),
     /// What happens in normal operation.
     Info(String),
     /// What helps in finding faults.

@@ -263,7 +263,7 @@ impl Leafnode {
         let replaced = wire.peering.change(|topology| topology.replace_leafnode(&key, batch.now.mono));
         match replaced {
             Replaced::Nothing => {}
-            Replaced::Stale => wire.log(LogLine::Info("Replacing connection from same server".to_owned())),
+            Replaced::Stale => wire.log(LogLine::Warning("Replacing connection from same server".to_owned())),
             Replaced::Rival => wire.log(LogLine::Error(format!(
                 "Two leafnodes named {:?} keep replacing each other's connection; {RIVAL_REMEDY}",
                 key.server
@@ -460,7 +460,7 @@ impl Leafnode {
             && !user.may_deliver(key.subject.as_bytes(), key.queue.map(str::as_bytes))
         {
             let error = ServerError::SubscriptionViolation { subject: key.subject.to_owned(), queue: None };
-            return Err(Failure::sent(ClosedReason::ProtocolViolation, error));
+            return Err(permission_failure("Subscription", key.subject, &error));
         }
         let keys_max = self.limits.subscriptions_max.into_iter().chain(wire.view.settings.subscriptions_max).min();
         if !is_valid_subject(key.subject) {
@@ -491,10 +491,16 @@ impl Leafnode {
 /// A spoke that publishes what its user may not is disconnected; such messages of a hub are only dropped.
 pub(crate) fn publish_denied(peer: &Peer, PublishDenied(subject): PublishDenied) -> Handled {
     if peer.kind == PeerKind::Spoke {
-        Err(Failure::sent(ClosedReason::ProtocolViolation, ServerError::PublishViolation(subject)))
+        Err(permission_failure("Publish", &subject, &ServerError::PublishViolation(subject.clone())))
     } else {
         Ok(())
     }
+}
+
+/// The log line begins as in nats-server, because operators alert on it.
+fn permission_failure(action: &str, subject: &str, error: &ServerError) -> Failure {
+    let logged = format!("{action} Violation on {subject:?}; check the permissions of the leafnode's user");
+    Failure { logged, ..Failure::sent(ClosedReason::ProtocolViolation, error) }
 }
 
 /// How long to wait after the peer has sent an error, if longer than usual.

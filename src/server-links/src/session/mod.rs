@@ -234,7 +234,12 @@ impl PeerSession {
         let timeout = match self.dial().map(|dial| &dial.purpose) {
             None => self.wire.port().auth_timeout,
             Some(Purpose::Leafnode(remote)) => remote.timeouts.0,
-            Some(Purpose::Route { .. } | Purpose::Gateway(_) | Purpose::ReplicationLink { .. }) => HANDSHAKE_TIMEOUT,
+            // A silent server is given up no later than it would be after the handshake.
+            Some(Purpose::Route { .. } | Purpose::Gateway(_)) => {
+                let intervals = u32::try_from(self.wire.port().pings_out_max).unwrap_or(u32::MAX).saturating_add(1);
+                HANDSHAKE_TIMEOUT.min(self.wire.ping_interval().saturating_mul(intervals))
+            }
+            Some(Purpose::ReplicationLink { .. }) => HANDSHAKE_TIMEOUT,
         };
         self.wire.timers = Timers { handshake_until: Some(now + timeout), ping_sent: now, ..Timers::default() };
     }
@@ -308,12 +313,10 @@ impl PeerSession {
                 return Ok(());
             }
             Decision::Denied(reason) => {
-                wire.outputs
-                    .push_back(SessionOutput::AuthenticationFailed(ClosedReason::AuthenticationFailure, reason));
-                return Err(Failure::unauthorized(format_args!(
-                    "{reason}; check the credentials of the {}",
-                    wire.kind.name()
-                )));
+                let closed = server_core::closed_reason_of(reason);
+                wire.outputs.push_back(SessionOutput::AuthenticationFailed(closed, reason));
+                let cause = format!("{reason}; check the credentials of the {}", wire.kind.name());
+                return Err(Failure { reason: closed, ..Failure::unauthorized(cause) });
             }
         };
         if let Some(old) = &self.login.grant {

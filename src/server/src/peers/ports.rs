@@ -110,5 +110,10 @@ fn public_addresses() -> Vec<String> {
 }
 
 fn listen_error(kind: PortKind, address: SocketAddr, source: std::io::Error) -> StartError {
-    StartError::Listen { address: format!("{address} (for {} connections)", kind.name()), source }
+    let what = match kind {
+        PortKind::Route => "Error listening on router port",
+        PortKind::Gateway => "Error listening on gateway port",
+        PortKind::Leafnode => "Error listening on leafnode port",
+    };
+    StartError::Listen { what, address: address.to_string(), source }
 }

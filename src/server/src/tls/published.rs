@@ -86,16 +86,19 @@ pub(super) fn read_soliciting(
     cache: &Arc<AnswerCache>,
     clock: &Clock,
 ) -> Result<Vec<Arc<SolicitingTls>>, TlsError> {
-    let own = [PortKind::Route, PortKind::Gateway].map(|kind| kind.listen(options).port.and(kind.tls(options)));
-    let gateways: Vec<_> =
-        options.gateway.gateways.iter().map(|remote| options.gateway.tls_for(&remote.name)).collect();
-    let hubs = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled).map(|remote| remote.tls.as_ref());
-    own.into_iter()
-        .chain(gateways.iter().map(Option::as_ref))
-        .chain(hubs)
-        .flatten()
-        .map(|block| build_soliciting(block, options, cache, clock))
-        .collect()
+    let blocks = PortKind::ALL.into_iter().flat_map(|kind| soliciting_blocks(options, kind));
+    blocks.map(|block| build_soliciting(&block, options, cache, clock)).collect()
+}
+
+/// The `tls` blocks with which this server opens connections of one kind.
+fn soliciting_blocks(options: &Options, kind: PortKind) -> Vec<TlsOptions> {
+    let own = kind.listen(options).port.and(kind.tls(options)).cloned().into_iter();
+    let (gateway, hubs) = (&options.gateway, options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled));
+    match kind {
+        PortKind::Route => own.collect(),
+        PortKind::Gateway => own.chain(gateway.gateways.iter().filter_map(|it| gateway.tls_for(&it.name))).collect(),
+        PortKind::Leafnode => hubs.filter_map(|remote| remote.tls.clone()).collect(),
+    }
 }
 
 fn build_soliciting(
@@ -213,10 +216,13 @@ impl PublishedTls {
     /// Puts settings in force: new handshakes get them.
     pub(crate) fn publish(&self, prepared: PreparedTls) {
         prepared.clients.iter().flatten().for_each(|tls| tls.warn());
-        if prepared.peers.soliciting.iter().any(|tls| tls.block.verification.is_insecure) {
-            tracing::warn!(
-                "TLS certificate chain and hostname of solicited servers will not be verified. DO NOT USE IN PRODUCTION!"
-            );
+        for kind in PortKind::ALL {
+            if soliciting_blocks(&prepared.options, kind).iter().any(|block| block.verification.is_insecure) {
+                tracing::warn!(
+                    "TLS certificate chain and hostname of solicited {}s will not be verified. DO NOT USE IN PRODUCTION!",
+                    kind.name()
+                );
+            }
         }
         for kind in [PortKind::Route, PortKind::Gateway] {
             let listener = prepared.peers.listeners[kind as usize].as_ref();

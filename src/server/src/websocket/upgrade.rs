@@ -7,14 +7,14 @@ use clock::{Moment, Rng};
 use protocol::ClosedReason;
 use server_core::{CookieCredentials, Greeting, LogLine};
 use server_links::PeerSession;
-use websocket::{Cookies, FrameWriter, Framing, Solicitation, Upgrade};
+use websocket::{Cookies, FrameWriter, Framing, Rejection, Solicitation, Upgrade};
 
 use super::{FrameInput, WebsocketPort, setup_of};
 use crate::client_port::ClientPort;
 use crate::connection::Driver;
 use crate::network::READ_START;
 use crate::session::{Arrival, Session};
-use crate::tls::Progress;
+use crate::tls::{ListenerTls, Progress};
 
 impl Driver {
     /// Opens a connection on the WebSocket port, and replaces its session with the one that the request selects.
@@ -23,7 +23,7 @@ impl Driver {
         let port = Arc::clone(&session.port);
         self.record_newcomer(0);
         let mut input = match self.context.shared.tls.of_clients(ClientPort::Websocket) {
-            Some(tls) => self.secure(&tls, Greeting::default(), Vec::new()).await?,
+            Some(tls) => self.secure_upgrade(&tls).await?,
             None => Vec::new(),
         };
         let upgrade = self.read_request(&port, &mut input).await?;
@@ -35,6 +35,23 @@ impl Driver {
         }
         self.check_connections_max();
         self.begin_frames(upgrade.framing, upgrade.response, &input[upgrade.taken..])
+    }
+
+    /// Begins TLS. A client that sends plain HTTP instead gets a response that it can read.
+    async fn secure_upgrade(&mut self, tls: &Arc<ListenerTls>) -> Result<Vec<u8>, ClosedReason> {
+        let mut ahead = Vec::new();
+        if !self.read_more(&mut ahead, self.now() + tls.checks.timeout).await? {
+            self.log(&LogLine::Error("TLS handshake timeout".to_owned()));
+            return Err(ClosedReason::TlsHandshakeError);
+        }
+        if ahead.first().is_some_and(u8::is_ascii_alphabetic) {
+            let rejection = Rejection::Malformed("the client does not use TLS; connect with a wss:// URL");
+            self.log(&LogLine::Error(format!("TLS handshake error: {rejection}")));
+            self.send_head(&rejection.response());
+            return Err(ClosedReason::TlsHandshakeError);
+        }
+        self.record_newcomer(ahead.len());
+        self.secure(tls, Greeting::default(), ahead).await
     }
 
     async fn read_request(&mut self, port: &WebsocketPort, input: &mut Vec<u8>) -> Result<Upgrade, ClosedReason> {

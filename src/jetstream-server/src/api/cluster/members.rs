@@ -23,7 +23,7 @@ use super::advisories::this_server;
 use super::envelope::Stage;
 use super::streams::updated;
 use crate::api::answer::{Answer, Outcome};
-use crate::api::call::Call;
+use crate::api::call::{Api, Call};
 use crate::api::stream::{find, not_found};
 use crate::cluster::Cluster;
 use crate::consumer_replicas::is_replicated;
@@ -213,7 +213,7 @@ pub(in crate::api) fn system(call: &mut Call<'_>, cluster: &Cluster, verb: Syste
         }
         SystemVerb::Orphan(verb) => crate::api::orphans::answer(call, verb),
         SystemVerb::MetaRescue => {
-            Answer::unless_deferred::<MetaRescued>(level.and_then(|()| rescue_meta(call, cluster)))
+            level.and_then(|()| rescue_meta(call, cluster)).err().map(|error| refuse_rescue(call.api, error))
         }
     }
 }
@@ -237,11 +237,23 @@ fn rescue_meta(call: &mut Call<'_>, cluster: &Cluster) -> Result<(), ApiError> {
     }
     let (prev_quorum, new_quorum) = (voters / 2 + 1, remaining.min(5) / 2 + 1);
     let (api, system) = (Arc::clone(call.api), Arc::clone(call.state()));
-    call.submit::<MetaRescued>(cluster, Request::RescueMeta, move |deferred, _, batch| {
+    let deferred = call.defer();
+    let done = move |response: Result<Done, ApiError>, batch: &mut Batch| {
+        if let Err(error) = response {
+            return deferred.send(batch, refuse_rescue(&api, error));
+        }
         let (of, cluster) = this_server(&api.context());
         let body = MetaRescued { server: of.server.clone(), server_id: of.server_id.clone(), prev_quorum, new_quorum };
         api.advise(batch, &system, Event::MetaRescue { of, prev_quorum, new_quorum, cluster, domain: api.domain() });
         deferred.send(batch, Answer::of(Ok(body.into())));
-    });
+    };
+    call.submit_within_share(cluster, Request::RescueMeta, Box::new(done));
     Ok(())
+}
+
+/// Every server responds to `META.RESCUE`, so an error names the one that sends it.
+fn refuse_rescue(api: &Api, error: ApiError) -> Answer {
+    let (of, _) = this_server(&api.context());
+    let body = MetaRescued { server: of.server, server_id: of.server_id, ..MetaRescued::default() };
+    Answer::refusal(MetaRescued::TYPE, error, body)
 }

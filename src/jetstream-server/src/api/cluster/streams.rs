@@ -56,7 +56,12 @@ impl Call<'_> {
         self.submit_within_share(cluster, request, Box::new(done));
     }
 
-    fn submit_within_share(&mut self, cluster: &Cluster, request: Request, done: crate::cluster::Completion) {
+    pub(super) fn submit_within_share(
+        &mut self,
+        cluster: &Cluster,
+        request: Request,
+        done: crate::cluster::Completion,
+    ) {
         let Some(share) = self.api.submitted.take(&self.message.account.name, 1) else {
             return done(Err(jetstream_api::ErrorCode::ClusterNotAvail.error()), self.batch);
         };

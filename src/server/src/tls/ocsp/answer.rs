@@ -199,11 +199,11 @@ fn find(mut singles: Reader<'_>, certificate: &X509Certificate<'_>, issuer: &X50
 }
 
 fn answer(mut single: Reader<'_>) -> Option<Answer> {
-    let status = match single.next()?.tag {
-        0x80 => Status::Good,
-        0xa1 => Status::Revoked,
-        0x82 => Status::Unknown,
-        _ => return None,
+    // Responders that use Go's library leave the status out for a revocation without a time, and nats-server reads it so.
+    let status = match [0x80, 0x82, 0xa1].into_iter().find(|tag| single.take_if(*tag).is_some()) {
+        Some(0x80) => Status::Good,
+        Some(0x82) => Status::Unknown,
+        Some(_) | None => Status::Revoked,
     };
     let this_update = der::time(single.take(GENERALIZED_TIME)?.contents)?;
     let next_update = match single.take_if(explicit(0)) {

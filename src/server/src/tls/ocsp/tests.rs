@@ -63,7 +63,11 @@ fn signed(request: &[u8], status: u8, from: &str, to: &str, key: &KeyPair, deleg
     let mut single = list.enter(SEQUENCE).and_then(|mut list| list.enter(SEQUENCE)).expect("a request");
     let id = single.take(SEQUENCE).expect("an id").whole;
     let time = |text: &str| der::element(GENERALIZED_TIME, &[text.as_bytes()]);
-    let status = if status == 0xa1 { der::element(0xa1, &[&time(from)]) } else { vec![status, 0] };
+    let status = match status {
+        REVOKED => der::element(REVOKED, &[&time(from)]),
+        OMITTED => Vec::new(),
+        _ => vec![status, 0],
+    };
     let next = if to.is_empty() { Vec::new() } else { der::element(explicit(0), &[&time(to)]) };
     let single = der::element(SEQUENCE, &[id, &status, &time(from), &next]);
     let by_key = der::element(explicit(2), &[&der::element(OCTET_STRING, &[&[0; 20]])]);
@@ -126,6 +130,8 @@ const SOON: &str = "20260103000000Z";
 const GOOD: u8 = 0x80;
 const REVOKED: u8 = 0xa1;
 const UNKNOWN: u8 = 0x82;
+/// Stands for an answer without a status.
+const OMITTED: u8 = 0;
 
 fn now() -> Timestamp {
     Timestamp::parse("2026-01-02T00:00:00Z").expect("a time")
@@ -139,7 +145,9 @@ fn answers_are_believed_only_from_the_issuer_or_its_delegate() {
     assert_eq!(answer::responders(&own), ["http://a/"]);
     let request = answer::request(&own, &issuer);
     let read = |bytes: &[u8]| answer::read(bytes, &own, &issuer, &algorithms(), Some(now()));
-    for (code, status) in [(GOOD, Status::Good), (REVOKED, Status::Revoked), (UNKNOWN, Status::Unknown)] {
+    for (code, status) in
+        [(GOOD, Status::Good), (REVOKED, Status::Revoked), (UNKNOWN, Status::Unknown), (OMITTED, Status::Revoked)]
+    {
         let answer = read(&authority.answer(&request, code, PAST, SOON)).expect("a good signature");
         assert_eq!((answer.status, answer.next_update), (status, der::time(SOON.as_bytes())));
     }
