@@ -282,13 +282,15 @@ fn the_event_of_a_response_that_does_not_fit_names_the_claim() {
         let begin = |options| Client::begin(&server, None, options);
         let mut service = Service::new(begin(json!({"user": "AUTH", "pass": "p"}))?.accepted()?, None)?;
         service.client.run("SUB $SYS.ACCOUNT.CLIENT.AUTH.ERR 2\r\n")?;
-        for (claims, reason) in [
-            (json!({"aud": KeyPair::new_server().public_key()}), "response is not for server"),
-            (json!({"sub": KeyPair::new_user().public_key()}), "response is not for expected user"),
-            (json!({"exp": 5}), "claim is expired"),
+        let other_user = json!({"nats": {"user_nkey": KeyPair::new_user().public_key()}});
+        for (changed, claims, reason) in [
+            (json!({"iss": KeyPair::new_server().public_key()}), json!({}), "response is not for server"),
+            (other_user, json!({}), "response is not for expected user"),
+            (json!({}), json!({"exp": 5}), "claim is expired"),
         ] {
             let _client = begin(json!({"user": "kim", "pass": "p"}))?;
-            service.respond(|request| response(request, (&issuer, claims), (&issuer, json!({"aud": "APP"}))))?;
+            let user = (&issuer, json!({"aud": "APP"}));
+            service.respond(|request| response(&merged(request.clone(), &changed), (&issuer, claims), user))?;
             let event = service.client.0.read_message()?.json();
             assert!(event["reason"].as_str().unwrap().contains(reason), "{event}");
         }
