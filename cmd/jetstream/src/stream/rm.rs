@@ -15,12 +15,16 @@ pub struct Args {
     guard: Guard,
 }
 
-/// Deletes a stream, also one that the server keeps offline.
+/// Deletes a stream, also one that is offline.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let state = match jetstream.stream(&args.name).await {
         Ok(info) => Some(info.state),
-        Err(client::Error::Api { error }) if error.is(ErrorCode::StreamOfflineReason) => None,
+        Err(client::Error::Api { error })
+            if error.is(ErrorCode::StreamOfflineReason) || error.is(ErrorCode::StreamOffline) =>
+        {
+            None
+        }
         Err(error) => return Err(error.into()),
     };
     let losses = state.as_ref().map_or_else(

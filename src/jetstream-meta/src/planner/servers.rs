@@ -177,7 +177,12 @@ impl Planner<'_> {
         let mut moved = Vec::new();
         for old in self.streams_on(id) {
             let stuck = |error: ApiError| {
-                ErrorCode::ClusterNoPeers.because(format_args!("stream {}: {}", label(&old), error.description))
+                ErrorCode::ClusterNoPeers.because(format_args!(
+                    "stream {}: {}; add a server to its cluster {}, or delete the stream",
+                    label(&old),
+                    error.description,
+                    old.cluster
+                ))
             };
             if old.phase == Phase::Restoring {
                 self.drop_stream(&old);
