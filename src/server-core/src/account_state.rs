@@ -79,6 +79,8 @@ pub struct AccountState {
     pub interest: Interest,
     /// Counters.
     pub counters: AccountCounters,
+    /// The largest message that a hub with the same JetStream takes in this account, as it has last announced; 0 without such a hub.
+    pub hub_payload_max: AtomicU64,
     /// Where answers to requests from other accounts go.
     pub reply_routes: ReplyRoutes,
     /// Answers of measured services that its own clients wait for; the lock is a leaf.
@@ -102,6 +104,7 @@ impl AccountState {
     #[must_use]
     pub fn continuing(name: AccountName, counters: &AccountCounters) -> Arc<Self> {
         Arc::new(Self {
+            hub_payload_max: AtomicU64::new(0),
             word: Word::required(name.as_str()).map(Word::to_owned),
             name,
             interest: Interest::default(),

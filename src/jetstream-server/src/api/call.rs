@@ -149,7 +149,7 @@ impl Api {
         }
         let (pending, held) = (answer.waits_for.take(), answer.holds.take());
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
-        let detour = self.response_detour(message, answer.payload.len());
+        let detour = self.response_detour(message, answer.headers.len() + answer.payload.len());
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit, detour };
         match pending {
             // A stream publishes in its own account, which must not receive the response to the system account.

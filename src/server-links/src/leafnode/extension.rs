@@ -22,6 +22,10 @@ const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// A subject on which nats-servers replicate. Permissions that deny it keep a leafnode out of JetStream, with both servers.
 const REPLICATION_SUBJECT: &[u8] = b"$NRG.AE._meta_";
 
+/// By so much the messages of a leafnode that extends JetStream may exceed `max_payload`. A stream adds headers to what a client has
+/// published, such as its subject in the response to a direct get, and that must not close the connection.
+pub(super) const ADDED_HEADER_BYTES_MAX: usize = 8 << 10;
+
 const SEPARATE: &str = "give the two sides different domains, or remove the remote for the system account";
 
 /// What both sides of a leafnode connection log if one of them is a nats-server.

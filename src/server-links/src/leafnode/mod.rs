@@ -80,7 +80,9 @@ impl Leafnode {
     /// The largest message of an accepted leafnode.
     pub(crate) fn payload_max(&self, wire: &Wire) -> Option<usize> {
         let of_account = self.limits.payload_max.and_then(|max| usize::try_from(max).ok());
-        self.remote.is_none().then(|| wire.view.settings.payload_max.min(of_account.unwrap_or(usize::MAX)))
+        let added = if self.sharing == Sharing::Extended { extension::ADDED_HEADER_BYTES_MAX } else { 0 };
+        let of_server = wire.view.settings.payload_max.saturating_add(added);
+        self.remote.is_none().then(|| of_server.min(of_account.unwrap_or(usize::MAX)))
     }
 
     pub(crate) fn remote_payload_max(&self) -> Option<usize> {
@@ -118,6 +120,7 @@ impl Leafnode {
             wire.peering.change(|topology| topology.discover_hubs(dial.target, urls));
         }
         if info.connect_info || info.import.is_some() || info.export.is_some() {
+            let payload_max = u64::try_from(info.max_payload).unwrap_or(0);
             self.info = Arc::new(PeerInfo {
                 import: info.import,
                 export: info.export,
@@ -134,6 +137,9 @@ impl Leafnode {
             let wanted = Sharing::with_hub(&wire.settings.options, &self.info);
             self.sharing = if self.info.shares_jetstream { wanted } else { Sharing::Separate };
             let account = self.bind(wire, &local_account(&remote))?;
+            if self.sharing == Sharing::Extended {
+                account.hub_payload_max.store(payload_max, Ordering::Relaxed);
+            }
             let kind = if remote.is_hub { PeerKind::Spoke } else { PeerKind::Hub };
             self.establish(wire, batch, account, kind, remote.isolation.local)?;
             if extension::is_system_remote(&wire.settings.options, &remote) {
@@ -285,7 +291,7 @@ impl Leafnode {
         {
             self.sharing = Sharing::Separate;
         }
-        let response = PeerInfo {
+        let mut response = PeerInfo {
             shares_jetstream: self.sharing != Sharing::Separate,
             client_id: connection.id.0,
             compression: String::new(),
@@ -296,6 +302,13 @@ impl Leafnode {
             export: permissions.publish.as_ref().map(to_wire),
             ..wire.own_info()
         };
+        // The leafnode sends larger responses of the JetStream API on the link between the servers.
+        if self.sharing == Sharing::Extended {
+            let limits = wire.view.accounts.get(&account.name).map(|entry| entry.limits).unwrap_or_default();
+            let of_user = limits.for_user(connection.details().jwt_user.as_deref()).payload_max;
+            response.max_payload =
+                response.max_payload.min(of_user.and_then(|max| max.try_into().ok()).unwrap_or(i64::MAX));
+        }
         wire.send(batch, &response.line());
         let replaced_at = (replaced != Replaced::Nothing).then_some(batch.now.mono);
         wire.peering.change(|topology| topology.add_leafnode(connection.id, key, replaced_at));

@@ -5,9 +5,9 @@
 //! two servers, as a control message.
 //!
 //! The response is published as usual if the interest in it has arrived, so that it follows the interest of a new stream. But the
-//! request can overtake that interest, and an account may have no leafnode connection. The response then returns on the link.
+//! request can overtake that interest, and an account may have no leafnode connection. The response then returns on the link,
+//! and so does one that exceeds the hub's `max_payload`.
 
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -25,9 +25,8 @@ use crate::api::call::Api;
 use crate::api::queue::Held;
 use crate::cluster::Cluster;
 
-/// The sizes of a leafnode's responses that always return on the link. They may exceed the hub's `max_payload`, which would close the
-/// account's connection. Larger ones do not fit into a frame.
-const LARGE_RESPONSE_BYTES: RangeInclusive<usize> = (16 << 10)..=(48 << 20);
+/// Larger responses do not fit into a frame.
+const CARRIED_BYTES_MAX: usize = 48 << 20;
 
 /// A request or a response in a control message.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -79,8 +78,10 @@ impl Api {
         let account = &request.account;
         let is_reached =
             !entrance.is_cut_off && !is_cut_off(cluster, account) && account.has_receiver(request.reply.as_bytes());
-        let is_large =
-            LARGE_RESPONSE_BYTES.contains(&response_bytes) && cluster.metadata().is_leafnode(cluster.node().id());
+        // The hub would close the account's connection.
+        let is_large = response_bytes as u64 > account.hub_payload_max.load(Ordering::Relaxed)
+            && response_bytes <= CARRIED_BYTES_MAX
+            && cluster.metadata().is_leafnode(cluster.node().id());
         Some(ServerId(entrance.server)).filter(|server| (!is_reached || is_large) && *server != cluster.node().id())
     }
 
