@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
-use support::{Client, Cluster, Implementation, Launch, ReservedPort, Server, retry};
+use support::{Client, Cluster, Implementation, Launch, Proxy, ReservedPort, Server, retry};
 
+use crate::commands::command;
 use crate::conditions::store;
 use crate::links::wait_for_log;
 
@@ -143,6 +144,90 @@ fn a_leafnode_gets_only_streams_that_ask_for_it_and_returns_responses_above_max_
 }
 
 #[test]
+fn a_leafnode_keeps_to_the_max_payload_of_its_hub_with_responses_and_direct_gets() {
+    let port = ReservedPort::new().unwrap();
+    let launch = Cluster::launch(Implementation::NatsRs, 1).accounts(ACCOUNTS).jetstream("domain: all");
+    let hub = launch.config_of(0, format!("max_payload: 2000\n{}", accept(&port))).start().unwrap();
+    let leafnode = start_leafnode("L", &port, &["APP", "SYS"]);
+    let created = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S", "subjects": ["S"], "allow_direct": true}));
+    assert_eq!(created["cluster"]["leader"], "L", "{created}");
+    store(hub.server(0), "S", 1..=1);
+    let mut client = Client::connect(hub.server(0).address(), "").unwrap();
+    client.request("S", &[], &[0; 1998]).unwrap();
+    assert_eq!(client.request("$JS.API.DIRECT.GET.S", &[], br#"{"seq":2}"#).unwrap().payload.len(), 1998);
+    let stored = client.api("STREAM.MSG.GET.S", &json!({"seq": 2})).unwrap();
+    assert_eq!(stored["message"]["data"].as_str().map(str::len), Some(2664));
+
+    Client::connect(leafnode.address(), "").unwrap().request("S", &[], &[0; 9000]).unwrap();
+    let stored = client.api("STREAM.MSG.GET.S", &json!({"seq": 3})).unwrap();
+    assert_eq!(stored["message"]["data"].as_str().map(str::len), Some(12_000));
+}
+
+#[test]
+fn a_stream_moves_over_a_line_on_which_one_frame_takes_seconds() {
+    let ((hub, ports), near) = (start_hub(1), ReservedPort::new().unwrap());
+    let line = Proxy::start(near.address(), ports[0].address()).unwrap();
+    let more = remotes(&near, &["SYS"]).replace("account:", "compression: off, account:");
+    let leafnode = start(Implementation::NatsRs, "L", EXTENDS, &more);
+    wait_for_health(&leafnode, "\"ok\"");
+    hub.create_stream(&json!({"name": "S"})).unwrap();
+    Client::connect(hub.server(0).address(), "").unwrap().request("S", &[], &vec![1; 900_000]).unwrap();
+    line.set_bytes_per_second(300_000);
+    hub.api("STREAM.UPDATE.S", &json!({"name": "S", "placement": {"cluster": "L"}})).unwrap();
+    wait_for_info(hub.server(0), "S", |info| {
+        info["cluster"]["leader"] == "L" && info["cluster"]["replicas"].is_null() && info["state"]["messages"] == 1
+    });
+    assert!(line.bytes() < 1_800_000, "the message has crossed twice: {} bytes", line.bytes());
+}
+
+/// Starts a single server with one message in a stream of this name and subject, and stops it to make it a leafnode.
+fn former_single_server(name: &str, (stream, subject): (&str, &str), more: &str) -> Server {
+    let mut server = start(Implementation::NatsRs, name, EXTENDS, "");
+    let created = api(&server, &format!("STREAM.CREATE.{stream}"), &json!({"name": stream, "subjects": [subject]}));
+    assert!(created["error"].is_null(), "{created}");
+    store(&server, subject, 1..=1);
+    server.stop().unwrap();
+    fs::write(server.config_path(), fs::read_to_string(server.config_path()).unwrap() + more).unwrap();
+    server
+}
+
+#[test]
+fn a_single_server_whose_streams_collide_with_those_of_the_hub_does_not_join_and_keeps_serving() {
+    let ((hub, ports), near) = (start_hub(1), ReservedPort::new().unwrap());
+    let more = remotes(&near, &["APP", "SYS"]);
+    let mut leafnodes =
+        [("L1", "S"), ("L2", "T")].map(|(name, stream)| former_single_server(name, (stream, "S"), &more));
+    leafnodes.iter_mut().for_each(|server| server.restart().unwrap());
+    // Both reach the hub at about the same time, and only the first one can have the subject.
+    let _line = Proxy::start(near.address(), ports[0].address()).unwrap();
+    wait_for_log(hub.server(0), "collides with a stream of its hub (subjects overlap");
+    let names = api(hub.server(0), "STREAM.NAMES", &Value::Null)["streams"].clone();
+    let (joined, refused, own) = if names == json!(["S"]) { (0, 1, "T") } else { (1, 0, "S") };
+    wait_for_health(&leafnodes[joined], "\"ok\"");
+    wait_for_info(&leafnodes[refused], own, |info| info["state"]["messages"] == 1);
+    wait_for_health(&leafnodes[refused], "give it another domain");
+    leafnodes[refused].kill().unwrap();
+    leafnodes[refused].restart().unwrap();
+    wait_for_health(&leafnodes[refused], "give it another domain");
+    store(&leafnodes[refused], "S", 2..=2);
+    wait_for_info(&leafnodes[refused], own, |info| info["state"]["messages"] == 2);
+    assert!(!leafnodes[refused].log().contains("orphan"));
+}
+
+#[test]
+fn a_server_of_a_cluster_whose_stream_collides_joins_when_the_hub_has_deleted_its_own() {
+    let ((hub, ports), route) = (start_hub(1), ReservedPort::new().unwrap());
+    hub.create_stream(&json!({"name": "S"})).unwrap();
+    let cluster = format!("cluster {{ name: E, listen: \"{0}\", routes: [\"nats://{0}\"] }}", route.address());
+    let mut leafnode = former_single_server("L", ("S", "S"), &format!("{cluster}\n{}", remotes(&ports[0], &["SYS"])));
+    leafnode.restart().unwrap();
+    wait_for_health(&leafnode, "collides with a stream of its hub (stream name already in use");
+    hub.api("STREAM.DELETE.S", &Value::Null).unwrap();
+    wait_for_info(hub.server(0), "S", |info| info["cluster"]["leader"] == "L" && info["state"]["messages"] == 1);
+    wait_for_health(&leafnode, "\"ok\"");
+}
+
+#[test]
 fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them() {
     let (hub, ports) = start_hub(1);
     let (route, nowhere) = (ReservedPort::new().unwrap(), ReservedPort::new().unwrap());
@@ -159,6 +244,21 @@ fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them(
     assert_eq!(api(&leafnode, "STREAM.NAMES", &Value::Null)["streams"], json!(["OWN"]));
     Client::connect(leafnode.address(), "").unwrap().request("$JS.API.STREAM.DELETE.OWN", &[], b"").unwrap();
     wait_for_info(&leafnode, "HUB", |info| info["cluster"]["name"] == "C");
+}
+
+#[test]
+fn a_leafnode_that_is_gone_is_removed_after_its_stream() {
+    let (hub, ports) = start_hub(1);
+    let mut leafnode = start_leafnode("L", &ports[0], &["SYS"]);
+    assert_eq!(api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S"}))["cluster"]["leader"], "L");
+    leafnode.kill().unwrap();
+    wait_for_log(hub.server(0), "JetStream server \"L\" is offline");
+    let refused = command(&hub, "sys", "meta peer-remove L -f").output().unwrap();
+    assert!(format!("{refused:?}").contains("add a server to its cluster L, or delete the stream"), "{refused:?}");
+    for (user, line) in [("app", "stream rm S -f"), ("sys", "meta peer-remove L -f --wait")] {
+        let output = command(&hub, user, line).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
 }
 
 #[test]

@@ -41,6 +41,8 @@ struct State {
     passages: Mutex<BTreeMap<String, [Passage; 2]>>,
     passages_changed: Condvar,
     is_blocked: AtomicBool,
+    /// 0 is unlimited.
+    bytes_per_second: AtomicUsize,
     accepted: AtomicUsize,
     bytes: AtomicUsize,
 }
@@ -91,6 +93,11 @@ impl Proxy {
     pub fn set_passage(&self, server_name: &str, is_inbound: bool, passage: Passage) {
         lock(&self.state.passages).entry(server_name.to_owned()).or_default()[usize::from(!is_inbound)] = passage;
         self.state.passages_changed.notify_all();
+    }
+
+    /// Limits the bytes that each connection forwards in each direction.
+    pub fn set_bytes_per_second(&self, bytes: usize) {
+        self.state.bytes_per_second.store(bytes, SeqCst);
     }
 
     /// Accepts connections again, and opens all passages.
@@ -154,6 +161,9 @@ impl State {
                     let may_pass = server_name.get().is_none_or(|name| state.await_passage(name, is_inbound));
                     if count == 0 || !may_pass {
                         break;
+                    }
+                    if let Some(millis) = (count * 1000).checked_div(state.bytes_per_second.load(SeqCst)) {
+                        thread::sleep(Duration::from_millis(millis as u64));
                     }
                     state.bytes.fetch_add(count, SeqCst);
                     // If this fails, the other thread forwards the last bytes of `to` and then closes `from`.

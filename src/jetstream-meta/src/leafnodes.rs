@@ -4,7 +4,12 @@
 //! it connects to checks each item against the cluster metadata, so that it takes part only in its own groups, and in the meta
 //! group only as a learner.
 
-use raft_group::{Body, Item, Message, RaftMessage, RelayMessage, ServerId, StreamId};
+use std::collections::BTreeMap;
+
+use raft_group::{
+    Body, CarrierId, Incarnation, Item, Message, RaftMessage, Reachable, RelayMessage, RelayTable, ServerId,
+    ServerStats, StreamId,
+};
 
 use crate::metadata::ClusterMetadata;
 
@@ -13,7 +18,7 @@ impl ClusterMetadata {
     ///
     /// # Errors
     /// Why not, with the remedy.
-    pub fn check_leafnode(&self, server: ServerId) -> Result<(), String> {
+    pub(crate) fn check_leafnode(&self, server: ServerId) -> Result<(), String> {
         if self.level() < RelayMessage::LEVEL {
             let (level, needed) = (self.level(), RelayMessage::LEVEL);
             return Err(format!(
@@ -29,11 +34,38 @@ impl ClusterMetadata {
         }
     }
 
-    /// Removes the items that a leafnode must not send, and its claims to lead the groups of others.
+    /// Takes a [`RelayMessage::Attach`] into the table of the server `own`, which follows this metadata.
+    ///
+    /// # Errors
+    /// Why it does not relay for the leafnode, with the remedy. The caller sends that in a [`RelayMessage::Refused`].
+    pub fn attach_leafnode(
+        &self,
+        (own, table): (ServerId, &mut RelayTable),
+        carrier: CarrierId,
+        leafnode: Reachable,
+    ) -> Result<(), String> {
+        let checked = self.check_leafnode(leafnode.server);
+        checked
+            .and_then(|()| table.add_leafnode(carrier, leafnode, self.is_leafnode(own)))
+            .inspect_err(|_| table.remove(carrier))
+    }
+
+    /// Removes the items that a leafnode must not send, and its claims to lead the groups of others. The sender is the one that
+    /// has attached on the connection, whatever its frame says.
     ///
     /// This metadata may be older than the leafnode's. Raft repeats what is dropped then, but a leadership is announced only
-    /// once. So the caller has the leafnode repeat its claims when the metadata has changed.
-    pub fn filter_items(&self, leafnode: ServerId, items: &mut Vec<Item>) -> Filtered {
+    /// once. So the caller records [`DroppedClaims`].
+    ///
+    /// # Errors
+    /// The other servers would not accept an item. The caller closes the connection, because only it can make the link begin again.
+    pub fn filter_items(
+        &self,
+        (leafnode, incarnation): (ServerId, Incarnation),
+        items: &mut Vec<Item>,
+    ) -> Result<Filtered, String> {
+        if !items.iter().all(|item| is_of_incarnation(item, incarnation)) {
+            return Err("it has sent an invalid greeting or heartbeat".to_owned());
+        }
         let is_member = |stream: StreamId| {
             self.stream(stream).is_some_and(|record| record.assignment.servers_with_data.contains(&leafnode))
         };
@@ -54,7 +86,7 @@ impl ClusterMetadata {
             Item::Message(stream, _) | Item::Report(stream, _) | Item::Control(Some(stream), _) => is_member(*stream),
             Item::Control(None, _) => self.is_leafnode(leafnode),
         });
-        Filtered { is_changed: has_dropped_claims || items.len() < count, has_dropped_claims }
+        Ok(Filtered { is_changed: has_dropped_claims || items.len() < count, has_dropped_claims })
     }
 }
 
@@ -65,6 +97,35 @@ pub struct Filtered {
     pub is_changed: bool,
     /// Whether that includes a claim to a leadership.
     pub has_dropped_claims: bool,
+}
+
+/// The leafnodes whose claims a server has dropped, each with the revision of the metadata that has decided it.
+#[derive(Debug, Default)]
+pub struct DroppedClaims(BTreeMap<CarrierId, u64>);
+
+impl DroppedClaims {
+    /// Notes that `metadata` has dropped a claim of the leafnode on a connection.
+    pub fn record(&mut self, carrier: CarrierId, metadata: &ClusterMetadata) {
+        self.0.entry(carrier).or_insert(metadata.revision());
+    }
+
+    /// Forgets a connection that has closed.
+    pub fn forget(&mut self, carrier: CarrierId) {
+        self.0.remove(&carrier);
+    }
+
+    /// Returns the leafnodes that get a [`RelayMessage::RepeatLeaderships`], because the metadata has changed since.
+    pub fn take_due(&mut self, metadata: &ClusterMetadata) -> Vec<CarrierId> {
+        self.0.extract_if(.., |_, decided| *decided != metadata.revision()).map(|(carrier, _)| carrier).collect()
+    }
+}
+
+fn is_of_incarnation(item: &Item, incarnation: Incarnation) -> bool {
+    match item {
+        Item::Hello(hello) => hello.incarnation == incarnation,
+        Item::ServerHeartbeat(it) => it.incarnation == incarnation && ServerStats::decode(&it.stats).is_ok(),
+        Item::Leaders(_) | Item::Message(..) | Item::Report(..) | Item::Control(..) => true,
+    }
 }
 
 fn is_of_learner(message: &Message) -> bool {
@@ -89,7 +150,9 @@ mod tests {
         let record = crate::tests::record();
         let (stream, member, stranger) = (record.id, record.assignment.servers_with_data[0], ServerId(999));
         let metadata = ClusterMetadata::of(vec![record], Vec::new());
-        let passes = |from, item: &Item| !metadata.filter_items(from, &mut vec![item.clone()]).is_changed;
+        let passes = |from, item: &Item| {
+            metadata.filter_items((from, Incarnation(1)), &mut vec![item.clone()]).is_ok_and(|it| !it.is_changed)
+        };
         let raft = |stream, body| {
             let message = RaftMessage { group: GroupId(1), from: PeerId(1), to: PeerId(2), term: 1, body };
             Item::Message(stream, Message::Raft(message))

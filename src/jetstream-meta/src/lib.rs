@@ -43,7 +43,7 @@ mod tests;
 
 pub use admission::{AccountPolicy, Totals};
 pub use error::Error;
-pub use leafnodes::Filtered;
+pub use leafnodes::{DroppedClaims, Filtered};
 pub use meta::Meta;
 pub use metadata::{ClusterMetadata, Load};
 pub use output::{HubStanding, MemberState, MetaOutput, MetaStatus};

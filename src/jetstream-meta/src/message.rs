@@ -69,6 +69,10 @@ pub(crate) enum MetaMessage {
         transfer: u64,
         number: u64,
     },
+    /// The sender is a leafnode that wants to join with these streams.
+    Brings(Arc<Vec<Offer>>),
+    /// The meta leader does not admit the receiver, because it could not adopt one of those.
+    Collides(String),
 }
 
 impl MetaMessage {
@@ -78,6 +82,7 @@ impl MetaMessage {
             Self::Reports { reports, .. } if reports.iter().any(|(_, it)| matches!(it, StreamReport::Consumers(_))) => {
                 Level::SECOND
             }
+            Self::Brings(_) | Self::Collides(_) => Level::SECOND,
             Self::Hello { .. }
             | Self::MayBootstrap { .. }
             | Self::Agreed { .. }
@@ -98,7 +103,12 @@ impl MetaMessage {
     pub(crate) fn is_of_learner(&self) -> bool {
         matches!(
             self,
-            Self::Hello { .. } | Self::Applied(_) | Self::Reports { .. } | Self::Offer { .. } | Self::Received { .. }
+            Self::Hello { .. }
+                | Self::Applied(_)
+                | Self::Reports { .. }
+                | Self::Offer { .. }
+                | Self::Received { .. }
+                | Self::Brings(_)
         )
     }
 
@@ -157,6 +167,8 @@ variants! { MetaMessage:
     11 => Adopted { request, error },
     13 => Piece { transfer, number, entry, snapshot },
     14 => Received { transfer, number },
+    15 => Brings(streams),
+    16 => Collides(reason),
 }
 
 #[cfg(test)]

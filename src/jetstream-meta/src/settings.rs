@@ -14,6 +14,8 @@ use crate::record::ServerInfo;
 pub struct MetaSettings {
     /// What the other servers learn of it.
     pub server: ServerInfo,
+    /// Whether it has neither a route nor a gateway port.
+    pub is_single_server: bool,
     /// `unique_tag`; empty if there is none.
     pub unique_tag: String,
     /// `max_ha_assets`; 0 is unlimited.

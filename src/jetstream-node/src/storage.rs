@@ -8,8 +8,10 @@ use std::time::Duration;
 use clock::Timestamp;
 use jetstream::{Stream, StreamParts, store_config};
 use jetstream_api::{StorageType, StoredConfig, StreamConfig, read_stored_stream};
-use jetstream_meta::StoredStream;
+use jetstream_meta::{ClusterMetadata, FileAction, Offer, StoredStream};
+
 use jetstream_replica::{LocalFault, stream_meta};
+use raft_group::ServerId;
 use store::{
     Deletion, Durability, FileStore, FoundAsset, KeptStream, MemoryStore, StoreConfig, StoreDirectory, StreamStore,
 };
@@ -232,6 +234,20 @@ impl Storage {
             tracing::warn!("JetStream cannot record that the cluster adopts its streams: {error}");
         }
         brings_streams || self.directory.is_adopting()
+    }
+
+    /// Returns the streams on disk that a cluster without streams would be offered, for
+    /// [`Meta::handle_own_streams`](jetstream_meta::Meta::handle_own_streams). The reconciler reports those that cannot be read.
+    #[must_use]
+    pub fn own_streams(&self) -> Vec<Offer> {
+        let (empty, read) = (ClusterMetadata::default(), |(account, name): StreamName| {
+            StoredStream::read(&self.directory, &account, &name).ok()?
+        });
+        let stored = self.stream_names().into_iter().filter_map(read);
+        stored
+            .filter(|it| it.decide(&empty, ServerId(0), false) == FileAction::Offer)
+            .filter_map(|it| it.offer(0))
+            .collect()
     }
 
     /// Records that the adoption has ended. If that fails, the next start has nothing to offer and tries again.

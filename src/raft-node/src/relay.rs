@@ -11,12 +11,12 @@ use std::time::Duration;
 use arc_swap::ArcSwapOption;
 use bytes::Bytes;
 use clock::Moment;
-use jetstream_meta::ClusterMetadata;
+use jetstream_meta::{ClusterMetadata, DroppedClaims};
 use parking_lot::Mutex;
 use protocol::{ClosedReason, Frame};
 use raft_group::{
     CarrierId, FrameContent, Incarnation, Item, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage,
-    RelayTable, ServerId, ServerStats, decode_content,
+    RelayTable, ServerId, decode_content,
 };
 use server_core::{
     Batch, BufferPool, Connection, ConnectionCommand, FrameReceiver, LeafnodeCarrier, ReplicationSender,
@@ -42,8 +42,7 @@ struct State {
     /// Each with whether it is a leafnode connection.
     carriers: BTreeMap<CarrierId, (Arc<Connection>, bool)>,
     ends: BTreeMap<ServerId, Arc<End>>,
-    /// The leafnodes whose claims were dropped, each with the revision of the metadata that has decided it.
-    dropped_claims: BTreeMap<CarrierId, u64>,
+    dropped_claims: DroppedClaims,
     /// Why the hub does not relay for this server.
     refusal: Option<String>,
     is_closed: bool,
@@ -105,9 +104,8 @@ impl Node {
     pub(crate) fn review_relay(&self) {
         let state = &mut *self.relay.state.lock();
         state.table.attach_request().into_iter().for_each(|(hub, request)| state.send(hub, &request));
-        let revision = self.relay.metadata.load().as_ref().map_or(0, |metadata| metadata.revision());
-        let due: Vec<_> = state.dropped_claims.extract_if(.., |_, decided| *decided != revision).collect();
-        due.into_iter().for_each(|(leafnode, _)| state.send(leafnode, &RelayMessage::RepeatLeaderships));
+        let due = self.relay.metadata.load().as_ref().map(|metadata| state.dropped_claims.take_due(metadata));
+        due.into_iter().flatten().for_each(|leafnode| state.send(leafnode, &RelayMessage::RepeatLeaderships));
     }
 
     /// Makes the replication connection with a server a carrier.
@@ -146,7 +144,7 @@ impl Node {
         self.change_relay(|state| {
             state.table.remove(carrier);
             state.carriers.remove(&carrier);
-            state.dropped_claims.remove(&carrier);
+            state.dropped_claims.forget(carrier);
         });
     }
 
@@ -276,11 +274,7 @@ impl LeafnodeReceiver {
         let (name, nats_id, cluster) = (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
         let leafnode = Reachable { server, attachment: Some(attachment), path: 0, name, nats_id, cluster };
         let refusal = node.change_relay(|state| {
-            let checked = metadata.check_leafnode(server);
-            let added =
-                checked.and_then(|()| state.table.add_leafnode(carrier, leafnode, metadata.is_leafnode(node.id)));
-            let refusal = added.err()?;
-            state.table.remove(carrier);
+            let refusal = metadata.attach_leafnode((node.id, &mut state.table), carrier, leafnode).err()?;
             state.send(carrier, &RelayMessage::Refused(refusal.clone()));
             Some(refusal)
         });
@@ -298,12 +292,9 @@ impl LeafnodeReceiver {
             return Ok(());
         };
         let mut items = decode_content(&content).map_err(|error| error.to_string())?;
-        if !items.iter().all(|item| is_of_incarnation(item, incarnation)) {
-            return Err("it has sent an invalid greeting or heartbeat".to_owned());
-        }
-        let filtered = metadata.filter_items(from, &mut items);
+        let filtered = metadata.filter_items((from, incarnation), &mut items)?;
         if filtered.has_dropped_claims {
-            node.relay.state.lock().dropped_claims.entry(carrier).or_insert(metadata.revision());
+            node.relay.state.lock().dropped_claims.record(carrier, &metadata);
         }
         if to == node.id {
             return node.take_items(carrier, from, items, batch);
@@ -391,13 +382,4 @@ pub(crate) fn frame_start(head: &[u8], content_bytes: usize) -> Vec<u8> {
 fn decode(content: &[u8]) -> Result<RelayMessage, String> {
     // The one copy of received entries: they outlive the buffer of the read.
     RelayMessage::decode(&Bytes::copy_from_slice(content)).map_err(|error| error.to_string())
-}
-
-/// Whether the other servers will accept an item of a leafnode. Only the server that it connects to can make it begin again.
-fn is_of_incarnation(item: &Item, incarnation: Incarnation) -> bool {
-    match item {
-        Item::Hello(hello) => hello.incarnation == incarnation,
-        Item::ServerHeartbeat(it) => it.incarnation == incarnation && ServerStats::decode(&it.stats).is_ok(),
-        Item::Leaders(_) | Item::Message(..) | Item::Report(..) | Item::Control(..) => true,
-    }
 }

@@ -1,5 +1,6 @@
 //! The meta leader for one term. Nothing here outlives the leadership; what must, is in the metadata.
 
+mod candidates;
 mod draft;
 mod offers;
 mod recoveries;
@@ -223,6 +224,12 @@ impl MetaLeader {
         }
         let control = MetaMessage::Adopted { request, error: checked.err() };
         self.replies.after_spread(self.draft.metadata.revision(), Effect::Control(from, control));
+    }
+
+    /// Takes the streams of a leafnode that wants to join.
+    pub(crate) fn handle_candidate(&mut self, context: Context<'_>, from: ServerId, streams: &[Offer]) {
+        self.watch.candidates.check(&mut self.draft, context, from, streams);
+        self.has_server_events = true;
     }
 
     pub(crate) fn handle_recovery_report(&mut self, context: Context<'_>, report: (StreamId, ServerId, Report)) {

@@ -11,6 +11,7 @@ use clock::Moment;
 use raft_group::ServerId;
 
 use super::Effect;
+use super::candidates::{Candidates, Verdict};
 use super::draft::Draft;
 use crate::change::Change;
 use crate::message::MetaMessage;
@@ -40,11 +41,13 @@ pub(super) struct Watch {
     offline: BTreeMap<ServerId, Moment>,
     /// Why live servers are not admitted.
     pub(super) refused: BTreeMap<ServerId, String>,
+    pub(super) candidates: Candidates,
 }
 
 impl Watch {
     pub(super) fn new(now: Moment) -> Self {
-        Self { due: now, forget_due: now + FORGET_PAUSE, offline: BTreeMap::new(), refused: BTreeMap::new() }
+        let (offline, refused, candidates) = Default::default();
+        Self { due: now, forget_due: now + FORGET_PAUSE, offline, refused, candidates }
     }
 
     pub(super) fn handle_news(&mut self, now: Moment) {
@@ -74,13 +77,19 @@ impl Watch {
                 if hello.cluster.as_ref().is_none_or(|its| its.id != cluster) || planner.metadata.has_removed(server) {
                     continue;
                 }
-                if let Err(reason) = planner.admit_server(server, hello) {
-                    if before.get(&server) != Some(&reason) {
-                        tracing::error!("JetStream cluster refuses a server: {reason}");
-                    }
-                    effects.push_back(Effect::Control(server, MetaMessage::Refused(reason.clone())));
-                    self.refused.insert(server, reason);
+                let (control, reason) = match self.candidates.verdict(&planner.metadata, context, server) {
+                    Verdict::Open => continue,
+                    Verdict::Cleared => match planner.admit_server(server, hello) {
+                        Ok(()) => continue,
+                        Err(reason) => (MetaMessage::Refused(reason.clone()), reason),
+                    },
+                    Verdict::Collides(reason) => (MetaMessage::Collides(reason.clone()), reason),
+                };
+                if before.get(&server) != Some(&reason) {
+                    tracing::error!("JetStream cluster refuses a server: {reason}");
                 }
+                effects.push_back(Effect::Control(server, control));
+                self.refused.insert(server, reason);
             }
             planner.review_servers(&lost);
         });

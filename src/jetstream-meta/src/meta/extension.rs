@@ -3,19 +3,47 @@
 //! Its servers may have begun a cluster before they reached the hub, or the hub may have been built again. Joining replaces the
 //! metadata, after which the streams in it would be orphans. So a leafnode joins only if no server on its side has a stream, and
 //! otherwise keeps its cluster and reports the conflict.
+//!
+//! A leafnode without a cluster may have streams too, such as a former single server. It names them to the meta leader, which admits
+//! it only if none collides with a stream of the hub. After a collision, a single server begins a cluster of its own, so that its
+//! streams continue. A server of a cluster waits instead: its neighbours may have joined the hub, or be out of reach.
 
-use raft_group::ServerId;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::Moment;
+use raft_group::{LinkKind, ServerId};
 
 use super::Meta;
-use crate::output::HubStanding;
+use crate::message::MetaMessage;
+use crate::output::{HubStanding, MemberState};
 use crate::record::ServerRecord;
+use crate::request::Offer;
 use crate::settings::MetaContext;
 
+/// How often a leafnode names its streams, and how often after a collision.
+const NAMING_PAUSE: Duration = Duration::from_secs(1);
+const COLLISION_PAUSE: Duration = Duration::from_secs(5);
+
+/// The streams that a server has on its disk before it has a cluster.
+#[derive(Default)]
+pub(super) struct OwnStreams {
+    streams: Arc<Vec<Offer>>,
+    due: Moment,
+    /// Why the hub does not admit this leafnode with them.
+    collision: Option<String>,
+}
+
 impl Meta {
+    /// Takes the streams that this server will offer, if it has no cluster after [`Self::open`].
+    pub fn handle_own_streams(&mut self, streams: Vec<Offer>) {
+        self.own_streams.streams = Arc::new(streams);
+    }
+
     /// Returns how this server stands with the JetStream of a hub.
     #[must_use]
     pub fn hub_standing(&self) -> HubStanding {
-        match &self.hub_conflict {
+        match self.hub_conflict.as_ref().or(self.own_streams.collision.as_ref()) {
             Some(conflict) => HubStanding::Conflict(conflict.clone()),
             None if self.discovery.has_metadata && self.is_leafnode() => HubStanding::Member,
             None => HubStanding::Unrelated,
@@ -25,6 +53,41 @@ impl Meta {
     /// Whether the metadata lists this server as a leafnode.
     pub(super) fn is_leafnode(&self) -> bool {
         self.replica.metadata.is_leafnode(self.replica.own.server)
+    }
+
+    /// Sends the servers of the hub the streams that this leafnode brings along, until it is a member. Their leader responds.
+    pub(super) fn name_own_streams(&mut self, turn: MetaContext<'_>) {
+        let (now, brings_streams) = (turn.now.mono, turn.observations.brings_streams());
+        if !brings_streams || self.discovery.has_metadata && self.is_leafnode() {
+            self.own_streams = OwnStreams::default();
+        }
+        if !brings_streams || self.replica.is_member() || now < self.own_streams.due {
+            return;
+        }
+        let peers = &self.discovery.peers;
+        let hub: Vec<_> = peers.iter().map(|(it, _)| it).filter(|it| peers.kind(*it) == Some(LinkKind::Hub)).collect();
+        for server in hub {
+            self.own_streams.due = now + self.own_streams.collision.as_ref().map_or(NAMING_PAUSE, |_| COLLISION_PAUSE);
+            self.send(server, MetaMessage::Brings(Arc::clone(&self.own_streams.streams)));
+        }
+    }
+
+    /// Takes the meta leader's reason for not admitting this leafnode with its streams.
+    pub(super) fn handle_collision(&mut self, reason: String) {
+        if self.discovery.has_metadata || self.is_parting_from_hub() {
+            return;
+        }
+        let refused = MemberState::Refused(reason);
+        self.own_streams.collision = Some(refused.to_string());
+        self.shown.obstacle = Some(refused);
+        if self.settings.is_single_server {
+            self.bootstrap(Vec::new());
+        }
+    }
+
+    /// Whether this leafnode is beginning its own cluster after a collision. It must not choose that of its hub again meanwhile.
+    pub(super) fn is_parting_from_hub(&self) -> bool {
+        self.settings.is_single_server && self.own_streams.collision.is_some()
     }
 
     /// Notes whether streams keep this server from joining the cluster of its hub. Returns whether it may join now.
@@ -67,6 +130,7 @@ impl Meta {
                     || turn.is_live(*server) && turn.observations.revision(*server) <= metadata.revision()
             })
         };
-        is_settled && stream.is_none() && !self.outbox.has_offers() && side.iter().all(knows_no_more)
+        let has_offers = self.outbox.has_offers() || turn.observations.brings_streams();
+        is_settled && stream.is_none() && !has_offers && side.iter().all(knows_no_more)
     }
 }

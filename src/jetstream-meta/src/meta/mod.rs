@@ -16,12 +16,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use clock::{Moment, Rng};
+use level::Level;
 use raft_group::{
     DataLossCause, HostEffect, HostInput, Lane, LinkKind, LocalPeer, LogPoint, LogTrust, Member, Message, Output,
-    RaftSnapshot, Refusal, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog, StreamId, TrustRecord,
+    RaftSnapshot, Refusal, RelayMessage, Report, Retention, Role, ServerChange, ServerId, Settings, StoredLog,
+    StreamId, TrustRecord,
 };
 
 use self::discovery::{Discovery, Holdings};
+use self::extension::OwnStreams;
 use self::outbox::Outbox;
 use self::replica::MetaReplica;
 use self::transfers::Transfers;
@@ -65,6 +68,7 @@ pub struct Meta {
     has_served: bool,
     /// Why this leafnode does not join the cluster of its hub.
     hub_conflict: Option<String>,
+    own_streams: OwnStreams,
     shown: Shown,
     tick_due: Moment,
     seal_due: Option<Moment>,
@@ -123,6 +127,7 @@ impl Meta {
             end: None,
             has_served: false,
             hub_conflict: None,
+            own_streams: OwnStreams::default(),
             shown: Shown::default(),
             tick_due: Moment::default(),
             seal_due: None,
@@ -337,6 +342,10 @@ impl Meta {
             MetaMessage::Refused(_) if is_foreign && kind == LinkKind::Direct => self.discovery.handle_claim(from),
             MetaMessage::Refused(_) if self.discovery.is_just_claimed(turn.now.mono) => {}
             _ if is_foreign => {}
+            MetaMessage::Brings(streams) => {
+                self.leader.iter_mut().for_each(|leader| leader.handle_candidate(context, from, &streams));
+            }
+            MetaMessage::Collides(reason) => self.handle_collision(reason),
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
             MetaMessage::Refused(reason) if !self.replica.is_member() => {
                 let obstacle = Some(MemberState::Refused(reason));
@@ -585,8 +594,8 @@ impl Meta {
         let has_streams = metadata.stream_count() > 0;
         let is_alone = self.discovery.has_metadata && self.shown.is_current && metadata.servers().count() == 1;
         let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
-        let is_changed =
-            self.discovery.choose_cluster(turn, Holdings { is_alone, is_provisional, has_streams, may_join_hub });
+        let holdings = Holdings { is_alone, is_provisional, has_streams, may_join_hub };
+        let is_changed = !self.is_parting_from_hub() && self.discovery.choose_cluster(turn, holdings);
         if has_leader || !self.discovery.has_metadata {
             self.end = None;
         } else if let Some(local_peer) = self.replica.local_peer.as_mut().filter(|_| is_tick) {
@@ -623,6 +632,7 @@ impl Meta {
             self.outputs.push_back(MetaOutput::Cluster(self.cluster_id()));
         }
         controls.into_iter().for_each(|(to, control)| self.send(to, control));
+        self.name_own_streams(turn);
         self.replica.follow(&self.discovery);
     }
 
@@ -647,7 +657,10 @@ impl Meta {
         if to == self.replica.own.server {
             return self.own_controls.push_back(control);
         }
-        if control.level() > self.replica.metadata.level() {
+        // A leafnode that joins has no metadata yet, but a hub relays only from this level on.
+        let of_link =
+            if self.discovery.peers.kind(to) == Some(LinkKind::Hub) { RelayMessage::LEVEL } else { Level::FIRST };
+        if control.level() > self.replica.metadata.level().max(of_link) {
             return tracing::error!("JetStream cluster does not send a message of format level {}", control.level());
         }
         let lane = if matches!(control, MetaMessage::Piece { .. }) { Lane::Bulk } else { Lane::Log };

@@ -185,6 +185,7 @@ pub(super) fn settings(options: &Options, context: &JetStreamContext) -> MetaSet
     };
     MetaSettings {
         server,
+        is_single_server: options.cluster.listen.port.is_none() && options.gateway.listen.port.is_none(),
         unique_tag: options.jetstream.unique_tag.clone().unwrap_or_default(),
         ha_assets_max: options.jetstream.limits.ha_assets_max.unwrap_or(0),
         limits: settings.limits,
@@ -263,8 +264,11 @@ impl Driver {
         let is_new = logs.is_empty();
         tracing::info!("Creating JetStream metadata controller");
         tracing::info!("JetStream cluster {}", if is_new { "bootstrapping" } else { "recovering state" });
-        let meta = Meta::open(settings, files, &raft, &node.log_trust(), logs, &mut self.batch.rng)?;
+        let mut meta = Meta::open(settings, files, &raft, &node.log_trust(), logs, &mut self.batch.rng)?;
         self.cluster.reconciler.record_start(&self.context, meta.cluster_id().is_none());
+        if meta.cluster_id().is_none() {
+            meta.handle_own_streams(self.context.storage().own_streams());
+        }
         Ok(meta)
     }
 
