@@ -206,7 +206,8 @@ impl World {
             }
         };
         let hop = call.state.count_hop();
-        match other.filter(|other| hop.is_some() && self.links[slot][*other].is_connected) {
+        match other.filter(|other| hop.is_some() && self.is_linked(slot, *other)) {
+            Some(other) if !self.neighbours(slot).contains(&other) => self.carry(slot, other, call),
             Some(other) if self.links[slot][other].is_cut => {}
             Some(other) => {
                 self.count("relayed requests");
@@ -215,6 +216,13 @@ impl World {
             }
             None => self.hold(slot, call),
         }
+    }
+
+    fn is_linked(&self, slot: usize, other: usize) -> bool {
+        if self.neighbours(slot).contains(&other) {
+            return self.links[slot][other].is_connected;
+        }
+        self.view(slot).0.0.relay.linked().any(|server| server == self.servers[other].id)
     }
 
     fn hold(&mut self, slot: usize, mut call: Box<Call>) {

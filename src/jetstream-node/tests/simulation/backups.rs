@@ -124,7 +124,10 @@ impl World {
     /// Restarts a server with a stream in its directory that the cluster does not know. Returns whether it can.
     pub(crate) fn bring_along(&mut self, backup: &Arc<Backup>) -> bool {
         let slot = self.any_server();
-        if self.servers[slot].brought.is_some() || self.servers[slot].is_disk_bad || !self.may_kill(slot) {
+        // A new leafnode does not join with a stream whose name is in use.
+        let is_new =
+            self.is_leafnode(slot) && self.servers[slot].process.as_ref().is_none_or(|it| it.metadata.is_none());
+        if is_new || self.servers[slot].brought.is_some() || self.servers[slot].is_disk_bad || !self.may_kill(slot) {
             return false;
         }
         self.operator.single_copies.insert(backup.config.name.clone());

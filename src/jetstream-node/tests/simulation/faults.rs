@@ -6,7 +6,7 @@ use bytes::Bytes;
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation};
 use jetstream_meta::{Phase, StreamRecord};
 use jetstream_node::{Fate, Progress};
-use raft_group::{HostInput, Incarnation, Leaders, Leadership, LogChange, RaftLog, StreamId};
+use raft_group::{HostInput, Incarnation, Leaders, Leadership, LogChange, RaftLog, Role, StreamId};
 
 use crate::server::{Files, Input};
 use crate::world::{Event, MS, World};
@@ -21,6 +21,9 @@ enum Loss {
 
 impl World {
     pub(crate) fn inject_fault(&mut self) {
+        if self.profile.leafnodes > 0 && self.one_in(3) {
+            return self.trouble_leafnodes();
+        }
         let any = self.any_server();
         let leaders = self.pick(self.records()).map(|record| self.leaders_of(record.id)).unwrap_or_default();
         let slot = if self.one_in(2) { self.pick(leaders).unwrap_or(any) } else { any };
@@ -278,7 +281,9 @@ impl World {
 
     /// The removal of a server that is offline, or is by the time the request takes effect, gives up its replicas.
     pub(crate) fn may_remove(&self, slot: usize) -> bool {
-        self.servers.len() > 3 && self.operator.leaving.is_none() && self.may_lose(slot, Loss::Files)
+        (self.hub().len() > 3 || self.is_leafnode(slot))
+            && self.operator.leaving.is_none()
+            && self.may_lose(slot, Loss::Files)
     }
 
     /// Whether a server that the quorum recovery would ask holds everything that any replica has applied.
@@ -298,16 +303,17 @@ impl World {
             && logged.unwrap_or(group.last_index()) >= newest.2
     }
 
-    /// Whether every server runs, and knows that all of them vote in the meta group.
+    /// Whether every server runs, and knows that all of them are in the meta group, and that those of the hub vote.
     pub(crate) fn is_meta_group_complete(&self) -> bool {
         let groups: Option<Vec<_>> = self.servers.iter().map(|it| it.local_peer(StreamId::META)?.group()).collect();
         groups.is_some_and(|groups| {
             let members = groups[0].membership();
             !members.is_joint()
                 && members.members.len() == groups.len()
-                && groups.iter().all(|group| {
+                && groups.iter().enumerate().all(|(slot, group)| {
+                    let role = if self.is_leafnode(slot) { Role::Learner } else { Role::Voter };
                     group.membership() == members
-                        && members.member(group.identity().peer).is_some_and(|it| it.role == raft_group::Role::Voter)
+                        && members.member(group.identity().peer).is_some_and(|it| it.role == role)
                 })
         })
     }

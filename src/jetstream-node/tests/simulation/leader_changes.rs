@@ -78,7 +78,8 @@ impl World {
         self.run_for(SECOND + 300 * MS);
         let leader = self.pick(self.leaders_of(record.id)).filter(|leader| is_planned || self.may_kill(*leader))?;
         let consumer = self.history(record.id).known_consumer(BUSY)?;
-        self.worker = Worker { entry: self.pick(self.slots().filter(|slot| *slot != leader))?, ..Worker::default() };
+        self.worker =
+            Worker { entry: self.pick(self.neighbours(leader).filter(|slot| *slot != leader))?, ..Worker::default() };
         self.oracle.healthy_since = None;
         self.pull_silently(&record, consumer);
         self.run_for(50 * MS);

@@ -1,7 +1,7 @@
 //! Whole servers, made of the real cores, in one thread and from one seed: see "Simulation" in docs/internals/testing.md.
 //!
 //! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
-//! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`].
+//! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`], and `CLUSTER_LEAFNODE_SEEDS=1000` more with leafnodes.
 
 mod api;
 mod backups;
@@ -11,8 +11,10 @@ mod commands;
 mod consumers;
 mod copies;
 mod faults;
+mod heartbeats;
 mod history;
 mod leader_changes;
+mod leafnodes;
 mod log_writer;
 mod manager;
 mod network;
@@ -20,6 +22,7 @@ mod operator;
 mod oracle;
 mod owner;
 mod reconciler;
+mod relay;
 mod scenario;
 mod server;
 mod shell;
@@ -31,6 +34,7 @@ use std::ops::Range;
 use std::panic::catch_unwind;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use leafnodes::FIRST_LEAFNODE_SEED;
 use scenario::{Outcome, run};
 use trials::{FIRST_TRIAL_SEED, Trial};
 
@@ -39,6 +43,8 @@ const SEEDS: u64 = 200;
 /// How many of them the normal run has time for.
 const SAMPLE: u64 = 100;
 const TRIALS: u64 = Trial::ALL.len() as u64;
+/// The short seeds with leafnodes, which the normal run has.
+const LEAFNODE_SEEDS: u64 = 2;
 
 /// What the seeds must reach often, or they prove little.
 const PATHS: [&str; 39] = [
@@ -106,6 +112,19 @@ const TRIAL_PATHS: [&str; 19] = [
     "streams forgotten by a rescue",
 ];
 
+/// What 100 seeds with leafnodes must reach 5 times.
+const LEAFNODE_PATHS: [&str; 9] = [
+    "frames of links that have ended",
+    "hub out of reach for long",
+    "items that a hub has dropped",
+    "leafnodes at another server",
+    "repeated claims",
+    "requests across a leafnode connection",
+    "restarts without a hub",
+    "streams moved to leafnodes",
+    "streams moved to the hub",
+];
+
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number, not {text:?}")))
 }
@@ -153,6 +172,16 @@ fn every_trial_keeps_the_invariants() {
     let counts = run_all(first..first + count, false);
     for path in TRIAL_PATHS.iter().filter(|_| count >= 1000) {
         assert!(counts.get(path).is_some_and(|times| *times >= count / 20), "the trials hardly reach: {path}");
+    }
+}
+
+#[test]
+fn every_seed_with_leafnodes_keeps_the_invariants() {
+    let first = FIRST_LEAFNODE_SEED + variable("CLUSTER_FIRST_SEED").unwrap_or(0);
+    let count = variable("CLUSTER_LEAFNODE_SEEDS").unwrap_or(LEAFNODE_SEEDS);
+    let counts = run_all(first..first + count, false);
+    for path in LEAFNODE_PATHS.iter().filter(|_| count >= 100) {
+        assert!(counts.get(path).is_some_and(|times| *times >= count / 20), "the leafnodes hardly reach: {path}");
     }
 }
 

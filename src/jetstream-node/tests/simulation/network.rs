@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 
 use bytes::{Bytes, BytesMut};
-use raft_group::{Item, Lane, ServerChange, ServerId, decode_frame, encode_frame};
+use raft_group::{Item, Lane, RelayMessage, ServerChange, ServerId, decode_frame, encode_frame};
 
+use crate::relay::RelayInput;
 use crate::server::Input;
 use crate::world::{Event, MS, World};
 
@@ -17,9 +18,17 @@ pub(crate) struct Link {
     pub(crate) is_cut: bool,
     pub(crate) is_slow: bool,
     pub(crate) is_congested: bool,
-    stalled: VecDeque<Bytes>,
+    stalled: VecDeque<Frame>,
     /// By lane.
     last_arrival: [u64; 2],
+}
+
+#[derive(Debug)]
+pub(crate) enum Frame {
+    /// For the server at the other end.
+    Items(Bytes),
+    /// A [`RelayMessage`].
+    Relayed(Bytes),
 }
 
 impl World {
@@ -29,6 +38,9 @@ impl World {
 
     pub(crate) fn send_on(&mut self, lane: Lane, from: usize, id: ServerId, item: Item) {
         let Some(to) = self.slot_of(id) else { return };
+        if !self.neighbours(from).contains(&to) {
+            return self.send_relayed(from, (self.servers[from].id, id), item);
+        }
         let link = &self.links[from][to];
         if from == to {
             return self.schedule_input(to, 0, Input::Item(from, link.connection, item));
@@ -43,19 +55,23 @@ impl World {
         encode_frame(&[item], &mut frame);
         // Its length and checksum. Blocks are left out: erased records are filled from the system's random source.
         self.mix_bytes(if lane == Lane::Log { &frame[..8] } else { &[] });
+        self.transmit(lane, from, to, Frame::Items(frame.into()));
+    }
+
+    pub(crate) fn transmit(&mut self, lane: Lane, from: usize, to: usize, frame: Frame) {
         let delay = self.network_delay(from, to);
         let link = &mut self.links[from][to];
         let arrival = &mut link.last_arrival[usize::from(lane == Lane::Bulk)];
         *arrival = (self.now + delay).max(*arrival);
         let (delay, connection) = (*arrival - self.now, link.connection);
-        self.schedule(delay, Event::Arrive { from, to, connection, frame: frame.into() });
+        self.schedule(delay, Event::Arrive { from, to, connection, frame });
     }
 
     pub(crate) fn network_delay(&mut self, from: usize, to: usize) -> u64 {
         if self.links[from][to].is_slow { self.between(MS, 150 * MS) } else { self.between(100, 2 * MS) }
     }
 
-    pub(crate) fn arrive(&mut self, from: usize, to: usize, connection: u64, frame: Bytes) {
+    pub(crate) fn arrive(&mut self, from: usize, to: usize, connection: u64, frame: Frame) {
         let link = &mut self.links[from][to];
         if link.connection != connection {
             return;
@@ -63,30 +79,45 @@ impl World {
         if link.is_cut {
             return link.stalled.push_back(frame);
         }
+        let frame = match frame {
+            Frame::Items(frame) => frame,
+            Frame::Relayed(bytes) => {
+                let message = RelayMessage::decode(&bytes).expect("the message is valid");
+                return self.input(to, Input::Relay(RelayInput::Message(self.carrier(to, from), message)));
+            }
+        };
         let items = decode_frame(&mut BytesMut::from(frame)).expect("the frame is valid").expect("and complete");
         items.into_iter().for_each(|item| self.input(to, Input::Item(from, connection, item)));
     }
 
+    /// Whether two servers of a cluster are connected, and hear each other.
     pub(crate) fn can_talk(&self, one: usize, other: usize) -> bool {
         let (there, back) = (&self.links[one][other], &self.links[other][one]);
-        there.is_connected && !there.is_cut && !back.is_cut
+        there.is_connected && !there.is_cut && !back.is_cut && self.neighbours(one).contains(&other)
     }
 
     pub(crate) fn connect(&mut self, one: usize, other: usize) {
+        if self.open_connection(one, other) {
+            self.input(one, Input::Connected(other));
+            self.input(other, Input::Connected(one));
+        }
+    }
+
+    /// Returns whether the two servers have a new connection.
+    pub(crate) fn open_connection(&mut self, one: usize, other: usize) -> bool {
         let is_cut = self.links[one][other].is_cut || self.links[other][one].is_cut;
         if one == other || is_cut || self.links[one][other].is_connected {
-            return;
+            return false;
         }
         if !self.servers[one].is_running() || !self.servers[other].is_running() {
-            return;
+            return false;
         }
         (self.links[one][other].is_connected, self.links[other][one].is_connected) = (true, true);
-        self.input(one, Input::Connected(other));
-        self.input(other, Input::Connected(one));
+        true
     }
 
     pub(crate) fn connect_all(&mut self, slot: usize) {
-        for other in 0..self.servers.len() {
+        for other in self.neighbours(slot) {
             let delay = self.between(MS, 30 * MS);
             self.schedule(delay, Event::Connect(slot, other));
         }
@@ -94,6 +125,9 @@ impl World {
 
     pub(crate) fn disconnect(&mut self, one: usize, other: usize) {
         for (from, to) in [(one, other), (other, one)] {
+            if self.profile.leafnodes > 0 && self.links[from][to].is_connected {
+                self.close_carrier(from, to);
+            }
             let link = &mut self.links[from][to];
             (link.connection, link.is_connected, link.last_arrival) = (link.connection + 1, false, [0; 2]);
             link.stalled.clear();
@@ -132,7 +166,9 @@ impl World {
                     // The others know at once that it is gone; the server itself notices a second later.
                     self.disconnect(slot, other);
                     self.links[other][slot].is_cut = true;
-                    self.schedule_input(other, MS, Input::Refused(self.servers[slot].id));
+                    if self.neighbours(slot).contains(&other) {
+                        self.schedule_input(other, MS, Input::Refused(self.servers[slot].id));
+                    }
                 }
                 5 => self.disconnect(slot, other),
                 6 => self.links[slot][other].is_slow = true,

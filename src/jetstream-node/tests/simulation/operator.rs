@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use jetstream_api::request::{ServerRemoveRequest, StreamConfigRequest, StreamMoveRequest};
-use jetstream_api::{RetentionPolicy, StreamConfig};
+use jetstream_api::{Placement, RetentionPolicy, StreamConfig};
 use jetstream_meta::{ClusterMetadata, Phase, Request, StreamRecord, StreamRequest};
 use raft_group::{ServerId, StreamId};
 
 use crate::api::Command;
 use crate::backups::Backup;
 use crate::consumers::IDLE;
+use crate::leafnodes::{EDGE, HUB};
 use crate::manager::NAMES;
 use crate::world::{Event, MS, World};
 
@@ -111,6 +112,12 @@ impl World {
         self.request(record, Command::Meta(Request::Update(request)));
     }
 
+    pub(crate) fn place_stream(&mut self, record: &StreamRecord, cluster: Option<&str>) {
+        let placement = cluster.map(|cluster| Placement { cluster: cluster.to_owned(), ..Placement::default() });
+        let request = self.stream_request(StreamConfig { placement, ..(*record.config).clone() });
+        self.request(record, Command::Meta(Request::Update(request)));
+    }
+
     pub(crate) fn move_stream(&mut self, record: &StreamRecord) {
         let member = self.pick(record.assignment.voters.clone()).and_then(|id| self.slot_of(id));
         let request = StreamMoveRequest { server: format!("s{}", member.unwrap_or(0)), ..StreamMoveRequest::default() };
@@ -120,7 +127,8 @@ impl World {
 
     fn stream_request(&mut self, config: StreamConfig) -> Box<StreamRequest> {
         self.operator.single_copies.extend((config.num_replicas == 1).then(|| config.name.clone()));
-        let (account, name, client_cluster) = (ACCOUNT.to_owned(), config.name.clone(), "C".to_owned());
+        let cluster = if self.profile.leafnodes > 0 && self.one_in(2) { EDGE } else { HUB };
+        let (account, name, client_cluster) = (ACCOUNT.to_owned(), config.name.clone(), cluster.to_owned());
         let body = StreamConfigRequest { config, pedantic: false };
         Box::new(StreamRequest { account, name, body, client_cluster, ..StreamRequest::default() })
     }
@@ -174,7 +182,7 @@ impl World {
             8..=11 => {
                 // Short runs have few chances to end a group.
                 let choices = if self.profile.is_short { [1, 2, 1, 3, 4, 5] } else { [1, 2, 3, 3, 4, 5] };
-                let replicas = choices[self.below(6)].min(self.servers.len());
+                let replicas = choices[self.below(6)].min(self.slots_in(&record.cluster).len());
                 self.scale(&record, replicas);
                 return Some("scale");
             }

@@ -136,6 +136,7 @@ impl World {
         if self.metadata.as_ref().is_some_and(|newest| newest.level() < metadata.level()) {
             self.count("levels raised");
         }
+        self.check_leafnodes(metadata);
         for old in self.records() {
             let Some(new) = metadata.stream(old.id) else {
                 assert!(
@@ -398,6 +399,9 @@ impl World {
     }
 
     pub(crate) fn check_effect(&mut self, slot: usize, stream: StreamId, effect: &HostEffect) {
+        if stream == StreamId::META {
+            self.check_meta_effect(slot, effect);
+        }
         let (key, oracle) = ((self.servers[slot].id, stream), &mut self.oracle);
         match effect {
             HostEffect::Send(_, Message::Raft(message)) => self.check_message(slot, stream, message),

@@ -12,6 +12,7 @@ use raft_group::{GroupId, StreamId};
 
 use crate::api::Command;
 use crate::consumers::{BUSY, IDLE, number_of_consumer};
+use crate::leafnodes::{EDGE, FIRST_LEAFNODE_SEED, HUB};
 use crate::manager::NAMES;
 use crate::operator::{ACCOUNT, KINDS};
 use crate::oracle::consumers_of;
@@ -35,12 +36,15 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     let mut rng = Rng::seeded(seed);
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
     let mut profile = Profile {
-        is_short: seed < crate::SEEDS || (FIRST_TRIAL_SEED..FIRST_TRIAL_SEED + crate::TRIALS).contains(&seed),
+        is_short: seed < crate::SEEDS
+            || (FIRST_TRIAL_SEED..FIRST_TRIAL_SEED + crate::TRIALS).contains(&seed)
+            || (FIRST_LEAFNODE_SEED..FIRST_LEAFNODE_SEED + crate::LEAFNODE_SEEDS).contains(&seed),
         servers: choose(&[3, 3, 3, 3, 4, 5]) as usize,
+        leafnodes: 0,
         syncs_entries: choose(&[0, 1, 1, 1, 1]) == 1,
         loses_data: choose(&[0, 1]) == 1,
         moves: choose(&[0, 1]) == 1,
-        manages: choose(&[0, 0, 0, 1, 1]) == 1 && seed < FIRST_TRIAL_SEED,
+        manages: choose(&[0, 0, 0, 1, 1]) == 1 && Trial::of(seed).is_none(),
         has_late_threads: choose(&[0, 1]) == 1,
         loses_resignations: choose(&[0, 1]) == 1,
         reaches_old_leaders: !seed.is_multiple_of(2),
@@ -53,6 +57,10 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         deliver_max: None,
     };
     match profile.trial {
+        None if seed >= FIRST_LEAFNODE_SEED => {
+            (profile.leafnodes, profile.moves) = (choose(&[1, 2, 3, 3]) as usize, true);
+            profile.servers += profile.leafnodes;
+        }
         None => {}
         Some(Trial::Deliveries) => {
             (profile.acks_all, profile.deliver_max) =
@@ -99,6 +107,11 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     if seed % 5 < 2 && world.change_leader(seed.is_multiple_of(5)).is_some() {
         world.examine();
     }
+    if profile.leafnodes > 0 && world.one_in(2) {
+        world.outlast_hub();
+        world.heal();
+        world.examine();
+    }
     if profile.upgrades && !profile.is_short {
         world.finish_upgrade();
         world.examine();
@@ -130,9 +143,14 @@ impl World {
         if self.profile.manages {
             kinds = self.pick(kinds).into_iter().chain([(NAMES[0], KINDS[self.below(4)].1)]).collect();
         }
-        for kind in &kinds {
-            let replicas = if self.one_in(2) { self.servers.len() } else { 3 };
-            self.create_stream(*kind, replicas);
+        for (place, (name, fields)) in kinds.iter().enumerate() {
+            let replicas = if self.one_in(2) { self.hub().len() } else { 3 };
+            if place == 0 && self.profile.leafnodes > 0 && !self.one_in(4) {
+                let fields = format!(r#"{fields},"placement":{{"cluster":"{EDGE}"}}"#);
+                self.create_stream((name, &fields), self.profile.leafnodes);
+            } else {
+                self.create_stream((name, fields), replicas);
+            }
         }
         self.expect("the streams", 2 * SECOND, |world| (world.operator.created.len() < kinds.len()).then(String::new));
         // A stream with interest retention keeps no message before it has a consumer.
@@ -169,8 +187,8 @@ impl World {
     /// Ends all faults, and restarts the servers whose logs or syncs have failed, as their operator would.
     fn heal(&mut self) {
         self.heal_network();
-        let hangs_until = self.servers.iter().map(|server| server.disk_hangs_until).max().unwrap_or(0);
-        self.run_for(hangs_until.saturating_sub(self.now));
+        let lasts_until = self.servers.iter().map(|it| it.disk_hangs_until.max(it.away_until)).max().unwrap_or(0);
+        self.run_for(lasts_until.saturating_sub(self.now));
         for slot in self.slots() {
             let server = &mut self.servers[slot];
             server.is_disk_slow = false;
@@ -222,8 +240,13 @@ impl World {
         self.expect("groups for standalone streams", 10 * SECOND, |world| {
             // No request finds a stream that is still being restored.
             let is_standalone = |record: &&Arc<StreamRecord>| record.is_standalone && record.phase != Phase::Restoring;
-            for record in world.records().iter().filter(is_standalone).filter(|record| scaled.insert(record.id)) {
-                world.scale(record, 3);
+            for record in world.records().iter().filter(is_standalone) {
+                let size = world.slots_in(&record.cluster).len();
+                if size == 1 && world.unanswered().is_none() {
+                    world.send_to_cluster(record, HUB);
+                } else if size > 1 && scaled.insert(record.id) {
+                    world.scale(record, size.min(3));
+                }
             }
             world.any_stream(
                 |world, it| if it.is_standalone { Some("it is solo".to_owned()) } else { world.lacks_replica(it) },
@@ -408,7 +431,7 @@ impl World {
         })
     }
 
-    fn lacks_replica(&mut self, record: &StreamRecord) -> Option<String> {
+    pub(crate) fn lacks_replica(&mut self, record: &StreamRecord) -> Option<String> {
         let assignment = &record.assignment;
         if !(assignment.is_complete() || record.is_standalone) || record.origin.is_some() {
             return Some(format!("it is not complete: {assignment:?}"));

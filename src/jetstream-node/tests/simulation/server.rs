@@ -6,20 +6,19 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::time::Duration;
 
-use bytes::Bytes;
 use clock::{Moment, Now, Rng, Timestamp};
 use disk::SimDisk;
 use jetstream_meta::{
-    ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId, Routes,
+    ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId,
     ServerInfo, ServerUsage, SnapshotJob, StreamRecord, StreamReport, Tuning,
 };
 use jetstream_node::{Balancer, Receipt, RunnerInput, Tenure, retires};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
-    AnnouncedLeaders, HEARTBEAT_INTERVAL, HostEffect, HostInput, Incarnation, Item, LeaderEligibility, Leaders,
-    Liveness, LocalPeer, LogChange, LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange,
-    ServerHeartbeat, ServerId, Settings, Start, StreamId, WindowBudget,
+    AnnouncedLeaders, HostEffect, HostInput, Incarnation, Item, Leaders, LinkKind, Liveness, LocalPeer, LogChange,
+    LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerId, Settings, Start, StreamId,
+    WindowBudget,
 };
 use store::{CreationJournal, StoreDirectory};
 
@@ -28,6 +27,7 @@ use crate::backups::{Backup, Brought, Placed};
 use crate::copies::Copies;
 use crate::owner::{Alarm, Owner, OwnerId};
 use crate::reconciler::Driver;
+use crate::relay::{Relay, RelayInput};
 use crate::shell::storage;
 use crate::world::{Event, MS, World};
 
@@ -68,6 +68,9 @@ pub(crate) struct Server {
     pub(crate) has_disk_failed: bool,
     /// Nanoseconds by which its wall clock is ahead.
     pub(crate) skew: i64,
+    /// Until when this leafnode reaches no server of its hub.
+    pub(crate) away_until: u64,
+    pub(crate) last_hub: Option<usize>,
     pub(crate) process: Option<Process>,
     /// Nanoseconds of its clocks in a true microsecond.
     pace: u64,
@@ -78,6 +81,7 @@ pub(crate) struct Process {
     pub(crate) journal: Arc<CreationJournal>,
     pub(crate) log_trust: LogTrust,
     pub(crate) liveness: Liveness,
+    pub(crate) relay: Relay,
     pub(crate) meta: Option<Meta>,
     pub(crate) metadata: Option<Arc<ClusterMetadata>>,
     pub(crate) meta_leader: Option<ServerId>,
@@ -87,7 +91,7 @@ pub(crate) struct Process {
     /// The revision of the metadata that each other server has announced.
     pub(crate) revisions: BTreeMap<ServerId, u64>,
     /// The process of each other server, by its last server heartbeat.
-    incarnations: BTreeMap<ServerId, Incarnation>,
+    pub(crate) incarnations: BTreeMap<ServerId, Incarnation>,
     pub(crate) balancer: Balancer,
     /// By [`OwnerId`].
     pub(crate) owners: Vec<Owner>,
@@ -110,8 +114,8 @@ pub(crate) struct Process {
     pub(crate) leaders: AnnouncedLeaders,
     /// When each task is run next.
     timers: BTreeMap<Task, u64>,
-    heartbeat_due: Moment,
-    wake_due: Option<Moment>,
+    pub(crate) heartbeat_due: Moment,
+    pub(crate) wake_due: Option<Moment>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,6 +132,7 @@ pub(crate) enum Input {
     /// From a server, on one of its connections.
     Item(usize, u64, Item),
     Connected(usize),
+    Relay(RelayInput),
     Refused(ServerId),
     Server(ServerChange),
     Written,
@@ -161,7 +166,9 @@ struct Observed<'a> {
     leaders: &'a AnnouncedLeaders,
     liveness: &'a Liveness,
     revisions: &'a BTreeMap<ServerId, u64>,
+    kinds: &'a BTreeMap<ServerId, LinkKind>,
     is_adopting: bool,
+    has_hub: bool,
     now: Moment,
 }
 
@@ -176,6 +183,14 @@ impl Observations for Observed<'_> {
 
     fn brings_streams(&self) -> bool {
         self.is_adopting
+    }
+
+    fn link_kind(&self, server: ServerId) -> LinkKind {
+        self.kinds.get(&server).copied().unwrap_or_default()
+    }
+
+    fn has_hub(&self) -> bool {
+        self.has_hub
     }
 
     fn stats(&self, _server: ServerId) -> ServerUsage {
@@ -199,6 +214,8 @@ impl Server {
             is_disk_bad: false,
             has_disk_failed: false,
             skew: rng.below(2_000_000_000) as i64,
+            away_until: 0,
+            last_hub: None,
             process: None,
             pace: 980 + rng.below(40),
         }
@@ -252,12 +269,12 @@ impl World {
         slot: usize,
         call: impl FnOnce(&mut Meta, MetaContext<'_>) -> T,
     ) -> Option<T> {
-        let now = self.servers[slot].clock(self.now);
-        let Process { meta, liveness, leaders, touched, reconciler, revisions, .. } =
+        let (now, has_hub) = (self.servers[slot].clock(self.now), self.is_leafnode(slot));
+        let Process { meta, liveness, leaders, touched, reconciler, revisions, relay, .. } =
             self.servers[slot].process.as_mut()?;
         touched.insert(Task::Meta);
-        let observations =
-            &Observed { leaders, liveness, revisions, is_adopting: reconciler.core.is_adopting(), now: now.mono };
+        let (kinds, is_adopting) = (&relay.kinds, reconciler.core.is_adopting());
+        let observations = &Observed { leaders, liveness, revisions, kinds, is_adopting, has_hub, now: now.mono };
         Some(call(meta.as_mut()?, MetaContext { now, servers: liveness, observations }))
     }
 
@@ -314,11 +331,13 @@ impl World {
         server.image.take_if(|_| server.id != log_trust.server());
         (server.id, server.run, server.has_disk_failed) = (log_trust.server(), server.run + 1, false);
         server.ids.insert(server.id);
-        server.process = Some(Process {
+        let relay = Relay::new(self.reachable(slot), log_trust.incarnation(), self.neighbours(slot).len() > 1);
+        self.servers[slot].process = Some(Process {
             settings: Arc::new(settings),
             journal,
             liveness: Liveness::new(log_trust.server(), log_trust.incarnation(), now.mono),
             log_trust,
+            relay,
             meta: None,
             metadata: None,
             meta_leader: None,
@@ -344,6 +363,9 @@ impl World {
         });
         self.log_line(format_args!("s{slot} starts as {}", self.servers[slot].id));
         self.connect_all(slot);
+        if self.is_leafnode(slot) {
+            self.plan_dial(slot);
+        }
         self.input(slot, Input::Wake);
     }
 
@@ -375,10 +397,11 @@ impl World {
                 }
             }
             Input::Item(from, connection, item) if self.links[from][slot].connection == connection => {
-                self.receive(slot, from, item);
+                self.receive(slot, self.servers[from].id, item);
             }
             Input::Item(..) => {}
             Input::Connected(other) => self.greet(slot, other),
+            Input::Relay(input) => self.relay_input(slot, input),
             Input::Refused(server) => {
                 let change = process.liveness.handle_refused(server);
                 self.tell(slot, change);
@@ -454,118 +477,18 @@ impl World {
         self.with_meta(slot, |meta, _| meta.report(stream, report));
     }
 
-    fn tell(&mut self, slot: usize, change: Option<ServerChange>) {
-        if let Some(change) = change {
-            self.log_line(format_args!("s{slot} {change:?}"));
-            self.pass_all(slot, || HostInput::Server(change));
-        }
-    }
-
-    fn greet(&mut self, slot: usize, other: usize) {
-        let (own, id) = (self.servers[slot].id, self.servers[other].id);
-        self.heartbeat(slot, other);
-        let leaders = self.process(slot).leaders.of(own);
-        self.send(slot, id, Item::Leaders(leaders));
-        self.tell(slot, Some(ServerChange::Connected(id)));
-        self.report_routes(slot);
-    }
-
-    pub(crate) fn report_routes(&mut self, slot: usize) {
-        let is_missing = |other: &usize| *other != slot && !self.links[slot][*other].is_connected;
-        let missing: Vec<_> = self.slots().filter(is_missing).map(|other| format!("s{other}")).collect();
-        let linked = self.slots().filter(|other| self.links[slot][*other].is_connected).map(|it| self.servers[it].id);
-        let routes = Routes { linked: linked.collect(), missing };
-        self.with_meta(slot, |meta, _| meta.handle_routes(routes));
-    }
-
-    fn heartbeat(&mut self, slot: usize, to: usize) {
-        let (server, other) = (&self.servers[slot], &self.servers[to]);
-        if let (Some(own), Some(its)) = (&server.process, &other.process) {
-            let revision = own.metadata.as_ref().map_or(0, |metadata| metadata.revision());
-            let stats = Bytes::from_iter(
-                revision.to_le_bytes().into_iter().chain([own.liveness.avoids_leadership(server.id).into()]),
-            );
-            let heartbeat = own.liveness.heartbeat(
-                other.id,
-                its.log_trust.incarnation(),
-                server.files.log.synced_position(),
-                stats,
-            );
-            self.send(slot, other.id, Item::ServerHeartbeat(heartbeat));
-        }
-    }
-
-    fn wake(&mut self, slot: usize) {
-        let now = self.servers[slot].clock(self.now).mono;
-        let process = self.process(slot);
-        process.wake_due.take_if(|due| *due <= now);
-        if now >= process.heartbeat_due {
-            process.heartbeat_due = now + HEARTBEAT_INTERVAL;
-            self.slots().filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
-            self.balance(slot);
-        }
-        while let Some(change) = self.process(slot).liveness.handle_deadline(now) {
-            self.tell(slot, Some(change));
-        }
-    }
-
-    fn receive(&mut self, slot: usize, from: usize, item: Item) {
-        let (sender, now) = (self.servers[from].id, self.servers[slot].clock(self.now).mono);
-        self.oracle.heard.insert((slot, sender), self.now);
-        if let Item::ServerHeartbeat(heartbeat) = &item {
-            self.receive_heartbeat(slot, sender, heartbeat);
-        }
-        let change = self.process(slot).liveness.handle_traffic(sender, now);
-        self.tell(slot, change);
-        match item {
-            Item::ServerHeartbeat(_) | Item::Hello(_) | Item::Control(None, _) => {}
-            Item::Leaders(leaders) => {
-                self.process(slot).leaders.record(sender, &leaders);
-                if self.profile.loses_resignations && !leaders.is_complete && !leaders.groups[0].leads {
-                    return;
-                }
-                let leaders = Arc::new(leaders);
-                self.pass_all(slot, || HostInput::Leaders(sender, leaders.clone()));
-            }
-            Item::Message(stream, message) => {
-                self.oracle.record_received(self.servers[slot].id, stream, &message);
-                self.pass(slot, stream, HostInput::Message(sender, message));
-            }
-            Item::Control(Some(stream), control) => self.pass(slot, stream, HostInput::Control(sender, control)),
-            Item::Report(stream, report) => {
-                self.with_meta(slot, |meta, context| meta.handle_recovery_report(context, stream, sender, report));
-            }
-        }
-    }
-
-    fn receive_heartbeat(&mut self, slot: usize, sender: ServerId, heartbeat: &ServerHeartbeat) {
-        let Process { log_trust, liveness, revisions, incarnations, .. } = self.process(slot);
-        incarnations.insert(sender, heartbeat.incarnation);
-        revisions.insert(sender, u64::from_le_bytes(*heartbeat.stats.first_chunk().expect("our own")));
-        let change = liveness.handle_heartbeat(sender, heartbeat);
-        liveness.set_eligibility(
-            sender,
-            LeaderEligibility { avoids_leadership: heartbeat.stats[8] == 1, lacks_space: false },
-        );
-        match log_trust.handle_heartbeat(heartbeat) {
-            Ok(false) => {}
-            Ok(true) => self.pass_all(slot, || HostInput::EarlierLogsUntrusted),
-            Err(_) => self.fail_log(slot),
-        }
-        self.tell(slot, change);
-    }
-
     fn open_meta(&mut self, slot: usize) {
-        let (server, others) = (&self.servers[slot], self.servers.len() - 1);
+        let (server, others) = (&self.servers[slot], self.neighbours(slot).len() - 1);
         let Some(process) = server.process.as_ref().filter(|it| it.meta.is_none() && !it.has_log_failed) else {
             return;
         };
-        if !process.liveness.has_heard(others, server.clock(self.now).mono) {
+        let leafnodes = process.relay.kinds.values().filter(|kind| **kind == LinkKind::Leafnode).count();
+        if !process.liveness.has_heard(others.max(1) + leafnodes, server.clock(self.now).mono) {
             return;
         }
         let info = ServerInfo {
             name: format!("s{slot}"),
-            cluster: "C".to_owned(),
+            cluster: self.cluster_of(slot).to_owned(),
             domain: String::new(),
             tags: Vec::new(),
             memory_bytes_max: 1 << 30,
@@ -573,16 +496,19 @@ impl World {
         };
         let (lost_after, snapshot_bytes) = (Duration::from_secs(4), self.profile.snapshot_bytes / 2);
         let tuning = Tuning { lost_after, snapshot_bytes, piece_bytes: 500, level: server.level };
-        let settings = MetaSettings { server: info, tuning, ..MetaSettings::default() };
+        let settings = MetaSettings { server: info, is_single_server: others == 0, tuning, ..MetaSettings::default() };
         let files =
             MetaFiles { disk: Arc::new(server.files.disk.clone()), directory: "/data/nats-rs/meta".into(), keys: None };
         let logs = process.found_logs.get(&StreamId::META).into_iter().flatten();
         let logs = logs.map(|state| server.files.log.load(*state)).collect();
         match Meta::open(settings, files, &process.settings.raft, &process.log_trust, logs, &mut self.rng) {
-            Ok(meta) => {
+            Ok(mut meta) => {
                 let process = self.process(slot);
                 let is_adopting = storage(&process.settings).begin_adoption(meta.cluster_id().is_none(), false);
                 process.reconciler.core.handle_start(is_adopting);
+                if meta.cluster_id().is_none() {
+                    meta.handle_own_streams(storage(&process.settings).own_streams());
+                }
                 process.meta = Some(meta);
             }
             Err(error) => {
@@ -644,6 +570,7 @@ impl World {
                 MetaOutput::ClusterMetadata { metadata, changed } => {
                     self.check_metadata(slot, &metadata, &changed);
                     self.process(slot).metadata = Some(metadata);
+                    self.review_relay(slot);
                     changed.iter().for_each(|stream| self.process(slot).retire_if_dropped(*stream));
                     self.reconciler(slot).handle_metadata(changed);
                     self.delay_reconciler(slot);

@@ -11,6 +11,7 @@ use store_format::record::RecordKind;
 use store_format::scan::{BlockPart, Scanner};
 
 use crate::api::Command;
+use crate::leafnodes::FIRST_LEAFNODE_SEED;
 use crate::operator::ACCOUNT;
 use crate::server::Input;
 use crate::world::{MS, SECOND, World};
@@ -42,7 +43,8 @@ impl Trial {
         [Self::ScatteredDamage, Self::RuinedRecords, Self::LostMeta, Self::LostQuorum, Self::Deliveries];
 
     pub(crate) fn of(seed: u64) -> Option<Self> {
-        Some(Self::ALL[seed.checked_sub(FIRST_TRIAL_SEED)? as usize % Self::ALL.len()])
+        let number = seed.checked_sub(FIRST_TRIAL_SEED).filter(|_| seed < FIRST_LEAFNODE_SEED)?;
+        Some(Self::ALL[number as usize % Self::ALL.len()])
     }
 
     pub(crate) fn damages_records(self) -> bool {

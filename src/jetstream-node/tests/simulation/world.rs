@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use clock::Rng;
 use jetstream_meta::{ClusterMetadata, StreamRecord};
 use raft_group::{ServerId, StreamId};
 
+use crate::api::Call;
 use crate::backups::Backup;
 use crate::commands::Promise;
 use crate::history::{Epoch, History};
 use crate::leader_changes::Worker;
-use crate::network::Link;
+use crate::network::{Frame, Link};
 use crate::operator::Operator;
 use crate::oracle::Oracle;
 use crate::server::{Input, Server};
@@ -29,6 +29,8 @@ pub(crate) struct Profile {
     /// Whether it is short enough for a debug build.
     pub(crate) is_short: bool,
     pub(crate) servers: usize,
+    /// How many of them, the last ones, are a cluster of leafnodes.
+    pub(crate) leafnodes: usize,
     /// False as with `sync_interval`.
     pub(crate) syncs_entries: bool,
     /// Whether disks are emptied, damaged and restored from images.
@@ -66,7 +68,7 @@ pub(crate) enum Event {
         from: usize,
         to: usize,
         connection: u64,
-        frame: Bytes,
+        frame: Frame,
     },
     Flap {
         slot: usize,
@@ -81,6 +83,7 @@ pub(crate) enum Event {
     FillName(&'static str),
     /// A fault in the middle of a change of members, a closing or a transfer.
     Ambush(usize),
+    LoseCarried(u64),
 }
 
 pub(crate) struct World {
@@ -97,6 +100,8 @@ pub(crate) struct World {
     pub(crate) promises: Vec<(StreamId, Epoch, Promise)>,
     /// The last backup of each name.
     pub(crate) backups: BTreeMap<&'static str, Arc<Backup>>,
+    /// The requests that are inside leafnode connections, by their numbers.
+    pub(crate) carried: BTreeMap<u64, Box<Call>>,
     pub(crate) oracle: Oracle,
     pub(crate) operator: Operator,
     pub(crate) worker: Worker,
@@ -131,6 +136,7 @@ impl World {
             histories: BTreeMap::new(),
             promises: Vec::new(),
             backups: BTreeMap::new(),
+            carried: BTreeMap::new(),
             oracle: Oracle::default(),
             operator: Operator::default(),
             worker: Worker::default(),
@@ -272,6 +278,7 @@ impl World {
             Event::FillName(name) => _ = self.fill_name(name),
             Event::FreeSpace(slot) => self.servers[slot].files.disk.set_capacity(None),
             Event::Ambush(slot) => self.ambush(slot),
+            Event::LoseCarried(number) => drop(self.carried.remove(&number)),
         }
     }
 }
