@@ -53,6 +53,8 @@ class Broker:
             f"authorization {{ timeout: 50 }}\n{self.parts['jetstream']}\n{self.parts['config']}\n"
             f'mqtt {{\nlisten: "{HOST}:{self.port}"\njs_api_timeout: "50s"\n{self.parts["mqtt"]}\n}}\n'
         )
+        if self.scene.operator:
+            text = self.scene.operator.translate(text)
         self.config_file.write_text(text.replace("@DIR@", str(self.directory)))
 
     def log(self):

@@ -1,6 +1,6 @@
 """Runs the MQTT tests in cases/, side by side: those for MQTT 3.1.1 on nats-server and on nats-rs, those for MQTT 5 on nats-rs.
 
-    NATS_RS_BIN=… NATS_SERVER=… NODE=… NPM=… tests/mqtt/run.py [--side SERVER] [--cluster] [--jobs COUNT] [PART_OF_A_NAME]...
+    NATS_RS_BIN=… NATS_SERVER=… NODE=… NPM=… tests/mqtt/run.py [--side SERVER] [--cluster] [--operator] [--jobs COUNT] [PART_OF_A_NAME]...
 
 A test that fails on nats-server is a fault of the test, and fails the run too.
 """
@@ -17,35 +17,38 @@ import traceback
 sys.dont_write_bytecode = True
 
 from broker import GO, OURS, command  # noqa: E402
+from operator_mode import NotApplicable  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
 from three_servers import NeedsOneServer  # noqa: E402
 
 LOG_LINES = 12
 
 
-def run(case, is_verbose, is_clustered=False):
-    """Runs a test, and returns whether it has passed; `None` if it cannot run in a cluster."""
+def run(case, asked):
+    """Runs a test, and returns whether it has passed; `None` if it cannot run in a cluster, or why it cannot with an operator."""
     begin, report = time.monotonic(), ""
-    with Scene(case.side, is_clustered) as scene:
+    with Scene(case.side, asked.cluster, asked.operator) as scene:
         try:
             case.function(scene, *case.arguments)
             for broker in scene.brokers:
                 assert "panic" not in broker.log(), "the server logs a panic"
         except NeedsOneServer:
             return None
+        except NotApplicable as reason:
+            return reason
         except Exception:
             report = "\n" + traceback.format_exc(limit=-6)
             for broker in scene.brokers:
                 report += "".join(f"  {broker.name}: {line:.300}\n" for line in broker.log().splitlines()[-LOG_LINES:])
-    if report or is_verbose:
+    if report or asked.verbose:
         outcome = "FAIL" if report else "ok  "
         print(f"{outcome}  {case.side}: {case.name} ({time.monotonic() - begin:.1f} s){report}\n", end="", flush=True)
     return not report
 
 
-def passes_on_nats_server(case):
+def passes_on_nats_server(case, asked):
     """Runs a test again that has failed on nats-server, where some depend on the order of goroutines. A failure of nats-rs stands."""
-    is_passed = case.side == GO and run(case, False)
+    is_passed = case.side == GO and run(case, asked)
     if is_passed:
         print(f"      {case.name} failed on {GO} as shown above, and passed there when it ran again")
     return is_passed
@@ -55,6 +58,7 @@ def main():
     parser = argparse.ArgumentParser(description="Runs the MQTT tests on nats-server and on nats-rs.")
     parser.add_argument("--side", choices=[GO, OURS], help="only this server")
     parser.add_argument("--cluster", action="store_true", help="on three nats-rs servers, each client on the next one")
+    parser.add_argument("--operator", action="store_true", help="in operator mode, with accounts that are loaded at their first use")
     parser.add_argument("--jobs", type=int, default=8, help="tests at the same time")
     parser.add_argument("--verbose", action="store_true", help="also list the tests that pass")
     parser.add_argument("names", nargs="*", metavar="NAME", help="only tests whose names contain this")
@@ -70,11 +74,15 @@ def main():
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     with concurrent.futures.ThreadPoolExecutor(asked.jobs) as pool:
-        outcomes = list(pool.map(lambda case: run(case, asked.verbose, asked.cluster), cases))
+        outcomes = list(pool.map(lambda case: run(case, asked), cases))
     failures = [case for case, passed in zip(cases, outcomes) if passed is False]
-    failed = sum(not passes_on_nats_server(case) for case in failures)
+    failed = sum(not passes_on_nats_server(case, asked) for case in failures)
     counts = ", ".join(f"{sum(case.side == side for case in cases)} on {side}" for side in (GO, OURS))
-    print(f"MQTT tests: {counts}; {failed} failed" + (f", {outcomes.count(None)} need one server" * asked.cluster))
+    left_out = [(case, reason) for case, reason in zip(cases, outcomes) if isinstance(reason, NotApplicable)]
+    for case, reason in left_out:
+        print(f"NOT APPLICABLE {case.side}: {case.name}: {reason}")
+    others = f", {outcomes.count(None)} need one server" * asked.cluster + f", {len(left_out)} not applicable" * asked.operator
+    print(f"MQTT tests{' in operator mode' * asked.operator}: {counts}; {failed} failed{others}")
     sys.exit(failed > 0)
 
 

@@ -7,6 +7,7 @@ import socket
 import tempfile
 
 from broker import GO, HOST, OURS, Broker
+from operator_mode import Operator
 from three_servers import NeedsOneServer, ThreeServers
 
 
@@ -50,11 +51,12 @@ def ours_with(*values):
 class Scene(contextlib.ExitStack):
     """The directory, ports, servers and connections of a test. They end with it."""
 
-    def __init__(self, side, is_clustered=False):
+    def __init__(self, side, is_clustered=False, has_operator=False):
         super().__init__()
         self.is_clustered = is_clustered
         self.side, self.is_ours, self.brokers = side, side == OURS, []
         self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="mqtt-")))
+        self.operator = Operator(self.directory) if has_operator else None
 
     def reserve_port(self):
         """Returns a port that the system gives to nobody else, but on which servers can listen."""

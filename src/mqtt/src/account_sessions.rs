@@ -1,8 +1,9 @@
 //! MQTT in one account: where its JetStream is, and the sessions that have no connection.
 
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 
+use clock::Moment;
 use hashbrown::HashMap;
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Receiver, Subscription, SubscriptionRef};
@@ -29,6 +30,12 @@ pub(crate) struct AccountSessions {
     pub(crate) has_streams: AtomicBool,
     /// Whether the search for sessions that an earlier start has left has begun.
     pub(crate) is_surveyed: AtomicBool,
+    /// Whether a client has logged in. Otherwise, the account has only received imported messages.
+    pub(crate) has_had_client: AtomicBool,
+    /// The generation of a view in which none of its messages reaches another account.
+    pub(crate) isolated_generation: AtomicU64,
+    /// Until when publishers of other accounts do not wait for its responses. The lock is a leaf.
+    pub(crate) unawaited_until: Mutex<Moment>,
     /// By mailbox.
     pub(crate) offline: Mutex<HashMap<u64, Arc<OfflineSession>>>,
     pub(crate) memory: OfflineMemory,
@@ -55,6 +62,9 @@ impl AccountSessions {
             directory,
             has_streams: AtomicBool::new(false),
             is_surveyed: AtomicBool::new(false),
+            has_had_client: AtomicBool::new(false),
+            isolated_generation: AtomicU64::new(0),
+            unawaited_until: Mutex::default(),
             offline: Mutex::default(),
             memory: OfflineMemory::default(),
             subscriptions,

@@ -67,6 +67,15 @@ impl Leaders {
         account.may_lose_requests && self.generation != Some(generation(account))
     }
 
+    /// Notes the leaders, and returns whether they differ from those of the last call.
+    pub(crate) fn update(&mut self, account: &AccountSessions) -> bool {
+        if !self.may_have_changed(account) {
+            return false;
+        }
+        self.generation = Some(generation(account));
+        self.have_changed(account)
+    }
+
     /// Whether the subjects have other receivers than at the last look.
     pub(crate) fn have_changed(&mut self, account: &AccountSessions) -> bool {
         let now = receivers(account);

@@ -12,6 +12,7 @@ mod account_sessions;
 pub mod codec;
 mod directory;
 mod election;
+mod importers;
 mod location;
 mod mailbox;
 mod names;

@@ -28,6 +28,8 @@ pub(crate) enum Mail {
     Held,
     /// The PUBREL with this packet ID is stored.
     Release(u16),
+    /// An importing account has responded to a copy, in a mailbox of its own.
+    Copied,
 }
 
 /// Who takes the mail.
@@ -36,6 +38,8 @@ pub(crate) enum Reader {
     Connection(Weak<Connection>),
     /// A session without a connection, which the sender of the mail runs.
     Offline(Weak<dyn Owner>),
+    /// The session with this mailbox, which stores copies in another account.
+    Session(Weak<Mailbox>),
     Unknown,
 }
 
@@ -78,6 +82,11 @@ impl Mailbox {
                 connection.inspect(|connection| connection.outbound.wake());
             }
             Reader::Offline(owner) => owner.upgrade().into_iter().for_each(|owner| batch.touch_owner(owner)),
+            Reader::Session(mailbox) => {
+                let mailbox = mailbox.upgrade();
+                drop(state);
+                mailbox.inspect(|mailbox| mailbox.post(batch, Mail::Copied));
+            }
             Reader::Unknown => {}
         }
     }

@@ -269,6 +269,7 @@ impl Offline {
                 self.publish_will(batch, *will);
             }
         }
+        self.publications.advance_copies(batch, &self.stored.requests);
         self.publications.write_receipts(&mut Vec::new(), |_| {});
         if self.stored.is_idle() && self.publications.is_empty() {
             match std::mem::replace(&mut self.duty, Duty::None) {
@@ -303,7 +304,7 @@ impl Offline {
             Mail::TakenOver { is_clean } => self.handle_takeover(is_clean, batch.now.mono),
             Mail::StoredElsewhere(seq) => self.stored.record_stored_elsewhere(seq),
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
-            Mail::Granted | Mail::Held | Mail::Release(_) => {}
+            Mail::Granted | Mail::Held | Mail::Copied | Mail::Release(_) => {}
         }
         None
     }
@@ -332,10 +333,11 @@ impl Offline {
             return;
         }
         properties::add_expiry(&mut will.lines, will.expiry_seconds, batch.now.wall);
-        let message @ Publication { subject, payload, .. } = will.message();
-        if !self.stored.requests.account.cannot_store(subject) {
-            self.publications.store(batch, &self.stored, &message, Receipt::None, None);
+        if !self.stored.requests.account.cannot_store(&will.subject) {
+            let line = self.publications.store(batch, &self.stored, &will.message(), Receipt::None, None);
+            will.lines.extend(line);
         }
+        let message @ Publication { subject, payload, .. } = will.message();
         self.stored.requests.announce(batch, subject, |out| message.write_live(out), payload);
     }
 

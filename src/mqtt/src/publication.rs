@@ -3,6 +3,7 @@
 use clock::Timestamp;
 use jetstream_api::headers::{MSG_ID, TTL};
 use protocol::HeaderBlock;
+use server_core::{MQTT_STORED_IN, Recipient, is_stored_in};
 
 use crate::codec::Qos;
 use crate::codec::encode::Flags;
@@ -52,23 +53,14 @@ impl Publication<'_> {
         out.extend_from_slice(LINE_END);
     }
 
-    /// For the consumers of subscriptions. `released` is its sequence among the unreleased messages, which keeps a
-    /// repeated release from storing it twice, and the domain of that sequence: the message also reaches the streams of
-    /// other domains, which have the same sequences.
-    pub(crate) fn write_stored(
-        &self,
-        out: &mut Vec<u8>,
-        from: Option<&str>,
-        released: Option<(u64, &str)>,
-        now: Timestamp,
-    ) {
+    /// For the consumers of subscriptions. With an `id`, the stream ignores a repetition.
+    pub(crate) fn write_stored(&self, out: &mut Vec<u8>, from: Option<&str>, id: Option<&str>, now: Timestamp) {
         self.begin(out);
         if let Some(hash) = from {
             add(out, header::FROM, hash.as_bytes());
         }
-        if let Some((seq, domain)) = released {
-            let separator = if domain.is_empty() { "" } else { "-" };
-            add(out, MSG_ID, format!("q2-{seq}{separator}{domain}").as_bytes());
+        if let Some(id) = id {
+            add(out, MSG_ID, id.as_bytes());
         }
         self.end_stored(out, now);
     }
@@ -144,8 +136,10 @@ pub(crate) struct Marks<'a> {
     pub(crate) qos: Qos,
     pub(crate) is_retained: bool,
     pub(crate) is_expired: bool,
-    /// Whether it has passed a service import, on this server or another.
-    pub(crate) is_imported: bool,
+    /// Set if it has passed a service import, on this server or another.
+    pub(crate) request_info: Option<&'a [u8]>,
+    /// The importing accounts that have a copy, see [`MQTT_STORED_IN`].
+    pub(crate) stored_in: &'a [u8],
     /// The session hash of its publisher, if that is noted.
     pub(crate) from: &'a [u8],
     /// The subject of its response topic.
@@ -172,13 +166,26 @@ impl<'a> Marks<'a> {
                 }
                 header::RETAIN => marks.is_retained = true,
                 header::EXPIRES => marks.is_expired = properties::seconds_left(value, now).is_none(),
-                header::REQUEST_INFO => marks.is_imported = true,
+                header::REQUEST_INFO => marks.request_info = Some(value),
+                MQTT_STORED_IN => marks.stored_in = value,
                 header::FROM => marks.from = value,
                 header::RESPONSE => marks.response = value,
                 _ => {}
             }
         }
         marks
+    }
+
+    /// Whether the account of a subscriber stores the message, if that has QoS 1 or 2.
+    #[inline]
+    pub(crate) fn is_stored_for(&self, to: &Recipient<'_>) -> bool {
+        if !to.is_imported && self.request_info.is_none() {
+            return true;
+        }
+        let has = |name: &str| !self.stored_in.is_empty() && is_stored_in(self.stored_in, name);
+        to.connection.account().is_some_and(|account| has(account.name.as_str()))
+            // A leafnode connection has brought it.
+            || (!to.is_imported && self.request_info.is_some_and(|info| has(&String::from_utf8_lossy(info))))
     }
 }
 

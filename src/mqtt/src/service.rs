@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Published};
 
 use crate::account_sessions::AccountSessions;
+use crate::importers::StreamImports;
 use crate::location::Location;
 use crate::offline_memory::OfflineMemory;
 
@@ -22,7 +23,6 @@ const PROBLEMS_MAX: usize = 16;
 #[derive(Debug)]
 pub struct Mqtt {
     pub(crate) server: Arc<Server>,
-    accounts: Mutex<BTreeMap<AccountName, Arc<AccountSessions>>>,
 }
 
 /// What sessions know of the server.
@@ -33,6 +33,8 @@ pub(crate) struct Server {
     /// `js_api_timeout`, which no reload changes.
     pub(crate) timeout: Duration,
     pub(crate) memory: OfflineMemory,
+    pub(crate) stream_imports: StreamImports,
+    accounts: Mutex<BTreeMap<AccountName, Arc<AccountSessions>>>,
     options: ArcSwap<Options>,
     problems: Mutex<Vec<String>>,
     cluster_size: Box<dyn Fn() -> usize + Send + Sync>,
@@ -59,11 +61,13 @@ impl Mqtt {
             hash,
             timeout,
             memory: OfflineMemory::default(),
+            stream_imports: StreamImports::default(),
+            accounts: Mutex::default(),
             options: ArcSwap::new(options),
             problems: Mutex::default(),
             cluster_size: Box::new(cluster_size),
         };
-        Self { server: Arc::new(server), accounts: Mutex::default() }
+        Self { server: Arc::new(server) }
     }
 
     /// Takes reloaded options. They apply to new streams and consumers; `max_ack_pending` also to open sessions.
@@ -77,31 +81,38 @@ impl Mqtt {
     pub fn sweep(&self, batch: &mut Batch) -> Vec<String> {
         let view = self.server.published.view();
         let accounts: Vec<_> = {
-            let mut accounts = self.accounts.lock();
+            let mut accounts = self.server.accounts.lock();
             accounts.retain(|name, sessions| Arc::strong_count(sessions) > 1 || view.accounts.contains_key(name));
             accounts.values().cloned().collect()
         };
         accounts.iter().for_each(|account| account.sweep(batch));
         std::mem::take(&mut self.server.problems.lock())
     }
+}
 
-    /// The sessions of an account, and whether this is its first one.
-    pub(crate) fn account(&self, state: &Arc<AccountState>) -> (Arc<AccountSessions>, bool) {
-        let mut accounts = self.accounts.lock();
-        // An account that was removed and added again has another state.
-        if let Some(known) = accounts.get(&state.name).filter(|known| Arc::ptr_eq(&known.state, state))
-            // A reload of its mappings applies when it has no sessions.
-            && (Arc::strong_count(known) > 1 || known.location == Location::of(&self.server, &state.name))
-        {
-            return (Arc::clone(known), false);
-        }
-        let new = Arc::new(AccountSessions::new(Arc::clone(&self.server), Arc::clone(state)));
-        accounts.insert(state.name.clone(), Arc::clone(&new));
-        (new, true)
+impl Drop for Mqtt {
+    /// The accounts refer to the server that holds them.
+    fn drop(&mut self) {
+        self.server.accounts.lock().clear();
     }
 }
 
 impl Server {
+    /// The sessions of an account.
+    pub(crate) fn account(self: &Arc<Self>, state: &Arc<AccountState>) -> Arc<AccountSessions> {
+        let mut accounts = self.accounts.lock();
+        // An account that was removed and added again has another state.
+        if let Some(known) = accounts.get(&state.name).filter(|known| Arc::ptr_eq(&known.state, state))
+            // A reload of its mappings applies when it has no sessions.
+            && (Arc::strong_count(known) > 1 || known.location == Location::of(self, &state.name))
+        {
+            return Arc::clone(known);
+        }
+        let new = Arc::new(AccountSessions::new(Arc::clone(self), Arc::clone(state)));
+        accounts.insert(state.name.clone(), Arc::clone(&new));
+        new
+    }
+
     pub(crate) fn options(&self) -> Guard<Arc<Options>> {
         self.options.load()
     }

@@ -40,7 +40,7 @@ pub(crate) const REPLY_PREFIX: &[u8] = b"_R_.";
 const REQUEST_INFO: &str = "Nats-Request-Info";
 
 /// How many imports a message may pass through.
-const CROSSINGS_MAX: u8 = 16;
+pub const CROSSINGS_MAX: u8 = 16;
 
 /// Replies that one account may wait for from another at the same time; further requests are refused.
 const REPLY_ROUTES_MAX: usize = 65_536;

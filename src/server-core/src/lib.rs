@@ -47,8 +47,8 @@ pub use frames::{
     FrameReceiver, HubState, HubStateCell, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender,
 };
 pub use imports::{
-    ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services, install_services_of,
-    remove_services, sweep_replies,
+    CROSSINGS_MAX, ImportChain, ImportingSubscription, OwedReply, ReplyRoutes, ServiceRoute, install_services,
+    install_services_of, remove_services, sweep_replies,
 };
 pub use interest::{Interest, InterestKey, Matches, RemoteEntry, Scope};
 pub use interest_watch::InterestWatch;
@@ -57,9 +57,9 @@ pub use outbound::{
     Appended, BufferPool, CHUNK_BYTES, Flushed, Line, Link, Outbound, OutboundTotals, QueueEnd, SHARED_BODY_MIN,
 };
 pub use peer::{
-    Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, NameHash, OriginSupport,
-    Peer, PeerContext, PeerKind, PeerPublisher, PeerTraffic, PeerTraits, Ping, PublishDenied, SERVER_QUEUE,
-    is_link_subject, name_hash, relay,
+    Arrival, Copies, Destination, Fence, Gateways, HandOverMember, HandOverQueue, Ingress, MQTT_STORED_IN, NameHash,
+    OriginSupport, Peer, PeerContext, PeerKind, PeerPublisher, PeerTraffic, PeerTraits, Ping, PublishDenied,
+    SERVER_QUEUE, is_link_subject, is_stored_in, name_hash, relay,
 };
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;

@@ -109,8 +109,8 @@ def permissions_and_imports_hold_on_every_server(scene):
     wait_until("the interest has arrived", lambda: "up.*" in str(first.monitor("/routez?subs=1")))
     for qos in range(3):
         device.publish("up/x", str(qos), qos)
-    device.publish("up/x", END)
-    same(subscriber.payloads(), [b"0", b"1", b"2"])
+    device.publish("up/x", END, 1)
+    same([(message.payload, message.qos) for message in subscriber.until_end()], [(b"0", 0), (b"1", 1), (b"2", 1)])
 
     for topic in ["door/back", "door/front"]:
         device.publish(topic, b"open", 1, retain=True)

@@ -288,8 +288,7 @@ impl Deliveries {
     ) -> bool {
         let marks = Marks::read(item.headers, batch.now.wall);
         let has_consumer = rule.options.qos.is_acknowledged() || rule.group.is_some();
-        // A message of another account is not stored in this one.
-        let comes_again = marks.qos.is_acknowledged() && has_consumer && !to.is_imported && !marks.is_imported;
+        let comes_again = marks.qos.is_acknowledged() && has_consumer && marks.is_stored_for(to);
         if comes_again || (rule.options.no_local && to.is_publisher) {
             return false;
         }

@@ -326,7 +326,7 @@ impl Attached {
                     self.stored.record_stored_elsewhere(seq);
                     Ok(())
                 }
-                Mail::Held => Ok(()),
+                Mail::Held | Mail::Copied => Ok(()),
                 Mail::Settled(subject) => {
                     self.stored.requests.acknowledge(batch, &subject, None, b"");
                     Ok(())
@@ -418,6 +418,7 @@ impl Attached {
 
     /// Sends what is due, and continues the task if its requests have ended.
     pub(super) fn advance(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
+        self.publications.advance_copies(batch, &self.stored.requests);
         self.send_receipts(batch, client);
         if self.stored.is_superseded() && self.duty != Duty::None {
             // The new connection may have published already, and the will must not follow that.

@@ -234,10 +234,10 @@ impl MqttSession {
     fn advance(&mut self, batch: &mut Batch) {
         while !self.client.is_closed() {
             if matches!(self.phase, Phase::LoggingIn(_))
-                && let Some((account, is_new)) = self.client.account().map(|state| self.service.account(state))
+                && let Some(account) = self.client.account().map(|state| self.service.server.account(state))
                 && let Phase::LoggingIn(hello) = std::mem::replace(&mut self.phase, Phase::Closed)
             {
-                if is_new {
+                if !account.has_had_client.swap(true, Ordering::Relaxed) {
                     let (replicas, name) = (account.server.stream_replicas(), account.state.name.as_str());
                     let text = format!("Creating MQTT streams/consumers with replicas {replicas} for account {name:?}");
                     self.client.log(LogLine::Info(text));

@@ -207,8 +207,12 @@ impl Attached {
             self.publications.store_unreleased(batch, &self.stored, (&mapped, message.subject), id);
         } else {
             // Stored first, so that a subscription that misses the live message finds the retained one.
-            self.publications.store(batch, &self.stored, &mapped, receipt(Reason::Success), None);
-            client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));
+            let line = self.publications.store(batch, &self.stored, &mapped, receipt(Reason::Success), None);
+            if line.is_empty() {
+                client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));
+            } else {
+                publish_live(batch, client, &mapped, &line, live.reply);
+            }
         }
         Ok(())
     }
@@ -262,13 +266,21 @@ impl Attached {
         else {
             return self.publications.discard(batch, &self.stored.requests, loaded.seq, receipt);
         };
-        self.publications.store(batch, &self.stored, &message, receipt, Some(loaded.seq));
-        let (reply, mut body) = (self.reply_subject(batch, client, message.lines), Vec::new());
-        let header_length = write_body(&message, &mut body);
-        if let Some(live) = Message::checked(message.subject, &reply, Some(header_length), &body) {
-            client.publish_admitted(batch, &live);
-        }
+        let line = self.publications.store(batch, &self.stored, &message, receipt, Some(loaded.seq));
+        let reply = self.reply_subject(batch, client, message.lines);
+        publish_live(batch, client, &message, &line, &reply);
         client.publish_counters(batch);
+    }
+}
+
+/// Delivers an admitted message, with the header line that [`Publications::store`] has returned for it.
+///
+/// [`Publications::store`]: crate::stored::publications::Publications::store
+fn publish_live(batch: &mut Batch, client: &mut ClientSession, message: &Publication<'_>, line: &[u8], reply: &[u8]) {
+    let (lines, mut body) = ([message.lines, line].concat(), Vec::new());
+    let header_length = write_body(&Publication { lines: &lines, ..*message }, &mut body);
+    if let Some(live) = Message::checked(message.subject, reply, Some(header_length), &body) {
+        client.publish_admitted(batch, &live);
     }
 }
 

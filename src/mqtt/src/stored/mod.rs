@@ -7,6 +7,7 @@
 //! The record is only replaced if it is still the one that was read, which decides between two servers with one client ID.
 
 mod consumer;
+mod copies;
 pub(crate) mod publications;
 pub(crate) mod record;
 mod streams;

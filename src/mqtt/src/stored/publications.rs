@@ -10,6 +10,7 @@ use clock::Moment;
 use jetstream_api::{ErrorCode, PubAck};
 use server_core::Batch;
 
+use super::copies::Copies;
 use super::{Failure, StoredSession, unreleased_prefix};
 use crate::account_sessions::AccountSessions;
 use crate::codec::{AckKind, Reason, Version, encode};
@@ -39,6 +40,8 @@ struct Pending {
     receipt: Receipt,
     /// One bit for each [`Purpose`] whose response is missing.
     awaited: u8,
+    /// Its copies in importing accounts that have not ended.
+    copies: usize,
     deadline: Moment,
     payload_bytes: usize,
     /// The sequence among the unreleased messages, to be deleted when the rest is stored.
@@ -52,7 +55,7 @@ struct Pending {
 impl Pending {
     fn new(receipt: Receipt) -> Self {
         let (deadline, requests) = (Moment::default(), Vec::new());
-        Self { receipt, awaited: 0, deadline, payload_bytes: 0, released: None, requests, check_at: None }
+        Self { receipt, awaited: 0, copies: 0, deadline, payload_bytes: 0, released: None, requests, check_at: None }
     }
 
     /// Waits for the response to a request that has just been sent.
@@ -61,6 +64,18 @@ impl Pending {
         self.requests.extend(request.map(|request| (purpose, request)));
         self.deadline = now + account.server.timeout;
         self.check_at = account.may_lose_requests.then(|| now + CHECK_PAUSE);
+    }
+
+    fn is_stored(&self) -> bool {
+        self.awaited == 0 && self.copies == 0
+    }
+
+    /// Starts to delete the released message when all else is stored. Until then, a repeated release finds it.
+    fn end_release(&mut self, batch: &mut Batch, requests: &Requests, number: u64) {
+        if self.is_stored() && self.released.is_some() {
+            self.delete_released(batch, requests, number);
+            self.expect(Purpose::Deletion, None, &requests.account, batch.now.mono);
+        }
     }
 
     /// Deletes the released message, if there is one.
@@ -92,6 +107,7 @@ pub(crate) struct Publications {
     /// The number of the first one.
     first: u64,
     pending_bytes: usize,
+    copies: Copies,
     leaders: Leaders,
     /// Whether the leaders have changed, or one has rejected a request for its election, since the requests were last sent.
     may_be_lost: bool,
@@ -108,6 +124,7 @@ impl Publications {
             pending,
             first: 0,
             pending_bytes: 0,
+            copies: Copies::default(),
             leaders: Leaders::default(),
             may_be_lost: false,
             unreleased,
@@ -128,8 +145,9 @@ impl Publications {
     }
 
     pub(crate) fn deadline(&self) -> Option<Moment> {
-        let oldest = self.pending.iter().find(|pending| pending.awaited != 0)?;
-        Some(oldest.check_at.map_or(oldest.deadline, |at| at.min(oldest.deadline)))
+        let oldest = self.pending.iter().find(|pending| pending.awaited != 0);
+        let own = oldest.map(|oldest| oldest.check_at.map_or(oldest.deadline, |at| at.min(oldest.deadline)));
+        own.into_iter().chain(self.copies.deadline()).min()
     }
 
     /// Whether another message could reach a new leader, and overtake those that were lost with the old one.
@@ -140,7 +158,13 @@ impl Publications {
 
     /// Sends none of the present messages again. The client does that, and a late copy would follow its newer ones.
     pub(crate) fn end_repeats(&mut self) {
-        self.pending.iter_mut().for_each(|pending| pending.requests = Vec::new());
+        self.copies = Copies::default();
+        for pending in &mut self.pending {
+            pending.requests = Vec::new();
+            if std::mem::take(&mut pending.copies) > 0 {
+                (pending.receipt, pending.released) = (Receipt::None, None);
+            }
+        }
     }
 
     /// Whether a release of this packet ID is in progress.
@@ -171,7 +195,9 @@ impl Publications {
         self.pending.push_back(pending);
     }
 
-    /// Stores a message as the retained one and for consumers, as its flags say.
+    /// Stores a message as the retained one and for consumers, as its flags say; the latter also in importing accounts.
+    ///
+    /// Returns the header line that names those accounts, for the live message. It is empty if there are none.
     pub(crate) fn store(
         &mut self,
         batch: &mut Batch,
@@ -179,7 +205,7 @@ impl Publications {
         message: &Publication<'_>,
         receipt: Receipt,
         released: Option<u64>,
-    ) {
+    ) -> Vec<u8> {
         let (requests, now) = (&session.requests, batch.now.wall);
         let mut pending = self.begin(&requests.account, receipt);
         let certificate;
@@ -203,16 +229,37 @@ impl Publications {
                 requests.send_repeatable(batch, subject, self.tag(Purpose::Retained), headers, message.payload);
             pending.expect(Purpose::Retained, request, &requests.account, batch.now.mono);
         }
+        let mut line = Vec::new();
         if message.qos.is_acknowledged() {
             let from = (self.version == Version::V5).then_some(session.hash.as_str());
-            let id = released.map(|seq| (seq, requests.account.location.domain.as_str()));
-            let headers = |out: &mut Vec<u8>| message.write_stored(out, from, id, now);
+            // The ID keeps a repeated release from storing the message twice. The message also reaches the streams of other
+            // domains, which have the same sequences.
+            let id = released.map(|seq| match requests.account.location.domain.as_str() {
+                "" => format!("q2-{seq}"),
+                domain => format!("q2-{seq}-{domain}"),
+            });
+            let headers = |out: &mut Vec<u8>| message.write_stored(out, from, id.as_deref(), now);
             let subject = [MESSAGES.as_bytes(), message.subject];
             let request =
                 requests.send_repeatable(batch, subject, self.tag(Purpose::Message), headers, message.payload);
             pending.expect(Purpose::Message, request, &requests.account, batch.now.mono);
+            let number = self.first + self.pending.len() as u64;
+            (pending.copies, line) = self.copies.store(batch, requests, message, (number, released));
         }
         self.push(Pending { payload_bytes: message.payload.len(), released, ..pending });
+        line
+    }
+
+    /// Takes the responses of importing accounts, and repeats or drops the copies without one.
+    #[inline]
+    pub(crate) fn advance_copies(&mut self, batch: &mut Batch, requests: &Requests) {
+        for number in self.copies.advance(batch) {
+            let index = number.checked_sub(self.first).and_then(|index| usize::try_from(index).ok());
+            if let Some(pending) = index.and_then(|index| self.pending.get_mut(index)) {
+                pending.copies -= 1;
+                pending.end_release(batch, requests, number);
+            }
+        }
     }
 
     /// Stores a message with QoS 2 until its release. The stream rejects a repeated one.
@@ -288,9 +335,8 @@ impl Publications {
                 problem = Some(Problem { failure: Failure { action: action.to_owned(), source }, is_fatal });
             }
         }
-        if pending.awaited == 0 && pending.released.is_some() && purpose != Purpose::Deletion {
-            pending.delete_released(batch, requests, number);
-            pending.expect(Purpose::Deletion, None, &requests.account, batch.now.mono);
+        if purpose != Purpose::Deletion {
+            pending.end_release(batch, requests, number);
         }
         problem
     }
@@ -320,6 +366,7 @@ impl Publications {
         let now = batch.now.mono;
         if self.pending.is_empty() {
             self.pending = VecDeque::new();
+            self.copies.release_memory();
         }
         let Some(oldest) = self.pending.iter().find(|pending| pending.awaited != 0) else { return Ok(()) };
         if oldest.deadline > now {
@@ -329,14 +376,14 @@ impl Publications {
             return Ok(());
         }
         self.first += self.pending.len() as u64;
-        (self.pending, self.pending_bytes) = (VecDeque::new(), 0);
+        (self.pending, self.pending_bytes, self.copies) = (VecDeque::new(), 0, Copies::default());
         requests.account.has_streams.store(false, Ordering::Relaxed);
         Err(Failure { action: "store a message".to_owned(), source: Error::Timeout })
     }
 
     /// Appends the packets that are due, and passes each receipt to `note`.
     pub(crate) fn write_receipts(&mut self, out: &mut Vec<u8>, note: impl Fn(Receipt)) {
-        while let Some(pending) = self.pending.pop_front_if(|pending| pending.awaited == 0) {
+        while let Some(pending) = self.pending.pop_front_if(|pending| pending.is_stored()) {
             self.first += 1;
             self.pending_bytes -= pending.payload_bytes;
             match pending.receipt {

@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 use subject::subject::token_at;
 
 use super::hand_over_queue::{self, HAND_OVER_PREFIX};
-use super::mqtt_topics::without_qos;
+use super::mqtt_topics::for_leafnode;
 use super::{Destination, Ingress, OriginSupport, Peer, PeerKind, SERVER_QUEUE, gateway_reply, stored_subject};
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher, grant_reply};
@@ -156,12 +156,19 @@ impl<'a> Delivery<'a> {
         {
             return false;
         }
-        let Some(import) = &to.import else { return to_peer(batch, self.from, self.message, &to.peer, queues) };
+        let changed = if to.peer.kind.is_leafnode() { for_leafnode(self.message, to) } else { None };
+        let with_change;
+        let message = match &changed {
+            Some((body, header_length)) => {
+                with_change = Message { body, header_length: *header_length, ..*self.message };
+                &with_change
+            }
+            None => self.message,
+        };
+        let Some(import) = &to.import else { return to_peer(batch, self.from, message, &to.peer, queues) };
         let subject = import.local_subject(self.message.subject);
         let Some(subject) = Word::required(&*subject) else { return false };
-        let lowered = without_qos(self.message);
-        let message =
-            Message { body: lowered.as_deref().unwrap_or(self.message.body), ..self.message.moved_to(subject) };
+        let message = message.moved_to(subject);
         let Some(trace) = self.from.trace else { return to_peer(batch, self.from, &message, &to.peer, queues) };
         // The leafnode would publish its trace in the importing account, so the trace ends here.
         trace.stream_export(batch.now.wall, &to.peer.connection, subject);

@@ -36,12 +36,19 @@ impl Peer {
 
 #[cold]
 fn is_for_own_stream(view: &ServerView, account: &AccountState, subject: &[u8]) -> bool {
+    if view.info.jetstream {
+        return has_own_stream(account, subject);
+    }
+    // This server knows the streams of its cluster only by their interest.
     let mut matches = Matches::default();
     account.interest.matches(subject, &mut matches);
-    if !view.info.jetstream {
-        // This server knows the streams of its cluster only by their interest.
-        return matches.remote.iter().any(RemoteMatch::is_client_of_route);
-    }
+    matches.remote.iter().any(RemoteMatch::is_client_of_route)
+}
+
+/// Whether this server's JetStream has the stream of an acknowledgement or a flow control response, on any server.
+pub(super) fn has_own_stream(account: &AccountState, subject: &[u8]) -> bool {
+    let mut matches = Matches::default();
+    account.interest.matches(subject, &mut matches);
     let has_stream = |subscription: &SubscriptionRef| matches!(&subscription.receiver, Receiver::Internal(receiver) if receiver.has_stream_of(subject));
     matches.plain.iter().any(has_stream)
 }

@@ -27,6 +27,7 @@ pub use gateway_reply::{Gateways, NameHash, name_hash};
 pub(crate) use hand_over_queue::HAND_OVER_PREFIX;
 pub use hand_over_queue::{Copies, HandOverMember, HandOverQueue};
 pub use ingress::Ingress;
+pub use mqtt_topics::{MQTT_STORED_IN, is_stored_in};
 pub use publisher::{PeerContext, PeerPublisher, PublishDenied};
 pub use server_queue::{Arrival, SERVER_QUEUE, relay};
 

@@ -9,10 +9,12 @@ use account::mqtt_subjects::{
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{SEQUENCE, SUBJECT};
 use jetstream_api::short_hash;
-use protocol::{HeaderBlock, Queues, Word, set_header};
+use protocol::{HeaderBlock, Queues, Word, remove_header, set_header};
 use subject::subject::token_at;
 
+use super::domain::has_own_stream;
 use super::{Destination, PeerKind, to_peer};
+use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher};
 use crate::imports::deliver_matching;
@@ -44,13 +46,48 @@ pub(super) fn has_denied_topic(message: &Message<'_>, is_denied: impl Fn(&[u8]) 
     subjects.into_iter().any(|stored| topic_of(stored).is_some() && is_denied(stored))
 }
 
-/// The body with QoS 0, for a message with a higher one that leaves its account. MQTT subscribers behind the leafnode would
-/// otherwise wait for a stored copy, which stays in this account.
+/// The header that names the importing accounts in which the publisher's server stores a copy of a message with QoS 1 or 2.
+///
+/// It has the short hashes of their names, separated by spaces. MQTT subscribers there wait for the copy. Those in other
+/// importing accounts take the message itself, with QoS 0.
+pub const MQTT_STORED_IN: &str = "Nmqtt-Stored";
+
+/// Whether a value of [`MQTT_STORED_IN`] has the hash of `name`.
+#[must_use]
+pub fn is_stored_in(hashes: &[u8], name: &str) -> bool {
+    let hash = short_hash(name);
+    hashes.split(|byte| *byte == b' ').any(|one| one == hash.as_bytes())
+}
+
+/// The body and header length for a leafnode connection, if they differ. Accounts have other names beyond it.
+///
+/// A message with QoS 1 or 2 that a stream import brings there gets QoS 0 unless the importer has a copy. MQTT subscribers
+/// would otherwise wait for one. They recognize a message of a service import by its `Nats-Request-Info`; if that has a copy,
+/// the hash of this header stands for the account, until another import replaces the header.
 #[inline]
-pub(super) fn without_qos(message: &Message<'_>) -> Option<Vec<u8>> {
+pub(super) fn for_leafnode(message: &Message<'_>, to: &Destination) -> Option<(Vec<u8>, Option<usize>)> {
     let qos = message.body[..message.header_length?].strip_prefix(PUBLISHED)?.first()?;
-    (*qos != b'0' && !message.shown.starts_with(RESERVED.as_bytes()))
-        .then(|| [PUBLISHED, b"0", &message.body[PUBLISHED.len() + 1..]].concat())
+    if !matches!(qos, b'1' | b'2') || message.shown.starts_with(RESERVED.as_bytes()) {
+        return None;
+    }
+    // What a consumer delivers keeps its headers.
+    let hashes = headers_of(message).get(MQTT_STORED_IN).filter(|_| message.shown == message.subject);
+    if hashes.is_none() && to.import.is_none() {
+        return None;
+    }
+    let account = to.peer.connection.account();
+    let has_copy = hashes.zip(account).is_some_and(|(hashes, account)| is_stored_in(hashes, account.name.as_str()));
+    Some(message.with_headers(|headers| {
+        let mut headers = headers.to_vec();
+        if to.import.is_some() && !has_copy {
+            headers[PUBLISHED.len()] = b'0';
+        }
+        match headers_of(message).request_info().filter(|_| has_copy) {
+            Some(info) => set_header(&headers, MQTT_STORED_IN, short_hash(&String::from_utf8_lossy(info)).as_bytes()),
+            None if hashes.is_some() => remove_header(&headers, MQTT_STORED_IN),
+            None => headers,
+        }
+    }))
 }
 
 fn headers_of<'a>(message: &Message<'a>) -> HeaderBlock<'a> {
@@ -61,6 +98,18 @@ impl Destination {
     /// Whether it is on a leafnode connection whose rules deny the topic in the subject of a stored message.
     pub(crate) fn denies_topic_of(&self, subject: &[u8]) -> bool {
         self.peer.kind.is_leafnode() && topic_of(subject).is_some() && self.peer.may_receive.load().withhold(subject)
+    }
+}
+
+impl AccountState {
+    /// Whether a stream takes its MQTT messages now, on any server. A subscription to `>` does not count.
+    pub fn has_mqtt_leader(&self) -> bool {
+        self.has_exact_subscriber(b"$MQTT.msgs.>")
+    }
+
+    /// Whether it has a stream for MQTT messages, which may be electing a leader.
+    pub fn stores_mqtt_messages(&self) -> bool {
+        self.has_mqtt_leader() || has_own_stream(self, b"$JS.ACK.$MQTT_msgs._.1.1.1.1.0")
     }
 }
 
