@@ -77,7 +77,8 @@ fn catch_up_under_load(storage: &str, mebibytes: u64, rounds: u64) {
         }
         if storage == "file" && mebibytes < 200 {
             // The leader's log still has so few entries. A replica without its mark cannot use them.
-            fs::write(store_dir(&cluster, server).join("nats-rs/APP/streams/S/mark"), "damaged").unwrap();
+            fs::write(store_dir(&cluster, server).join(support::with_keys("nats-rs/APP/streams/S/mark")), "damaged")
+                .unwrap();
             fs::remove_dir_all(store_dir(&cluster, server).join("nats-rs/raft/log")).unwrap();
         }
         let transfers =

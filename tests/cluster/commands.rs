@@ -3,7 +3,7 @@
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, retry};
+use support::{Cluster, Implementation, login_flags, retry, with_keys, with_names};
 
 #[derive(Debug)]
 struct Run {
@@ -16,15 +16,16 @@ struct Run {
 pub fn command(cluster: &Cluster, user: &str, line: &str) -> Command {
     let server = cluster.server(cluster.running()[0]);
     let mut command = Command::new(Implementation::NatsRs.program().unwrap());
-    command.args(line.split(' ')).env_clear().env("HOME", server.folder()).stdin(Stdio::null());
-    command.args(["-s", &server.address().to_string(), "--user", user, "--password", user, "-o", "json"]);
+    command.args(with_keys(line).split(' ')).env_clear().env("HOME", server.folder()).stdin(Stdio::null());
+    command.args(["-s", &server.address().to_string()]).args(login_flags(user, user, server.folder()));
+    command.args(["-o", "json"]);
     command
 }
 
 fn run(cluster: &Cluster, user: &str, line: &str) -> Run {
     let output = command(cluster, user, line).output().unwrap();
-    let json = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    Run { status: output.status.code().unwrap(), json, stderr: String::from_utf8(output.stderr).unwrap() }
+    let json = serde_json::from_str(&with_names(&String::from_utf8_lossy(&output.stdout))).unwrap_or_default();
+    Run { status: output.status.code().unwrap(), json, stderr: with_names(&String::from_utf8(output.stderr).unwrap()) }
 }
 
 /// Repeats a command until it has this exit status and its JSON meets a condition. An election may come at any time.

@@ -128,7 +128,8 @@ fn damage_at_random(is_encrypted: bool) {
             }
         }
         if round % 3 == 2 && random.chance(1, 2) {
-            fs::remove_dir_all(store_dir(&cluster, server).join("jetstream/APP/streams/S")).unwrap();
+            fs::remove_dir_all(store_dir(&cluster, server).join(support::with_keys("jetstream/APP/streams/S")))
+                .unwrap();
         }
         publish(&cluster, last + 11..=last + 20);
         cluster.restart(server).unwrap();
@@ -165,7 +166,7 @@ fn a_record_that_is_damaged_on_every_replica_is_reported_by_its_sequence() {
     (0..3).for_each(|server| _ = read_all_from(&cluster, server));
     (0..3).for_each(|server| cluster.stop(server).unwrap());
     for server in 0..3 {
-        let block = store_dir(&cluster, server).join("jetstream/APP/streams/S/msgs/1.blk");
+        let block = store_dir(&cluster, server).join(support::with_keys("jetstream/APP/streams/S/msgs/1.blk"));
         let mut bytes = fs::read(&block).unwrap();
         for seq in [5, 10 + server as u64] {
             let at = memchr::memmem::find(&bytes, payload(seq).as_bytes()).unwrap();
@@ -198,7 +199,7 @@ fn a_record_that_is_damaged_on_every_replica_is_reported_by_its_sequence() {
     config["num_replicas"] = 1.into();
     cluster.api("STREAM.UPDATE.S", &config).unwrap();
     let last = Cluster::members(&cluster.wait_current("S").unwrap()).pop_first().unwrap();
-    let mark = store_dir(&cluster, last).join("nats-rs/APP/streams/S/mark");
+    let mark = store_dir(&cluster, last).join(support::with_keys("nats-rs/APP/streams/S/mark"));
     retry("the end of the group", || if mark.exists() { Err("it has a mark".to_owned().into()) } else { Ok(()) })
         .unwrap();
     is_reported(&cluster);
@@ -275,7 +276,7 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     assert_eq!((findings(), &entry.consumers), (vec![], &vec!["C".to_owned()]));
     let compaction = change::plan_compaction(&root, std::slice::from_ref(&entry), &keys, 101, clock::Timestamp::EPOCH);
     assert!(compaction.unwrap_err().to_string().contains("is a replica"));
-    let mark = root.own_dir().join("APP/streams/S/mark");
+    let mark = root.own_dir().join(support::with_keys("APP/streams/S/mark"));
     fs::write(&mark, &fs::read(&mark).unwrap()[1..]).unwrap();
     assert_eq!(
         Vec::from_iter(findings().iter().map(|it| (it.severity, it.kind))),
@@ -283,7 +284,7 @@ fn after_a_clean_stop_the_offline_commands_and_nats_server_read_a_replica() {
     );
 
     // A single nats-server accepts only one replica.
-    let meta = root.stream_dir("APP", "S").join("meta.inf");
+    let meta = root.stream_dir(&support::with_keys("APP"), "S").join("meta.inf");
     let single = fs::read_to_string(&meta).unwrap().replace("\"num_replicas\":3", "\"num_replicas\":1");
     let sum = store_format::meta::sum_text(&store_format::checksum::Hasher::named("S"), single.as_bytes());
     fs::write(&meta, single).and_then(|()| fs::write(meta.with_extension("sum"), sum)).unwrap();

@@ -12,7 +12,7 @@ use crate::application::{Application, text};
 use crate::life::{store_command, wait_deleted, wait_held, wait_readyz};
 
 fn own_file(cluster: &Cluster, index: usize, name: &str) -> PathBuf {
-    cluster.server(index).folder().join("store/nats-rs").join(name)
+    cluster.server(index).folder().join("store/nats-rs").join(support::with_keys(name))
 }
 
 fn position(bytes: &[u8], part: &str) -> Option<usize> {
@@ -269,7 +269,7 @@ fn no_scaling_backup_or_move_drops_a_damaged_consumer() {
     assert_eq!(app.store("S", "1"), 1);
     app.fetch("S.C");
     cluster.stop(home).unwrap();
-    let consumer = cluster.server(home).folder().join("store/jetstream/APP/streams/S/obs/C");
+    let consumer = cluster.server(home).folder().join(support::with_keys("store/jetstream/APP/streams/S/obs/C"));
     fs::write(consumer.join("o.dat"), "damaged").unwrap();
     // The log is the second copy of the state.
     fs::remove_file(own_file(&cluster, home, "APP/streams/S/consumers/C.log")).unwrap();

@@ -73,6 +73,7 @@ fn assert_no_damage(cluster: &Cluster) {
 }
 
 fn open_fixture(name: &str, keys: &str) {
+    support::needs_configured_accounts("its stores are those of a configured account");
     let (from, folder) =
         (Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(name), tempfile::tempdir().unwrap());
     let unpacked = Command::new("tar").arg("-xzf").arg(from.join("store.tar.gz")).arg("-C").arg(folder.path()).status();

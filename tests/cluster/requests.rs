@@ -122,6 +122,7 @@ fn each_request_gets_one_response_through_any_server() {
 
 #[test]
 fn a_nats_server_without_jetstream_passes_requests_on_without_the_rights_of_the_system_account() {
+    support::needs_configured_accounts("it copies the accounts of a configuration");
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     let routes = cluster.monitor(0, "/varz").unwrap()["cluster"]["cluster_port"].clone();
     let config = std::fs::read_to_string(cluster.server(0).config_path()).unwrap();

@@ -9,9 +9,10 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use support::Message;
+use support::{Message, login, with_keys};
 
 use crate::network::{Node, count, eventually, patience};
+use crate::scripted::merge;
 
 /// A payload with this prefix only shows that a path works. Tests do not see such messages.
 const PROBE: &str = "probe ";
@@ -64,7 +65,7 @@ impl Client {
     pub fn connect(server: &str, address: SocketAddr, user: &str) -> Result<Self, Vec<String>> {
         let mut options = json!({ "verbose": false, "protocol": 1, "headers": true, "no_responders": true });
         if !user.is_empty() {
-            (options["user"], options["pass"]) = (user.into(), "pw".into());
+            merge(&mut options, &login(user, "pw"));
         }
         let mut socket = TcpStream::connect(address).expect("the server listens");
         socket.set_nodelay(true).and(socket.set_write_timeout(Some(patience()))).expect("the socket is open");
@@ -100,7 +101,7 @@ impl Client {
     #[track_caller]
     pub fn subscribe(&self, key: &str) -> String {
         let sid = unique().to_string();
-        self.send(&format!("SUB {key} {sid}\r\n"));
+        self.send(&format!("SUB {} {sid}\r\n", with_keys(key)));
         self.flush();
         sid
     }
@@ -131,7 +132,7 @@ impl Client {
 
     /// Subscribes to a new inbox and sends a request in the same write. Returns the sid of the inbox.
     pub fn begin_request(&self, subject: &str, payload: &str) -> String {
-        let sid = unique();
+        let (sid, subject) = (unique(), with_keys(subject));
         self.send(&format!("SUB _INBOX.{sid} {sid}\r\n{}", publication(&format!("{subject} _INBOX.{sid}"), payload)));
         sid.to_string()
     }

@@ -9,6 +9,7 @@
 //! | `LINKS_FULL` | uses large counts of messages, subscriptions and accounts, and more mixes |
 //! | `LINKS_PATIENCE` | seconds to wait for a condition (60) |
 //! | `LINKS_LOG` | lines of each server's log that a failed test prints (15) |
+//! | `OPERATOR_MODE` | replaces the accounts with JWTs; `tests/operator_mode.py` sets it |
 //! | `MESH_SECONDS`, `MESH_SEED` | duration and seed of the mesh test |
 
 mod client;

@@ -9,7 +9,7 @@ use std::{env, fs, thread};
 
 use rustix::process::Signal;
 use serde_json::Value;
-use support::{Implementation, Launch, Proxy, ReservedPort, Server, released_server};
+use support::{Implementation, Launch, Proxy, ReservedPort, Server, operator_config, released_server};
 
 use crate::client::Client;
 use crate::config::{ACCOUNTS, Kind, cluster};
@@ -246,7 +246,8 @@ impl Node<'_> {
         let text = self.network.config(&self.name, blocks);
         let text = text.replace("@PORT@", &self.server.address().port().to_string());
         let text = text.replace("@DIR@", &self.server.folder().to_string_lossy());
-        fs::write(self.server.config_path(), text).expect("the configuration can be written");
+        fs::write(self.server.config_path(), operator_config(&text, self.server.folder()))
+            .expect("the configuration can be written");
         let before = self.logged("Reloaded server configuration");
         self.signal(Signal::HUP);
         eventually("reloads", before + 1, || {

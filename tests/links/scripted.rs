@@ -18,6 +18,7 @@ pub struct Script {
 
 impl Script {
     pub fn new(network: &Network, kind: Kind) -> Self {
+        support::needs_configured_accounts("a scripted peer names accounts and passwords");
         let (id, name) = (format!("N{:A>55}", unique()), format!("X{}", unique()));
         let mut connect = json!({ "verbose": false, "pedantic": false, "headers": true, "name": id });
         let mut info = json!({

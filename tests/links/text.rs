@@ -34,6 +34,7 @@ struct Watcher {
 impl Watcher {
     fn new(mut peer: Peer, user: &'static str) -> Self {
         peer.set_patience(patience());
+        support::needs_configured_accounts("its clients write passwords into their lines");
         peer.handshake(&format!(r#"{{"verbose":false,"headers":true,"user":"{user}","pass":"pw"}}"#)).unwrap();
         peer.send("SUB > 1\r\nSUB out 1b\r\nPING\r\n").unwrap();
         peer.read_until(b"PONG\r\n").unwrap();

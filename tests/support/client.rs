@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::{Error, Message, Peer, Received, Result};
+use crate::{Error, Message, Peer, Received, Result, login, with_keys};
 
 /// How long a client waits for a message by default.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -31,8 +31,8 @@ impl Client {
     /// # Errors
     /// As of [`Peer::handshake`].
     pub fn connect(address: SocketAddr, user: &str) -> Result<Self> {
-        let login = if user.is_empty() { String::new() } else { format!(r#","user":"{user}","pass":"{user}""#) };
-        Self::connect_with(address, &login)
+        let fields = if user.is_empty() { String::new() } else { login(user, user).to_string() };
+        Self::connect_with(address, fields.replacen('{', ",", 1).trim_end_matches('}'))
     }
 
     /// Connects with more fields in CONNECT, each with a comma before it.
@@ -63,7 +63,7 @@ impl Client {
     pub fn subscribe(&mut self, subject: &str) -> Result<String> {
         self.last_number += 1;
         let sid = self.last_number.to_string();
-        self.peer.send(format!("SUB {subject} {sid}\r\n"))?;
+        self.peer.send(format!("SUB {} {sid}\r\n", with_keys(subject)))?;
         self.flush()?;
         Ok(sid)
     }
@@ -83,6 +83,7 @@ impl Client {
     /// # Errors
     /// The connection is broken.
     pub fn publish_with_block(&mut self, subject: &str, reply: &str, block: &str, payload: &[u8]) -> Result<()> {
+        let subject = with_keys(subject);
         let head = if block.is_empty() {
             format!("PUB {subject} {reply} {}\r\n", payload.len())
         } else {
@@ -135,7 +136,7 @@ impl Client {
     /// # Errors
     /// As of [`Client::response`].
     pub fn api(&mut self, request: &str, body: &Value) -> Result<Value> {
-        let body = if body.is_null() { String::new() } else { body.to_string() };
+        let body = if body.is_null() { String::new() } else { with_keys(&body.to_string()) };
         Ok(self.request(&format!("$JS.API.{request}"), &[], body.as_bytes())?.json())
     }
 

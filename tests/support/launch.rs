@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::{Error, Implementation, Result, Server, free_port};
+use crate::{Error, Implementation, Result, Server, free_port, operator_config};
 
 /// How often starting is tried when another process takes the chosen port first.
 const ATTEMPTS_MAX: usize = 4;
@@ -186,7 +186,8 @@ impl Launch {
             fs::write(&path, content).map_err(Error::io(format!("writing {}", path.display())))?;
         }
         let config = folder.path().join("server.conf");
-        fs::write(&config, fill(&self.config_text())).map_err(Error::io("writing the configuration"))?;
+        let text = operator_config(&fill(&self.config_text()), folder.path());
+        fs::write(&config, text).map_err(Error::io("writing the configuration"))?;
         let mut arguments = self.implementation.arguments(&config);
         arguments.extend(self.arguments.iter().cloned());
         Ok(Prepared { folder, config, port, http_port, arguments, environment: self.environment.clone() })

@@ -9,6 +9,7 @@
 //! | `implementation.rs` | the two servers that can be started, and where their programs are |
 //! | `launch.rs` | configuration and arguments of a server that is about to start |
 //! | `jwt.rs` | signed JWTs |
+//! | `operator_mode.rs` | the switch that replaces configured accounts with JWTs |
 //! | `server.rs` | a running server: its address, folder, log, end |
 //! | `cluster.rs` | servers that form a JetStream cluster, and waiting for leaders |
 //! | `client.rs` | a client that sends requests |
@@ -41,6 +42,7 @@ mod jwt;
 mod launch;
 mod message;
 mod mount;
+mod operator_mode;
 mod peer;
 mod port;
 mod process;
@@ -66,6 +68,9 @@ pub use jwt::{base64url, sign_jwt};
 pub use launch::Launch;
 pub use message::Message;
 pub use mount::{Hang, MountedImage};
+pub use operator_mode::{
+    is_operator_mode, login, login_flags, needs_configured_accounts, operator_config, with_keys, with_names,
+};
 pub use peer::{Peer, Received, matches_pattern};
 pub use port::{ReservedPort, free_port};
 pub use process::{Process, own_cpu_time, raise_open_files_limit};

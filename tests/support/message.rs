@@ -1,5 +1,6 @@
 //! One message as a client gets it.
 
+use crate::operator_mode::{bytes_with_names, with_names};
 use crate::{Peer, Result};
 
 /// A message that came in.
@@ -63,7 +64,8 @@ impl Head {
     /// The message with its body, after which the line end may follow.
     fn with_body(self, body: &[u8]) -> Message {
         let (headers, payload) = body[..self.length].split_at(self.headers_length);
-        Message { headers: String::from_utf8_lossy(headers).into_owned(), payload: payload.to_owned(), ..self.message }
+        let (subject, headers) = (with_names(&self.message.subject), with_names(&String::from_utf8_lossy(headers)));
+        Message { subject, headers, payload: bytes_with_names(payload.to_owned()), ..self.message }
     }
 }
 

@@ -12,6 +12,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use tempfile::TempDir;
 
 use crate::launch::{Prepared, Readiness};
+use crate::operator_mode::{bytes_with_names, with_keys, with_names};
 use crate::{Error, HttpResponse, Implementation, Peer, Process, Result, http_get, wait_until};
 
 /// Time between two attempts to reach a server that starts.
@@ -124,12 +125,13 @@ impl Server {
     /// # Errors
     /// As of [`http_get`].
     pub fn monitor(&self, path: &str) -> Result<HttpResponse> {
-        http_get((Ipv4Addr::LOCALHOST, self.http_port).into(), path)
+        let response = http_get((Ipv4Addr::LOCALHOST, self.http_port).into(), &with_keys(path))?;
+        Ok(HttpResponse { body: bytes_with_names(response.body), ..response })
     }
 
     /// Reads everything that the server has written to its standard output and error so far.
     pub fn log(&self) -> String {
-        read_log(&log_path(self.folder(), self.implementation))
+        with_names(&read_log(&log_path(self.folder(), self.implementation)))
     }
 
     /// Waits until a line of the log contains `text`.

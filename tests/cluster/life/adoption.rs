@@ -152,7 +152,7 @@ fn keeps_the_newest_state() {
     let (dir, nats_server) = (store(&cluster, 0), Implementation::NatsServer.program().unwrap());
     assert_exits(&nats_server, &cluster, 0);
     let (status, text) = undo(&dir, &["--yes"]);
-    assert!(status == 0 && dir.join("jetstream/SYS/_js_/_meta_").is_dir(), "{text}");
+    assert!(status == 0 && dir.join(support::with_keys("jetstream/SYS/_js_/_meta_")).is_dir(), "{text}");
     adopt(&dir, &["--cluster"]);
     (0..3).for_each(|index| cluster.restart(index).unwrap());
     (0..3).for_each(|index| wait_readyz(&cluster, index));

@@ -137,7 +137,7 @@ fn store(cluster: &Cluster, index: usize) -> PathBuf {
 }
 
 fn stream_dir(cluster: &Cluster, index: usize, stream: &str) -> PathBuf {
-    store(cluster, index).join("jetstream/APP/streams").join(stream)
+    store(cluster, index).join(support::with_keys("jetstream/APP/streams")).join(stream)
 }
 
 /// Waits until a server has deleted the directory of a stream.
@@ -158,8 +158,12 @@ fn restart_clustered(cluster: &mut Cluster, index: usize, is_clustered: bool) {
 /// Runs `nats-rs store VERB... DIR ARGUMENTS...`. Returns its exit status and what it printed.
 pub fn store_command(verb: &[&str], dir: &Path, arguments: &[&str]) -> (i32, String) {
     let program = Implementation::NatsRs.program().expect("the program is built");
+    let arguments = arguments.iter().map(|argument| support::with_keys(argument));
     let output = Command::new(program).arg("store").args(verb).arg(dir).args(arguments).output().expect("it runs");
-    (output.status.code().unwrap_or(-1), String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())
+    (
+        output.status.code().unwrap_or(-1),
+        support::with_names(&String::from_utf8_lossy(&[output.stdout, output.stderr].concat())),
+    )
 }
 
 /// Runs `store adopt`, which must succeed.

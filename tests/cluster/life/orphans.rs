@@ -114,7 +114,8 @@ fn without_any_metadata_replicas_are_orphans_until_they_are_adopted() {
     let leader = cluster.create_stream(&config("OLD", 3)).unwrap();
     publish(&cluster, "OLD", 1..=2);
     (0..3).for_each(|index| wait_held(&cluster, index, "OLD", 2));
-    let aside = |index| store(&cluster, index).join("nats-rs/set-aside/1/jetstream/APP/streams/OLD");
+    let aside =
+        |index| store(&cluster, index).join(support::with_keys("nats-rs/set-aside/1/jetstream/APP/streams/OLD"));
     assert!((0..3).all(|index| aside(index).exists()));
     assert_eq!(messages_in(&aside(leader)), 9);
     let orphans = || cluster.monitor(leader, "/jsz").unwrap()["orphans"].to_string();
@@ -155,7 +156,7 @@ fn running_servers_list_compare_erase_and_remove_their_orphans() {
     let mut cluster = stopped(&[config("OLD", 3)]);
     (0..3).for_each(|index| wipe(&cluster, index, &["raft", "meta"]));
     // One server has a copy of `SOLO` that the cluster will not know, and one a copy that it has set aside.
-    let aside = store(&cluster, 1).join("nats-rs/set-aside/7/jetstream/APP/streams/SOLO");
+    let aside = store(&cluster, 1).join(support::with_keys("nats-rs/set-aside/7/jetstream/APP/streams/SOLO"));
     let copy = |to: &Path| RealDisk.copy_tree(&stream_dir(&cluster, 0, "SOLO"), to).unwrap();
     let later = store(&cluster, 2).join("later");
     [&aside, &later].into_iter().for_each(|to| copy(to));

@@ -97,7 +97,8 @@ fn a_single_server_brings_back_the_chosen_stream_with_only_its_own_configuration
     cluster.server(0).wait_for_log("Stream 'APP > S' was purged by user \"app\"").unwrap();
     delete(&cluster, "S");
     assert_eq!(run(&cluster, "stream undelete S --yes").0, 2, "there are two");
-    let report = String::from_utf8(command(&cluster, "sys", "doctor --timeout 30s").output().unwrap().stdout).unwrap();
+    let report = command(&cluster, "sys", "doctor --timeout 30s").output().unwrap().stdout;
+    let report = support::with_names(&String::from_utf8(report).unwrap());
     assert!(report.contains("last hour: stream APP > S"), "{report}");
     let first = &wait_kept(&cluster, 2)[1];
     let other = json!({"server": first["server"], "dir": first["dir"], "config": {"name": "S", "subjects": ["other"]}});
