@@ -12,6 +12,7 @@ const HANGS: &str = "has not responded for more than 2s";
 
 #[test]
 fn core_nats_monitoring_and_replicated_streams_continue() {
+    support::needs_configured_accounts("default_sentinel admits its unknown user");
     let folder = tempfile::tempdir().unwrap();
     let Some(disk) = MountedImage::new(folder.path(), 128 << 20).unwrap() else { return };
     let (directory, log) = (disk.place().join("store"), disk.place().join("log"));

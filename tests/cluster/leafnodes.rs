@@ -104,6 +104,7 @@ fn a_stream_moves_between_a_hub_and_leafnodes_of_different_servers() {
 
 #[test]
 fn a_leafnode_never_votes_and_leaves_when_its_login_is_withdrawn() {
+    support::needs_configured_accounts("it removes a configured user");
     let (hub, ports) = start_hub(1);
     // Its requests are answered although their account has no connection to the hub.
     let mut leafnode = start_leafnode("L", &ports[0], &["SYS"]);

@@ -24,6 +24,8 @@ fn responders(client: &Client, subject: &str, filter: &str, count: usize) -> Vec
 fn requests_reach_all_servers_or_the_chosen_ones() {
     run(&wide_mixes(), KINDS, |network, kind| {
         let [a, b] = network.pair(kind);
+        // In operator mode, a server reports only the accounts that it has loaded.
+        let _users = [a.client("one"), b.client("one")];
         let clients = [a.client("sys"), b.client("sys")];
         sync_all(&clients);
         for (client, other) in clients.iter().zip([&b, &a]) {

@@ -63,6 +63,7 @@ fn the_limit_of_an_account_counts_all_replicas_on_all_servers() {
 
 #[test]
 fn the_streams_of_an_account_that_is_removed_and_added_by_reloads_continue() {
+    support::needs_configured_accounts("it removes a configured account");
     let cluster = three();
     for (name, replicas) in [("R1", 1), ("R3", 3)] {
         cluster.create_stream(&config(name, replicas)).unwrap();

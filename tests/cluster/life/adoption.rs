@@ -17,6 +17,7 @@ use super::{
 
 /// Returns three stopped servers with the names and stores of a fixture, and what nats-server reported of its streams.
 fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
+    support::needs_configured_accounts("its stores are those of a configured account");
     let launch = Cluster::launch(Implementation::NatsRs, 3).jetstream(jetstream);
     let launch = (0..3).fold(launch, |launch, index| launch.config_of(index, format!("server_name: s{}", index + 1)));
     let mut cluster = launch.spawn().unwrap();

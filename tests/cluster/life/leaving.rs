@@ -30,6 +30,7 @@ pub(super) fn assert_exits(program: &Path, cluster: &Cluster, index: usize) {
 /// `tests/upgrade` also runs this, with the program of the released commit in `NATS_RS_RELEASED`.
 #[test]
 fn nats_server_does_not_start_on_the_store_of_a_cluster_and_earlier_versions_do() {
+    support::needs_configured_accounts("nats-server 2.10 has no default_sentinel");
     let mut cluster = three();
     cluster.create_stream(&config("S", 3)).unwrap();
     publish(&cluster, "S", 1..=5);

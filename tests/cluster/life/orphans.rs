@@ -203,7 +203,7 @@ fn copies_of_damaged_files_go_with_an_erasure_or_on_request() {
     cluster.create_stream(&solo_on("SOLO", 0)).unwrap();
     publish(&cluster, "SOLO", 1..=3);
     let dir = "nats-rs/APP/streams/SOLO/quarantine";
-    let place = store(&cluster, 0).join(dir);
+    let place = store(&cluster, 0).join(support::with_keys(dir));
     fs::create_dir_all(&place).unwrap();
     for (name, note) in [("1-1", json!({"lost_in_stream": []})), ("1-2", json!({"first_seq": 1, "lost_in_stream": []}))]
     {
