@@ -115,7 +115,14 @@ impl Span {
     /// # Errors
     /// [`BenchError::Support`] when a server has ended.
     pub fn begin_all<'a>(servers: impl IntoIterator<Item = &'a Server>) -> Result<Self, BenchError> {
-        let processes: Vec<Process> = servers.into_iter().map(Server::process).collect();
+        Self::of_processes(servers.into_iter().map(Server::process).collect())
+    }
+
+    /// The same for any programs.
+    ///
+    /// # Errors
+    /// [`BenchError::Support`] when one has ended.
+    pub fn of_processes(processes: Vec<Process>) -> Result<Self, BenchError> {
         Ok(Self {
             busy_seconds: core_seconds(BUSY)?,
             own_cpu: own_cpu_time(),

@@ -1,14 +1,16 @@
 //! mqtt: MQTT 3.1.1 publishers and subscribers, idle sessions, and retained messages.
 
 mod device;
+mod mosquitto;
 
 use std::net::SocketAddr;
 use std::path::Path;
 use std::thread;
 
-use support::{Implementation, Launch, ReservedPort, Server};
+use support::{Implementation, Launch, Process, ReservedPort, Server};
 
 use self::device::{Device, PUBACK, PUBLISH, Session, publish};
+use self::mosquitto::{CPU_MICROS, CPU_RATIO, Mosquitto};
 use crate::error::BenchError;
 use crate::measure::{Figures, Memory, Span};
 use crate::memory::{SETTLE_AFTER, SETTLE_BEFORE};
@@ -29,17 +31,10 @@ const BUFFER_BYTES: usize = 64 * 1024;
 /// What the clients do.
 #[derive(Clone, Copy, Debug)]
 pub enum MqttTask {
-    /// Each publisher has its own topic, and each subscriber receives all of them.
-    Deliver {
-        /// Connections that publish.
-        publishers: u64,
-        /// Connections that subscribe.
-        subscribers: u64,
-        /// 0 or 1, for both of them.
-        qos: u8,
-        /// Bursts of each publisher.
-        bursts: u64,
-    },
+    /// Publishers and subscribers.
+    Deliver(Traffic),
+    /// The same, and then with Mosquitto.
+    BesideMosquitto(Traffic),
     /// Memory of connected, persistent sessions with one subscription each.
     Idle {
         /// How many.
@@ -59,17 +54,45 @@ pub enum MqttTask {
     },
 }
 
+/// Each publisher has its own topic, and each subscriber receives all of them.
+#[derive(Clone, Copy, Debug)]
+pub struct Traffic {
+    publishers: u64,
+    subscribers: u64,
+    /// 0 or 1, for both of them.
+    qos: u8,
+    /// Bursts of each publisher.
+    bursts: u64,
+    /// Messages of a burst. The next one starts when they are received and acknowledged.
+    burst_messages: u16,
+}
+
 /// Returns the rows with their goals.
 pub fn scenarios() -> Vec<Scenario> {
-    use MqttTask::{AllRetained, Deliver, FirstRetained, Idle};
+    use MqttTask::{AllRetained, BesideMosquitto, Deliver, FirstRetained, Idle};
     let cpu = Goal { cpu_ratio: Some(0.4), ..Goal::default() };
     let bytes = |most: f64| Goal { item_bytes: Some(most), ..Goal::default() };
+    let mosquitto = Goal { limits: &[(CPU_RATIO, 1.0)], ..Goal::default() };
+    let qos0 = Traffic { publishers: 1, subscribers: 1, qos: 0, bursts: 3000, burst_messages: BURST };
+    let qos1 = Traffic { qos: 1, bursts: 600, ..qos0 };
     [
-        ("mqtt.fanin100.128", Deliver { publishers: 100, subscribers: 1, qos: 0, bursts: 150 }, cpu),
-        ("mqtt.fanout100.128", Deliver { publishers: 1, subscribers: 100, qos: 0, bursts: 300 }, cpu),
-        ("mqtt.qos1.128", Deliver { publishers: 1, subscribers: 1, qos: 1, bursts: 600 }, cpu),
-        ("mqtt.qos1.fanin10.128", Deliver { publishers: 10, subscribers: 1, qos: 1, bursts: 60 }, cpu),
-        ("mqtt.qos1.fanout10.128", Deliver { publishers: 1, subscribers: 10, qos: 1, bursts: 150 }, cpu),
+        ("mqtt.fanin100.128", Deliver(Traffic { publishers: 100, bursts: 150, ..qos0 }), cpu),
+        ("mqtt.fanout100.128", Deliver(Traffic { subscribers: 100, bursts: 300, ..qos0 }), cpu),
+        ("mqtt.qos1.128", Deliver(qos1), cpu),
+        ("mqtt.qos1.fanin10.128", Deliver(Traffic { publishers: 10, bursts: 60, ..qos1 }), cpu),
+        ("mqtt.qos1.fanout10.128", Deliver(Traffic { subscribers: 10, bursts: 150, ..qos1 }), cpu),
+        ("mqtt.mosquitto.qos0", BesideMosquitto(qos0), mosquitto),
+        ("mqtt.mosquitto.qos1", BesideMosquitto(qos1), mosquitto),
+        (
+            "mqtt.mosquitto.qos0.single",
+            BesideMosquitto(Traffic { bursts: 20_000, burst_messages: 1, ..qos0 }),
+            mosquitto,
+        ),
+        (
+            "mqtt.mosquitto.qos1.single",
+            BesideMosquitto(Traffic { bursts: 20_000, burst_messages: 1, ..qos1 }),
+            mosquitto,
+        ),
         ("mqtt.idle10000", Idle { sessions: 10_000, qos: 0 }, bytes(12.0 * 1024.0)),
         ("mqtt.idle10000.qos1", Idle { sessions: 10_000, qos: 1 }, bytes(12.0 * 1024.0)),
         ("mqtt.retained100k.first", FirstRetained { count: 100_000 }, Goal { seconds: Some(0.1), ..Goal::default() }),
@@ -93,12 +116,50 @@ pub fn run(implementation: Implementation, task: MqttTask, scale: f64) -> Result
     }
     let broker = Broker { server: launch.start()?, address: port.address() };
     match task {
-        MqttTask::Deliver { publishers, subscribers, qos, bursts } => {
-            broker.deliver(publishers, subscribers, qos, scaled(bursts, scale))
+        MqttTask::Deliver(traffic) => traffic.run(broker.address, broker.server.process(), scale),
+        MqttTask::BesideMosquitto(traffic) => {
+            let figures = traffic.run(broker.address, broker.server.process(), scale)?;
+            let other = Mosquitto::start(broker.server.folder())?;
+            let micros = traffic.run(other.address(), other.process(), scale)?.cpu_micros();
+            Ok(Figures { named: vec![(CPU_RATIO, figures.cpu_micros() / micros), (CPU_MICROS, micros)], ..figures })
         }
         MqttTask::Idle { sessions, qos } => broker.idle(scaled(sessions, scale), qos),
         MqttTask::FirstRetained { count } => broker.first_retained(scaled(count, scale)),
         MqttTask::AllRetained { count } => broker.all_retained(scaled(count, scale)),
+    }
+}
+
+impl Traffic {
+    fn run(self, address: SocketAddr, broker: Process, scale: f64) -> Result<Figures, BenchError> {
+        let Self { publishers, subscribers, qos, burst_messages, .. } = self;
+        let bursts = scaled(self.bursts, scale);
+        let connect = |id: &str| Device::open(address, id, Session::Clean, BUFFER_BYTES);
+        let mut receivers = Vec::new();
+        for index in 0..subscribers {
+            let mut device = connect(&format!("sub{index}"))?;
+            device.subscribe("bench/+", qos)?;
+            receivers.push(device);
+        }
+        let mut senders = Vec::new();
+        for index in 0..publishers {
+            let message = |id| publish(&format!("bench/{index}"), (qos > 0).then_some(id), false, PAYLOAD_BYTES);
+            senders
+                .push((connect(&format!("pub{index}"))?, (1..=burst_messages).flat_map(message).collect::<Vec<u8>>()));
+        }
+        let per_burst = publishers * u64::from(burst_messages);
+        let span = Span::of_processes(vec![broker])?;
+        for _ in 0..bursts {
+            for (device, burst) in &mut senders {
+                device.send(burst)?;
+            }
+            for device in &mut receivers {
+                device.receive(PUBLISH, per_burst)?;
+            }
+            for (device, _) in &mut senders {
+                device.receive(PUBACK, u64::from(burst_messages) * u64::from(qos))?;
+            }
+        }
+        span.end(bursts * per_burst * subscribers)
     }
 }
 
@@ -111,34 +172,6 @@ struct Broker {
 impl Broker {
     fn connect(&self, id: &str) -> Result<Device, BenchError> {
         Device::open(self.address, id, Session::Clean, BUFFER_BYTES)
-    }
-
-    fn deliver(&self, publishers: u64, subscribers: u64, qos: u8, bursts: u64) -> Result<Figures, BenchError> {
-        let mut receivers = Vec::new();
-        for index in 0..subscribers {
-            let mut device = self.connect(&format!("sub{index}"))?;
-            device.subscribe("bench/+", qos)?;
-            receivers.push(device);
-        }
-        let mut senders = Vec::new();
-        for index in 0..publishers {
-            let message = |id| publish(&format!("bench/{index}"), (qos > 0).then_some(id), false, PAYLOAD_BYTES);
-            senders.push((self.connect(&format!("pub{index}"))?, (1..=BURST).flat_map(message).collect::<Vec<u8>>()));
-        }
-        let per_burst = publishers * u64::from(BURST);
-        let span = Span::begin(&self.server)?;
-        for _ in 0..bursts {
-            for (device, burst) in &mut senders {
-                device.send(burst)?;
-            }
-            for device in &mut receivers {
-                device.receive(PUBLISH, per_burst)?;
-            }
-            for (device, _) in &mut senders {
-                device.receive(PUBACK, u64::from(BURST) * u64::from(qos))?;
-            }
-        }
-        span.end(bursts * per_burst * subscribers)
     }
 
     fn idle(&self, sessions: u64, qos: u8) -> Result<Figures, BenchError> {
