@@ -17,6 +17,7 @@ use super::{
 
 /// Returns three stopped servers with the names and stores of a fixture, and what nats-server reported of its streams.
 fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
+    support::needs_configured_accounts("its stores are those of a configured account");
     let launch = Cluster::launch(Implementation::NatsRs, 3).jetstream(jetstream);
     let launch = (0..3).fold(launch, |launch, index| launch.config_of(index, format!("server_name: s{}", index + 1)));
     let mut cluster = launch.spawn().unwrap();
@@ -152,7 +153,7 @@ fn keeps_the_newest_state() {
     let (dir, nats_server) = (store(&cluster, 0), Implementation::NatsServer.program().unwrap());
     assert_exits(&nats_server, &cluster, 0);
     let (status, text) = undo(&dir, &["--yes"]);
-    assert!(status == 0 && dir.join("jetstream/SYS/_js_/_meta_").is_dir(), "{text}");
+    assert!(status == 0 && dir.join(support::with_keys("jetstream/SYS/_js_/_meta_")).is_dir(), "{text}");
     adopt(&dir, &["--cluster"]);
     (0..3).for_each(|index| cluster.restart(index).unwrap());
     (0..3).for_each(|index| wait_readyz(&cluster, index));
