@@ -30,6 +30,10 @@ const IDLE_MOVED_BYTES_MAX: u64 = 1 << 20;
 
 /// Snapshots that a purge waits for at a time.
 const SNAPSHOTS_MAX: usize = 64;
+/// Their syncs delay those of the log. So unless the log is too large, a purge spreads them over this many rounds, each of which
+/// lasts until its snapshots are made, but no longer than [`ROUND_MAX`].
+const ROUNDS: usize = 64;
+const ROUND_MAX: Duration = Duration::from_millis(250);
 /// A request is repeated after this time: its replica may not have been open, or may keep entries for a member.
 const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 /// How long a purge waits for one snapshot.
@@ -103,6 +107,8 @@ struct Purge {
 #[derive(Debug)]
 struct Requests {
     began: Moment,
+    /// How many peers are asked in one round.
+    round_len: usize,
     unasked: Vec<PeerId>,
     /// Each peer, with the times of the first and the last request.
     asked: Vec<(PeerId, Moment, Moment)>,
@@ -145,8 +151,11 @@ impl Purger {
         }
         let Some(purge) = &mut self.purge else { return Ok(Vec::new()) };
         let places = purge.places();
-        let requests =
-            purge.requests.get_or_insert_with(|| Requests { began: now, unasked: log.peers(), asked: Vec::new() });
+        let requests = purge.requests.get_or_insert_with(|| {
+            let unasked = log.peers();
+            let round_len = if is_large { SNAPSHOTS_MAX } else { (unasked.len() / ROUNDS).max(2) };
+            Requests { began: now, round_len, unasked, asked: Vec::new() }
+        });
         let wanted = requests.advance(now, |peer| log.has_entries_in(peer, &places));
         if requests.asked.is_empty() && requests.unasked.is_empty() {
             self.drop_next(log, context, between_writes)?;
@@ -292,12 +301,15 @@ impl Requests {
         if now >= self.began + ASKING_MAX {
             self.unasked.clear();
         }
+        let mut in_round = self.asked.iter().filter(|(_, first, _)| now < *first + ROUND_MAX).count();
         while self.asked.len() < SNAPSHOTS_MAX
+            && in_round < self.round_len
             && let Some(peer) = self.unasked.pop()
         {
             if has_old_entries(peer) {
                 self.asked.push((peer, now, now));
                 wanted.push((peer, false));
+                in_round += 1;
             }
         }
         wanted

@@ -84,11 +84,11 @@ fn purging_names_the_peers_that_need_a_snapshot() {
 #[test]
 fn an_erasure_asks_for_a_few_snapshots_at_a_time_and_copies_no_entry() {
     let (place, mut purger) = (Place::new(), Purger::default());
-    let log = place.open();
-    interleave(&log, 100, 2);
+    let log = place.open_with(raft_group::EngineSettings::default());
+    interleave(&log, 200, 2);
     let before = place.switches.read_bytes.load(SeqCst);
     purger.request_erasure(at(0).now);
-    for count in [64, 36, 0] {
+    for count in [3; 66].into_iter().chain([2, 0]) {
         let wanted = settle(&mut purger, &log, at(0));
         assert_eq!(wanted.len(), count);
         compact(&log, &wanted, 2);
@@ -97,7 +97,7 @@ fn an_erasure_asks_for_a_few_snapshots_at_a_time_and_copies_no_entry() {
     assert_eq!(place.switches.read_bytes.load(SeqCst), before);
     drop(log);
     let log = place.open();
-    assert_eq!((log.loss(), log.states().len()), (None, 100));
+    assert_eq!((log.loss(), log.states().len()), (None, 200));
 }
 
 #[test]
