@@ -31,7 +31,7 @@ pub(crate) struct Replicated {
     /// Until then it takes no part in its group, and messages wait.
     pub(crate) is_started: bool,
     /// Requests that wait for a read that is under way, and those that came after it began.
-    reading: Option<(ReadId, Vec<Waiter>)>,
+    reading: Option<Box<(ReadId, Vec<Waiter>)>>,
     pub(crate) next_reads: Vec<Waiter>,
     /// A stream that was standalone keeps its subjects until this time, and its messages wait for it to lead.
     pub(crate) awaits_lead_until: Option<Moment>,
@@ -143,7 +143,8 @@ impl Replicated {
         if self.has_due_reads() {
             // After a refusal the replica does not serve, so the requests fail.
             let waiting = std::mem::take(&mut self.next_reads);
-            self.reading = self.replica.request_read(&servers, host.context().now.mono).ok().map(|it| (it, waiting));
+            let read = self.replica.request_read(&servers, host.context().now.mono);
+            self.reading = read.ok().map(|read| Box::new((read, waiting)));
         }
         self.hand_over.iter_mut().for_each(|it| it.feed(&mut self.replica, host));
         let delivered = self.replica.advance(&servers, &mut host.context());
@@ -230,7 +231,7 @@ impl Replicated {
                     Effect::Event(Event::LostQuorum)
                 }
                 ReplicaOutput::ReadReady(read) => {
-                    self.reading.take_if(|(awaited, _)| *awaited == read);
+                    self.reading.take_if(|awaited| awaited.0 == read);
                     continue;
                 }
                 ReplicaOutput::Standalone(stream) => {
