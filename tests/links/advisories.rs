@@ -242,6 +242,7 @@ fn a_hub_enforces_permissions_that_its_leafnode_ignores() {
 
 #[test]
 fn words_of_clients_and_leafnodes_cannot_break_other_connections() {
+    support::needs_configured_accounts("its clients write passwords into their lines");
     run(&["ours", "ours,go"], &[Kind::Route, Kind::Gateway], |network, kind| {
         let [a, b] = network.pair_with(kind, &format!("{ACCOUNTS}\n{}", hub(login(Kind::Leaf))));
         let (near, far) = (a.client("one"), b.client("one"));

@@ -63,7 +63,8 @@ impl<'a> Scene<'a> {
             {
                 add(&format!("/varz.{key}"), &varz[key], "");
             }
-            add("/accountz", &node.get("/accountz?acc=ONE"), "sublist_stats");
+            // In operator mode, the empty fields of the claims are a listed difference.
+            add("/accountz", &node.get("/accountz?acc=ONE"), "sublist_stats decoded_jwt");
             let accstatz = node.get("/accstatz");
             let one = items(&accstatz["account_statz"]).iter().find(|account| account["acc"] == "ONE");
             add("/accstatz", one.unwrap_or(&Value::Null), "");

@@ -34,7 +34,6 @@ struct Watcher {
 impl Watcher {
     fn new(mut peer: Peer, user: &'static str) -> Self {
         peer.set_patience(patience());
-        support::needs_configured_accounts("its clients write passwords into their lines");
         peer.handshake(&format!(r#"{{"verbose":false,"headers":true,"user":"{user}","pass":"pw"}}"#)).unwrap();
         peer.send("SUB > 1\r\nSUB out 1b\r\nPING\r\n").unwrap();
         peer.read_until(b"PONG\r\n").unwrap();
@@ -325,6 +324,7 @@ fn start(network: &Network) -> [Node<'_>; 4] {
 
 #[test]
 fn hostile_bytes_in_any_text_of_a_user_stay_in_their_word() {
+    support::needs_configured_accounts("its clients write passwords into their lines");
     run(&["ours"], &[()], |network, ()| {
         let nodes = start(network);
         let address = |name: &str| network.address(&format!("{name}.client"));
