@@ -183,6 +183,7 @@ fn a_stream_moves_over_a_line_on_which_one_frame_takes_seconds() {
 
 /// Starts a single server with one message in a stream of this name and subject, and stops it to make it a leafnode.
 fn former_single_server(name: &str, (stream, subject): (&str, &str), more: &str) -> Server {
+    support::needs_configured_accounts("it adds remotes with passwords to a configuration");
     let mut server = start(Implementation::NatsRs, name, EXTENDS, "");
     let created = api(&server, &format!("STREAM.CREATE.{stream}"), &json!({"name": stream, "subjects": [subject]}));
     assert!(created["error"].is_null(), "{created}");

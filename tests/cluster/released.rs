@@ -246,7 +246,7 @@ fn servers_are_replaced_one_by_one_under_load_forwards_and_back() {
             cluster.restart(index).unwrap();
             (0..3).for_each(|index| wait_readyz(&cluster, index));
             // The new build places the guard against nats-server, and the old one has to start with it.
-            assert!(cluster.server(index).folder().join("store/jetstream/SYS").is_file());
+            assert!(cluster.server(index).folder().join("store/jetstream").join(support::with_keys("SYS")).is_file());
             load.wait_for_progress();
             let pause = *load.pause.lock().unwrap();
             println!(
