@@ -78,9 +78,11 @@ class Scene(contextlib.ExitStack):
         broker.configure(config=config, **parts)
         return broker
 
-    def start(self, config="", **parts):
-        if self.is_clustered:
-            return ThreeServers(self, config, **parts)
+    def start_alone(self, config="", **parts):
+        """Starts a server for a test of a rule that each server applies by itself."""
         broker = self.prepare(config, **parts)
         broker.start()
         return broker
+
+    def start(self, config="", **parts):
+        return ThreeServers(self, config, **parts) if self.is_clustered else self.start_alone(config, **parts)

@@ -20,7 +20,8 @@ def cluster_blocks(scene):
 class ThreeServers(Broker):
     def __init__(self, scene, config, **parts):
         text = config + "".join(parts.values())
-        if scene.brokers or "jetstream" in parts or any(word in text for word in ["cluster", "leafnodes", "websocket", "tls"]):
+        is_single = scene.brokers or "jetstream" in parts or "side" in parts
+        if is_single or any(word in text for word in ["cluster", "leafnodes", "websocket", "tls"]):
             raise NeedsOneServer
         self.scene, self.side, self.blocks = scene, scene.side, cluster_blocks(scene)
         self.servers = [scene.add(block + config, **parts) for block in self.blocks]

@@ -30,7 +30,9 @@ pub(crate) struct AccountSessions {
     pub(crate) has_streams: AtomicBool,
     /// Whether the search for sessions that an earlier start has left has begun.
     pub(crate) is_surveyed: AtomicBool,
-    /// Whether a client has logged in. Otherwise, the account has only received imported messages.
+    /// Whether the server has tried to begin it without a login.
+    pub(crate) has_tried_survey: AtomicBool,
+    /// Whether a client has logged in. Otherwise, the account has only been surveyed, or has received imported messages.
     pub(crate) has_had_client: AtomicBool,
     /// The generation of a view in which none of its messages reaches another account.
     pub(crate) isolated_generation: AtomicU64,
@@ -62,6 +64,7 @@ impl AccountSessions {
             directory,
             has_streams: AtomicBool::new(false),
             is_surveyed: AtomicBool::new(false),
+            has_tried_survey: AtomicBool::new(false),
             has_had_client: AtomicBool::new(false),
             isolated_generation: AtomicU64::new(0),
             unawaited_until: Mutex::default(),

@@ -14,7 +14,7 @@ use subject::subject::token_at;
 
 use crate::mailbox::{Mail, Mailbox};
 use crate::outgoing::InFlight;
-use crate::requests::{Purpose, Response, Tag};
+use crate::requests::{Purpose, RemoteMailbox, Response, Tag};
 
 /// For how long after a takeover the next one is rejected, and how long its client waits for that.
 pub(crate) const FLAPPING_PAUSE: Duration = Duration::from_secs(1);
@@ -199,7 +199,7 @@ impl Directory {
         let mailbox = Arc::clone(&self.sessions.lock().places.get(hash)?.holder.mailbox);
         let response: PubAckResponse = serde_json::from_slice(message.payload).ok()?;
         let ack = response.ack.filter(|ack| response.error.is_none() && ack.domain == self.domain)?;
-        mailbox.post(batch, Mail::StoredElsewhere(ack.seq));
+        mailbox.post(batch, Mail::StoredElsewhere(ack.seq, RemoteMailbox::of_response(message.subject)));
         Some(())
     }
 }

@@ -8,7 +8,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
 use clock::Moment;
-use server_core::Matches;
+use server_core::{AccountState, Matches};
 use subject::Shard;
 
 use crate::account_sessions::AccountSessions;
@@ -23,6 +23,13 @@ const OF_MESSAGES: &str = "$MQTT.msgs._";
 const OF_RETAINED: &str = "$MQTT.rmsgs._";
 const OF_UNRELEASED: &str = "$MQTT.qos2.in._";
 const OF_RELEASES: &str = "$MQTT.out._";
+const OF_SESSIONS: &str = "$MQTT.sess._";
+
+/// Whether the streams of sessions and of delayed wills exist and have leaders.
+pub(crate) fn can_survey(account: &AccountState) -> bool {
+    account.has_mqtt_leader()
+        && [OF_SESSIONS, OF_UNRELEASED].iter().all(|it| account.interest.has_interest(it.as_bytes()))
+}
 
 /// Since when the packets of a session have found no leader.
 #[derive(Debug, Default)]

@@ -9,7 +9,7 @@ use clock::Rng;
 use hashbrown::HashMap;
 use server_core::{AccountEntry, AccountState, CROSSINGS_MAX, ServerView};
 use subject::Sublist;
-use subject::subject::is_valid_publish_subject;
+use subject::subject::is_valid_subject;
 
 use crate::account_sessions::AccountSessions;
 use crate::names::RESERVED;
@@ -93,7 +93,7 @@ struct Search<'a> {
 impl Search<'_> {
     fn add(&mut self, entry: &AccountEntry, subject: &[u8]) {
         if self.found.len() < COPIES_MAX
-            && is_valid_publish_subject(subject)
+            && is_valid_subject(subject)
             && !subject.starts_with(RESERVED.as_bytes())
             && !self.found.iter().any(|(state, known)| Arc::ptr_eq(state, &entry.state) && known == subject)
             && entry.state.stores_mqtt_messages()

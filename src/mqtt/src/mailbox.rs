@@ -5,7 +5,7 @@ use std::sync::Weak;
 use parking_lot::Mutex;
 use server_core::{Batch, Connection, Owner};
 
-use crate::requests::Response;
+use crate::requests::{RemoteMailbox, Response};
 
 /// Mail that may wait; more is dropped, and requests time out or messages are delivered again. A session causes less.
 const WAITING_MAX: usize = 1 << 17;
@@ -20,8 +20,8 @@ pub(crate) enum Mail {
     TakenOver {
         is_clean: bool,
     },
-    /// Another server has stored a record of the session under this sequence.
-    StoredElsewhere(u64),
+    /// Another server has stored a record of the session under this sequence, for the session with this mailbox.
+    StoredElsewhere(u64, Option<RemoteMailbox>),
     /// The delivery with this acknowledgement subject needs no acknowledgement from the client.
     Settled(Box<[u8]>),
     /// A delivery has begun to wait, or is missing.

@@ -3,6 +3,7 @@
 //! The thread that delivers a response runs such a session. Its deadlines are checked once a second.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use account::{DenyReason, Grant, Renewal};
@@ -124,10 +125,11 @@ pub(crate) enum HolderCheck {
 /// | `None` | a login saves its record | `Close` |
 /// | `Close` | the login starts over, or another server has the session | `None` |
 /// | `Close`, `Expire`, `Restore` | an offline session performs it | `None` |
+/// | `StartSurvey` | a record exists, and no login has started a survey | `SurveyWills` |
 /// | `SurveyWills` | no will is left to load | `Survey` |
 /// | `Survey` | no record is left to load | `None` |
 ///
-/// `Expire`, `Restore` and `SurveyWills` are the first duties of sessions that start without a connection.
+/// `Expire`, `Restore`, `StartSurvey` and `SurveyWills` are the first duties of sessions that start without a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Duty {
     None,
@@ -139,6 +141,8 @@ pub(crate) enum Duty {
     Expire(u64),
     /// Keep the will of an earlier start if the loaded record still has this sequence.
     Restore(u64),
+    /// Survey the records up to the loaded one.
+    StartSurvey,
     /// Restore the loaded will, and load the next one. Then survey the records up to this sequence.
     SurveyWills(u64),
     /// Note when the loaded record expires, and load the next one up to this sequence.
@@ -213,6 +217,13 @@ impl OfflineSession {
         offline.stored.load_next_will(1);
         Self::start(batch, offline);
     }
+
+    /// The same without a login: after a restart, the clients of this server may all have moved to others.
+    pub(crate) fn survey_unasked(batch: &mut Batch, account: &Arc<AccountSessions>) {
+        let mut offline = Offline::new(batch, account, "", Duty::StartSurvey);
+        offline.stored.load_last_record();
+        Self::start(batch, offline);
+    }
 }
 
 impl Owner for OfflineSession {
@@ -254,9 +265,9 @@ impl Offline {
         let overdue = [self.stored.check_deadline(now), self.publications.check_deadline(batch, &self.stored.requests)];
         overdue.into_iter().for_each(|result| self.report(result.err()));
         if self.stored.is_superseded() {
+            self.hand_over_claims(batch);
             // The new connection may have published already, and the will must not follow that.
             (self.will, self.duty, self.saved_state) = (None, Duty::None, SavedSessionState::default());
-            self.claims = None;
             self.publications.end_repeats();
             self.stored.abandon();
         }
@@ -281,6 +292,7 @@ impl Offline {
                 Duty::Close { is_changed } => self.close(batch, is_changed),
                 Duty::Expire(seq) => self.expire(seq),
                 Duty::Restore(seq) => self.restore(batch, seq),
+                Duty::StartSurvey => self.start_survey(),
                 Duty::SurveyWills(last) => self.survey_wills(batch, last),
                 Duty::Survey(last) => self.survey(batch, last),
             }
@@ -292,17 +304,28 @@ impl Offline {
         self.stored.is_idle() && self.publications.is_empty() && self.will.is_none() && self.claims.is_none()
     }
 
+    /// Ends the claims here. Without a known successor, the consumers give the messages to other members after `ack_wait`.
+    fn hand_over_claims(&mut self, batch: &mut Batch) {
+        if self.claims.take().is_some()
+            && let Some((in_flight, successor)) =
+                self.saved_state.in_flight.as_ref().zip(self.stored.successor.as_ref())
+        {
+            in_flight.claims().for_each(|(id, ack)| self.stored.requests.hand_over_claim(batch, successor, id, ack));
+        }
+    }
+
     fn handle_mail(&mut self, batch: &mut Batch, mail: Mail) -> Option<Failure> {
         match mail {
             Mail::Response(response) if response.tag.0 == Purpose::Step => {
                 let failure = self.stored.handle_response(&response, batch.now.mono).err();
                 return failure.filter(|failure| !matches!(failure.source, Error::Conflict));
             }
+            Mail::Response(response) if response.tag.0 == Purpose::Claim => {}
             Mail::Response(response) => {
                 return Some(self.publications.handle_response(batch, &self.stored.requests, &response)?.failure);
             }
             Mail::TakenOver { is_clean } => self.handle_takeover(is_clean, batch.now.mono),
-            Mail::StoredElsewhere(seq) => self.stored.record_stored_elsewhere(seq),
+            Mail::StoredElsewhere(seq, successor) => self.stored.record_stored_elsewhere(seq, successor),
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
             Mail::Granted | Mail::Held | Mail::Copied | Mail::Release(_) => {}
         }
@@ -320,7 +343,8 @@ impl Offline {
     }
 
     fn report(&self, failure: Option<Failure>) {
-        if let Some(failure) = failure {
+        // The streams that were seen may be those of another domain. Otherwise, the first login starts the survey.
+        if let Some(failure) = failure.filter(|_| self.duty != Duty::StartSurvey) {
             let account = &self.stored.requests.account;
             account
                 .server
@@ -369,6 +393,15 @@ impl Offline {
         self.stored.seq = seq;
         let left = time_left(&record, &self.stored.requests.account, batch.now.wall);
         self.saved_state.expiry = left.map(|left| (batch.now.mono + left, seq));
+    }
+
+    fn start_survey(&mut self) {
+        if let Some(last) = self.stored.take_findings().message
+            && !self.stored.requests.account.is_surveyed.swap(true, Ordering::Relaxed)
+        {
+            self.stored.load_next_will(1);
+            self.duty = Duty::SurveyWills(last.seq);
+        }
     }
 
     fn survey_wills(&mut self, batch: &mut Batch, last: u64) {

@@ -7,6 +7,7 @@ use jetstream_api::{ApiError, ErrorCode};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use server_core::{Batch, Message, publish_all};
+use subject::subject::token_at;
 
 use crate::account_sessions::AccountSessions;
 use crate::mailbox::{Mailbox, Reader};
@@ -35,10 +36,12 @@ pub(crate) enum Purpose {
     Confirmation,
     /// Reading retained messages.
     Page,
+    /// No response: the session's last server hands over the claim with this packet ID. The payload is its acknowledgement subject.
+    Claim,
 }
 
 impl Purpose {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::Step,
         Self::Message,
         Self::Retained,
@@ -47,6 +50,7 @@ impl Purpose {
         Self::Release,
         Self::Confirmation,
         Self::Page,
+        Self::Claim,
     ];
 }
 
@@ -60,6 +64,21 @@ impl Tag {
         let mut parts = subject.rsplit(|byte| matches!(byte, b'_' | b'.')).map(number::<u64>);
         let (count, purpose, mailbox) = (parts.next()??, parts.next()??, parts.next()??);
         Some((mailbox, Self(*Purpose::ALL.get(usize::try_from(purpose).ok()?)?, count)))
+    }
+}
+
+/// The mailbox of a session on another server.
+#[derive(Debug)]
+pub(crate) struct RemoteMailbox {
+    server_hash: Box<str>,
+    id: u64,
+}
+
+impl RemoteMailbox {
+    /// The mailbox that a response with this subject is for; `None` on a nats-server.
+    pub(crate) fn of_response(subject: &[u8]) -> Option<Self> {
+        let server_hash = std::str::from_utf8(token_at(subject, 2)?).ok()?.into();
+        Some(Self { server_hash, id: Tag::read(subject)?.0 })
     }
 }
 
@@ -194,6 +213,12 @@ impl Requests {
     /// Keeps consumers from giving the deliveries with these acknowledgement subjects to other members of their groups.
     pub(crate) fn renew_claims(&self, batch: &mut Batch, claimed: &[Box<[u8]>]) {
         claimed.iter().for_each(|subject| self.acknowledge(batch, subject, None, b"+WPI"));
+    }
+
+    /// Gives the claim with this packet ID and acknowledgement subject to the session's next server.
+    pub(crate) fn hand_over_claim(&self, batch: &mut Batch, to: &RemoteMailbox, id: u16, ack: &[u8]) {
+        let subject = format!("{RESPONSES}{}.CM.{}_{}_{id}", to.server_hash, to.id, Purpose::Claim as u64);
+        self.send(batch, [subject.as_bytes(), b""], None, |_| {}, ack);
     }
 
     /// Publishes to a subject in two parts. `write_headers` appends a header block, or nothing.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use account::AccountName;
@@ -12,12 +13,17 @@ use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Published};
 
 use crate::account_sessions::AccountSessions;
+use crate::election;
 use crate::importers::StreamImports;
 use crate::location::Location;
+use crate::offline::OfflineSession;
 use crate::offline_memory::OfflineMemory;
 
 /// Lines that may wait for the log; more are dropped.
 const PROBLEMS_MAX: usize = 16;
+
+/// Accounts whose survey starts in one sweep, so that JetStream's request queue stays short.
+const SURVEYS_PER_SWEEP: usize = 64;
 
 /// The MQTT part of a server.
 #[derive(Debug)]
@@ -86,6 +92,17 @@ impl Mqtt {
             accounts.values().cloned().collect()
         };
         accounts.iter().for_each(|account| account.sweep(batch));
+        if self.server.options().mqtt.listen.port.is_some() {
+            let states = view.accounts.iter().map(|(_, entry)| &entry.state);
+            let stored = states.filter(|state| election::can_survey(state)).map(|state| self.server.account(state));
+            let is_due = |account: &Arc<AccountSessions>| {
+                !account.has_had_client.load(Ordering::Relaxed)
+                    && !account.has_tried_survey.swap(true, Ordering::Relaxed)
+            };
+            for account in stored.filter(is_due).take(SURVEYS_PER_SWEEP) {
+                OfflineSession::survey_unasked(batch, &account);
+            }
+        }
         std::mem::take(&mut self.server.problems.lock())
     }
 }

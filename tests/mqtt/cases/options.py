@@ -157,7 +157,7 @@ def js_domain_keeps_the_state_on_another_server(scene):
 
 @both
 def stream_replicas_cannot_exceed_the_servers(scene):
-    broker = scene.start(mqtt="stream_replicas: 3")
+    broker = scene.start_alone(mqtt="stream_replicas: 3")
     try:
         assert broker.connack() != 0
     except Closed:
@@ -190,7 +190,7 @@ def a_deleted_stream_is_created_again(scene, stream):
 
 @both
 def max_connections_counts_mqtt_clients(scene):
-    broker = scene.start("max_connections: 2")
+    broker = scene.start_alone("max_connections: 2")
     broker.connect()
     broker.nats()
     try:

@@ -164,7 +164,7 @@ def a_takeover_receives_the_unacknowledged_messages(scene):
 
 @both
 def flapping_clients_are_slowed_down(scene):
-    broker = scene.start()
+    broker = scene.start_alone()
     broker.connect("c")
     begin, accepted = time.monotonic(), 0
     while accepted < 3:

@@ -161,9 +161,9 @@ def a_session_expires_after_a_kill(scene, client):
     if client == "offline":
         device.disconnect()
     broker.restart(killed=True)
-    resume(broker, "kept")
     admin = broker.nats()
-    wait_until("the session has ended", lambda: len(admin.consumers()) == 1)
+    wait_until("the session has ended, before any MQTT client connects", lambda: len(admin.consumers()) == 1)
+    resume(broker, "kept")
     assert not connect(broker, "c", clean=False).connack.session_present
 
 

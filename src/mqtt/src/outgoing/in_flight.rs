@@ -55,6 +55,7 @@ struct Release {
 /// | From | Event | To |
 /// |---|---|---|
 /// | `New`, `Parked` | the PUBLISH is sent with QoS 1 or 2 | `Sent` |
+/// | `New` | the session's last server hands over its claim | `Parked` |
 /// | `New`, `Parked`, `Sent` | its stored PUBREL comes back from the consumer | `Released` |
 /// | `Sent`, `Parked` | PUBACK, or a PUBREC with an error | `New` |
 /// | `Sent`, `Parked` | the message cannot be sent again, or its consumer will not repeat it | `New` |
@@ -220,14 +221,30 @@ impl InFlight {
     ///
     /// Source: MQTT 5, section 4.8.2.
     pub(crate) fn claimed(&self) -> Vec<Box<[u8]>> {
-        let deliveries = self.sent.values().filter(|sent| sent.qos == Qos::ExactlyOnce);
-        let mut claimed: Vec<_> = deliveries
-            .filter_map(|sent| sent.delivery.as_ref())
-            .filter(|(key, _)| key.is_shared)
-            .map(|(key, ack)| (key.seq, ack.clone()))
+        self.claims().map(|(_, ack)| ack.into()).collect()
+    }
+
+    /// The same, each with its packet ID.
+    pub(crate) fn claims(&self) -> impl Iterator<Item = (u16, &[u8])> {
+        let deliveries = self.sent.iter().filter(|(_, sent)| sent.qos == Qos::ExactlyOnce);
+        let mut claims: Vec<_> = deliveries
+            .filter_map(|(id, sent)| sent.delivery.as_ref().map(|(key, ack)| (key, *id, &**ack)))
+            .filter(|(key, ..)| key.is_shared)
             .collect();
-        claimed.sort_unstable();
-        claimed.into_iter().map(|(_, ack)| ack).collect()
+        claims.sort_unstable_by_key(|(key, id, _)| (key.seq, *id));
+        claims.into_iter().map(|(_, id, ack)| (id, ack))
+    }
+
+    /// Parks a claim of the session's last server; `false` if it is none, or if its message or its packet ID is in use here.
+    pub(crate) fn park_claim(&mut self, id: u16, ack: &[u8]) -> bool {
+        let is_free = id != 0 && !self.sent.contains_key(&id) && !self.releases.contains_key(&id);
+        let key = Key::of(ack).map(|(key, _)| key);
+        let Some(key) = key.filter(|key| is_free && key.is_shared && !self.ids.contains_key(key)) else { return false };
+        let delivery = Some((key, ack.into()));
+        self.sent.insert(id, Sent { delivery, qos: Qos::ExactlyOnce, is_parked: true, is_received: false });
+        self.ids.insert(key, id);
+        self.parked += 1;
+        true
     }
 
     /// What the next connection needs to use the same IDs, and the deliveries that other members of a group can take.

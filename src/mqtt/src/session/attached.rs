@@ -52,6 +52,7 @@ const RELOADS_MAX: u8 = 8;
 /// | `Serving` | a packet could overtake earlier messages | `Draining` |
 /// | `Serving` | the stream of a packet has no leader | `Electing`, then `Draining` |
 /// | `Serving` | deliveries were lost or dropped | `Restarting` |
+/// | `Serving` | the session's last server has handed over claims | `Reclaiming` |
 /// | any other after CONNACK | its requests have ended | `Serving` |
 ///
 /// The connection ends if `Claiming` times out, or if the other client is still connected after `Flapping`.
@@ -322,8 +323,8 @@ impl Attached {
                     Ok(())
                 }
                 Mail::TakenOver { is_clean } => self.yield_session(client, is_clean, "another connection"),
-                Mail::StoredElsewhere(seq) => {
-                    self.stored.record_stored_elsewhere(seq);
+                Mail::StoredElsewhere(seq, successor) => {
+                    self.stored.record_stored_elsewhere(seq, successor);
                     Ok(())
                 }
                 Mail::Held | Mail::Copied => Ok(()),
@@ -378,6 +379,7 @@ impl Attached {
             }
             Tag(Purpose::Release, _) => self.releases.handle_stored(&response, &self.stored)?,
             Tag(Purpose::Confirmation, _) => self.releases.handle_confirmed(&response, &self.stored),
+            Tag(Purpose::Claim, _) => self.shared.handle_claim(batch, &response, &self.stored, &self.outgoing),
             Tag(Purpose::Page, _) => {
                 log_scan(client, self.retained.handle_response(response, requests, batch.now.mono))
             }
@@ -490,7 +492,15 @@ impl Attached {
     /// Takes the next step of the task; `false` if it has none now.
     fn continue_task(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<bool, Refusal> {
         self.task = match &mut self.task {
-            Task::Serving | Task::Flapping(_) | Task::Claiming(_) | Task::Electing(_) => return Ok(false),
+            Task::Flapping(_) | Task::Claiming(_) | Task::Electing(_) => return Ok(false),
+            Task::Serving => {
+                let mut claimed = self.shared.take_handed_over();
+                if claimed.is_empty() {
+                    return Ok(false);
+                }
+                claimed.reverse();
+                self.load_claimed(claimed)
+            }
             Task::Draining if !self.publications.is_empty() => return Ok(false),
             Task::Draining => Task::Serving,
             Task::Starting => self.claim(batch)?,
@@ -576,7 +586,8 @@ impl Attached {
             Some((now + will.delay.min(Duration::from_secs(lifetime.into())), will))
         });
         // Without its packet IDs, a session continues as after a restart of the server.
-        let in_flight = in_flight.filter(|_| self.duty != Duty::None).and_then(|mut in_flight| {
+        let is_needed = self.duty != Duty::None || self.stored.is_superseded();
+        let in_flight = in_flight.filter(|_| is_needed).and_then(|mut in_flight| {
             let account = &self.stored.requests.account;
             in_flight.reservation = Some(Reservation::new(account, Kept::PacketIds, in_flight.len_bytes())?);
             Some(in_flight)

@@ -191,6 +191,7 @@ impl Attached {
         } else if !is_present {
             self.outgoing.lock().in_flight = InFlight::default();
         }
+        self.shared.is_resumed = is_present;
         record.origin.clone_from(&account.server.hash);
         record.client_id.clone_from(&self.hello.client_id);
         record.add_missing_consumers(&account.server.options().mqtt, &mut batch.rng);

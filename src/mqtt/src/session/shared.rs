@@ -10,8 +10,10 @@ use std::time::Duration;
 
 use clock::Moment;
 use server_core::{Batch, ClientSession, Interest, Matches};
+use subject::subject::is_valid_publish_subject;
 
 use crate::outgoing::Outgoing;
+use crate::requests::Response;
 use crate::stored::StoredSession;
 use crate::stored::record::{separate_queue, split_key, targets};
 
@@ -24,6 +26,10 @@ pub(super) struct SharedSubscriptions {
     separate: BTreeSet<String>,
     join_at: Option<Moment>,
     renew_at: Option<Moment>,
+    /// Whether the connection continues a stored session.
+    pub(super) is_resumed: bool,
+    /// The claims of the session's last server that have not been repeated, oldest first. Each holds a packet ID.
+    handed_over: Vec<Box<[u8]>>,
 }
 
 impl SharedSubscriptions {
@@ -41,6 +47,30 @@ impl SharedSubscriptions {
         self.separate.insert(key.to_owned());
         self.join_at.get_or_insert(now + JOIN_PAUSE);
         Some(queue)
+    }
+
+    /// Takes a claim from the session's last server. If the client has started over, the message ends with its old session.
+    pub(super) fn handle_claim(
+        &mut self,
+        batch: &mut Batch,
+        claim: &Response,
+        session: &StoredSession,
+        outgoing: &Outgoing,
+    ) {
+        let (Ok(id), ack) = (u16::try_from(claim.tag.1), claim.payload.as_slice()) else { return };
+        if !is_valid_publish_subject(ack) || !outgoing.lock().in_flight.park_claim(id, ack) {
+            return;
+        }
+        if self.is_resumed {
+            self.handed_over.push(ack.into());
+        } else {
+            outgoing.lock().in_flight.remove(id);
+            session.requests.acknowledge(batch, ack, None, b"");
+        }
+    }
+
+    pub(super) fn take_handed_over(&mut self) -> Vec<Box<[u8]>> {
+        std::mem::take(&mut self.handed_over)
     }
 
     /// Renews the claims, and moves subscriptions to the queue groups with plain names that have appeared.

@@ -28,7 +28,7 @@ use server_core::Batch;
 
 use crate::names::{MESSAGES_STREAM, OUT, RELEASES_STREAM, SESSIONS_STREAM, UNRELEASED, UNRELEASED_STREAM};
 use crate::properties::{FIRST_LINE, LINE_END, add};
-use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
+use crate::requests::{Error, Purpose, REPEAT_PAUSE, RemoteMailbox, Requests, Response, Tag};
 use consumer::Consumer;
 use record::Record;
 use will::StoredWill;
@@ -152,6 +152,8 @@ pub(crate) struct StoredSession {
     pub(crate) seq: u64,
     /// The highest sequence under which another server has stored the record.
     seq_elsewhere: u64,
+    /// The session that has stored it there.
+    pub(crate) successor: Option<Box<RemoteMailbox>>,
     findings: Option<Box<Findings>>,
     /// The first one is running if there is a deadline.
     steps: VecDeque<Step>,
@@ -204,6 +206,7 @@ impl StoredSession {
             record,
             seq: 0,
             seq_elsewhere: 0,
+            successor: None,
             findings: None,
             steps,
             deadline: None,
@@ -222,8 +225,10 @@ impl StoredSession {
         self.deadline.into_iter().chain(self.send_at).min()
     }
 
-    pub(crate) fn record_stored_elsewhere(&mut self, seq: u64) {
-        self.seq_elsewhere = self.seq_elsewhere.max(seq);
+    pub(crate) fn record_stored_elsewhere(&mut self, seq: u64, successor: Option<RemoteMailbox>) {
+        if seq > self.seq_elsewhere {
+            (self.seq_elsewhere, self.successor) = (seq, successor.map(Box::new));
+        }
     }
 
     /// Whether another server has stored the record after this one. While this one stores it, the outcome of that decides.
@@ -271,6 +276,12 @@ impl StoredSession {
     pub(crate) fn load_next_record(&mut self, seq: u64) {
         let filter = format!("{}*", self.requests.account.location.record_prefix);
         self.steps.push_back(Step::Load(SESSIONS_STREAM, json!({"seq": seq, "next_by_subj": filter})));
+    }
+
+    /// Loads the newest record of any session. No stream is created for that.
+    pub(crate) fn load_last_record(&mut self) {
+        let filter = format!("{}*", self.requests.account.location.record_prefix);
+        self.steps.push_back(Step::Load(SESSIONS_STREAM, json!({"last_by_subj": filter})));
     }
 
     pub(crate) fn load_message(&mut self, seq: u64) {
@@ -495,7 +506,7 @@ impl StoredSession {
     fn compare_record(&mut self, message: &StoredMessage) -> bool {
         let record = Record::read(&message.data).unwrap_or_default();
         if record.origin != self.requests.account.server.hash {
-            self.record_stored_elsewhere(message.seq);
+            self.record_stored_elsewhere(message.seq, None);
         }
         record == self.record
     }

@@ -39,7 +39,7 @@ pub(crate) enum Receipt {
 struct Pending {
     receipt: Receipt,
     /// One bit for each [`Purpose`] whose response is missing.
-    awaited: u8,
+    awaited: u16,
     /// Its copies in importing accounts that have not ended.
     copies: usize,
     deadline: Moment,
@@ -86,7 +86,7 @@ impl Pending {
     }
 }
 
-const fn bit(purpose: Purpose) -> u8 {
+const fn bit(purpose: Purpose) -> u16 {
     1 << purpose as u8
 }
 
