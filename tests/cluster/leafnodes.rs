@@ -181,13 +181,17 @@ fn a_stream_moves_over_a_line_on_which_one_frame_takes_seconds() {
     assert!(line.bytes() < 1_800_000, "the message has crossed twice: {} bytes", line.bytes());
 }
 
-/// Starts a single server with one message in a stream of this name and subject, and stops it to make it a leafnode.
+/// Starts a single server with one message in a stream of this name and subject, and a second stream. Stops it to make it a
+/// leafnode.
 fn former_single_server(name: &str, (stream, subject): (&str, &str), more: &str) -> Server {
     support::needs_configured_accounts("it adds remotes with passwords to a configuration");
     let mut server = start(Implementation::NatsRs, name, EXTENDS, "");
     let created = api(&server, &format!("STREAM.CREATE.{stream}"), &json!({"name": stream, "subjects": [subject]}));
     assert!(created["error"].is_null(), "{created}");
     store(&server, subject, 1..=1);
+    assert!(
+        api(&server, &format!("STREAM.CREATE.OF_{name}"), &json!({"name": format!("OF_{name}")}))["error"].is_null()
+    );
     server.stop().unwrap();
     fs::write(server.config_path(), fs::read_to_string(server.config_path()).unwrap() + more).unwrap();
     server
@@ -204,7 +208,7 @@ fn a_single_server_whose_streams_collide_with_those_of_the_hub_does_not_join_and
     let _line = Proxy::start(near.address(), ports[0].address()).unwrap();
     wait_for_log(hub.server(0), "collides with a stream of its hub (subjects overlap");
     let names = api(hub.server(0), "STREAM.NAMES", &Value::Null)["streams"].clone();
-    let (joined, refused, own) = if names == json!(["S"]) { (0, 1, "T") } else { (1, 0, "S") };
+    let (joined, refused, own) = if names.to_string().contains("\"S\"") { (0, 1, "T") } else { (1, 0, "S") };
     wait_for_health(&leafnodes[joined], "\"ok\"");
     wait_for_info(&leafnodes[refused], own, |info| info["state"]["messages"] == 1);
     wait_for_health(&leafnodes[refused], "give it another domain");
@@ -214,6 +218,24 @@ fn a_single_server_whose_streams_collide_with_those_of_the_hub_does_not_join_and
     store(&leafnodes[refused], "S", 2..=2);
     wait_for_info(&leafnodes[refused], own, |info| info["state"]["messages"] == 2);
     assert!(!leafnodes[refused].log().contains("orphan"));
+}
+
+#[test]
+fn a_leafnode_with_a_copy_of_the_store_of_another_keeps_the_stream_that_was_deleted_there() {
+    let (hub, ports) = start_hub(1);
+    let [mut original, mut copy] =
+        ["L1", "L2"].map(|name| former_single_server(name, ("S", "S"), &remotes(&ports[0], &["APP", "SYS"])));
+    let [from, to] = [&original, &copy].map(|server| server.folder().join("store"));
+    fs::remove_dir_all(&to).unwrap();
+    assert!(std::process::Command::new("cp").arg("-r").args([from, to]).status().unwrap().success());
+    original.restart().unwrap();
+    for stream in ["S", "OF_L1"] {
+        wait_for_info(hub.server(0), stream, |info| info["cluster"]["leader"] == "L1");
+        hub.api(&format!("STREAM.DELETE.{stream}"), &Value::Null).unwrap();
+    }
+    copy.restart().unwrap();
+    wait_for_health(&copy, "give it another domain");
+    wait_for_info(&copy, "S", |info| info["state"]["messages"] == 1);
 }
 
 #[test]

@@ -70,7 +70,7 @@ pub(crate) enum MetaMessage {
         number: u64,
     },
     /// The sender is a leafnode that wants to join with these streams.
-    Brings(Arc<Vec<Offer>>),
+    Brings(Arc<Offers>),
     /// The meta leader does not admit the receiver, because it could not adopt one of those.
     Collides(String),
 }
@@ -112,8 +112,28 @@ impl MetaMessage {
         )
     }
 
+    /// Returns the message for a server of another cluster, which has the name of a member of `cluster`.
+    pub(crate) fn claim(name: &str, cluster: ClusterId) -> Self {
+        Self::Refused(format!("server {name} is a member of the JetStream cluster {cluster}"))
+    }
+
     pub(crate) fn decode(bytes: &[u8]) -> Decoded<Self> {
         Self::read(&mut Cursor::new(bytes))
+    }
+}
+
+/// A list of offers. Each follows its length, because an offer alone ends with an optional field.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Offers(pub(crate) Vec<Offer>);
+
+impl Field for Offers {
+    fn put(&self, out: &mut Vec<u8>) {
+        Vec::from_iter(self.0.iter().map(|offer| Bytes::from(crate::codec::encode(offer)))).put(out);
+    }
+
+    fn read(input: &mut Cursor<'_>) -> Decoded<Self> {
+        let read = |bytes: &Bytes| Offer::read(&mut Cursor::new(bytes));
+        Vec::<Bytes>::read(input)?.iter().map(read).collect::<Decoded<_>>().map(Self)
     }
 }
 

@@ -182,6 +182,16 @@ fn the_bytes_of_every_note_stay() {
 }
 
 #[test]
+fn a_list_of_offers_is_read_as_it_was_written() {
+    let offer = |is_chosen| {
+        let (created, servers) = (Timestamp::from_nanos(2), Vec::new());
+        Offer { account: "A".into(), config: config(), created, servers, last_sequence: 9, is_chosen }
+    };
+    let control = MetaMessage::Brings(crate::message::Offers([false, true, false].map(offer).into()).into());
+    assert_eq!(MetaMessage::decode(&encode(&control)), Ok(control));
+}
+
+#[test]
 fn the_bytes_of_kept_consumers_stay() {
     let (stream, definition) = (StreamId(20), Some(Bytes::from_static(b"{}")));
     let change = Change::Consumer { stream, name: "c".into(), definition: definition.clone() };

@@ -195,6 +195,7 @@ impl ReplicationLink {
 /// Why a server gets no routes: both clusters would respond to the same requests, and store the same messages.
 pub(crate) fn foreign_error(name: &str) -> String {
     format!(
-        "Server {name:?} belongs to another JetStream cluster; correct its routes, or start it with an empty store directory"
+        "Server {name:?} belongs to another JetStream cluster; correct its routes, or start the side that has no streams to keep \
+         with empty store directories"
     )
 }

@@ -54,8 +54,15 @@ impl Candidates {
         }
         let collision = streams.iter().find_map(|offer| {
             let (metadata, account, name) = (&draft.metadata, &offer.account, &offer.config.name);
-            let is_known = metadata.find(account, name).is_some_and(|record| record.created == offer.created)
-                || metadata.find_dropped(account, name, offer.created).is_some();
+            // Another replica of the stream may have joined before. A store of any other cluster is a copy with messages of its own.
+            let cluster = &hello.info.cluster;
+            let is_known = match metadata.find(account, name) {
+                Some(record) => record.created == offer.created && *record.cluster == **cluster,
+                None => {
+                    metadata.find_dropped(account, name, offer.created).is_some()
+                        && metadata.servers().any(|server| server.info.cluster == *cluster)
+                }
+            };
             let check = |planner: &mut Planner<'_>, subjects: &Sublist<u64>| planner.check_offer(from, offer, subjects);
             let error = draft.try_out(context, Some(account), check).0.err().filter(|_| !is_known)?;
             Some(format!(

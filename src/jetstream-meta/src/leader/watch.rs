@@ -68,8 +68,7 @@ impl Watch {
             if hello.cluster.as_ref().is_some_and(|its| its.id != cluster && its.has_metadata)
                 && draft.metadata.servers().any(|it| it.info.name == hello.info.name && is_its_place(it))
             {
-                let reason = format!("server {} is a member of the JetStream cluster {cluster}", hello.info.name);
-                effects.push_back(Effect::Control(server, MetaMessage::Refused(reason)));
+                effects.push_back(Effect::Control(server, MetaMessage::claim(&hello.info.name, cluster)));
             }
         }
         draft.decide(context, |planner| {

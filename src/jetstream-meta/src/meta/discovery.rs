@@ -7,6 +7,7 @@
 //!
 //! The routes of a seed server name no other server, so an empty seed cannot tell a first start from a lost disk. It
 //! gives the others time to connect. If they come later, their leader claims it, and it leaves the cluster that it has begun.
+//! Other empty servers that have joined it follow, unless a stream was created there meanwhile.
 //!
 //! A hub neither waits for its leafnodes nor follows their clusters. A leafnode joins the cluster of its hub; see `extension`.
 //!
@@ -19,8 +20,9 @@
 //! - **Joining** (a `head` without metadata): waits for the leader's snapshot, which makes it a *member*. If no peer
 //!   offers that cluster any more and this server knows no streams, it may choose another, or is *searching* again.
 //! - **Member** (`has_metadata`): it is *joining* again only if a peer's cluster is a rescue of this one, or if this
-//!   server is alone and meets another cluster. With streams, that cluster must have a member of its name. A member is
-//!   *proposing* if the quorum is lost and it has the most up-to-date log; see `lost_quorum`.
+//!   server is alone and meets another cluster. With streams, that cluster must have a member of its name; the same
+//!   holds for a server without streams that is not alone. A member is *proposing* if the quorum is lost and it has
+//!   the most up-to-date log; see `lost_quorum`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -52,8 +54,8 @@ const SERVERS_WITHOUT_WAIT: usize = 3;
 /// What a server would leave behind if it chose another cluster.
 #[derive(Clone, Copy)]
 pub(super) struct Holdings {
-    /// It is the only server of its cluster.
-    pub(super) is_alone: bool,
+    /// It is the only server of its cluster, or no server of that has a stream.
+    pub(super) follows_claims: bool,
     /// It is alone, and neither has streams nor offers any.
     pub(super) is_provisional: bool,
     pub(super) has_streams: bool,
@@ -182,7 +184,8 @@ impl Discovery {
 
     /// Follows the cluster of a peer if this server should, or none. Returns whether that is a change.
     pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, holdings: Holdings) -> bool {
-        let (Holdings { is_alone, is_provisional, has_streams, may_join_hub }, now) = (holdings, context.now.mono);
+        let (Holdings { follows_claims, is_provisional, has_streams, may_join_hub }, now) =
+            (holdings, context.now.mono);
         self.started.set(true, now);
         // The servers that had the metadata have lost it too. Without this, the empty ones would wait for each other.
         let is_abandoned = self.head.is_some()
@@ -196,7 +199,7 @@ impl Discovery {
             self.head = None;
             return true;
         }
-        let claimant = self.claimant.take().filter(|_| is_alone);
+        let claimant = self.claimant.take().filter(|_| follows_claims);
         let offered =
             || self.metadata_versions().filter(|(server, _)| *server != context.own()).map(|(_, cluster)| cluster);
         let current = || offered().filter(|it| offered().all(|other| !other.former.contains(&it.id)));
@@ -223,7 +226,7 @@ impl Discovery {
             self.claimed_until = now + ROUND;
             tracing::warn!(
                 "JetStream cluster {id} has a member of this server's name; this server leaves the cluster that it has \
-                 begun alone, and brings its streams along"
+                 begun without the others, and brings its streams along"
             );
         }
         (self.head, self.has_metadata) = (Some(Head { cluster: id, group, former, level: Level::FIRST }), false);

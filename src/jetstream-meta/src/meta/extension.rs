@@ -15,7 +15,8 @@ use clock::Moment;
 use raft_group::{LinkKind, ServerId};
 
 use super::Meta;
-use crate::message::MetaMessage;
+use crate::message::{MetaMessage, Offers};
+use crate::metadata::ClusterMetadata;
 use crate::output::{HubStanding, MemberState};
 use crate::record::ServerRecord;
 use crate::request::Offer;
@@ -28,7 +29,7 @@ const COLLISION_PAUSE: Duration = Duration::from_secs(5);
 /// The streams that a server has on its disk before it has a cluster.
 #[derive(Default)]
 pub(super) struct OwnStreams {
-    streams: Arc<Vec<Offer>>,
+    streams: Arc<Offers>,
     due: Moment,
     /// Why the hub does not admit this leafnode with them.
     collision: Option<String>,
@@ -37,7 +38,7 @@ pub(super) struct OwnStreams {
 impl Meta {
     /// Takes the streams that this server will offer, if it has no cluster after [`Self::open`].
     pub fn handle_own_streams(&mut self, streams: Vec<Offer>) {
-        self.own_streams.streams = Arc::new(streams);
+        self.own_streams.streams = Arc::new(Offers(streams));
     }
 
     /// Returns how this server stands with the JetStream of a hub.
@@ -112,7 +113,7 @@ impl Meta {
                     format!(
                         "This leafnode has streams of the JetStream cluster {own}, such as '{} > {}', and does not join \
                          the cluster {other} of its hub; give it another domain, or back up its streams, start its \
-                         servers with empty store directories and restore them",
+                         servers with empty store directories and restore them under names and subjects that the hub does not use",
                         stream.account,
                         stream.name()
                     )
@@ -121,16 +122,26 @@ impl Meta {
             (Some(_), None) if !is_connected => {}
             (None, _) | (Some(_), None) => self.hub_conflict = None,
         }
+        stream.is_none() && self.knows_all_streams(turn, metadata, side)
+    }
+
+    /// Whether this server offers no stream, and none of `servers` may know of one that `metadata` lacks.
+    pub(super) fn knows_all_streams(
+        &self,
+        turn: MetaContext<'_>,
+        metadata: &ClusterMetadata,
+        servers: impl IntoIterator<Item = ServerId>,
+    ) -> bool {
         // A server that was down may not know of a stream yet.
-        let knows_no_more = |server: &ServerId| {
-            let cluster = self.discovery.peers.hello(*server).map(|hello| hello.cluster.as_ref().map(|it| it.id));
+        let knows_no_more = |server: ServerId| {
+            let cluster = self.discovery.peers.hello(server).map(|hello| hello.cluster.as_ref().map(|it| it.id));
             cluster.is_some_and(|its| {
                 its != self.cluster_id()
-                    || *server == turn.own()
-                    || turn.is_live(*server) && turn.observations.revision(*server) <= metadata.revision()
+                    || server == turn.own()
+                    || turn.is_live(server) && turn.observations.revision(server) <= metadata.revision()
             })
         };
         let has_offers = self.outbox.has_offers() || turn.observations.brings_streams();
-        is_settled && stream.is_none() && !has_offers && side.iter().all(knows_no_more)
+        self.discovery.has_metadata && self.shown.is_current && !has_offers && servers.into_iter().all(knows_no_more)
     }
 }

@@ -7,7 +7,7 @@
 use raft_group::ServerId;
 
 use super::Meta;
-use crate::message::Hello;
+use crate::message::{Hello, MetaMessage};
 use crate::output::MetaOutput;
 use crate::settings::MetaContext;
 
@@ -31,6 +31,26 @@ impl Meta {
         // This server's log is untrusted, so it has no vote and no membership.
         let voters = || metadata.servers().filter(|server| server.is_voter).map(|server| server.id);
         voters().filter(|server| *server != turn.own() && has_store(*server)).count() * 2 <= voters().count()
+    }
+
+    /// Returns claims for the members that have begun another cluster after the loss of their stores. A leader would send them,
+    /// but without those members there may be none. They are only sent if the cluster can then continue, and has streams to save.
+    pub(super) fn claims_without_leader(&self, turn: MetaContext<'_>) -> Vec<(ServerId, MetaMessage)> {
+        let (metadata, peers) = (&self.replica.metadata, &self.discovery.peers);
+        if self.end.is_none() || self.is_leafnode() || metadata.stream_count() == 0 {
+            return Vec::new();
+        }
+        let (cluster, mut claims) = (metadata.head.cluster, Vec::new());
+        for name in metadata.servers().filter(|server| !metadata.is_leafnode(server.id)).map(|server| &server.info.name)
+        {
+            let found = peers.direct().find(|(server, hello)| hello.info.name == *name && turn.is_live(*server));
+            let Some((server, hello)) = found else { return Vec::new() };
+            if hello.cluster.as_ref().is_some_and(|its| its.id != cluster && its.has_metadata && its.former.is_empty())
+            {
+                claims.push((server, MetaMessage::claim(name, cluster)));
+            }
+        }
+        claims
     }
 
     /// Rescues the meta group from this server's metadata, to which all connected servers have agreed.

@@ -343,7 +343,7 @@ impl Meta {
             MetaMessage::Refused(_) if self.discovery.is_just_claimed(turn.now.mono) => {}
             _ if is_foreign => {}
             MetaMessage::Brings(streams) => {
-                self.leader.iter_mut().for_each(|leader| leader.handle_candidate(context, from, &streams));
+                self.leader.iter_mut().for_each(|leader| leader.handle_candidate(context, from, &streams.0));
             }
             MetaMessage::Collides(reason) => self.handle_collision(reason),
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
@@ -594,7 +594,8 @@ impl Meta {
         let has_streams = metadata.stream_count() > 0;
         let is_alone = self.discovery.has_metadata && self.shown.is_current && metadata.servers().count() == 1;
         let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
-        let holdings = Holdings { is_alone, is_provisional, has_streams, may_join_hub };
+        let is_empty = !has_streams && self.knows_all_streams(turn, metadata, metadata.servers().map(|it| it.id));
+        let holdings = Holdings { follows_claims: is_alone || is_empty, is_provisional, has_streams, may_join_hub };
         let is_changed = !self.is_parting_from_hub() && self.discovery.choose_cluster(turn, holdings);
         if has_leader || !self.discovery.has_metadata {
             self.end = None;
@@ -615,6 +616,9 @@ impl Meta {
         let (mut controls, is_news) = self.discovery.greet(turn.own(), hello, is_tick);
         if is_news {
             self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
+        }
+        if is_tick {
+            controls.extend(self.claims_without_leader(turn));
         }
         self.discovery.set_quorum_lost(self.is_quorum_lost(turn), turn.now.mono);
         if self.discovery.may_bootstrap(turn, is_tick, &mut self.rng, &mut controls) {

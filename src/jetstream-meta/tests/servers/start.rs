@@ -114,6 +114,28 @@ fn a_seed_that_has_lost_its_disk_returns_to_its_cluster_however_long_it_was_alon
 }
 
 #[test]
+fn two_empty_servers_leave_the_cluster_that_they_have_begun_for_the_survivor() {
+    for seed in 0..4 {
+        let mut network = Network::new(3, seed);
+        network.servers.iter_mut().for_each(|server| server.routes.retain(|other| *other == 0));
+        let mut network = network.started();
+        network.create(config("S", 3)).unwrap();
+        network.settle();
+        let cluster = network.metadata().cluster_id();
+        network.kill(2);
+        (0..2).for_each(|at| network.replace(at));
+        network.until("another cluster", |it| it.process(1).meta.cluster_id().is_some_and(|id| Some(id) != cluster));
+        network.pass(SECOND * 2);
+        network.start(2);
+        network.until("one cluster", |it| {
+            (0..2).all(|at| it.process(at).meta.cluster_id() == it.process(2).meta.cluster_id())
+        });
+        network.settle();
+        assert_eq!((voters(&mut network).len(), network.metadata().streams().count()), (3, 1));
+    }
+}
+
+#[test]
 fn empty_servers_stop_waiting_for_a_cluster_whose_last_copy_is_lost() {
     let mut network = Network::running(3, 12);
     let cluster = network.metadata().cluster_id();
