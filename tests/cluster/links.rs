@@ -277,8 +277,20 @@ fn two_clusters_with_gateways_share_one_jetstream() {
     store(&third, "S", 1..=3);
     assert_eq!(api(&west[1], "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
 
+    // With a wrong password in the URL, a server has replication links to the other cluster, but no gateway for its clients.
+    let config = std::fs::read_to_string(restarted.config_path()).unwrap();
+    restarted.kill().unwrap();
+    std::fs::write(restarted.config_path(), config.replace("g:secret@", "g:wrong@")).unwrap();
+    restarted.restart().unwrap();
+    let names_gateway = || {
+        let probe = restarted.monitor("/readyz")?.text();
+        Ok(probe.contains("has no gateway to west").then_some(()).ok_or(probe)?)
+    };
+    retry("the missing gateway", names_gateway).unwrap();
+
     // A server that is ready after its start reaches the leader. A pause between probes would hide it if it did not.
     restarted.kill().unwrap();
+    std::fs::write(restarted.config_path(), config).unwrap();
     restarted.restart().unwrap();
     let is_ready = || restarted.monitor("/readyz").is_ok_and(|probe| probe.status == 200);
     retry("readiness", || Ok((0..500).any(|_| is_ready()).then_some(()).ok_or("not ready")?)).unwrap();

@@ -8,6 +8,7 @@ mod earlier;
 mod failed_sync;
 mod faults;
 mod fixture;
+mod long_rounds;
 mod offline;
 mod open_files;
 mod scrub;

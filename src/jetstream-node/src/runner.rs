@@ -37,6 +37,10 @@ use crate::waiters::{Answer, Waiter, Waiters};
 /// Messages to clients are published in the middle of a round when they have so many bytes.
 const OUTPUT_BYTES_MAX: usize = 256 << 10;
 
+/// Removing so many messages from memory, or storing a batch with so many bytes, takes 10 to 30 ms.
+const QUICK_MESSAGES_MAX: u64 = 1 << 15;
+const QUICK_BATCH_BYTES_MAX: u64 = 4 << 20;
+
 /// Runs one stream.
 pub struct StreamRunner {
     role: Role,
@@ -72,6 +76,8 @@ pub enum RunnerInput {
     Done(Box<WorkDone>),
     /// The outcome of an [`Effect::Sync`].
     Synced(SyncTarget, SyncOutcome),
+    /// The time of an [`Effect::WakeAt`] has come.
+    Deadline,
 }
 
 /// The result of a command that needs syncs or work to end first.
@@ -186,20 +192,35 @@ impl StreamRunner {
         match (input, &mut self.role) {
             (RunnerInput::Synced(target, outcome), Role::Standalone(it)) => it.handle_synced(target, outcome, host),
             (RunnerInput::Host(input), Role::Replicated(it)) => it.handle_host(input, host),
+            (RunnerInput::Deadline, _) => self.handle_deadline(host),
             (RunnerInput::Done(done), Role::Replicated(it)) => it.replica.handle_done(*done, host.context().now.mono),
             _ => {}
         }
     }
 
-    /// Whether the next round may begin or end a leadership. That takes time for each consumer, so no network thread may run it.
+    /// Whether the next round may take so long that no network or timer thread may run it.
+    ///
+    /// A leadership that begins or ends takes time for each consumer. A rollup, a purge or the search for a filter takes time for
+    /// each message, and any input may cause one. An atomic batch is stored in one round.
     #[must_use]
     #[inline]
-    pub fn may_change_leader(&self) -> bool {
-        let Role::Replicated(replicated) = &self.role else { return false };
-        let (group, is_leading) = (replicated.replica.group(), replicated.replica.role() == ReplicaRole::Leading);
-        group.is_some_and(|it| {
-            if is_leading { it.is_handing_over() } else { it.leader().is_none() || it.leadership().is_some() }
-        })
+    pub fn may_take_long(&mut self) -> bool {
+        let (messages, footprint) = match &mut self.role {
+            Role::Standalone(standalone) => (standalone.stream.state(false).messages, standalone.stream.footprint()),
+            Role::Replicated(replicated) => {
+                let replica = &mut replicated.replica;
+                let is_leading = replica.role() == ReplicaRole::Leading;
+                let may_change_leader = replica.group().is_some_and(|it| {
+                    if is_leading { it.is_handing_over() } else { it.leader().is_none() || it.leadership().is_some() }
+                });
+                if may_change_leader || replica.applied().is_some_and(Applied::has_incomplete_round) {
+                    return true;
+                }
+                (replica.applied().map_or(0, |applied| applied.store().state().msgs), replica.footprint())
+            }
+            Role::Ended(_) => return false,
+        };
+        messages > QUICK_MESSAGES_MAX || footprint.batch_bytes > QUICK_BATCH_BYTES_MAX
     }
 
     /// Whether the caller may pass the messages of clients in this round. Otherwise they wait.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use clock::{Moment, Timestamp};
+use jetstream::LogClock;
 use jetstream::{Stream, StreamContext, StreamParts, SubscriptionChange};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
 use store::Position;
@@ -11,7 +12,6 @@ use crate::applied::{Applied, EntryId};
 use crate::change::Change;
 use crate::error::LocalFault;
 use crate::leader_store::LeaderStore;
-use crate::log_clock::LogClock;
 
 const ITS_STORE: &str = "a leader's stream is opened on a LeaderStore";
 

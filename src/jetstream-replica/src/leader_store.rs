@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use clock::{Moment, Timestamp};
+use jetstream::LogClock;
 use jetstream::{ConsumerParts, consumer_store_config};
 use jetstream_api::{ConsumerConfig, json};
 use store::{
@@ -22,7 +23,6 @@ use crate::change::Change;
 use crate::error::LocalFault;
 use crate::in_flight::InFlight;
 use crate::leader_consumer_store::LeaderConsumerStore;
-use crate::log_clock::LogClock;
 use crate::recorder::Recorder;
 
 /// The counts of at most this many purges wait for their responses; older ones are dropped.

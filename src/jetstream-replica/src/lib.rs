@@ -20,7 +20,6 @@ mod last_state;
 mod leader;
 mod leader_consumer_store;
 mod leader_store;
-mod log_clock;
 mod log_key;
 mod message_ids;
 mod meta_file;

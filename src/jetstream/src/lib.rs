@@ -12,6 +12,7 @@ mod environment;
 mod input;
 #[cfg(test)]
 mod instant_log;
+mod log_clock;
 mod outputs;
 mod stream;
 
@@ -20,6 +21,7 @@ pub use consumer::{
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
+pub use log_clock::LogClock;
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, OpenedStream,

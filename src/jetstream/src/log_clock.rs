@@ -1,4 +1,4 @@
-//! [`LogClock`]: the time of a stream's log while it is ahead of the leader's wall clock.
+//! [`LogClock`]: the time of a stream's log, or of a standalone stream's messages, while it is ahead of the wall clock.
 //!
 //! That happens after the clocks of most servers were set back, or if an earlier leader had a wrong one. The log's time never goes
 //! back, and neither do the times of messages. If it stood still until the wall clock arrives, no message would expire meanwhile.
@@ -10,7 +10,7 @@ use clock::{Moment, Timestamp};
 
 /// The lowest time that a leader gives to messages, and lets them expire by.
 #[derive(Debug, Default)]
-pub(crate) struct LogClock {
+pub struct LogClock {
     /// A time of the log, and when the leader saw it.
     anchor: (Timestamp, Moment),
     floor: Timestamp,
@@ -20,7 +20,8 @@ pub(crate) struct LogClock {
 
 impl LogClock {
     /// Takes the time of the last applied entry, and the monotonic time.
-    pub(crate) fn advance(&mut self, log_time: Timestamp, now: Moment) {
+    #[inline]
+    pub fn advance(&mut self, log_time: Timestamp, now: Moment) {
         let elapsed = u64::try_from(now.since(self.anchor.1).as_nanos()).unwrap_or(u64::MAX);
         self.floor = self.floor.max(self.anchor.0 + Duration::from_nanos(elapsed - elapsed / 10));
         if log_time > self.floor {
@@ -29,17 +30,19 @@ impl LogClock {
     }
 
     /// Takes the time of the wall clock, for [`Self::to_wall`].
-    pub(crate) fn compare(&mut self, wall: Timestamp) {
+    pub fn compare(&mut self, wall: Timestamp) {
         self.lead = self.floor.since(wall);
     }
 
     /// Returns the log's time when the wall clock shows `wall`.
-    pub(crate) fn time(&self, wall: Timestamp) -> Timestamp {
+    #[must_use]
+    pub fn time(&self, wall: Timestamp) -> Timestamp {
         wall.max(self.floor)
     }
 
     /// Returns what the wall clock shows, at the earliest, when the log reaches a time.
-    pub(crate) fn to_wall(&self, time: Timestamp) -> Timestamp {
+    #[must_use]
+    pub fn to_wall(&self, time: Timestamp) -> Timestamp {
         time - self.lead
     }
 }

@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry, sign_jwt};
 
-use super::{assert_holds, config, publish, solo_on, stream_dir, tagged, three, wait_held, wait_readyz};
+use super::{assert_holds, config, publish, solo_on, stream_dir, tagged, three, wait_deleted, wait_held, wait_readyz};
 
 /// Publishes 1,000 bytes at a time until the account is full, and returns how many messages the stream holds.
 fn fill(client: &mut Client, stream: &str) -> u64 {
@@ -96,6 +96,30 @@ fn the_streams_of_an_account_that_is_removed_and_added_by_reloads_continue() {
         assert_holds(&cluster, name, 7);
     }
     (0..3).for_each(|index| wait_held(&cluster, index, "R3", 7));
+}
+
+#[test]
+fn the_purge_of_a_removed_account_reaches_a_server_that_was_offline() {
+    support::needs_configured_accounts("it removes a configured account");
+    let mut cluster = tagged(3).start().unwrap();
+    cluster.create_stream(&solo_on("R1", 2)).unwrap();
+    cluster.create_stream(&config("R3", 3)).unwrap();
+    publish(&cluster, "R3", 1..=5);
+    wait_held(&cluster, 2, "R3", 5);
+    for index in 0..3 {
+        cluster.stop(index).unwrap();
+        let path = cluster.server(index).config_path();
+        fs::write(path, fs::read_to_string(path).unwrap().replace("APP", "OTHER")).unwrap();
+    }
+    (0..2).for_each(|index| cluster.restart(index).unwrap());
+    (0..2).for_each(|index| wait_readyz(&cluster, index));
+    assert!(stream_dir(&cluster, 0, "R3").exists(), "the removal of an account deletes nothing");
+
+    let response = cluster.client_as(0, "sys").unwrap().api("ACCOUNT.PURGE.APP", &Value::Null).unwrap();
+    assert_eq!(response["initiated"], true, "{response}");
+    cluster.restart(2).unwrap();
+    (0..3).for_each(|index| wait_deleted(&cluster, index, "R3"));
+    wait_deleted(&cluster, 2, "R1");
 }
 
 #[test]

@@ -205,6 +205,12 @@ impl Applied {
         self.apply_next(id, bytes).inspect_err(|fault| self.failure = Some(fault.to_string()))
     }
 
+    /// Whether a round that fills several entries waits for its last one.
+    #[must_use]
+    pub fn has_incomplete_round(&self) -> bool {
+        !self.incomplete.is_empty()
+    }
+
     /// Passes the entries that the log has for itself, up to `id`. It does nothing if that entry is not ahead.
     pub fn skip_to(&mut self, id: EntryId) {
         if id.index <= self.last.index {

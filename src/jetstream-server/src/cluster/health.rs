@@ -107,7 +107,8 @@ impl Cluster {
             let fault = match owner.as_ref().map(|owner| owner.availability()) {
                 Some(Availability::Serving) if record.is_standalone => continue,
                 Some(Availability::Serving | Availability::HandingOver | Availability::Current) => {
-                    let status = owner.and_then(|owner| owner.replica_status(batch));
+                    let status =
+                        owner.filter(|owner| !owner.is_occupied(batch)).and_then(|owner| owner.replica_status(batch));
                     if status.is_none_or(|status| votes(status.raft.as_ref(), own)) {
                         continue;
                     }

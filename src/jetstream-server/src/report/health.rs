@@ -1,6 +1,7 @@
 //! Whether JetStream works: the faults that fail `/healthz`, and the warnings that do not.
 
 use jetstream_meta::{MemberState, MetaStatus, Phase};
+use jetstream_node::Availability;
 use monitor_api::{HealthFinding, HealthFindingKind, HealthScope, HealthzOptions, JetStreamHealth};
 use raft_group::HealthProblem;
 use server_core::Batch;
@@ -171,6 +172,9 @@ impl Search<'_> {
             Standalone(Option<String>),
         }
         let Self { asked, batch, warnings, has_consumer, .. } = self;
+        if asked.consumer.is_empty() && owner.is_occupied(batch) {
+            return (owner.availability() == Availability::Behind).then(|| "is not current".to_owned());
+        }
         let mut warn_of = |lost: &store::Lost| {
             if lost.bytes > 0 || !lost.seqs.is_empty() {
                 warnings.push(stream_fault(account.name(), owner.name(), &jetstream_node::describe_loss(lost)));

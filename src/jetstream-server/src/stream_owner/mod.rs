@@ -1,7 +1,7 @@
 //! [`StreamOwner`]: the inbox, the lock and the subscriptions around the [`StreamRunner`] of one stream.
 //!
-//! A stream has no thread. Threads that read messages for it copy them into its inbox. At the end of their turn, they run a stream
-//! in memory themselves, and hand one in files to a worker, since they must not wait for the disk. If another thread is running
+//! A stream has no thread. Threads that read messages for it copy them into its inbox. At the end of their turn, they run a small
+//! stream in memory themselves, and hand any other to a worker, since they must not wait. If another thread is running
 //! it, that one takes the new messages along. So a busy stream gets many messages at once.
 //!
 //! The **claim** is the lock of [`Running`]. Requests and timers wait for it. Network threads only call `try_lock`; if that fails,
@@ -58,6 +58,9 @@ const WORKER_ROUNDS_MAX: usize = 64;
 
 /// How long maintenance may hold the claim.
 const MAINTENANCE_SPAN_MAX: Duration = Duration::from_millis(20);
+
+/// How long a health check waits for the claim.
+const PROBE_WAIT_MAX: Duration = Duration::from_millis(250);
 
 /// How long a stream that stops waits for the disk, and how often a waiting command is repeated.
 const SYNC_WAIT_MAX: Duration = Duration::from_secs(60);
@@ -319,10 +322,9 @@ impl StreamOwner {
 
     /// Handles what waits, unless another thread does so: that one checks the inbox again when it is done.
     fn run_claimed(&self, rounds: usize, batch: &mut Batch) {
-        let Some(running) = self.running.try_lock() else { return };
+        let Some(mut running) = self.running.try_lock() else { return };
         let is_in_files = || self.config.load().storage == StorageType::File;
-        if !disk::may_wait() && (is_in_files() || running.workspace.needs_disk() || running.runner.may_change_leader())
-        {
+        if !disk::may_wait() && (is_in_files() || running.workspace.needs_disk() || running.runner.may_take_long()) {
             drop(running);
             return self.me.upgrade().into_iter().for_each(|me| self.context.workers.run(me));
         }
@@ -516,11 +518,28 @@ impl StreamOwner {
         Ok(())
     }
 
-    /// Runs what is due at a time that was asked for.
-    pub(crate) fn handle_deadline(&self, at: Timestamp, batch: &mut Batch) {
-        if self.deadline.ring(at) {
-            self.command(batch, |runner, shell| runner.handle_deadline(shell));
+    /// Runs what is due at a time that was asked for. The timers of all streams share one thread, so a worker does that for a
+    /// stream that is running or may take long.
+    pub(crate) fn handle_deadline(self: &Arc<Self>, at: Timestamp, batch: &mut Batch) {
+        if !self.deadline.ring(at) {
+            return;
         }
+        if self.running.try_lock().is_some_and(|mut running| !running.runner.may_take_long()) {
+            self.command(batch, |runner, shell| runner.handle_deadline(shell));
+        } else {
+            self.inbox.lock().push_input(RunnerInput::Deadline);
+            self.context.workers.run(Arc::clone(self));
+        }
+    }
+
+    /// Whether one piece of work, such as a large purge, holds the claim for longer than a probe can wait. Health checks then go by
+    /// the [`Availability`]: one tenant's stream must not make probes take the server away.
+    pub(crate) fn is_occupied(&self, batch: &mut Batch) -> bool {
+        disk::assert_may_wait();
+        let Some(running) = self.running.try_lock_for(PROBE_WAIT_MAX) else { return true };
+        self.use_claim(running, batch, |_, _| ((), Round::Done));
+        batch.flush();
+        false
     }
 
     /// Does maintenance for a while. Its jobs run outside the claim.

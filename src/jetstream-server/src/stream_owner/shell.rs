@@ -131,7 +131,7 @@ impl<'a> Shell<'a> {
                 (self.workspace.is_holding, is_due) = (false, true);
                 self.owner.inbox.lock().hold(false);
             }
-            if std::mem::take(&mut self.ends_rounds) || (!disk::may_wait() && runner.may_change_leader()) {
+            if std::mem::take(&mut self.ends_rounds) || (!disk::may_wait() && runner.may_take_long()) {
                 break;
             }
         }

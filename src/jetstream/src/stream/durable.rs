@@ -73,7 +73,7 @@ impl Stream {
         let expiry = if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
             None
         } else {
-            self.store.next_deadline()
+            self.rounds.next_expiry(self.store.as_ref(), now)
         };
         let upstream = self.sourcing.next_deadline().map(|due_at| (wall(due_at), "upstream"));
         let consumer = self.consumers.next_deadline().map(|due_at| (wall(due_at), "consumer"));

@@ -264,7 +264,7 @@ impl Stream {
         record_follow_ups(&self.config, &message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
         if !self.wants(&message.subject) {
-            let position = self.store.skip(1, context.now.wall).map_err(|error| store_error(&error))?;
+            let position = self.store.skip(1, self.rounds.stamp(context.now)).map_err(|error| store_error(&error))?;
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
             self.remember_id(message.fields.msg_id, context);
             record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
@@ -279,7 +279,7 @@ impl Stream {
         settle_ttl(&self.config, &mut message)?;
         let new = NewMessage { subject: &message.subject, headers: &message.headers, payload: &message.payload };
         let appended = match place {
-            Place::Next => self.store.append(new, context.now.wall),
+            Place::Next => self.store.append(new, self.rounds.stamp(context.now)),
             Place::At { seq, timestamp } => self.store.append_at(new, seq, timestamp),
         };
         let appended = appended.map_err(|error| store_error(&error))?;

@@ -74,8 +74,10 @@ impl Stream {
             // Whatever had expired by then has its marker, or needs none.
             self.store.expire(put_at)?;
         }
-        if self.config.subject_delete_marker_ttl.is_zero() || !self.put_markers(context)? || self.rounds.are_held() {
-            self.store.expire(context.now.wall)?;
+        let now = self.rounds.expiry_time(context.now);
+        if self.config.subject_delete_marker_ttl.is_zero() || !self.put_markers(now, context)? || self.rounds.are_held()
+        {
+            self.store.expire(now)?;
         }
         self.handle_removed(context);
         Ok(())
@@ -83,12 +85,12 @@ impl Stream {
 
     /// Puts markers on subjects that are about to lose their last message; whether there were any. A full disk takes none:
     /// messages go without them then.
-    fn put_markers(&mut self, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
+    fn put_markers(&mut self, now: Timestamp, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
         if self.store.obstacle().is_some() {
             return Ok(false);
         }
         let before = self.last.seq;
-        for (subject, expiring) in expiring(self.store.as_mut(), &mut self.loaded, context.now.wall)? {
+        for (subject, expiring) in expiring(self.store.as_mut(), &mut self.loaded, now)? {
             let is_left =
                 self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
             if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
@@ -99,7 +101,7 @@ impl Stream {
         let has_put = self.last.seq > before;
         // A store that holds rounds together removes the messages with their markers.
         if has_put && !self.rounds.are_held() {
-            self.publishing.markers = Markers { last_seq: self.last.seq, put_at: Some(context.now.wall) };
+            self.publishing.markers = Markers { last_seq: self.last.seq, put_at: Some(now) };
         }
         Ok(has_put)
     }

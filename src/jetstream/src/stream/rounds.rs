@@ -6,10 +6,12 @@
 use std::any::Any;
 use std::collections::VecDeque;
 
+use clock::{Now, Timestamp};
 use store::{Filter, Position, StreamStore};
 
 use super::Stream;
 use crate::environment::StreamContext;
+use crate::log_clock::LogClock;
 
 /// A purge that has not taken effect yet.
 #[derive(Debug)]
@@ -26,16 +28,50 @@ pub(super) struct PendingPurge {
 pub(super) struct Rounds {
     are_held: bool,
     purges: VecDeque<PendingPurge>,
+    /// Unused if rounds are held: such a store has the clock of its log.
+    clock: LogClock,
 }
 
 impl Rounds {
     pub(super) fn of(store: &dyn StreamStore) -> Self {
-        Self { are_held: store.holds_rounds_together(), purges: VecDeque::new() }
+        Self { are_held: store.holds_rounds_together(), purges: VecDeque::new(), clock: LogClock::default() }
     }
 
     /// See [`StreamStore::holds_rounds_together`].
     pub(super) fn are_held(&self) -> bool {
         self.are_held
+    }
+
+    /// Returns the time for a new message.
+    #[inline]
+    pub(super) fn stamp(&mut self, now: Now) -> Timestamp {
+        if !self.are_held {
+            self.clock.advance(now.wall, now.mono);
+        }
+        self.clock.time(now.wall)
+    }
+
+    /// Returns the time by which messages expire.
+    pub(super) fn expiry_time(&mut self, now: Now) -> Timestamp {
+        if !self.are_held {
+            self.clock.advance(Timestamp::EPOCH, now.mono);
+        }
+        self.clock.time(now.wall)
+    }
+
+    /// Returns when the next message expires, by the wall clock.
+    ///
+    /// After a start, the clock continues from the last message only if all are from the future. Otherwise one message with a wrong
+    /// time would make all earlier ones expire.
+    pub(super) fn next_expiry(&mut self, store: &dyn StreamStore, now: Now) -> Option<(Timestamp, &'static str)> {
+        let (due_at, reason) = store.next_deadline()?;
+        if !self.are_held {
+            let state = store.state();
+            let known = if state.first_time > now.wall { state.last_time } else { Timestamp::EPOCH };
+            self.clock.advance(known, now.mono);
+            self.clock.compare(now.wall);
+        }
+        Some((self.clock.to_wall(due_at), reason))
     }
 
     pub(super) fn push_purge(&mut self, purge: PendingPurge) {
