@@ -24,6 +24,8 @@ pub(crate) enum Mail {
     StoredElsewhere(u64, Option<RemoteMailbox>),
     /// The delivery with this acknowledgement subject needs no acknowledgement from the client.
     Settled(Box<[u8]>),
+    /// The delivery with this acknowledgement subject is for another member of its group.
+    Returned(Box<[u8]>),
     /// A delivery has begun to wait, or is missing.
     Held,
     /// The PUBREL with this packet ID is stored.

@@ -18,7 +18,7 @@ use crate::mailbox::{Mail, Reader};
 use crate::offline_memory::{Kept, Reservation};
 use crate::properties;
 use crate::publication::Publication;
-use crate::requests::{Error, Purpose, Requests};
+use crate::requests::{Error, NAK, Purpose, Requests};
 use crate::stored::publications::{Publications, Receipt};
 use crate::stored::record::Record;
 use crate::stored::will::StoredWill;
@@ -327,6 +327,7 @@ impl Offline {
             Mail::TakenOver { is_clean } => self.handle_takeover(is_clean, batch.now.mono),
             Mail::StoredElsewhere(seq, successor) => self.stored.record_stored_elsewhere(seq, successor),
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
+            Mail::Returned(subject) => self.stored.requests.acknowledge(batch, &subject, None, NAK),
             Mail::Granted | Mail::Held | Mail::Copied | Mail::Release(_) => {}
         }
         None

@@ -17,6 +17,9 @@ use crate::properties::{LINE_END, number};
 /// The wait until a request that may have been lost with a leader is sent again.
 pub(crate) const REPEAT_PAUSE: Duration = Duration::from_secs(1);
 
+/// Has a consumer deliver a message again, to any member of its group.
+pub(crate) const NAK: &[u8] = b"-NAK";
+
 /// What a request is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Purpose {

@@ -146,6 +146,28 @@ fn of_two_servers_that_bring_a_stream_of_one_name_one_keeps_an_orphan() {
 }
 
 #[test]
+fn two_empty_servers_that_have_begun_a_cluster_return_to_the_survivor() {
+    let mut cluster = three();
+    cluster.create_stream(&config("S", 3)).unwrap();
+    publish(&cluster, "S", 1..=3);
+    wait_held(&cluster, 2, "S", 3);
+    (0..3).for_each(|index| cluster.stop(index).unwrap());
+    for index in 0..2 {
+        // Their routes name only the seed server.
+        let path = cluster.server(index).config_path();
+        let text = fs::read_to_string(path).unwrap();
+        let (before, rest) = text.split_once("routes: [").unwrap();
+        let (routes, after) = rest.split_once(']').unwrap();
+        fs::write(path, format!("{before}routes: [{}]{after}", routes.split(',').next().unwrap())).unwrap();
+        fs::remove_dir_all(store(&cluster, index)).unwrap();
+        cluster.restart(index).unwrap();
+    }
+    (0..2).for_each(|index| wait_readyz(&cluster, index));
+    cluster.restart(2).unwrap();
+    (0..3).for_each(|index| wait_held(&cluster, index, "S", 3));
+}
+
+#[test]
 fn an_empty_server_takes_the_place_of_a_dead_one() {
     let mut cluster = three();
     let first = cluster.create_stream(&config("S", 3)).unwrap();

@@ -60,7 +60,7 @@ def a_reload_applies_to_new_consumers(scene, ack_wait, max_ack_pending, threshol
 
 @both
 def a_reload_of_other_options_is_rejected(scene):
-    broker = scene.start()
+    broker = scene.start_alone()
     device = broker.connect()
     for mqtt in [
         "js_domain: other",

@@ -340,7 +340,9 @@ def a_shared_subscription_keeps_messages_for_its_sessions(scene):
 @ours_with(0, 1)
 def a_member_without_permission_takes_no_message_from_its_group(scene, qos):
     limited = '{ user: limited, password: p, permissions: { subscribe: { deny: "t.secret" } } }'
-    broker = scene.start(f"authorization {{ timeout: 50, users: [{{ user: u }}, {limited}] }}\nno_auth_user: u")
+    # As in any queue group, a message with QoS 0 is lost on a server whose members are all denied.
+    start = scene.start if qos else scene.start_alone
+    broker = start(f"authorization {{ timeout: 50, users: [{{ user: u }}, {limited}] }}\nno_auth_user: u")
     denied = connect(broker, user="limited", password="p").subscribe("$share/g/t/+", qos)
     member, publisher = connect(broker).subscribe("$share/g/t/+", qos), connect(broker)
     for number in range(20):
@@ -709,7 +711,7 @@ def a_delayed_will_ends_with_its_user_or_its_permission(scene):
 @ours
 def delayed_wills_count_for_the_memory_of_their_account(scene):
     accounts = ", ".join(f"{it} {{ jetstream {{ max_mem: 1MB }}, users: [{{ user: {it}, password: p }}] }}" for it in "ab")
-    broker = scene.start(f"accounts {{ {accounts} }}")
+    broker = scene.start_alone(f"accounts {{ {accounts} }}")
     large = Will("w", b"x", properties={"will_delay": HOUR, "user": [("k", "v" * 60000)] * 16})
 
     def leave(name, user="a", will=large):

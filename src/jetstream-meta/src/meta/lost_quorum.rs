@@ -35,7 +35,7 @@ impl Meta {
 
     /// Returns claims for the members that have begun another cluster after the loss of their stores. A leader would send them,
     /// but without those members there may be none. They are only sent if the cluster can then continue, and has streams to save.
-    pub(super) fn claims_without_leader(&self, turn: MetaContext<'_>) -> Vec<(ServerId, MetaMessage)> {
+    pub(super) fn claims_without_leader(&self) -> Vec<(ServerId, MetaMessage)> {
         let (metadata, peers) = (&self.replica.metadata, &self.discovery.peers);
         if self.end.is_none() || self.is_leafnode() || metadata.stream_count() == 0 {
             return Vec::new();
@@ -43,7 +43,8 @@ impl Meta {
         let (cluster, mut claims) = (metadata.head.cluster, Vec::new());
         for name in metadata.servers().filter(|server| !metadata.is_leafnode(server.id)).map(|server| &server.info.name)
         {
-            let found = peers.direct().find(|(server, hello)| hello.info.name == *name && turn.is_live(*server));
+            // A server of another cluster never counts as live.
+            let found = peers.direct().find(|(_, hello)| hello.info.name == *name);
             let Some((server, hello)) = found else { return Vec::new() };
             if hello.cluster.as_ref().is_some_and(|its| its.id != cluster && its.has_metadata && its.former.is_empty())
             {

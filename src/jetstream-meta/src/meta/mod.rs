@@ -618,7 +618,7 @@ impl Meta {
             self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
         }
         if is_tick {
-            controls.extend(self.claims_without_leader(turn));
+            controls.extend(self.claims_without_leader());
         }
         self.discovery.set_quorum_lost(self.is_quorum_lost(turn), turn.now.mono);
         if self.discovery.may_bootstrap(turn, is_tick, &mut self.rng, &mut controls) {

@@ -41,6 +41,10 @@ const QUEUED_MESSAGE_BYTES: usize = 128;
 /// How often waiting deliveries are tried while the client has not read the earlier ones.
 const BACKLOG_PAUSE: Duration = Duration::from_millis(2);
 
+/// How often a shared message is returned by a server whose members must not get it. Each delivery goes to a random member, and
+/// no server knows the permissions on the others.
+const DENIED_DELIVERIES_MAX: u64 = 64;
+
 /// One subject of a subscription, with what the client wants of it.
 #[derive(Debug)]
 pub(crate) struct Rule {
@@ -149,6 +153,8 @@ pub(crate) struct Deliveries {
     pub(crate) window: usize,
     mailbox: Arc<Mailbox>,
     session_hash: Box<str>,
+    /// Whether a shared subscription may have members on other servers.
+    is_in_cluster: bool,
     writer: Writer,
     /// By subscription ID.
     sources: HashMap<Box<[u8]>, Source>,
@@ -173,13 +179,14 @@ enum Gap {
 }
 
 impl Outgoing {
-    pub(crate) fn new(limits: Limits, mailbox: Arc<Mailbox>, session_hash: &str) -> Self {
+    pub(crate) fn new(limits: Limits, mailbox: Arc<Mailbox>, session_hash: &str, is_in_cluster: bool) -> Self {
         Self(Mutex::new(Deliveries {
             in_flight: InFlight::default(),
             order: Order::default(),
             window: limits.receive_max.into(),
             mailbox,
             session_hash: session_hash.into(),
+            is_in_cluster,
             writer: Writer::new(limits.version, limits.packet_bytes_max, limits.aliases_max),
             sources: HashMap::new(),
             held: VecDeque::new(),
@@ -333,6 +340,10 @@ impl Deliveries {
             let is_permitted = rule.is_permitted(packets.connection, item.subject);
             if (!is_permitted && offer < Offer::Last) || (!may_go && offer < Offer::Second) {
                 return false;
+            }
+            if !is_permitted && !is_in_flight && self.is_in_cluster && deliveries(item.ack) < DENIED_DELIVERIES_MAX {
+                self.mailbox.post(batch, Mail::Returned(item.ack.into()));
+                return true;
             }
         }
         if may_go && self.send_stored(batch, packets, rule, item, (key, is_repeated)) {
@@ -577,6 +588,11 @@ impl Deliveries {
         self.held.shrink_to_fit();
         self.held_keys.shrink_to_fit();
     }
+}
+
+/// How often the message with this acknowledgement subject has been delivered.
+fn deliveries(ack: &[u8]) -> u64 {
+    std::str::from_utf8(ack).ok().and_then(AckSubject::parse).map_or(u64::MAX, |ack| ack.delivered)
 }
 
 /// Whether the client has to read before it gets more stored messages, or it would be closed as a slow consumer.

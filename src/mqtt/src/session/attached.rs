@@ -23,13 +23,10 @@ use crate::mailbox::{Mail, Reader};
 use crate::offline::{Claims, Duty, HolderCheck, Offline, OfflineSession};
 use crate::offline_memory::{Kept, Reservation};
 use crate::outgoing::{Outgoing, Received};
-use crate::requests::{Error, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
+use crate::requests::{Error, NAK, Purpose, REPEAT_PAUSE, Requests, Response, Tag};
 use crate::retained::RetainedScans;
 use crate::stored::publications::{Publications, Receipt};
 use crate::stored::{Failure, Findings, StoredSession};
-
-/// Has a consumer deliver a message again, to any member of its group.
-pub(super) const NAK: &[u8] = b"-NAK";
 
 /// A delivery of a shared subscription that has waited this long is offered to the whole group again.
 const SHARED_WAIT_MAX: Duration = Duration::from_secs(1);
@@ -130,7 +127,8 @@ impl Attached {
         let connection = client.connection();
         let requests = Requests::new(batch, account, Reader::Connection(Arc::downgrade(connection)));
         let hash = short_hash(&hello.client_id);
-        let outgoing = Arc::new(Outgoing::new(hello.limits, Arc::clone(&requests.mailbox), &hash));
+        let is_in_cluster = requests.account.may_lose_requests;
+        let outgoing = Arc::new(Outgoing::new(hello.limits, Arc::clone(&requests.mailbox), &hash, is_in_cluster));
         connection.set_translator(Arc::<Outgoing>::clone(&outgoing));
         Self {
             publications: Publications::new(hello.limits.version, client.user_name()),
@@ -330,6 +328,10 @@ impl Attached {
                 Mail::Held | Mail::Copied => Ok(()),
                 Mail::Settled(subject) => {
                     self.stored.requests.acknowledge(batch, &subject, None, b"");
+                    Ok(())
+                }
+                Mail::Returned(subject) => {
+                    self.stored.requests.acknowledge(batch, &subject, None, NAK);
                     Ok(())
                 }
                 Mail::Release(id) => {

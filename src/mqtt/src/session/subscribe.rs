@@ -5,11 +5,12 @@ use std::sync::Arc;
 use protocol::ServerError;
 use server_core::{Batch, ClientSession, LogLine};
 
-use super::attached::{Attached, NAK, Task};
+use super::attached::{Attached, Task};
 use super::{Refusal, trace};
 use crate::codec::{Qos, Reason, RetainHandling, SubscriptionOptions, Version, encode};
 use crate::names::{RESERVED, SHARE_PREFIX};
 use crate::outgoing::{Rule, Source};
+use crate::requests::NAK;
 use crate::stored::record::{CONSUMERS_MAX, Record, subscription_key, targets};
 use crate::topic;
 
