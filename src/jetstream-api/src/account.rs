@@ -123,4 +123,7 @@ pub struct AccountInfo {
     /// Usage by tier (`R1`, `R3`), where limits are set by tier.
     #[serde(skip_serializing_if = "is_empty")]
     pub tiers: BTreeMap<String, TierUsage>,
+    /// What only nats-rs offers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nats_rs: Option<crate::switches::AccountFeatures>,
 }

@@ -144,6 +144,7 @@ pub fn add_answer_metadata(metadata: &mut BTreeMap<String, String>, version: &st
 pub fn strip_answer_metadata(metadata: &mut BTreeMap<String, String>) {
     metadata.remove(SERVER_VERSION_KEY);
     metadata.remove(SERVER_LEVEL_KEY);
+    metadata.remove(crate::switches::ACTIVE_KEY);
 }
 
 /// Makes the metadata of a request comparable with that of an asset: versions are taken over from the asset.

@@ -41,6 +41,7 @@ pub fn check_consumer_update(old: &ConsumerConfig, new: &ConsumerConfig, has_rec
     if old.max_waiting != new.max_waiting {
         return Err(ErrorCode::ConsumerCreate.because("max waiting can not be updated"));
     }
+    crate::switches::check_update(old, new).map_err(|reason| ErrorCode::ConsumerCreate.because(reason))?;
     check_backoff(new)
 }
 

@@ -43,6 +43,7 @@ mod stored_config;
 mod stream_check;
 mod stream_config;
 mod stream_update;
+pub mod switches;
 pub mod time;
 
 pub use account::{AccountInfo, AccountLimits, ApiStats, ServerLimits, TierUsage};

@@ -291,6 +291,9 @@ pub struct ConsumerInfo {
     /// The state of its priority groups.
     #[serde(skip_serializing_if = "is_empty")]
     pub priority_groups: Vec<PriorityGroupState>,
+    /// The state of its switches, if any is in force.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub nats_rs: Option<Box<crate::switches::SwitchesInfo>>,
 }
 
 /// The state of a priority group.

@@ -5,6 +5,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::json::{JsonProblem, decode_all_but, decode_fields, decode_readable};
+use crate::switches::Switches;
 use crate::{ConsumerConfig, StreamConfig, unsupported_level};
 
 /// A configuration as it lies on disk.
@@ -59,7 +60,8 @@ pub fn read_stream_config(json: &[u8]) -> Result<(StreamConfig, Option<String>),
 /// It is not a JSON object.
 pub fn read_consumer_config(json: &[u8]) -> Result<(ConsumerConfig, Option<String>), JsonProblem> {
     let (config, unknown) = read::<ConsumerConfig>(json, "FileConsumerInfo")?;
-    let unsupported = unsupported_level(&config.metadata).or(unknown);
+    // Without its switch, the consumer would break an order or drop dead letters. Unknown keys may be from before there were any.
+    let unsupported = unsupported_level(&config.metadata).or(unknown).or_else(|| Switches::of(&config).err());
     Ok((config, unsupported))
 }
 

@@ -264,12 +264,15 @@ impl Standalone {
         }
         self.answer(waiters, host);
         let (stream, now) = (&mut self.stream, host.context().now);
-        let delivered = stream.deliver(DELIVERY_BUDGET, &mut host.context());
+        let mut delivered = stream.deliver(DELIVERY_BUDGET, &mut host.context());
         if !self.syncs.is_draining {
             let requests = stream.start_consumer_syncs(&mut host.context());
             for (consumer, request) in requests {
                 self.syncs.consumers += 1;
                 host.perform(Effect::Sync(SyncTarget::Consumer(consumer), request));
+            }
+            if stream.has_ready_consumers() {
+                delivered = Delivered::More;
             }
         }
         // Maintenance rewrites damaged blocks, so that a start after a kill loses nothing more.

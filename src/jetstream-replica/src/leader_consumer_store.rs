@@ -87,6 +87,10 @@ impl ConsumerStore for LeaderConsumerStore {
         self.change(ConsumerChange::Acked { consumer_seq, stream_seq })
     }
 
+    fn update_switches(&mut self, change: store::SwitchChange) -> Result<Position> {
+        self.change(ConsumerChange::Switch(change))
+    }
+
     fn remove_redelivered_below(&mut self, stream_seq: u64) -> Result<Position> {
         self.change(ConsumerChange::RedeliveredRemoved(stream_seq))
     }

@@ -253,6 +253,7 @@ impl StreamStore for LeaderStore {
         fn load_last(&mut self, filter: &Filter) -> Result<Option<StoredMessage>>;
         fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
         fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
+        fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
         fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
         fn seq_from_time(&mut self, time: Timestamp) -> Result<u64>;
         fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState>;

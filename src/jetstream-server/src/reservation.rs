@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use jetstream_api::switches::{AccountFeatures, DEAD_LETTER, ORDER_BY};
 use jetstream_api::{API_LEVEL, AccountInfo, AccountLimits, ApiStats, StorageType, TierUsage};
 
 use super::account::JsAccount;
@@ -23,6 +24,7 @@ impl JsAccount {
     pub(super) fn info(&self, consumers: u64) -> AccountInfo {
         let counters = self.api_counters();
         let all = self.tier_usage(None);
+        let features = [ORDER_BY, DEAD_LETTER].into_iter().filter(|_| self.context().allows_switches());
         let mut info = AccountInfo {
             memory: all.memory,
             storage: all.storage,
@@ -38,6 +40,7 @@ impl JsAccount {
                 errors: counters.errors.load(Ordering::Relaxed),
                 inflight: 0,
             },
+            nats_rs: Some(AccountFeatures { features: features.map(str::to_owned).collect() }),
             ..AccountInfo::default()
         };
         let mut tiers = self.tiers.lock().clone();

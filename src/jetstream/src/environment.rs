@@ -53,6 +53,11 @@ pub trait Environment {
         false
     }
 
+    /// Whether consumers may put order by key and dead letters in force: every server that may get their state can read it.
+    fn allows_switches(&self) -> bool {
+        false
+    }
+
     /// What publishers may do; the server's defaults unless said otherwise.
     fn publish_limits(&self) -> PublishLimits {
         PublishLimits::default()

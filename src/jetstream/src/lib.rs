@@ -18,6 +18,7 @@ mod stream;
 
 pub use consumer::{
     Consumer, ConsumerParts, Delivered, Lifetime, Pause, REDELIVER_ALL, Upstream, ack_route, consumer_store_config,
+    switches_info,
 };
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};

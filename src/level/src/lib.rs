@@ -6,7 +6,7 @@
 //! | Level | Adds |
 //! |---|---|
 //! | 1 | the formats of commit 7e798bbd |
-//! | 2 | `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage` and `Change::Leafnode` for leafnodes |
+//! | 2 | `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage` and `Change::Leafnode` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
 //!
 //! # Adding a format
 //!

@@ -19,11 +19,14 @@ use std::collections::BTreeMap;
 use clock::Timestamp;
 
 use crate::FormatError;
+use crate::consumer_switches::SwitchState;
 use crate::cursor::{Cursor, put_uvarint, put_varint};
 
 const MAGIC: u8 = 22;
 const VERSION: u8 = 2;
 const VERSION_OLD: u8 = 1;
+/// An exact state that begins with this number continues with its [`SwitchState`].
+const HAS_SWITCHES: u64 = u64::MAX;
 const SECOND: i64 = 1_000_000_000;
 
 /// A position in both counts: that of the consumer's deliveries, and that of the stream.
@@ -55,6 +58,8 @@ pub struct ConsumerState {
     pub pending: BTreeMap<u64, Pending>,
     /// Deliveries beyond the first, by stream sequence.
     pub redelivered: BTreeMap<u64, u64>,
+    /// Only with order by key or dead letters. `o.dat` has no room for it.
+    pub switches: Option<Box<SwitchState>>,
 }
 
 impl ConsumerState {
@@ -121,9 +126,13 @@ impl ConsumerState {
     /// The bytes of the file, to be sealed in an encrypted store; `now` becomes the base of the delivery times.
     ///
     /// Pending entries at or below the ack floor, which mean nothing, are left out. So is a count of redeliveries of the
-    /// very message at the floor, which the form has no room for.
+    /// very message at the floor, which the form has no room for. With order by key, the file has the state [at the ack
+    /// floor](Self::at_ack_floor): other servers would take the messages that were passed over for finished.
     #[must_use]
     pub fn encode(&self, now: Timestamp) -> Vec<u8> {
+        if self.ordered().is_some() {
+            return self.at_ack_floor().encode(now);
+        }
         let mut out = vec![MAGIC, VERSION];
         for pair in [self.ack_floor, self.delivered] {
             put_uvarint(&mut out, pair.consumer_seq);
@@ -151,8 +160,16 @@ impl ConsumerState {
     }
 
     /// Appends the state without the rounding of `o.dat`: four sequences, then pending and redelivered, each with its count.
+    /// If it has switches, the largest number and their state come first.
     pub fn encode_exact(&self, out: &mut Vec<u8>) {
-        for pair in [self.ack_floor, self.delivered] {
+        if let Some(switches) = &self.switches {
+            put_uvarint(out, HAS_SWITCHES);
+            switches.encode(out);
+        }
+        // No consumer counts so far, but a damaged file may say so.
+        let ack_floor =
+            SequencePair { consumer_seq: self.ack_floor.consumer_seq.min(HAS_SWITCHES - 1), ..self.ack_floor };
+        for pair in [ack_floor, self.delivered] {
             put_uvarint(out, pair.consumer_seq);
             put_uvarint(out, pair.stream_seq);
         }
@@ -174,11 +191,14 @@ impl ConsumerState {
     /// # Errors
     /// The bytes end too early.
     pub fn decode_exact(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
-        let mut pair = |part| -> Result<SequencePair, FormatError> {
-            Ok(SequencePair { consumer_seq: cursor.uvarint(part)?, stream_seq: cursor.uvarint(part)? })
-        };
-        let (ack_floor, delivered) = (pair("the ack floor")?, pair("the last delivery")?);
-        let mut state = Self { delivered, ack_floor, ..Self::default() };
+        let (mut state, mut first) = (Self::default(), cursor.uvarint("the ack floor")?);
+        if first == HAS_SWITCHES {
+            state.switches = Some(Box::new(SwitchState::decode(cursor)?));
+            first = cursor.uvarint("the ack floor")?.min(HAS_SWITCHES - 1);
+        }
+        state.ack_floor = SequencePair { consumer_seq: first, stream_seq: cursor.uvarint("the ack floor")? };
+        let consumer_seq = cursor.uvarint("the last delivery")?;
+        state.delivered = SequencePair { consumer_seq, stream_seq: cursor.uvarint("the last delivery")? };
         for _ in 0..cursor.uvarint("the number of pending messages")? {
             let seq = cursor.uvarint("a pending message")?;
             let consumer_seq = cursor.uvarint("a pending message")?;
@@ -189,6 +209,7 @@ impl ConsumerState {
             let seq = cursor.uvarint("a redelivery")?;
             state.redelivered.insert(seq, cursor.uvarint("a redelivery")?);
         }
+        state.index_pending();
         Ok(state)
     }
 }
@@ -247,6 +268,7 @@ mod tests {
             ack_floor: pair(&decoded["ack_floor"]),
             pending: pending.collect(),
             redelivered: redelivered.collect(),
+            switches: None,
         }
     }
 
@@ -272,6 +294,7 @@ mod tests {
             ack_floor: SequencePair { consumer_seq: 2, stream_seq: 3 },
             pending: [(4, Pending { consumer_seq: 3, delivered_at: Timestamp::from_nanos(5 * SECOND) })].into(),
             redelivered: [(4, 2)].into(),
+            switches: None,
         };
         let bytes = state.encode(Timestamp::from_nanos(7 * SECOND));
         let redeliveries = bytes.len() - 3;
@@ -307,6 +330,7 @@ mod tests {
                     })
                     .collect(),
                 redelivered,
+                switches: None,
             };
             prop_assert_eq!(ConsumerState::decode(&state.encode(Timestamp::from_nanos(now * SECOND))), Ok(state));
         }

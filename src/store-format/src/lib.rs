@@ -21,6 +21,7 @@ pub mod checksum;
 pub mod cipher;
 pub mod compression;
 pub mod consumer;
+pub mod consumer_switches;
 pub mod cursor;
 mod error;
 pub mod high_water;

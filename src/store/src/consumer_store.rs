@@ -4,7 +4,7 @@ use clock::Timestamp;
 use store_format::consumer::ConsumerState;
 
 use crate::config::Durability;
-use crate::consumer::StateWrite;
+use crate::consumer::{StateWrite, SwitchChange};
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::sync_request::{SyncOutcome, SyncRequest};
@@ -88,6 +88,9 @@ pub enum ConsumerRefusal {
         /// The message.
         stream_seq: u64,
     },
+    /// The change is one of order by key or of dead letters, which the state does not have.
+    #[error("the consumer does not have this switch")]
+    NoSwitch,
     /// The state is older than the one that is held.
     #[error("the state is older than the one that is held")]
     OldUpdate,
@@ -165,6 +168,12 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     /// # Errors
     /// [`ConsumerRefusal::NoAckPolicy`]; [`ConsumerRefusal::NotPending`].
     fn update_acks(&mut self, consumer_seq: u64, stream_seq: u64) -> Result<Position>;
+
+    /// Changes the heads or the dying messages.
+    ///
+    /// # Errors
+    /// [`ConsumerRefusal::NoSwitch`]; [`ConsumerRefusal::NotPending`] for a dying message.
+    fn update_switches(&mut self, change: SwitchChange) -> Result<Position>;
 
     /// Forgets how often messages below this one were redelivered; they have left the stream.
     ///

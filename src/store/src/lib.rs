@@ -55,7 +55,9 @@ mod witness;
 
 pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideFiles};
 pub use config::{Durability, Limits, StoreConfig};
-pub use consumer::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite};
+pub use consumer::{
+    ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite, SwitchChange,
+};
 pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, LastActive};
 pub use directory::{CLUSTER_DIRECTORIES, Deletion, DirectoryKeys, FoundAsset, KeptStream, Label, StoreDirectory};
 pub use error::{Error, Refusal, Result};

@@ -143,6 +143,7 @@ stream_store! {
     read fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool>;
     read fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool>;
     read fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool>;
+    read fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>>;
     read fn multi_last(&mut self, filters: &[Filter], to: u64, results_max: usize) -> Result<Vec<u64>>;
     ref fn schedules(&self) -> Schedules;
     ref fn sources(&self) -> Sources;

@@ -17,7 +17,7 @@ pub(crate) const OWN_SUBJECTS: &str = "$MIGRATE.>";
 pub(crate) const PLACEHOLDER_SUBJECT: &str = "$MIGRATE.placeholder";
 /// The key in the metadata of a stream that a migration has created and not activated yet. No other stream is ever deleted
 /// from a target.
-const MARK_KEY: &str = "nats-rs.migration";
+const MARK_KEY: &str = jetstream_api::switches::MIGRATION_KEY;
 /// What follows the ID in the mark of a restored backup.
 pub(crate) const COPY_MARK: &str = "copy";
 /// Larger mirrors are copied after the pause.

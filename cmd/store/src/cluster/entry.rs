@@ -123,6 +123,13 @@ fn consumer_change(change: &ConsumerChange<'_>) -> (&'static str, Value) {
         ConsumerChange::StartingRaised(seq) => ("skip-to", json!({ "stream_seq": seq })),
         ConsumerChange::Reset(seq) => ("reset-sequence", json!({ "stream_seq": seq })),
         ConsumerChange::RedeliveredRemoved(seq) => ("forget-redelivered", json!({ "below": seq })),
+        ConsumerChange::Switch(store::SwitchChange::Head { scan, ended, is_given_up, next, key }) => {
+            let key = String::from_utf8_lossy(key);
+            ("head", json!({ "scan": scan, "ended": ended, "given_up": is_given_up, "next": next, "key": key }))
+        }
+        ConsumerChange::Switch(store::SwitchChange::Dying { seq, reason }) => {
+            ("dying", json!({ "stream_seq": seq, "reason": String::from_utf8_lossy(reason) }))
+        }
         ConsumerChange::Replaced(state) => (
             "consumer-state",
             json!({

@@ -140,7 +140,7 @@ fn check_texts(config: &StreamConfig) -> Result<(), ApiError> {
     if metadata_len > METADATA_LEN_MAX {
         return Err(invalid(&format!("stream metadata exceeds maximum size of {METADATA_LEN_MAX} bytes")));
     }
-    Ok(())
+    crate::switches::check_keys(&config.metadata, &[crate::switches::MIGRATION_KEY]).map_err(|reason| invalid(&reason))
 }
 
 fn complete_replicas(config: &mut StreamConfig) -> Result<(), ApiError> {

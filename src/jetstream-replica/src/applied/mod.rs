@@ -114,6 +114,7 @@ impl AppliedConsumer {
                 self.last_active = store::LastActive::default();
             }
             ConsumerChange::Replaced(state) => _ = store.force_update(ConsumerState::clone(state))?,
+            ConsumerChange::Switch(change) => _ = store.update_switches(change.clone())?,
         }
         Ok(())
     }
@@ -203,6 +204,13 @@ impl Applied {
     pub fn apply(&mut self, id: EntryId, bytes: &[u8]) -> Result<bool, LocalFault> {
         self.check_running()?;
         self.apply_next(id, bytes).inspect_err(|fault| self.failure = Some(fault.to_string()))
+    }
+
+    /// Returns the lowest level that can express the state.
+    #[must_use]
+    pub fn level(&self) -> level::Level {
+        let has_switches = self.consumers.values().any(|consumer| consumer.state().switches.is_some());
+        if has_switches { level::Level::SECOND } else { level::Level::FIRST }
     }
 
     /// Whether a round that fills several entries waits for its last one.
@@ -339,7 +347,10 @@ impl Applied {
                 let consumer = self.consumers.get_mut(slot).ok_or(LocalFault::NoConsumer { slot: *slot })?;
                 if matches!(change, ConsumerChange::Delivered(..)) {
                     consumer.last_active.delivered = Some(self.time);
-                } else if matches!(change, ConsumerChange::Acked { .. }) {
+                } else if matches!(
+                    change,
+                    ConsumerChange::Acked { .. } | ConsumerChange::Switch(store::SwitchChange::Head { ended: 1.., .. })
+                ) {
                     consumer.last_active.acknowledged = Some(self.time);
                 }
                 match consumer.apply(change) {

@@ -19,7 +19,6 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
-use level::Level;
 use raft_group::{Bug, GroupId, LogPoint, Membership};
 use store::{
     ConsumerStore, FileStore, HeldSnapshot, MemoryConsumerStore, ReplicaStore, SnapshotOutcome, SnapshotWrite,
@@ -240,7 +239,7 @@ impl Applied {
     }
 
     fn encode(&self, group: &Group) -> Vec<u8> {
-        let mut bytes = vec![Level::FIRST.0 | self.inexact_index.map_or(0, |_| INEXACT)];
+        let mut bytes = vec![self.level().0 | self.inexact_index.map_or(0, |_| INEXACT)];
         let out = &mut bytes;
         self.inexact_index.into_iter().for_each(|index| put_uvarint(out, index));
         put_uvarint(out, group.number);
@@ -404,6 +403,7 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
 
 #[cfg(test)]
 mod tests {
+    use level::Level;
     use store::MemoryStore;
 
     use super::*;

@@ -25,11 +25,12 @@
 //! | 33 | `Consumer`: deliveries | slot, first consumer sequence, first stream sequence, delivery count, time, length of the run |
 //! | 34 | `Consumer`: acknowledgement | slot, consumer sequence, stream sequence |
 //! | 35 to 38 | `Consumer`: start, raised start, reset, forgotten redeliveries | slot, stream sequence |
-//! | 39 | `Consumer`: complete state | slot, [`ConsumerState::encode_exact`] |
+//! | 39 | `Consumer`: complete state | slot, [`ConsumerState::encode_exact`]; level 2 if it has switches |
+//! | 40, 41 | `Consumer`: head; dying message (level 2) | slot, the fields of [`SwitchChange`] |
 
 use clock::Timestamp;
 use level::Level;
-use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge, Removal};
+use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge, Removal, SwitchChange};
 use store_format::FormatError;
 use store_format::consumer::ConsumerState;
 use store_format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
@@ -152,6 +153,8 @@ pub enum ConsumerChange<'a> {
     RedeliveredRemoved(u64),
     /// Replaces the complete state.
     Replaced(Box<ConsumerState>),
+    /// Changes the heads or the dying messages.
+    Switch(SwitchChange),
 }
 
 impl<'a> StreamEntry<'a> {
@@ -227,6 +230,8 @@ impl<'a> Change<'a> {
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
+            Self::Consumer(_, ConsumerChange::Switch(_)) => Level::SECOND,
+            Self::Consumer(_, ConsumerChange::Replaced(state)) if state.switches.is_some() => Level::SECOND,
             Self::Append { .. }
             | Self::Time(_)
             | Self::Skip { .. }
@@ -409,6 +414,7 @@ impl<'a> ConsumerChange<'a> {
                 state.encode_exact(out);
                 (39, &[])
             }
+            Self::Switch(change) => (change.encode(40, out), &[]),
         }
     }
 
@@ -429,6 +435,7 @@ impl<'a> ConsumerChange<'a> {
             37 => Self::Reset(number(fields)?),
             38 => Self::RedeliveredRemoved(number(fields)?),
             39 => Self::Replaced(Box::new(ConsumerState::decode_exact(fields)?)),
+            40 | 41 => Self::Switch(SwitchChange::decode(kind == 40, fields)?),
             _ => return Err(inconsistent("a change is of an unknown kind")),
         })
     }

@@ -81,7 +81,7 @@ impl StreamReplica {
                 run => run?,
             };
         }
-        leading.propose(group, self.spec.level, context.now, is_finishing)?;
+        leading.propose(group, self.spec.level, context, is_finishing)?;
         Ok(delivered)
     }
 
@@ -93,7 +93,7 @@ impl StreamReplica {
             if let Some(group) = local_peer.group_mut().filter(|group| group.is_handing_over())
                 && let Some(leading) = self.contents.leading()
             {
-                leading.propose(group, self.spec.level, context.now, true)?;
+                leading.propose(group, self.spec.level, context, true)?;
             }
             match local_peer.poll_output(raft_group::RaftContext { now: context.now.mono, servers }) {
                 Some(Output::Read(wanted)) if self.is_in_memory() => read = Some(wanted),

@@ -100,9 +100,10 @@ impl Leading {
         &mut self,
         group: &mut RaftGroup,
         allowed: Level,
-        now: Now,
+        context: &StreamContext<'_>,
         must: bool,
     ) -> Result<(), LocalFault> {
+        let now = context.now;
         let bytes = self.leader.recorded_bytes();
         if bytes == 0 {
             self.is_urgent = false;
@@ -118,7 +119,9 @@ impl Leading {
             }
         }
         while let Some(entry) = self.unproposed.front() {
-            if level_of(entry) > allowed {
+            // The level may have been raised since this replica was last given its record.
+            let is_raised = || context.environment.allows_switches() || self.leader.applied().level() >= Level::SECOND;
+            if level_of(entry) > allowed && (level_of(entry) > Level::SECOND || !is_raised()) {
                 return Err(LocalFault::AboveLevel { needed: level_of(entry), allowed });
             }
             match group.propose(entry.clone()) {

@@ -42,6 +42,7 @@ fn the_bytes_of_every_change_stay() {
         delivered: SequencePair { consumer_seq: 3, stream_seq: 4 },
         pending: [(4, Pending { consumer_seq: 3, delivered_at: TIME })].into(),
         redelivered: [(4, 5)].into(),
+        switches: None,
     };
     let delivery = Delivery { consumer_seq: 2, stream_seq: 3, count: 4, at: TIME };
     let changes: Vec<(Change<'_>, u8, &[u8])> = vec![

@@ -10,6 +10,7 @@ use jetstream_api::response::{
     ConsumerDeleted, ConsumerInfoGiven, ConsumerList, ConsumerNames, ConsumerPaused, ConsumerReset, ConsumerUnpinned,
     INFOS_MAX, NAMES_MAX, Page,
 };
+use jetstream_api::switches::ACTIVE_KEY;
 use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, add_answer_metadata, headers, is_valid_group,
     set_consumer_level,
@@ -52,6 +53,7 @@ pub(super) fn described_fully(stream: &mut Stream, name: &str, turn: &mut Stream
     let mut info = described(stream, name, turn)?;
     if let Some(config) = &mut info.config {
         add_answer_metadata(&mut config.metadata, EMULATED_VERSION);
+        config.metadata.extend(info.nats_rs.as_ref().map(|it| (ACTIVE_KEY.to_owned(), it.active.join(","))));
     }
     Some(info)
 }

@@ -8,6 +8,7 @@ use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
 use jetstream_api::response::ConsumerCreated;
+use jetstream_api::switches::Switches;
 use jetstream_api::{
     AccountLimits, AckPolicy, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, Nanos,
     RetentionPolicy, ServerLimits, StreamConfig, check_consumer, check_consumer_request, check_consumer_update,
@@ -170,6 +171,9 @@ impl Adding<'_> {
         let (server, account) = self.limits;
         let context = ConsumerContext { server, account, stream: self.stream, is_pedantic: request.pedantic };
         let config = check_consumer(&config, context)?;
+        if Switches::of(&config).is_ok_and(|it| !it.is_empty()) && !self.account.context().allows_switches() {
+            return Err(ErrorCode::ClusterUnSupportFeature.error());
+        }
         let name = if config.is_durable() { &config.durable_name } else { &config.name };
         if core.consumer(name).is_some() {
             return Ok(Planned::Change(Box::new(config)));

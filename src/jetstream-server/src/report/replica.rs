@@ -47,6 +47,7 @@ pub(super) fn follower_consumers(applied: &Applied, now: Timestamp) -> Vec<Consu
             stream_name: applied.config().name.clone(),
             name: consumer.name.clone(),
             created: Some(consumer.created),
+            nats_rs: jetstream::switches_info(&config, state),
             config: Some(config),
             delivered,
             ack_floor,

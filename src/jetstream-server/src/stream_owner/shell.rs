@@ -429,6 +429,10 @@ impl Environment for Surroundings<'_> {
         self.0.context.settings().has_long_ack_subjects
     }
 
+    fn allows_switches(&self) -> bool {
+        self.0.context.allows_switches()
+    }
+
     fn publish_limits(&self) -> PublishLimits {
         self.0.context.settings().publish
     }

@@ -9,6 +9,7 @@ use jetstream_api::pull::AckKind;
 use store::{Delivery, Position, header_value};
 
 use super::advisory::advisory_domain;
+use super::dying::Cause;
 use super::settings::CHECK_DELAY;
 use super::update::forget;
 use super::{Consumer, Upstream, no_message};
@@ -63,6 +64,9 @@ impl Consumer {
             return;
         }
         match kind {
+            Some(AckKind::Ack | AckKind::Term(_)) if self.store.state().is_dying(ack.stream_seq) => {
+                self.answer_when_durable(Some(self.store.assigned()), reply, upstream);
+            }
             Some(AckKind::Ack) => {
                 self.sample(ack, now, upstream, context);
                 let acked = self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
@@ -83,7 +87,9 @@ impl Consumer {
                 answer_now(reply, context);
             }
             Some(AckKind::Term(reason)) => {
-                let acked = self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
+                let acked = self
+                    .begin_dying(ack.stream_seq, Cause::Term(reason), upstream)
+                    .unwrap_or_else(|| self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream));
                 self.advise_terminated(ack, String::from_utf8_lossy(reason).into_owned(), upstream, context);
                 self.answer_when_durable(acked, reply, upstream);
             }
@@ -129,12 +135,15 @@ impl Consumer {
         self.activity.record_ack(now);
         if self.settings.ack_policy.is_cumulative() {
             self.acknowledge_up_to(stream_seq, consumer_seq, upstream)
+        } else if self.store.state().is_dying(stream_seq) {
+            Some(self.store.assigned())
         } else {
-            self.acknowledge_one(stream_seq, upstream)
+            self.end_message(stream_seq, upstream)
         }
     }
 
-    fn acknowledge_one(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> Option<Position> {
+    /// Acknowledges one message.
+    pub(super) fn end_message(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> Option<Position> {
         let state = self.store.state();
         let pending = state.pending.get(&stream_seq).copied();
         // Only what the consumer was sent is its to release; whoever can write to the subject could name any message.
@@ -142,7 +151,13 @@ impl Consumer {
         self.redelivery.remove(stream_seq);
         // The delivery that counts is the first; 0 forgets only how often it was delivered.
         let consumer_seq = pending.map_or(0, |pending| pending.consumer_seq);
-        let acked = self.store.update_acks(consumer_seq, stream_seq);
+        // A head that was never delivered, and a message that was passed over, are not pending, so they stay.
+        let ended =
+            pending.and_then(|_| self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, false, lent)));
+        if matches!(ended, Some(Err(_))) {
+            self.redelivery.check_by(Moment::default());
+        }
+        let acked = ended.unwrap_or_else(|| self.store.update_acks(consumer_seq, stream_seq));
         let position = self.note(acked)?;
         if was_sent || self.has_passed(stream_seq, upstream) {
             upstream.release(stream_seq);
@@ -170,7 +185,7 @@ impl Consumer {
         let state = self.store.state();
         let is_given_up = state.redelivered.contains_key(&stream_seq) && !state.pending.contains_key(&stream_seq);
         if is_given_up && stream_seq > state.ack_floor.stream_seq {
-            self.acknowledge_one(stream_seq, upstream)?;
+            self.end_message(stream_seq, upstream)?;
         }
         let state = self.store.state();
         // The message may have left the stream or reached its last delivery. The earlier ones are acknowledged all the same.
@@ -210,7 +225,7 @@ impl Consumer {
         ack: &AckSubject<'_>,
         delay: Option<Duration>,
         now: Moment,
-        upstream: &Upstream<'_>,
+        upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) {
         let state = self.store.state();
@@ -218,10 +233,17 @@ impl Consumer {
         let is_in_range =
             consumer_seq > state.ack_floor.consumer_seq && consumer_seq <= state.delivered.consumer_seq + 1;
         let Some(pending) = state.pending.get(&stream_seq).copied().filter(|_| is_in_range) else { return };
+        if state.is_dying(stream_seq) {
+            return;
+        }
         let redelivered = state.redelivered.get(&stream_seq).copied().unwrap_or(0);
         let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
         let domain = advisory_domain(upstream);
         self.advise(Event::Nak { stream, consumer, consumer_seq, stream_seq, deliveries: delivered, domain }, context);
+        // The next message of the key, and the dead letter, wait neither for the delay nor for a pull request.
+        if self.store.state().switches.is_some() && self.give_up_if_exceeded(stream_seq, upstream, context) {
+            return;
+        }
         let Some(delay) = delay else {
             self.redelivery.push(stream_seq);
             return;
@@ -257,8 +279,13 @@ impl Consumer {
         self.activity.record_ack(now);
         let delivered = self.deliveries(stream_seq);
         self.redelivery.remove(stream_seq);
-        let forgotten = forget(&mut *self.store, &[stream_seq]);
-        self.note(forgotten);
+        self.dead_letters.iter_mut().for_each(|letters| letters.remove(stream_seq));
+        if let Some(keys) = &mut self.keys {
+            keys.end_later(stream_seq, false);
+        } else {
+            let forgotten = forget(&mut *self.store, &[stream_seq]);
+            self.note(forgotten);
+        }
         let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
         let event = Event::Terminated {
             stream,

@@ -107,6 +107,11 @@ impl Consumer {
     pub fn handle_timer(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> Lifetime {
         let now = self.read_time(context);
         self.is_clear(now);
+        let _ = self.tend_keys(0, now, upstream);
+        if let Some(letters) = &mut self.dead_letters {
+            letters.handle_deadline(now);
+            self.warn_of_dead_letters(upstream, context);
+        }
         self.check_overdue(now, upstream, context);
         self.check_pin(now, upstream, context);
         self.check_pause(now, upstream, context);
@@ -137,6 +142,7 @@ impl Consumer {
             self.waiting.deadline(),
             self.activity.check_at,
             self.activity.write_at,
+            self.dead_letters.as_ref().and_then(|letters| letters.deadline()),
         ];
         deadlines.into_iter().flatten().min()
     }
@@ -182,7 +188,9 @@ impl Consumer {
                 over_at = over_at.max(self.clock.to_moment(pending.delivered_at + wait) + after);
             }
         }
-        if !self.settings.is_pull && self.push.is_active() {
+        // Its dead letters would go with it.
+        let has_dying = self.store.state().switches.as_ref().is_some_and(|switches| !switches.dying.is_empty());
+        if has_dying || (!self.settings.is_pull && self.push.is_active()) {
             over_at = now + after;
         }
         // A message may be acknowledged or removed long before it is overdue.

@@ -24,6 +24,9 @@ pub enum Delivered {
 /// With so many bytes to be sent others get their turn.
 const OUTPUTS_LEN_MAX: usize = 1 << 20;
 
+/// With order by key, this part of the budget is added for counting the messages that wait behind heads.
+const COUNTING_SHARE: usize = 16;
+
 /// What one step of the loop came to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
@@ -45,10 +48,12 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> Delivered {
+        self.follow_durable();
         if self.is_leaving() {
             return Delivered::Idle;
         }
         let now = self.read_time(context);
+        let tended = self.tend_keys(budget.div_ceil(COUNTING_SHARE), now, upstream);
         let round = self.activity.next_round();
         let mut step = Step::Done;
         if !self.settings.is_pull {
@@ -69,12 +74,12 @@ impl Consumer {
         if self.settings.is_pull {
             let is_due = self.waiting.deadline().is_some_and(|at| at <= now);
             // A request that came during a count was not checked, and `max_ack_pending` may hide the end of the stream.
-            let is_drained = || self.cursor.num_pending() == 0 && self.redelivery.len() == 0;
+            let is_drained = || self.num_pending() == 0 && self.redelivery.len() == 0;
             if is_due || (self.waiting.has_no_wait() && (step == Step::Blocked || is_drained())) {
                 self.check_waiting(true, now, context);
             }
         }
-        Delivered::Idle
+        tended
     }
 
     fn deliver_next(
@@ -96,7 +101,7 @@ impl Consumer {
             Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, context),
             Ok(Found::Gone) => Step::Done,
             Ok(Found::Nothing) => Step::Blocked,
-            Ok(Found::TooManyOut | Found::Uncounted) => Step::Later,
+            Ok(Found::TooManyOut | Found::Uncounted | Found::Held) => Step::Later,
             Err(error) => {
                 self.failure.get_or_insert(error);
                 self.push.wait_after_failure(now);
@@ -117,9 +122,10 @@ impl Consumer {
         if !self.cursor.want_count(&self.settings.filters, upstream.store)? {
             return Ok(Found::Uncounted);
         }
+        self.with_keys(upstream.store, |keys, lent| keys.end_heads(lent)).transpose()?;
         if let Some(seq) = self.redelivery.peek() {
             if self.give_up_if_exceeded(seq, upstream, context) || !self.store.state().pending.contains_key(&seq) {
-                self.redelivery.pop();
+                self.redelivery.remove(seq);
                 return Ok(Found::Gone);
             }
             if upstream.store.load_seq_into(seq, message)? {
@@ -130,7 +136,11 @@ impl Consumer {
         }
         let out = self.store.state().pending.len();
         if self.settings.ack_pending_max.is_some_and(|max| out >= max) {
+            self.keys.iter_mut().for_each(|keys| keys.stop_searching());
             return Ok(Found::TooManyOut);
+        }
+        if let Some(found) = self.with_keys(upstream.store, |keys, lent| keys.find_next(lent, message)) {
+            return found;
         }
         let is_found = self.cursor.load(&self.settings.filters, upstream.store, message)?;
         Ok(if is_found { Found::Message { count: 1 } } else { Found::Nothing })
@@ -151,7 +161,7 @@ impl Consumer {
             "only redeliveries pass `max_ack_pending`"
         );
         debug_assert!(count > 1 || self.redelivery.len() == 0, "redeliveries come before new messages");
-        let pending = self.cursor.num_pending().saturating_sub(u64::from(count == 1));
+        let pending = self.num_pending().saturating_sub(u64::from(count == 1));
         let consumer_seq = self.store.state().delivered.consumer_seq + 1;
         self.render_ack_subject(message, count, consumer_seq, pending);
         let size = self.size_of(message);
@@ -185,10 +195,10 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) {
-        if count == 1 {
-            self.cursor.record_delivered(message.seq);
-        } else {
-            self.redelivery.pop();
+        match &mut self.keys {
+            _ if count > 1 => self.redelivery.pop(),
+            Some(keys) => keys.record_delivered(message.seq),
+            None => self.cursor.record_delivered(message.seq),
         }
         if self.settings.expects_acks() {
             self.watch_delivery(count - 1, now);
@@ -272,13 +282,13 @@ const MESSAGE_SIZE: &str = "Nats-Msg-Size: ";
 
 /// What is next.
 #[derive(Debug, Clone, Copy)]
-enum Found {
+pub(super) enum Found {
     /// A message, for the `count`th time.
     Message {
         /// How often it is delivered, this time included.
         count: u64,
     },
-    /// A message that is delivered no more; another one may follow.
+    /// A message that is delivered no more, or not yet; another one may follow.
     Gone,
     /// The end of the stream.
     Nothing,
@@ -286,4 +296,6 @@ enum Found {
     TooManyOut,
     /// The stream must first count the pending messages.
     Uncounted,
+    /// With order by key: the next message waits for a sync.
+    Held,
 }

@@ -3,6 +3,7 @@
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 
+use super::switches::INFO_STEPS;
 use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
 
@@ -27,6 +28,7 @@ impl Consumer {
         let wait = self.settings.wait_after(deliveries - 1);
         let due_in = match self.redelivery.contains(stream_seq) {
             true => Some(Nanos::ZERO),
+            false if self.store.state().is_dying(stream_seq) => None,
             false => (!wait.is_zero()).then(|| self.clock.to_moment(pending.delivered_at + wait).since(now).into()),
         };
         let mut message = PendingMessage { stream_seq, deliveries, due_in, ..PendingMessage::default() };
@@ -41,6 +43,7 @@ impl Consumer {
     pub fn info(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> ConsumerInfo {
         let now = self.read_time(context);
         self.count_now(upstream.store, now);
+        let _ = self.tend_keys(INFO_STEPS, now, upstream);
         if self.settings.is_pull {
             self.check_waiting(false, now, context);
         }
@@ -71,13 +74,14 @@ impl Consumer {
             num_ack_pending: state.pending.len() as u64,
             num_redelivered: if has_redeliveries { state.redelivered.len() as u64 } else { 0 },
             num_waiting: self.waiting.len() as u64,
-            num_pending: self.cursor.num_pending(),
+            num_pending: self.num_pending(),
             cluster: None,
             push_bound: has_former_group || self.is_bound(context),
             paused: pause.is_paused,
             pause_remaining: pause.remaining,
             ts: Some(context.now.wall),
             priority_groups: self.group_states(),
+            nats_rs: self.switches_info(upstream.store),
         }
     }
 }

@@ -11,8 +11,12 @@ mod ack_replies;
 mod activity;
 mod advisory;
 mod consumer_clock;
+mod dead_letters;
 mod delivery;
+mod dying;
 mod info;
+mod key;
+mod key_order;
 mod pause;
 mod pending;
 mod priority_group;
@@ -22,6 +26,7 @@ mod redelivery;
 mod settings;
 mod status;
 mod stored;
+mod switches;
 #[cfg(test)]
 mod tests;
 mod update;
@@ -35,6 +40,8 @@ use crate::environment::StreamContext;
 use ack_replies::AckReplies;
 use activity::Activity;
 use consumer_clock::ConsumerClock;
+use dead_letters::DeadLetters;
+use key_order::KeyOrder;
 use pending::Cursor;
 use priority_group::Pin;
 use push::Push;
@@ -47,6 +54,7 @@ pub use delivery::Delivered;
 pub use pause::Pause;
 pub(crate) use pending::Count;
 pub use settings::consumer_store_config;
+pub use switches::switches_info;
 
 /// The stream of a consumer, lent for one call.
 #[derive(Debug)]
@@ -130,6 +138,8 @@ pub struct Consumer {
     created: Timestamp,
     store: Box<dyn ConsumerStore>,
     cursor: Cursor,
+    keys: Option<Box<KeyOrder>>,
+    dead_letters: Option<Box<DeadLetters>>,
     redelivery: Redelivery,
     waiting: Waiting,
     pin: Pin,
@@ -172,13 +182,16 @@ impl Consumer {
         let settings = Settings::new(&config);
         let (clock, now) = (ConsumerClock::new(context.now), context.now.mono);
         let mut may_have_strays = false;
+        let switches;
         let cursor = if store.has_state() {
+            switches = switches::adapt_state(&mut *store, &config, context)?;
             may_have_strays = update::reconcile(&mut *store, &settings, upstream.store)?;
             let next_seq = store.state().delivered.stream_seq + 1;
             Cursor::resume(&config, &settings.filters, created, next_seq, upstream.store)?
         } else {
             let cursor = Cursor::start(&config, &settings.filters, upstream.store)?;
             keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
+            switches = switches::adapt_state(&mut *store, &config, context)?;
             cursor
         };
         let mut consumer = Self {
@@ -191,6 +204,8 @@ impl Consumer {
             created: if created == Timestamp::EPOCH { context.now.wall } else { created },
             store,
             cursor,
+            keys: None,
+            dead_letters: None,
             redelivery: Redelivery::default(),
             waiting: Waiting::default(),
             pin: Pin::default(),
@@ -200,6 +215,7 @@ impl Consumer {
             may_have_strays,
             is_updated: false,
         };
+        consumer.set_switches(switches, upstream.store)?;
         // What became overdue while the server was away is there for the first who asks.
         consumer.redelivery.check_by(now);
         consumer.check_overdue(now, upstream, context);
@@ -287,8 +303,10 @@ impl Consumer {
         if self.is_leaving() {
             return false;
         }
+        let mut was_head = false;
         if self.settings.matches(subject) {
             self.cursor.record_removed(seq);
+            was_head = self.keys.as_mut().is_some_and(|keys| keys.handle_removed(seq, subject));
         }
         let was_out = self.store.state().pending.contains_key(&seq);
         if was_out {
@@ -297,7 +315,7 @@ impl Consumer {
             let forgotten = self.store.update_acks(0, seq);
             self.note(forgotten);
         }
-        was_out
+        was_out || was_head
     }
 
     /// Whether [`Consumer::handle_removed`] also matters for messages that the filters don't stand for.
@@ -318,7 +336,10 @@ impl Consumer {
             && (!self.settings.expects_acks()
                 || self.settings.ack_policy.is_cumulative()
                 || state.pending.contains_key(&seq));
-        is_out || self.cursor.is_ahead(seq) || state.redelivered.contains_key(&seq)
+        is_out
+            || self.cursor.is_ahead(seq)
+            || state.redelivered.contains_key(&seq)
+            || self.keys.as_ref().is_some_and(|keys| keys.is_unfinished(seq, subject))
     }
 
     /// The last sequence of the stream that was delivered.
@@ -337,6 +358,8 @@ impl Consumer {
     #[must_use]
     pub fn wants_sync(&self) -> bool {
         !self.replies.is_empty()
+            || self.keys.as_ref().is_some_and(|keys| keys.wants_sync())
+            || self.dead_letters.as_ref().is_some_and(|letters| letters.wants_sync())
     }
 
     /// Starts making everything so far durable, as [`ConsumerStore::start_sync`] does.
@@ -364,6 +387,13 @@ impl Consumer {
     pub fn answer_acks(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let stream = (upstream.store.assigned(), upstream.store.durable());
         self.replies.release(self.store.durable(), stream, context.outputs);
+    }
+
+    /// Frees the keys and the dead letters that have waited for a sync. Returns whether [`Consumer::deliver`] is due for them.
+    #[inline]
+    pub(crate) fn follow_durable(&mut self) -> bool {
+        self.keys.as_mut().is_some_and(|keys| keys.handle_durable(self.store.durable()))
+            | self.dead_letters.as_mut().is_some_and(|letters| letters.handle_durable(self.store.durable()))
     }
 
     /// Hands what is buffered to the operating system.

@@ -51,7 +51,7 @@ impl Consumer {
         if !body.windows(NO_WAIT.len()).any(|part| part == NO_WAIT) {
             return false;
         }
-        let available = self.cursor.num_pending() + self.redelivery.len() as u64;
+        let available = self.num_pending() + self.redelivery.len() as u64;
         let is_short = |request: NextRequest| request.no_wait && request.batch.max(1).unsigned_abs() > available;
         decode_next(body).is_ok_and(is_short)
     }
@@ -162,7 +162,7 @@ impl Consumer {
         now: Moment,
         context: &mut StreamContext<'_>,
     ) -> Result<(), String> {
-        let there = self.cursor.num_pending() + self.redelivery.len() as u64;
+        let there = self.num_pending() + self.redelivery.len() as u64;
         // One that expires at once is told so, too.
         let waits = request.expires != Nanos::ZERO;
         if there == 0 && !waits {
@@ -181,7 +181,8 @@ impl Consumer {
 
     /// Ends requests that expired, whose client is gone, or, at the end of the stream, that don't wait; sends heartbeats.
     pub(super) fn check_waiting(&mut self, is_end: bool, now: Moment, context: &mut StreamContext<'_>) {
-        let (heartbeat, is_end) = (self.heartbeat(), is_end && !self.cursor.is_counting());
+        let is_end = is_end && !self.cursor.is_counting() && !self.keys.as_ref().is_some_and(|it| it.is_searching());
+        let heartbeat = self.heartbeat();
         let StreamContext { outputs, environment, .. } = context;
         self.waiting.retain(|request| {
             if request.expires.is_some_and(|at| at <= now) {

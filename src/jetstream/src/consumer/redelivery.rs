@@ -8,12 +8,16 @@ use jetstream_api::advisory::Event;
 use store::Delivery;
 
 use super::advisory::advisory_domain;
+use super::dying::Cause;
 use super::settings::CHECK_DELAY;
 use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
 
 /// A check walks over everything that is out; checks stay this far apart for each message that is.
 const CHECK_PAUSE_PER_MESSAGE: Duration = Duration::from_nanos(200);
+
+/// How long a message waits for another attempt to make it a dying one.
+const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
 /// Messages that are to be delivered again, in the order in which they became so.
 #[derive(Debug, Default)]
@@ -113,7 +117,7 @@ impl Consumer {
     }
 
     /// Queues every message whose acknowledgement is overdue, the oldest first.
-    pub(super) fn check_overdue(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+    pub(super) fn check_overdue(&mut self, now: Moment, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) {
         if self.redelivery.check_at.is_none_or(|at| at > now) {
             return;
         }
@@ -123,7 +127,7 @@ impl Consumer {
         for (seq, pending) in &state.pending {
             let wait = self.settings.wait_after(state.redelivered.get(seq).copied().unwrap_or(0));
             let due = self.clock.to_moment(pending.delivered_at + wait);
-            if self.redelivery.contains(*seq) || wait == Duration::ZERO {
+            if self.redelivery.contains(*seq) || wait == Duration::ZERO || state.is_dying(*seq) {
                 continue;
             }
             if due <= now {
@@ -143,27 +147,36 @@ impl Consumer {
         }
     }
 
-    /// Delivers a message no more if it was delivered as often as is allowed; whether that is so.
+    /// Delivers a message no more if it was delivered as often as is allowed; whether that is so, or it is dying.
     pub(super) fn give_up_if_exceeded(
         &mut self,
         seq: u64,
-        upstream: &Upstream<'_>,
+        upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> bool {
+        if self.store.state().is_dying(seq) {
+            return true;
+        }
         let deliveries = self.deliveries(seq);
         if self.settings.deliver_max.is_none_or(|max| deliveries < max) {
             return false;
         }
         if let Some(pending) = self.store.state().pending.get(&seq).copied() {
-            // One more than was made takes the message out of what is waited for, and keeps the count.
-            let (count, at) = (deliveries + 1, pending.delivered_at);
-            let given_up = self.store.update_delivered(Delivery {
-                consumer_seq: pending.consumer_seq,
-                stream_seq: seq,
-                count,
-                at,
-            });
-            self.note(given_up);
+            match (self.begin_dying(seq, Cause::MaxDeliver, upstream), &mut self.keys) {
+                (Some(Some(_)), _) => {}
+                // The store has failed. The message stays, and the next check tries again.
+                (Some(None), _) => {
+                    self.redelivery.check_by(context.now.mono + FAILURE_PAUSE);
+                    return true;
+                }
+                (None, Some(keys)) => keys.end_later(seq, true),
+                (None, None) => {
+                    // One more than was made takes the message out of what is waited for, and keeps the count.
+                    let (consumer_seq, count, at) = (pending.consumer_seq, deliveries + 1, pending.delivered_at);
+                    let given_up = self.store.update_delivered(Delivery { consumer_seq, stream_seq: seq, count, at });
+                    self.note(given_up);
+                }
+            }
             let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
             let domain = advisory_domain(upstream);
             self.advise(Event::MaxDeliver { stream, consumer, stream_seq: seq, deliveries, domain }, context);
@@ -172,7 +185,7 @@ impl Consumer {
     }
 
     /// Queues everything that is out, the oldest first: the receiver is another one.
-    pub(super) fn redeliver_all(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+    pub(super) fn redeliver_all(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) {
         let out: Vec<u64> = self.store.state().pending.keys().copied().collect();
         for seq in out {
             if !self.redelivery.contains(seq) && !self.give_up_if_exceeded(seq, upstream, context) {

@@ -1,11 +1,13 @@
 //! Changes of a consumer from outside: another configuration, another start, a stream that lost messages.
 
+use jetstream_api::switches::Switches;
 use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, check_consumer_reset};
 use store::{ConsumerStore, Filter, StoredMessage, StreamStore};
 use store_format::consumer::{ConsumerState, SequencePair};
 
 use super::pending::Cursor;
 use super::settings::{Settings, consumer_store_config};
+use super::switches::adapt_state;
 use super::{Consumer, Upstream, no_message, refusal};
 use crate::environment::StreamContext;
 
@@ -26,10 +28,21 @@ impl Consumer {
     ) -> store::Result<()> {
         let now = self.read_time(context);
         let durability = self.store.config().durability;
+        if self.keys.is_some() && self.config.filters() != config.filters() {
+            // After a crash, a scan from an earlier position with the new filters could find an older message of a key.
+            self.record_scan()?;
+            self.store.stop()?;
+        }
         self.store.update_config(consumer_store_config(&config, durability), meta)?;
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
         self.is_updated = true;
+        let switches = adapt_state(&mut *self.store, &self.config, context)?;
+        if switches.order_by.is_some() && self.keys.is_none() {
+            self.redelivery.clear();
+            self.place_cursor(self.store.state().delivered.stream_seq + 1, upstream)?;
+        }
+        self.set_switches(switches, upstream.store)?;
         if old.deliver_subject != self.config.deliver_subject {
             self.redeliver_all(upstream, context);
             self.push.end_watch();
@@ -52,6 +65,7 @@ impl Consumer {
             self.may_have_strays = true;
             let next_seq = self.cursor.next_seq();
             self.place_cursor(next_seq, upstream)?;
+            self.with_keys(upstream.store, |keys, lent| keys.review(lent)).transpose()?;
         }
         Ok(())
     }
@@ -72,6 +86,11 @@ impl Consumer {
         self.push.reset();
         (self.activity.last_delivered, self.activity.last_ack) = (None, None);
         self.place_cursor(start, upstream).map_err(|error| refusal(&error))?;
+        if self.store.state().switches.is_some() {
+            (self.keys, self.dead_letters) = (None, None);
+            let switches = Switches::of(&self.config).unwrap_or_default();
+            self.set_switches(switches, upstream.store).map_err(|error| refusal(&error))?;
+        }
         // The response waits only for the stream's store, and no acknowledgement may follow that would sync this one.
         self.store.stop().map_err(|error| refusal(&error))?;
         Ok(start)
@@ -115,6 +134,7 @@ impl Consumer {
         let first_seq = upstream.store.state().first_seq;
         let gone = vanished(self.store.state(), upstream.store, &mut self.scratch.message, |_| ())?;
         gone.iter().for_each(|seq| self.redelivery.remove(*seq));
+        self.dead_letters.iter_mut().for_each(|letters| letters.retain(|seq| gone.binary_search(&seq).is_err()));
         forget(&mut *self.store, &gone)?;
         self.store.remove_redelivered_below(first_seq)?;
         // A purge of all that the filters match leaves the consumer at the end of the stream, so that it reports no lag.
@@ -125,7 +145,10 @@ impl Consumer {
             && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.scratch.message), Ok(false));
         let needed_seq = if is_emptied { upstream.store.state().last_seq + 1 } else { first_seq };
         self.cursor.raise(needed_seq, filters, upstream.store)?;
-        raise_floor(&mut *self.store, needed_seq)
+        match self.with_keys(upstream.store, |keys, lent| keys.review(lent).and_then(|()| keys.end_heads(lent))) {
+            Some(reviewed) => reviewed.and_then(|()| self.record_scan()),
+            None => raise_floor(&mut *self.store, needed_seq),
+        }
     }
 }
 
@@ -147,8 +170,12 @@ fn vanished(
     Ok(gone)
 }
 
-/// Waits no longer for messages, ascending, and for them alone, whatever an acknowledgement of them would stand for.
+/// Waits no longer for messages, ascending, and for them alone, whatever an acknowledgement of them would stand for. Heads are
+/// left to the keys, which must name their successors.
 pub(super) fn forget(store: &mut dyn ConsumerStore, gone: &[u64]) -> store::Result<()> {
+    if store.state().ordered().is_some() {
+        return Ok(());
+    }
     let is_cumulative = store.config().ack_policy.is_cumulative();
     for (index, seq) in gone.iter().enumerate() {
         let state = store.state();
@@ -187,8 +214,7 @@ fn raise_floor(store: &mut dyn ConsumerStore, first_seq: u64) -> store::Result<(
     }
     let stream_seq = state.delivered.stream_seq.max(edge);
     let delivered = SequencePair { consumer_seq: state.delivered.consumer_seq, stream_seq };
-    let redelivered = state.redelivered.clone();
-    store.update(ConsumerState { delivered, ack_floor: delivered, redelivered, ..ConsumerState::default() })?;
+    store.update(ConsumerState { delivered, ack_floor: delivered, ..state.clone() })?;
     Ok(())
 }
 
@@ -219,7 +245,14 @@ fn cut_back(state: &ConsumerState, last_seq: u64) -> ConsumerState {
     cut.pending.split_off(&(last_seq + 1));
     cut.redelivered.split_off(&(last_seq + 1));
     cut.delivered.stream_seq = last_seq;
-    if cut.ack_floor.stream_seq > last_seq || cut.pending.is_empty() {
+    if let Some(switches) = &mut cut.switches {
+        switches.heads.split_off(&(last_seq + 1));
+        switches.dying.split_off(&(last_seq + 1));
+    }
+    if cut.ordered().is_some() {
+        cut.index_pending();
+        cut.follow_heads();
+    } else if cut.ack_floor.stream_seq > last_seq || cut.pending.is_empty() {
         cut.ack_floor = cut.delivered;
         cut.pending.clear();
     }

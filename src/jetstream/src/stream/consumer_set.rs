@@ -68,6 +68,8 @@ pub(super) struct ConsumerSet {
     deadlines: Deadlines<Moment>,
     maintenance: Deadlines<Timestamp>,
     counts: ConsumerCounts,
+    /// The consumers whose configurations have order by key; an update can't change that.
+    keyed: u32,
     /// Memory that is used again and again.
     found: MatchResult<ConsumerId>,
     concerned: Vec<ConsumerId>,
@@ -110,6 +112,10 @@ fn lasting_name(consumer: &Consumer) -> Option<String> {
     consumer.config().is_lasting().then(|| consumer.name().to_owned())
 }
 
+fn is_keyed(consumer: &Consumer) -> bool {
+    consumer.config().metadata.contains_key(jetstream_api::switches::ORDER_BY_KEY)
+}
+
 impl ConsumerSet {
     /// Adds a consumer; one of the same name is replaced.
     pub(super) fn insert(&mut self, consumer: Consumer) {
@@ -123,6 +129,7 @@ impl ConsumerSet {
         }
         self.names.insert(consumer.name().to_owned(), id);
         self.counts.combine(ConsumerCounts::of(consumer.config()), u64::saturating_add);
+        self.keyed += u32::from(is_keyed(&consumer));
         let slot = Slot {
             consumer,
             is_ready: false,
@@ -146,6 +153,7 @@ impl ConsumerSet {
         self.deadlines.replace(id, &mut slot.due_at, None);
         self.maintenance.replace(id, &mut slot.maintenance_at, None);
         self.counts.combine(ConsumerCounts::of(slot.consumer.config()), u64::saturating_sub);
+        self.keyed = self.keyed.saturating_sub(u32::from(is_keyed(&slot.consumer)));
         debug_assert!(self.counts.all == self.slots.len() as u64, "the counts follow the consumers");
         self.redefined.extend(lasting_name(&slot.consumer));
         Some(slot.consumer)
@@ -212,9 +220,14 @@ impl ConsumerSet {
         }
     }
 
-    /// Whether some consumer leaves subjects out.
-    pub(super) fn has_filters(&self) -> bool {
-        self.filters.has_filters()
+    /// Whether the subject of a message decides if some consumer needs it.
+    pub(super) fn reads_subjects(&self) -> bool {
+        self.filters.has_filters() || self.keyed > 0
+    }
+
+    /// Whether some consumer may have something to deliver.
+    pub(super) fn has_ready(&self) -> bool {
+        !self.ready.is_empty()
     }
 
     /// Whether a claim holds for one of the consumers that may want a subject.

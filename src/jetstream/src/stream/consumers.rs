@@ -8,6 +8,7 @@ use store::{Filter, Removal, RemovedMessage, StoredMessage, StreamStore, SyncOut
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
+use super::dead_letters::CopyInbox;
 use super::header_block::text;
 use super::pending_counts::PendingCounts;
 use crate::consumer::{Consumer, ConsumerParts, Count, Delivered, Lifetime, Upstream};
@@ -52,6 +53,7 @@ pub(super) struct Consumers {
     account: String,
     /// Exists while consumers wait for the count of their pending messages.
     counts: Option<Box<PendingCounts>>,
+    pub(super) copy_inbox: Option<Box<CopyInbox>>,
 }
 
 impl Consumers {
@@ -78,9 +80,8 @@ impl Consumers {
         if config.retention == RetentionPolicy::Limits || self.has_absent {
             return;
         }
-        let is_filtered = self.set.has_filters();
-        // Subjects only matter to consumers with filters.
-        if is_filtered && !store.load_seq_into(seq, loaded).unwrap_or(false) {
+        let reads_subjects = self.set.reads_subjects();
+        if reads_subjects && !store.load_seq_into(seq, loaded).unwrap_or(false) {
             return;
         }
         if !self.need(seq, &loaded.subject) {
@@ -303,7 +304,7 @@ impl Stream {
         reset
     }
 
-    fn lend<T>(
+    pub(super) fn lend<T>(
         &mut self,
         context: &mut StreamContext<'_>,
         act: impl FnOnce(&mut ConsumerSet, &mut Upstream<'_>, &mut StreamContext<'_>) -> T,
@@ -385,8 +386,8 @@ impl Stream {
     /// Lets every consumer that may have something send it, at most `budget` messages each. Continues to count the pending
     /// messages of those that wait for that.
     pub fn deliver(&mut self, budget: usize, context: &mut StreamContext<'_>) -> Delivered {
-        let mut counts = self.consumers.counts.take();
-        let delivered = self.lend(context, |set, upstream, context| {
+        let (mut counts, mut copying) = (self.consumers.counts.take(), Vec::new());
+        let mut delivered = self.lend(context, |set, upstream, context| {
             let mut result = Delivered::Idle;
             for id in set.take_ready() {
                 let Some(consumer) = set.give_out(id) else { continue };
@@ -394,6 +395,9 @@ impl Stream {
                 if consumer.cursor().count == Count::Wanted {
                     consumer.cursor().count = Count::Queued;
                     counts.get_or_insert_default().push(id);
+                }
+                if consumer.has_dead_letters_due() {
+                    copying.push(id);
                 }
                 if delivered == Delivered::More {
                     set.set_ready(id);
@@ -403,6 +407,9 @@ impl Stream {
             result
         });
         self.consumers.counts = counts;
+        if !copying.is_empty() && self.send_dead_letters(copying, context) == Delivered::More {
+            delivered = Delivered::More;
+        }
         self.handle_released(context);
         let Consumers { set, counts, .. } = &mut self.consumers;
         let Some(pending) = counts else { return delivered };
@@ -412,11 +419,26 @@ impl Stream {
         Delivered::More
     }
 
-    /// Starts making consumers' changes durable; each request belongs to the consumer named beside it.
+    /// Whether [`Stream::deliver`] is due again.
+    #[must_use]
+    pub fn has_ready_consumers(&self) -> bool {
+        self.consumers.set.has_ready()
+    }
+
+    /// Starts making consumers' changes durable; each request belongs to the consumer named beside it. A store that needs no sync
+    /// may [leave a consumer ready](Stream::has_ready_consumers).
     pub fn start_consumer_syncs(&mut self, context: &mut StreamContext<'_>) -> Vec<(ConsumerId, SyncRequest)> {
         self.lend(context, |set, upstream, context| {
             let wanting = set.wanting_sync().to_vec().into_iter();
-            wanting.filter_map(|id| Some((id, set.give_out(id)?.start_sync(upstream, context)?))).collect()
+            let start = |id| {
+                let consumer = set.give_out(id)?;
+                let request = consumer.start_sync(upstream, context);
+                if consumer.follow_durable() {
+                    set.set_ready(id);
+                }
+                Some((id, request?))
+            };
+            wanting.filter_map(start).collect()
         })
     }
 
@@ -440,6 +462,9 @@ impl Stream {
             for id in set.wanting_sync().to_vec() {
                 if let Some(consumer) = set.give_out(id) {
                     consumer.answer_acks(upstream, context);
+                    if consumer.follow_durable() {
+                        set.set_ready(id);
+                    }
                 }
             }
         });
@@ -542,12 +567,12 @@ impl Stream {
             return;
         }
         let end = self.consumers().map(Consumer::last_delivered).max().unwrap_or_default();
-        let is_filtered = self.consumers.set.has_filters();
+        let reads_subjects = self.consumers.set.reads_subjects();
         let deleted = self.store.deleted();
         let state = self.store.state();
         for seq in state.first_seq..=end.min(state.last_seq) {
             if deleted.contains(seq)
-                || (is_filtered && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false))
+                || (reads_subjects && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false))
             {
                 continue;
             }

@@ -219,11 +219,11 @@ pub(super) fn set(block: &mut Vec<u8>, name: &str, value: &[u8]) {
 
 /// Appends headers to a copy of a block.
 #[derive(Debug)]
-pub(super) struct FieldWriter<'a>(&'a mut Vec<u8>);
+pub(crate) struct FieldWriter<'a>(&'a mut Vec<u8>);
 
 impl<'a> FieldWriter<'a> {
     /// Begins with the headers of `block`, which may be empty.
-    pub(super) fn begin(body: &'a mut Vec<u8>, block: &[u8]) -> Self {
+    pub(crate) fn begin(body: &'a mut Vec<u8>, block: &[u8]) -> Self {
         match block.strip_suffix(b"\r\n") {
             Some(lines) if !lines.is_empty() => body.extend_from_slice(lines),
             Some(_) | None => body.extend_from_slice(FIRST_LINE),
@@ -231,20 +231,20 @@ impl<'a> FieldWriter<'a> {
         Self(body)
     }
 
-    pub(super) fn add_text(&mut self, name: &str, value: &[u8]) {
+    pub(crate) fn add_text(&mut self, name: &str, value: &[u8]) {
         for part in [name.as_bytes(), b": ", &protocol::one_line(value), b"\r\n"] {
             self.0.extend_from_slice(part);
         }
     }
 
-    pub(super) fn add_number(&mut self, name: &str, value: u64) {
+    pub(crate) fn add_number(&mut self, name: &str, value: u64) {
         self.0.extend_from_slice(name.as_bytes());
         self.0.extend_from_slice(b": ");
         write_decimal(self.0, value);
         self.0.extend_from_slice(b"\r\n");
     }
 
-    pub(super) fn end(self) {
+    pub(crate) fn end(self) {
         self.0.extend_from_slice(b"\r\n");
     }
 }

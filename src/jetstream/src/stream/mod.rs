@@ -7,6 +7,7 @@ mod checks;
 mod consumer_set;
 mod consumers;
 mod counter;
+mod dead_letters;
 mod deadlines;
 mod dedupe;
 mod direct_get;
@@ -66,6 +67,7 @@ pub use consumer_set::{ConsumerCounts, ConsumerId, take_redefined};
 pub use direct_get::DirectGets;
 pub use from_disk::{OpenedStream, StreamOnDisk};
 pub use hand_over::HandedOver;
+pub(crate) use header_block::FieldWriter;
 pub(crate) use in_flight::write_decimal;
 pub use info::store_state;
 pub use remove::Purged;
@@ -245,7 +247,11 @@ impl Stream {
         match input.kind {
             InputKind::Publish => self.publish(input, context),
             InputKind::DirectGet => self.handle_direct_get(input, context),
-            InputKind::Heard(listener) => self.handle_heard(listener, input, context),
+            InputKind::Heard(listener) => {
+                if !self.take_copy_response(listener, input, context) {
+                    self.handle_heard(listener, input, context);
+                }
+            }
             InputKind::Ack | InputKind::Pull | InputKind::FlowReply => self.handle_consumer_input(input, context),
         }
     }

@@ -8,9 +8,11 @@ use std::ops::Bound;
 use clock::Timestamp;
 use store_format::FormatError;
 use store_format::consumer::{ConsumerState, Pending, SequencePair};
+use store_format::consumer_switches::SwitchState;
 use store_format::cursor::{Cursor, put_uvarint, put_varint};
 
 use super::log::FileStamp;
+use super::switch_change::{SwitchChange, apply_delivered_head};
 use crate::consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStoreConfig, Delivery};
 
 /// One change of a consumer's state.
@@ -37,6 +39,7 @@ pub(super) enum Change {
         stream_seq: u64,
     },
     Replaced(Box<ConsumerState>),
+    Switch(SwitchChange),
     /// Not part of the state: the log also continues from this `o.dat`.
     StateFile(FileStamp),
 }
@@ -50,6 +53,8 @@ const REDELIVERED_REMOVED: u8 = 6;
 const REPLACED: u8 = 7;
 const REDELIVERED_FORGOTTEN: u8 = 8;
 const STATE_FILE: u8 = 9;
+const HEAD: u8 = 10;
+const DYING: u8 = 11;
 
 impl Change {
     /// Changes the state; returns whether that had an effect.
@@ -71,7 +76,9 @@ impl Change {
             Self::StartingRaised { stream_seq } => Ok(raise_starting(state, config.ack_policy, *stream_seq)),
             Self::Reset { stream_seq } => {
                 let edge = SequencePair { consumer_seq: 0, stream_seq: *stream_seq };
-                *state = ConsumerState { delivered: edge, ack_floor: edge, ..ConsumerState::default() };
+                let cleared = |old: &SwitchState| SwitchState { is_ordered: old.is_ordered, ..SwitchState::default() };
+                let switches = state.switches.as_deref().map(cleared).map(Box::new);
+                *state = ConsumerState { delivered: edge, ack_floor: edge, switches, ..ConsumerState::default() };
                 Ok(true)
             }
             Self::RedeliveredRemoved { below } => {
@@ -84,6 +91,7 @@ impl Change {
                 state.clone_from(other);
                 Ok(true)
             }
+            Self::Switch(change) => change.apply(state).map(|()| true),
             Self::StateFile(_) => Ok(false),
         }
     }
@@ -109,6 +117,11 @@ impl Change {
                 out.push(REPLACED);
                 state.encode_exact(out);
             }
+            Self::Switch(change) => {
+                let start = out.len();
+                out.push(0);
+                out[start] = change.encode(HEAD, out);
+            }
             Self::StateFile(stamp) => {
                 out.push(STATE_FILE);
                 stamp.encode(out);
@@ -133,6 +146,7 @@ impl Change {
             REDELIVERED_REMOVED => Self::RedeliveredRemoved { below: number()? },
             REDELIVERED_FORGOTTEN => Self::RedeliveredForgotten { stream_seq: number()? },
             REPLACED => Self::Replaced(Box::new(ConsumerState::decode_exact(cursor)?)),
+            HEAD | DYING => Self::Switch(SwitchChange::decode(kind == HEAD, cursor)?),
             STATE_FILE => Self::StateFile(FileStamp::decode(cursor)?),
             _ => return Err(FormatError::UnknownKind { what: "a consumer's change", got: kind }),
         })
@@ -198,6 +212,9 @@ fn apply_delivered(
     if consumer_seq <= state.ack_floor.consumer_seq {
         return Ok(false);
     }
+    if state.ordered().is_some() {
+        return apply_delivered_head(state, delivery);
+    }
     if !expects_acks {
         // Nothing is waited for: floor and last delivery move together.
         if consumer_seq > state.delivered.consumer_seq {
@@ -242,6 +259,9 @@ fn apply_acked(
     let was_redelivered = state.redelivered.remove(&stream_seq).is_some();
     if is_repetition {
         return Ok(was_redelivered);
+    }
+    if let Some(switches) = &mut state.switches {
+        switches.dying.remove(&stream_seq);
     }
     if policy.is_cumulative() {
         ack_all(state, consumer_seq, stream_seq);

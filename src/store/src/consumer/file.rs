@@ -12,14 +12,15 @@ use std::time::Duration;
 use clock::Timestamp;
 use disk::{Disk, File, IdleFile, OpenFiles, OpenMode};
 use store_format::FormatError;
-use store_format::checksum::{Checksum, Hasher};
+use store_format::checksum::Checksum;
 use store_format::cipher::AssetKey;
 use store_format::consumer::ConsumerState;
 
 use super::change::{Change, beside_refusal, check, check_follows};
 use super::fold_pace::FoldPace;
-use super::log::{FileStamp, Head, LogCodec, Replayed, Tail};
+use super::log::{FileStamp, Head, LogCodec, Tail};
 use super::memory::DELETED;
+use super::recovery::{recover, stamp, state_hasher};
 use super::state_write::StateWrite;
 use crate::config::Durability;
 use crate::consumer_store::{ConsumerStore, ConsumerStoreConfig, Delivery};
@@ -32,7 +33,7 @@ use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir_durably};
 use crate::own_name::own_name;
 use crate::sync_request::{SyncOutcome, SyncRequest, staging_path};
 
-const STATE: &str = "o.dat";
+pub(super) const STATE: &str = "o.dat";
 /// What the name of the second copy of a consumer's `meta.inf` ends with.
 pub const CONSUMER_META: &str = ".meta";
 /// What the name of a consumer's directory ends with while it is removed.
@@ -86,7 +87,7 @@ impl ConsumerLocation {
         self.own_dir.join(own_name(&self.name, ".log"))
     }
 
-    fn read(&self, path: &Path) -> Result<Option<Vec<u8>>> {
+    pub(super) fn read(&self, path: &Path) -> Result<Option<Vec<u8>>> {
         match self.disk.read(path, FILE_LEN_MAX) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.is_not_found() => Ok(None),
@@ -317,10 +318,18 @@ impl FileConsumerStore {
         &*self.location.disk
     }
 
+    /// Whether the log has more of the state than `o.dat`. A crash must then never leave that file without a log that fits it.
+    fn has_switches(&self) -> bool {
+        self.state.switches.is_some()
+    }
+
     fn commit(&mut self, change: &Change) -> Result<Position> {
         self.ledger.check_healthy()?;
+        let had_switches = self.has_switches();
         if change.apply(&mut self.state, &self.config)? {
             self.is_state_file_old = true;
+            // The log gets another version.
+            self.log.has_dropped |= had_switches != self.has_switches();
             if !self.log.has_dropped {
                 change.encode(&mut self.log.buffer);
             }
@@ -347,6 +356,7 @@ impl FileConsumerStore {
             _ if self.log.has_dropped => self.fold(),
             Some(tail) if tail.len > LOG_LEN_MAX => self.fold(),
             Some(tail) => self.continue_log(tail),
+            None if self.has_switches() => self.fold(),
             None => self.begin_log(),
         }
     }
@@ -434,6 +444,9 @@ impl FileConsumerStore {
 
     /// Writes `o.dat`, then a log that begins with it. Everything is durable on return.
     fn fold(&mut self) -> Result<()> {
+        if self.has_switches() {
+            return self.fold_log_first();
+        }
         self.disk().replace(&self.location.dir.join(STATE), &self.state_file()?)?;
         (self.is_name_unsynced, self.is_name_inherited) = (false, false);
         self.log = Log::default();
@@ -441,6 +454,24 @@ impl FileConsumerStore {
         self.fold_pace = None;
         self.ledger.advance(self.ledger.assigned());
         self.replace_log()
+    }
+
+    /// Writes a log that fits both the present `o.dat` and the next one, then that one.
+    fn fold_log_first(&mut self) -> Result<()> {
+        let (path, state_file) = (self.location.dir.join(STATE), self.state_file()?);
+        let checksum = state_hasher(&self.location).checksum(&[&state_file]);
+        let ((head, tail), mut body) = (self.new_log()?, Vec::new());
+        Change::StateFile(FileStamp { checksum, modified: FileStamp::NOT_THERE }).encode(&mut body);
+        let (frame, tail) = self.codec.frame(tail, &body).map_err(|source| self.log_error(source))?;
+        self.disk().replace(&self.location.log_path(), &[head, frame].concat())?;
+        self.log = Log { tail: Some(tail), ..Log::default() };
+        self.ledger.advance(self.ledger.assigned());
+        self.disk().replace(&path, &state_file)?;
+        (self.is_state_file_old, self.has_state_file, self.fold_pace) = (false, true, None);
+        let modified = self.disk().metadata(&path)?.modified;
+        self.record_state_file(FileStamp { checksum, modified })?;
+        self.log.close_unsynced();
+        Ok(())
     }
 
     /// Puts a log that begins now in the place of the one before, as second copy of the state.
@@ -470,7 +501,8 @@ impl FileConsumerStore {
     fn is_log_long(&self) -> bool {
         let len = self.log.tail.map_or(0, |tail| tail.len);
         // An entry of the state takes some 16 bytes in the log's head.
-        let state_len = (self.state.pending.len() + self.state.redelivered.len()) as u64 * 16;
+        let mut state_len = (self.state.pending.len() + self.state.redelivered.len()) as u64 * 16;
+        state_len += self.state.switches.as_ref().map_or(0, |it| (it.heads.len() + it.dying.len()) as u64 * 64);
         len > LOG_LEN_LONG.max(4 * state_len)
     }
 
@@ -481,6 +513,9 @@ impl FileConsumerStore {
             return Ok(None);
         }
         if self.log.tail.is_none() {
+            if self.has_switches() {
+                return self.fold().map(|()| None);
+            }
             self.begin_log()?;
         }
         let bytes = self.state_file()?;
@@ -500,6 +535,9 @@ impl FileConsumerStore {
         debug_assert!(written.position <= self.ledger.assigned());
         let path = self.location.dir.join(STATE);
         let modified = self.disk().metadata(&staging_path(&path))?.modified;
+        if self.has_switches() {
+            self.disk().open(&self.location.log_path(), OpenMode::Write)?.sync_data()?;
+        }
         self.disk().rename(&staging_path(&path), &path)?;
         (self.has_state_file, self.is_name_unsynced) = (true, true);
         self.is_state_file_old = self.ledger.assigned() != written.position;
@@ -525,119 +563,6 @@ impl Log {
         (self.file, self.idle) = (None, None);
         self.unsynced.clear();
     }
-}
-
-/// What a consumer starts from.
-#[derive(Debug)]
-struct Found {
-    state: ConsumerState,
-    recovery: ConsumerRecovery,
-    has_state_file: bool,
-    is_state_file_old: bool,
-    /// Where the log goes on, and the rules it was written under.
-    tail: Option<Tail>,
-    config: Option<ConsumerStoreConfig>,
-}
-
-fn recover(
-    location: &ConsumerLocation,
-    codec: &LogCodec,
-    key: Option<&AssetKey>,
-    meta: Option<Checksum>,
-) -> Result<Found> {
-    let state_file = location.read(&location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
-    let stamp = state_file.as_ref().map(|bytes| stamp(location, bytes)).transpose()?;
-    let read = decode_state_file(state_file.as_deref().unwrap_or_default(), key);
-    let log = location.read(&location.log_path())?;
-    let has_state_file = state_file.is_some();
-    let replayed = log.as_deref().and_then(|bytes| codec.replay(bytes));
-    if let Some(bytes) = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64)) {
-        codec
-            .check_version(&bytes)
-            .map_err(|source| Error::Format { file: own_name(&location.name, ".log"), source })?;
-    }
-    // `o.dat` has no checksum, so another version is damage only if no program has written the file since the log named it.
-    let is_newer = |log: &Replayed| {
-        read.as_ref().is_err_and(FormatError::is_newer) && stamp.is_some_and(|stamp| !log.is_untouched(stamp))
-    };
-    match replayed.filter(|log| !is_newer(log)) {
-        Some(mut log) if continues(&log, stamp, meta) => {
-            let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
-            let is_state_file_old = is_corrected || stamp.is_none_or(|stamp| log.is_ahead_of(stamp));
-            let Replayed { head, state, tail, .. } = log;
-            let config = Some(head.config);
-            let recovery = ConsumerRecovery::Log;
-            let tail = Some(tail).filter(|_| head.has_wall_times);
-            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail, config })
-        }
-        Some(mut log) if is_second_copy(&log, stamp, meta, read.is_ok()) => {
-            if !log.head.has_wall_times {
-                correct_times(location, &mut log.state)?;
-            }
-            let (state, recovery) = (log.state, ConsumerRecovery::SecondCopy);
-            Ok(Found { state, recovery, has_state_file, is_state_file_old: true, tail: None, config: None })
-        }
-        Some(_) | None => {
-            let file = format!("{}/{STATE}", location.name);
-            let (state, is_state_file_old) = read.map_err(|source| Error::Format { file, source })?;
-            let recovery = ConsumerRecovery::StateFile;
-            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail: None, config: None })
-        }
-    }
-}
-
-/// Corrects delivery times that ran ahead of the wall clock: no message was delivered after the log was written. Returns whether
-/// there were any.
-fn correct_times(location: &ConsumerLocation, state: &mut ConsumerState) -> Result<bool> {
-    let written = location.disk.metadata(&location.log_path())?.modified;
-    let mut is_corrected = false;
-    for pending in state.pending.values_mut().filter(|pending| pending.delivered_at > written) {
-        (pending.delivered_at, is_corrected) = (written, true);
-    }
-    Ok(is_corrected)
-}
-
-/// The state in `o.dat`, and whether the file is plain although it should be sealed.
-fn decode_state_file(bytes: &[u8], key: Option<&AssetKey>) -> std::result::Result<(ConsumerState, bool), FormatError> {
-    let Some(key) = key.filter(|_| !bytes.is_empty()) else {
-        return Ok((ConsumerState::decode(bytes)?, false));
-    };
-    match key.unseal(bytes) {
-        Ok(plain) => Ok((ConsumerState::decode(&plain)?, false)),
-        // A conversion to an encrypted store that was cut.
-        Err(sealed) => Ok((ConsumerState::decode(bytes).map_err(|_| sealed)?, true)),
-    }
-}
-
-/// Whether a log continues from the present `o.dat`. If another server has written that since, replaying the log would
-/// undo its deliveries and acknowledgements.
-fn continues(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksum>) -> bool {
-    match (log.head.state_file, stamp) {
-        (_, Some(now)) => log.goes_on_beside(now),
-        // Without a state, only the metadata distinguishes this consumer from a later one of the same name.
-        (None, None) => meta.is_some() && log.head.meta == meta,
-        (Some(_), None) => false,
-    }
-}
-
-/// Whether a log that does not go on from `o.dat` is the better one: the file is damaged or gone, not rewritten.
-fn is_second_copy(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksum>, is_readable: bool) -> bool {
-    let is_same_consumer = meta.is_some() && log.head.meta == meta;
-    match stamp {
-        // The bytes changed but the modification time did not, so this is damage.
-        Some(now) if log.is_untouched(now) => true,
-        Some(_) => is_same_consumer && !is_readable,
-        None => is_same_consumer,
-    }
-}
-
-fn state_hasher(location: &ConsumerLocation) -> Hasher {
-    Hasher::named(&format!("{}/{}/{STATE}", location.stream, location.name))
-}
-
-fn stamp(location: &ConsumerLocation, bytes: &[u8]) -> Result<FileStamp> {
-    let modified = location.disk.metadata(&location.dir.join(STATE))?.modified;
-    Ok(FileStamp { checksum: state_hasher(location).checksum(&[bytes]), modified })
 }
 
 fn remove_if_there(disk: &dyn Disk, path: &Path) -> Result<()> {

@@ -2,7 +2,7 @@
 //!
 //! | part | content |
 //! |---|---|
-//! | 8 bytes | `NRSOLOG1` |
+//! | 8 bytes | `NRSOLOG1`; `NRSOLOG2` if the state has switches, so that older builds continue from `o.dat` |
 //! | frames | u32 length of the body, 8 bytes checksum, body |
 //!
 //! The first frame's body is the [`Head`]: what the log extends, the rules it was written under, and the whole state at
@@ -26,6 +26,7 @@ use crate::config::Durability;
 use crate::consumer_store::{AckPolicy, ConsumerStoreConfig};
 
 const MAGIC: [u8; 8] = *b"NRSOLOG1";
+const MAGIC_WITH_SWITCHES: [u8; 8] = *b"NRSOLOG2";
 /// What a [`Head`] ends with if its times are those of the wall clock.
 const HAS_WALL_TIMES: u8 = 1;
 const FRAME_HEAD_LEN: usize = 4 + CHECKSUM_LEN;
@@ -104,7 +105,8 @@ impl LogCodec {
     pub(super) fn begin(&self, head: &Head) -> Result<(Vec<u8>, Tail), FormatError> {
         let start = Tail { len: MAGIC.len() as u64, checksum: Checksum::default() };
         let (frame, tail) = self.frame(start, &head.encode())?;
-        Ok(([&MAGIC, frame.as_slice()].concat(), tail))
+        let magic = if head.state.switches.is_some() { &MAGIC_WITH_SWITCHES } else { &MAGIC };
+        Ok(([magic, frame.as_slice()].concat(), tail))
     }
 
     /// The bytes that continue a log with encoded changes, and the end then.
@@ -125,7 +127,7 @@ impl LogCodec {
     /// # Errors
     /// One that [is newer](FormatError::is_newer).
     pub(super) fn check_version(&self, bytes: &[u8]) -> Result<(), FormatError> {
-        let [name @ .., known_max] = MAGIC;
+        let [name @ .., known_max] = MAGIC_WITH_SWITCHES;
         let Some((&got, rest)) = bytes.strip_prefix(&name).and_then(<[u8]>::split_first) else { return Ok(()) };
         let (mut cursor, mut tail) = (Cursor::new(rest), Tail { len: 0, checksum: Checksum::default() });
         if self.next_body(&mut cursor, &mut tail).is_err() {
@@ -158,7 +160,9 @@ impl LogCodec {
     /// # Errors
     /// One doesn't fit the state: how many there are before it.
     fn replay_frames(&self, bytes: &[u8], frames_max: usize) -> Result<Option<Replayed>, usize> {
-        let Some(rest) = bytes.strip_prefix(&MAGIC) else { return Ok(None) };
+        let Some(rest) = bytes.strip_prefix(&MAGIC).or_else(|| bytes.strip_prefix(&MAGIC_WITH_SWITCHES)) else {
+            return Ok(None);
+        };
         let mut tail = Tail { len: MAGIC.len() as u64, checksum: Checksum::default() };
         let mut cursor = Cursor::new(rest);
         let head = self.next_body(&mut cursor, &mut tail).and_then(|body| Head::decode(&body));

@@ -27,6 +27,10 @@ macro_rules! changes_by_commit {
             self.commit(&Change::Acked { consumer_seq, stream_seq })
         }
 
+        fn update_switches(&mut self, change: crate::SwitchChange) -> Result<Position> {
+            self.commit(&Change::Switch(change))
+        }
+
         fn remove_redelivered_below(&mut self, stream_seq: u64) -> Result<Position> {
             self.commit(&Change::RedeliveredRemoved { below: stream_seq })
         }
@@ -54,7 +58,9 @@ mod file;
 mod fold_pace;
 mod log;
 mod memory;
+mod recovery;
 mod state_write;
+mod switch_change;
 #[cfg(test)]
 mod tests;
 
@@ -62,3 +68,4 @@ pub(crate) use file::REMOVED_CONSUMER;
 pub use file::{CONSUMER_META, ConsumerLocation, ConsumerRecovery, FileConsumerStore, read_consumer_state};
 pub use memory::MemoryConsumerStore;
 pub use state_write::StateWrite;
+pub use switch_change::SwitchChange;

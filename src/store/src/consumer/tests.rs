@@ -102,7 +102,7 @@ fn files_of_a_newer_version_keep_the_consumer_closed() {
         let mut path = location(&disk, None).log_path();
         let mut bytes = disk.contents(&path).expect("a log");
         match form {
-            "version of the log" => bytes[7] = b'2',
+            "version of the log" => bytes[7] = b'3',
             "kind of change" => {
                 bytes.extend(codec.frame(codec.replay(&bytes).expect("whole").tail, &[200]).expect("short").0)
             }
@@ -224,6 +224,7 @@ fn a_state_is_taken_over_if_it_is_sound_and_not_older() {
         ack_floor: pair(2, 5),
         pending: [(8, out)].into(),
         redelivered: [(8, 1)].into(),
+        switches: None,
     };
     both(ConsumerStoreConfig::new(AckPolicy::Explicit), |store| {
         store.update(state.clone()).expect("sound");

@@ -36,6 +36,7 @@ use super::{LastMessage, Stream};
 use crate::environment::StreamContext;
 use crate::input::Input;
 
+pub(super) use request::reply_subject;
 pub use subscription_change::{Listener, SubscriptionChange};
 
 /// A mirror that lacks fewer messages than this answers direct gets for its origin.
@@ -78,6 +79,11 @@ pub(super) struct Sourcing {
 }
 
 impl Sourcing {
+    /// Has the stream's owner subscribe to a subject.
+    pub(super) fn listen(&mut self, subject: String) -> Listener {
+        self.subscription_changes.listen(subject)
+    }
+
     /// When something is due.
     pub(super) fn next_deadline(&self) -> Option<Moment> {
         self.sourcing.iter().map(Upstream::deadline).min()
@@ -207,8 +213,11 @@ impl Stream {
         Ok(())
     }
 
-    /// Takes no more messages of other streams.
+    /// Takes no more messages of other streams, nor their responses to dead letters.
     pub fn stop_sourcing(&mut self) {
+        if let Some(inbox) = self.consumers.copy_inbox.take() {
+            self.sourcing.subscription_changes.stop_listening(inbox.listener);
+        }
         self.sourcing.stop();
     }
 

@@ -35,6 +35,10 @@ impl Environment for Everybody {
         true
     }
 
+    fn allows_switches(&self) -> bool {
+        true
+    }
+
     fn pressure(&self, _subject: &[u8]) -> u8 {
         0
     }

@@ -164,7 +164,15 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     pub(crate) fn next_match(&mut self, filters: &[Filter], from: u64) -> Result<Option<u64>> {
-        let to = self.catalog.visible_last(self.ledger);
+        self.first_match(filters, from, u64::MAX)
+    }
+
+    /// Returns the first message in `from..=to` that one of the filters stands for. No later block is read.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
+        let to = to.min(self.catalog.visible_last(self.ledger));
         let Some(start) = self.catalog.block_index(from.max(1)).filter(|_| from <= to) else { return Ok(None) };
         let mut index = start;
         while let Some(block) = self.catalog.blocks.get(index).filter(|block| block.first.seq <= to) {

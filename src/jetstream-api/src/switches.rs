@@ -1,0 +1,277 @@
+//! [`Switches`]: the features that only nats-rs has, as the metadata of a consumer selects them, and what it reports of them.
+
+use std::collections::BTreeMap;
+
+use clock::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, ReplayPolicy};
+use crate::omit::is_empty;
+
+/// The metadata key for order by key: `subject`, or ascending token positions from 1.
+pub const ORDER_BY_KEY: &str = "nats-rs.order_by";
+/// The metadata key for dead letters: `max_deliver`, `term`, or both with a comma.
+pub const DEAD_LETTER_KEY: &str = "nats-rs.dead_letter";
+/// The metadata key that lists the switches in force; in responses only.
+pub const ACTIVE_KEY: &str = "_nats.rs.active";
+
+/// The metadata key with which `nats-rs migrate` marks its streams.
+pub const MIGRATION_KEY: &str = "nats-rs.migration";
+
+/// The name of order by key in [`AccountFeatures::features`] and [`SwitchesInfo::active`].
+pub const ORDER_BY: &str = "order_by";
+/// The same for dead letters.
+pub const DEAD_LETTER: &str = "dead_letter";
+
+/// The highest token position of a key.
+const POSITION_MAX: u8 = 64;
+
+/// The headers that a dead letter gets, and its subject.
+pub mod dead_letter {
+    /// The subject continues with the stream, the consumer, and `SEQUENCE-NANOSECONDS` of the original.
+    pub const SUBJECT_PREFIX: &str = "$DLQ.";
+    /// The stream of the original. A message that has this header is not copied again.
+    pub const STREAM: &str = "Nats-Dead-Stream";
+    /// The consumer that has given it up.
+    pub const CONSUMER: &str = "Nats-Dead-Consumer";
+    /// The subject of the original.
+    pub const SUBJECT: &str = "Nats-Dead-Subject";
+    /// Its sequence.
+    pub const SEQUENCE: &str = "Nats-Dead-Sequence";
+    /// When it was stored, in RFC 3339.
+    pub const TIME: &str = "Nats-Dead-Time";
+    /// How often it was delivered.
+    pub const DELIVERIES: &str = "Nats-Dead-Deliveries";
+    /// `max_deliver`, or `term`, perhaps followed by a space and the client's text.
+    pub const REASON: &str = "Nats-Dead-Reason";
+    /// Precedes the names of the original's headers that begin with `Nats-`, in any case.
+    pub const ORIGINAL_PREFIX: &str = "Original-";
+}
+
+/// What the key of a message is.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum OrderBy {
+    /// Its whole subject.
+    Subject,
+    /// The tokens of its subject at these positions, which ascend from 1. A subject with too few tokens is its own key.
+    Tokens(Vec<u8>),
+}
+
+/// Which ends of a message make it a dead letter.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DeadLetterCauses {
+    /// Its last delivery is rejected or times out.
+    pub max_deliver: bool,
+    /// A client terminates it.
+    pub term: bool,
+}
+
+/// The switches of a consumer.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Switches {
+    /// The value of [`ORDER_BY_KEY`].
+    pub order_by: Option<OrderBy>,
+    /// The value of [`DEAD_LETTER_KEY`].
+    pub dead_letter: Option<DeadLetterCauses>,
+}
+
+/// What `$JS.API.INFO` of nats-rs adds.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AccountFeatures {
+    /// The switches that a new consumer may have.
+    pub features: Vec<String>,
+}
+
+/// What a consumer with a switch in force adds to its information. No other server echoes it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SwitchesInfo {
+    /// The switches in force.
+    pub active: Vec<String>,
+    /// The keys that have a message in turn, delivered or not.
+    pub active_keys: u64,
+    /// The one of them with the oldest message.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub oldest_key: Option<OldestKey>,
+    /// The dead letters whose copies are not stored yet. They count as unacknowledged.
+    pub dying: u64,
+    /// Why the last copy has failed; empty when no dead letter waits.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub last_error: String,
+}
+
+/// The key that holds back the ack floor.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OldestKey {
+    /// The subject, or its chosen tokens with dots between them.
+    pub key: String,
+    /// The sequence of its message.
+    pub stream_seq: u64,
+    /// When that was stored; only a leader reports it.
+    #[serde(with = "crate::time::time_or_zero")]
+    pub time: Option<Timestamp>,
+    /// How often it was delivered; 0 if not yet.
+    pub deliveries: u64,
+    /// The later messages of the key that the consumer has passed over so far; only a leader reports them.
+    pub behind: u64,
+}
+
+impl OrderBy {
+    /// Reads a value of [`ORDER_BY_KEY`].
+    ///
+    /// # Errors
+    /// A sentence that names the valid values.
+    pub fn parse(value: &str) -> Result<Self, String> {
+        if value.trim().eq_ignore_ascii_case("subject") {
+            return Ok(Self::Subject);
+        }
+        let position = |text: &str| text.trim().parse().ok().filter(|at| (1..=POSITION_MAX).contains(at));
+        let positions: Option<Vec<u8>> = value.split(',').map(position).collect();
+        positions.filter(|it| it.is_sorted_by(|a, b| a < b)).map(Self::Tokens).ok_or_else(|| {
+            format!(
+                "{ORDER_BY_KEY} is {:?}; use \"subject\", or ascending token positions from 1 to {POSITION_MAX} such as \"2,3\"",
+                shortened(value)
+            )
+        })
+    }
+}
+
+impl DeadLetterCauses {
+    /// Reads a value of [`DEAD_LETTER_KEY`].
+    ///
+    /// # Errors
+    /// A sentence that names the valid values.
+    pub fn parse(value: &str) -> Result<Self, String> {
+        value.split(',').try_fold(Self::default(), |causes, cause| match cause.trim().to_ascii_lowercase().as_str() {
+            "max_deliver" => Ok(Self { max_deliver: true, ..causes }),
+            "term" => Ok(Self { term: true, ..causes }),
+            _ => Err(format!(
+                "{DEAD_LETTER_KEY} is {:?}; use \"max_deliver\", \"term\" or \"max_deliver,term\"",
+                shortened(value)
+            )),
+        })
+    }
+}
+
+impl Switches {
+    /// Reads the switches of a consumer.
+    ///
+    /// # Errors
+    /// A value is invalid, or another setting excludes the switch.
+    pub fn of(config: &ConsumerConfig) -> Result<Self, String> {
+        let order_by = config.metadata.get(ORDER_BY_KEY).map(|value| OrderBy::parse(value)).transpose()?;
+        let dead_letter = config.metadata.get(DEAD_LETTER_KEY).map(|it| DeadLetterCauses::parse(it)).transpose()?;
+        let is_ordered = order_by.is_some();
+        let key = if is_ordered { ORDER_BY_KEY } else { DEAD_LETTER_KEY };
+        let conflicts = [
+            (config.ack_policy != AckPolicy::Explicit, "needs the ack policy explicit"),
+            (config.mem_storage, "cannot be combined with mem_storage"),
+            (
+                is_ordered && config.deliver_policy == DeliverPolicy::LastPerSubject,
+                "cannot be combined with the deliver policy last_per_subject",
+            ),
+            (
+                is_ordered && config.replay_policy == ReplayPolicy::Original,
+                "cannot be combined with the replay policy original",
+            ),
+        ];
+        let switches = Self { order_by, dead_letter };
+        match conflicts.into_iter().find(|(holds, _)| *holds && !switches.is_empty()) {
+            Some((_, conflict)) => Err(format!("{key} {conflict}")),
+            None => Ok(switches),
+        }
+    }
+
+    /// Whether none is on.
+    #[must_use]
+    pub fn is_empty(&self) -> bool {
+        self.order_by.is_none() && self.dead_letter.is_none()
+    }
+
+    /// The names of those that are on.
+    pub fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
+        let all = [(self.order_by.is_some(), ORDER_BY), (self.dead_letter.is_some(), DEAD_LETTER)];
+        all.into_iter().filter_map(|(is_on, name)| is_on.then_some(name))
+    }
+}
+
+fn shortened(text: &str) -> String {
+    text.chars().take(80).collect()
+}
+
+/// Checks that no key looks like a switch without being one of `known`. It would be stored and ignored.
+pub(crate) fn check_keys(metadata: &BTreeMap<String, String>, known: &[&str]) -> Result<(), String> {
+    let is_ours = |key: &str| {
+        let letters = key.bytes().filter(u8::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase());
+        letters.take(6).eq(*b"natsrs")
+    };
+    match metadata.keys().find(|key| is_ours(key) && *key != ACTIVE_KEY && !known.contains(&key.as_str())) {
+        Some(key) => Err(format!(
+            "the metadata key {:?} is unknown; a consumer may have {ORDER_BY_KEY} and {DEAD_LETTER_KEY}, a stream neither",
+            shortened(key)
+        )),
+        None => Ok(()),
+    }
+}
+
+/// Checks the switches of an update. Heads are stored by key, so the key cannot change. With tokens, a wider filter could admit an
+/// older message of a key whose newer one has been delivered.
+pub(crate) fn check_update(old: &ConsumerConfig, new: &ConsumerConfig) -> Result<(), String> {
+    let order_by = Switches::of(new)?.order_by;
+    if order_by != Switches::of(old).unwrap_or_default().order_by {
+        return Err(format!("{ORDER_BY_KEY} can not be added, changed or removed; create another consumer"));
+    }
+    if matches!(order_by, Some(OrderBy::Tokens(_))) && old.filters() != new.filters() {
+        return Err(format!("the filters can only be updated if {ORDER_BY_KEY} is \"subject\""));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn config(pairs: &[(&str, &str)]) -> ConsumerConfig {
+        let metadata = pairs.iter().map(|(key, value)| ((*key).to_owned(), (*value).to_owned())).collect();
+        ConsumerConfig { metadata, ack_policy: AckPolicy::Explicit, ..ConsumerConfig::default() }
+    }
+
+    #[test]
+    fn values_are_read_as_people_write_them() {
+        assert_eq!(OrderBy::parse(" Subject "), Ok(OrderBy::Subject));
+        assert_eq!(OrderBy::parse("2, 3"), Ok(OrderBy::Tokens(vec![2, 3])));
+        for wrong in ["", "0", "3,2", "2,2", "2,", "65", "-1", "key"] {
+            assert!(OrderBy::parse(wrong).is_err(), "{wrong}");
+        }
+        assert_eq!(
+            DeadLetterCauses::parse("term, MAX_DELIVER"),
+            Ok(DeadLetterCauses { max_deliver: true, term: true })
+        );
+        assert!(["", "nak", "term,"].iter().all(|wrong| DeadLetterCauses::parse(wrong).is_err()));
+    }
+
+    #[test]
+    fn mistyped_keys_and_conflicting_settings_are_rejected() {
+        for key in ["nats-rs.orderby", "NATS_RS.order_by", "natsrs", "_nats.rs.order_by"] {
+            assert!(check_keys(&config(&[(key, "subject")]).metadata, &[ORDER_BY_KEY]).is_err(), "{key}");
+        }
+        let fine = config(&[(ORDER_BY_KEY, "1"), (ACTIVE_KEY, "x"), ("nats.io/team", "a"), ("_nats.req.level", "0")]);
+        assert_eq!(check_keys(&fine.metadata, &[ORDER_BY_KEY]), Ok(()));
+        assert!(Switches::of(&ConsumerConfig { ack_policy: AckPolicy::All, ..fine.clone() }).is_err());
+        assert!(Switches::of(&ConsumerConfig { mem_storage: true, ..config(&[(DEAD_LETTER_KEY, "term")]) }).is_err());
+        assert!(Switches::of(&ConsumerConfig { mem_storage: true, ..config(&[]) }).is_ok());
+    }
+
+    #[test]
+    fn an_update_keeps_the_key() {
+        let [none, subject, token] = [&[][..], &[(ORDER_BY_KEY, "subject")], &[(ORDER_BY_KEY, "2")]].map(config);
+        let filtered = |config: &ConsumerConfig| ConsumerConfig { filter_subject: "a.*".to_owned(), ..config.clone() };
+        for (old, new) in [(&none, &subject), (&subject, &none), (&subject, &token), (&token, &filtered(&token))] {
+            assert!(check_update(old, new).is_err());
+        }
+        assert_eq!(check_update(&subject, &filtered(&subject)), Ok(()));
+        assert_eq!(check_update(&none, &config(&[(DEAD_LETTER_KEY, "term")])), Ok(()));
+    }
+}

@@ -1,0 +1,295 @@
+//! Dying messages: how a message becomes one, what its copy looks like, and which response of the target proves that it is stored.
+//!
+//! The copy has a subject of its own, and expects to be the first message on it. So a target stores it once, however often and
+//! however late it is sent. The original is acknowledged only after that.
+
+use jetstream_api::api_subjects::API_PREFIX;
+use jetstream_api::request::MsgGetRequest;
+use jetstream_api::response::{MsgGot, decode_response};
+use jetstream_api::switches::dead_letter;
+use jetstream_api::{ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
+use store::{Position, StoredMessage, SwitchChange, header_value};
+
+use super::{Consumer, Delivered, Upstream, no_message};
+use crate::environment::StreamContext;
+use crate::stream::FieldWriter;
+
+/// The longest text of a `+TERM` that a reason keeps.
+const TEXT_BYTES_MAX: usize = 256;
+/// Messages that one turn loads for their copies.
+const COPIES_PER_TURN: usize = 64;
+
+/// The last token of a reply subject: what the response is to.
+const PUBLISHED: &str = "p";
+const FETCHED: &str = "g";
+
+/// Why a message ends without an acknowledgement.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Cause<'a> {
+    MaxDeliver,
+    /// With the client's text.
+    Term(&'a [u8]),
+}
+
+impl Cause<'_> {
+    fn reason(self) -> Box<[u8]> {
+        let Self::Term(text) = self else { return b"max_deliver"[..].into() };
+        let text = String::from_utf8_lossy(text.get(..TEXT_BYTES_MAX * 2).unwrap_or(text));
+        let text = text.replace(char::is_control, " ");
+        let text = text.trim();
+        format!("term {}", &text[..text.floor_char_boundary(TEXT_BYTES_MAX)]).trim_end().as_bytes().into()
+    }
+}
+
+/// What a response of the target says about a copy.
+#[derive(Debug, PartialEq, Eq)]
+enum Verdict {
+    Stored,
+    /// The target has a message on the subject, which may not be durable. A request to this subject fetches it only if it is.
+    Unproven(String),
+    Failed(String),
+}
+
+impl Consumer {
+    /// Makes a pending message a dying one, if the consumer has dead letters for this cause. Returns `None` if the message ends as
+    /// usual, and otherwise the position of the change, unless the store fails.
+    pub(super) fn begin_dying(
+        &mut self,
+        seq: u64,
+        cause: Cause<'_>,
+        upstream: &mut Upstream<'_>,
+    ) -> Option<Option<Position>> {
+        let causes = self.dead_letters.as_ref()?.causes;
+        let is_selected = if matches!(cause, Cause::MaxDeliver) { causes.max_deliver } else { causes.term };
+        if !is_selected || !self.store.state().pending.contains_key(&seq) {
+            return None;
+        }
+        // A message that can't be read now is kept. A dead letter is never copied again, or two consumers could pass it on for ever.
+        if let Ok(Some(message)) = upstream.store.load_seq(seq)
+            && header_value(&message.headers, dead_letter::STREAM).is_some()
+        {
+            return None;
+        }
+        let noted = self.store.update_switches(SwitchChange::Dying { seq, reason: cause.reason() });
+        let position = self.note(noted);
+        if let Some((position, letters)) = position.zip(self.dead_letters.as_mut()) {
+            letters.add(seq, position);
+            self.redelivery.remove(seq);
+        }
+        Some(position)
+    }
+
+    /// Whether [`Consumer::send_dead_letters`] has something to do.
+    #[inline]
+    pub(crate) fn has_dead_letters_due(&self) -> bool {
+        self.dead_letters.as_ref().is_some_and(|letters| letters.next_due().is_some())
+    }
+
+    /// Sends the copies that are due. Responses come to `inbox`, followed by the consumer's name and two more tokens.
+    pub(crate) fn send_dead_letters(
+        &mut self,
+        inbox: &str,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Delivered {
+        let (now, mut message) = (self.read_time(context), no_message());
+        for _ in 0..COPIES_PER_TURN {
+            let Some(seq) = self.dead_letters.as_ref().and_then(|letters| letters.next_due()) else { break };
+            let sent = match upstream.store.load_seq_into(seq, &mut message) {
+                Ok(true) if self.store.state().is_dying(seq) => self.send_copy(&message, inbox, upstream, context),
+                Ok(_) => {
+                    self.dead_letters.iter_mut().for_each(|letters| letters.remove(seq));
+                    self.terminate_vanished(seq, upstream, context);
+                    return Delivered::More;
+                }
+                Err(error) => Err(format!("the message cannot be read: {error}")),
+            };
+            let Some(letters) = &mut self.dead_letters else { break };
+            match sent {
+                Ok(()) => letters.record_sent(seq, message.headers.len() + message.payload.len(), now),
+                Err(error) => letters.record_failure(seq, error, now),
+            }
+        }
+        self.warn_of_dead_letters(upstream, context);
+        if self.has_dead_letters_due() { Delivered::More } else { Delivered::Idle }
+    }
+
+    fn send_copy(
+        &self,
+        message: &StoredMessage,
+        inbox: &str,
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), String> {
+        let (subject, seq) = (self.copy_subject(message, upstream), message.seq);
+        if !context.environment.is_reachable(subject.as_bytes()) {
+            return Err(format!("no stream listens on {}*", self.copy_prefix(upstream)));
+        }
+        let reason = self.store.state().switches.as_ref().and_then(|switches| switches.dying.get(&seq));
+        let reply = format!("{inbox}.{}.{seq}.{PUBLISHED}", self.config.name);
+        context.outputs.send_with(subject.as_bytes(), reply.as_bytes(), |body| {
+            let start = body.len();
+            let mut fields = FieldWriter::begin(body, &original_headers(&message.headers));
+            fields.add_text(headers::MSG_ID, subject.as_bytes());
+            fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
+            fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
+            fields.add_text(dead_letter::CONSUMER, self.config.name.as_bytes());
+            fields.add_text(dead_letter::SUBJECT, &message.subject);
+            fields.add_number(dead_letter::SEQUENCE, seq);
+            fields.add_text(dead_letter::TIME, message.timestamp.to_string().as_bytes());
+            fields.add_number(dead_letter::DELIVERIES, self.deliveries(seq));
+            fields.add_text(dead_letter::REASON, reason.map_or(&[], |reason| reason));
+            fields.end();
+            let header_length = body.len() - start;
+            body.extend_from_slice(&message.payload);
+            header_length
+        });
+        Ok(())
+    }
+
+    fn copy_prefix(&self, upstream: &Upstream<'_>) -> String {
+        format!("{}{}.{}.", dead_letter::SUBJECT_PREFIX, upstream.name, self.config.name)
+    }
+
+    /// The time tells the message from one with the same sequence in an earlier stream of this name.
+    fn copy_subject(&self, message: &StoredMessage, upstream: &Upstream<'_>) -> String {
+        format!("{}{}-{}", self.copy_prefix(upstream), message.seq, message.timestamp.nanos())
+    }
+
+    /// Takes a response of the target. `tokens` are the last two of its subject.
+    pub(crate) fn handle_copy_response(
+        &mut self,
+        (inbox, tokens): (&str, &str),
+        payload: &[u8],
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
+        let now = self.read_time(context);
+        let Some((Ok(seq), kind)) = tokens.split_once('.').map(|(seq, kind)| (seq.parse::<u64>(), kind)) else {
+            return;
+        };
+        // After its timeout, the copy is sent again.
+        if !self.store.state().is_dying(seq) || !self.dead_letters.as_ref().is_some_and(|it| it.is_in_flight(seq)) {
+            return;
+        }
+        let Ok(Some(message)) = upstream.store.load_seq(seq) else { return };
+        let subject = self.copy_subject(&message, upstream);
+        let verdict = match kind {
+            PUBLISHED => judge_publish(payload, upstream.domain),
+            _ => Some(judge_get(payload, &subject)),
+        };
+        let failure = match verdict {
+            None => return,
+            Some(Verdict::Stored) => {
+                self.activity.record_ack(now);
+                let ended = self.end_message(seq, upstream);
+                ended.is_none().then(|| "the copy is stored, but the consumer cannot note that".to_owned())
+            }
+            Some(Verdict::Unproven(get)) => {
+                let request = json::encode(&MsgGetRequest { last_by_subj: subject, ..MsgGetRequest::default() });
+                let reply = format!("{inbox}.{}.{seq}.{FETCHED}", self.config.name);
+                context.outputs.request(get.as_bytes(), reply.as_bytes(), b"", &request);
+                let bytes = message.headers.len() + message.payload.len();
+                return self.dead_letters.iter_mut().for_each(|letters| letters.record_sent(seq, bytes, now));
+            }
+            Some(Verdict::Failed(error)) => Some(error),
+        };
+        let Some(letters) = &mut self.dead_letters else { return };
+        match failure {
+            Some(error) => letters.record_failure(seq, error, now),
+            None => letters.remove(seq),
+        }
+        self.warn_of_dead_letters(upstream, context);
+    }
+
+    pub(super) fn warn_of_dead_letters(&mut self, upstream: &Upstream<'_>, context: &StreamContext<'_>) {
+        let Some(letters) = &mut self.dead_letters else { return };
+        if let Some(count) = letters.take_warning(context.now.mono) {
+            let (account, stream, consumer) = (upstream.account, upstream.name, &self.config.name);
+            let error = letters.last_error().escape_debug();
+            tracing::warn!(
+                "JetStream consumer '{account} > {stream} > {consumer}' cannot store its dead letters ({count} waiting): {error}"
+            );
+        }
+    }
+}
+
+/// The headers of the original. Those for JetStream get another name: a rollup or a TTL would act on the target.
+fn original_headers(block: &[u8]) -> Vec<u8> {
+    let mut kept = b"NATS/1.0\r\n".to_vec();
+    for line in block.split(|byte| *byte == b'\n').skip(1).map(|line| line.strip_suffix(b"\r").unwrap_or(line)) {
+        if line.trim_ascii_start().get(..5).is_some_and(|start| start.eq_ignore_ascii_case(b"Nats-")) {
+            kept.extend_from_slice(dead_letter::ORIGINAL_PREFIX.as_bytes());
+        }
+        if !line.is_empty() {
+            kept.extend_from_slice(line);
+            kept.extend_from_slice(b"\r\n");
+        }
+    }
+    kept.extend_from_slice(b"\r\n");
+    kept
+}
+
+/// Reads the response to a copy. `None` if it is not from a stream: any subscriber may respond.
+fn judge_publish(payload: &[u8], own_domain: Option<&str>) -> Option<Verdict> {
+    let PubAckResponse { error, ack } = PubAckResponse::decode(payload).ok()?;
+    let PubAck { stream, seq, domain, .. } = ack.unwrap_or_default();
+    let Some(error) = error else { return (seq > 0).then_some(Verdict::Stored) };
+    let is_local = domain.is_empty() || Some(domain.as_str()) == own_domain;
+    if error.is(ErrorCode::StreamWrongLastSequence) && is_valid_name(&stream) && (is_local || is_valid_name(&domain)) {
+        let prefix = if is_local { API_PREFIX.to_owned() } else { format!("$JS.{domain}.API") };
+        return Some(Verdict::Unproven(format!("{prefix}.STREAM.MSG.GET.{stream}")));
+    }
+    Some(Verdict::Failed(shortened(&format!("the stream {stream} rejects the copy: {}", error.description))))
+}
+
+/// Reads the response to the request for the last message on the copy's subject.
+fn judge_get(payload: &[u8], subject: &str) -> Verdict {
+    let is_copy =
+        |it: &jetstream_api::StoredMessage| header_value(&it.headers, headers::MSG_ID) == Some(subject.as_bytes());
+    let problem = match decode_response::<MsgGot>(payload) {
+        Ok(Ok(found)) if found.message.as_ref().is_some_and(is_copy) => return Verdict::Stored,
+        Ok(Ok(_)) => "it is not the copy".to_owned(),
+        Ok(Err(error)) => error.description,
+        Err(_) => "there is no valid response".to_owned(),
+    };
+    Verdict::Failed(shortened(&format!("the target already has a message on {subject}, but {problem}")))
+}
+
+fn shortened(text: &str) -> String {
+    text[..text.floor_char_boundary(1024)].to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_headers_of_the_original_do_not_act_on_the_target() {
+        let block = b"NATS/1.0\r\nA: 1\r\nNats-Rollup: all\r\nnats-ttl: 1\r\nB: 2\nNats-Msg-Id: x\r\n\r\n";
+        let kept = "A: 1\r\nOriginal-Nats-Rollup: all\r\nOriginal-nats-ttl: 1\r\nB: 2\r\nOriginal-Nats-Msg-Id: x\r\n";
+        assert_eq!(original_headers(block), format!("NATS/1.0\r\n{kept}\r\n").as_bytes());
+        assert_eq!(original_headers(b""), b"NATS/1.0\r\n\r\n");
+    }
+
+    #[test]
+    fn a_reason_is_one_short_line() {
+        assert_eq!(*Cause::Term(b"").reason(), *b"term");
+        assert_eq!(*Cause::Term(b" bad\r\nX: 1\0").reason(), *b"term bad  X: 1");
+        assert_eq!(Cause::Term("€".repeat(1000).as_bytes()).reason().len(), "term ".len() + 255);
+    }
+
+    #[test]
+    fn only_an_acknowledgement_or_the_copy_itself_proves_storage() {
+        let judge = |text: &str| judge_publish(text.as_bytes(), Some("hub"));
+        assert_eq!(judge(r#"{"stream":"D","seq":4,"duplicate":true}"#), Some(Verdict::Stored));
+        assert!(["", "ok", "{}", r#"{"seq":4}"#].iter().all(|text| judge(text).is_none()));
+        let taken = |rest: &str| judge(&format!(r#"{{"error":{{"code":400,"err_code":10071}},{rest}}}"#));
+        assert_eq!(taken(r#""stream":"D""#), Some(Verdict::Unproven("$JS.API.STREAM.MSG.GET.D".to_owned())));
+        let elsewhere = Verdict::Unproven("$JS.leaf.API.STREAM.MSG.GET.D".to_owned());
+        assert_eq!(taken(r#""stream":"D","domain":"leaf""#), Some(elsewhere));
+        assert!(matches!(taken(r#""stream":"D.>""#), Some(Verdict::Failed(_))));
+        let other = br#"{"message":{"subject":"s","seq":1,"time":"2026-01-01T00:00:00Z"}}"#;
+        assert!(matches!(judge_get(other, "s"), Verdict::Failed(_)));
+    }
+}

@@ -1,0 +1,83 @@
+//! The key of a subject, for a consumer with order by key. Heads store it, so its bytes are a format.
+//!
+//! | `order_by` | Key |
+//! |---|---|
+//! | `subject` | the subject |
+//! | N positions | those tokens, with dots between them |
+//! | N positions, and the subject lacks one | N dots and the subject, which has more tokens than any other key |
+
+use std::borrow::Cow;
+
+use jetstream_api::switches::OrderBy;
+use store::Filter;
+
+fn tokens(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    text.split(|byte| *byte == b'.')
+}
+
+/// Returns the key of a subject.
+pub(super) fn key_of<'a>(by: &OrderBy, subject: &'a [u8]) -> Cow<'a, [u8]> {
+    let OrderBy::Tokens(positions) = by else { return subject.into() };
+    let token = |position: &u8| tokens(subject).nth(usize::from(*position).saturating_sub(1));
+    let key = match positions.as_slice() {
+        [only] => token(only).map(Cow::Borrowed),
+        _ => positions.iter().map(token).collect::<Option<Vec<_>>>().map(|found| found.join(&b'.').into()),
+    };
+    key.unwrap_or_else(|| [&vec![b'.'; positions.len()], subject].concat().into())
+}
+
+/// Returns the subject, if the key is a whole one.
+fn whole_subject<'a>(by: &OrderBy, key: &'a [u8]) -> Option<&'a [u8]> {
+    match by {
+        OrderBy::Subject => Some(key),
+        OrderBy::Tokens(positions) => key.get(positions.len()..).filter(|_| tokens(key).count() > positions.len()),
+    }
+}
+
+/// Returns the key as people write it.
+pub(super) fn shown(by: &OrderBy, key: &[u8]) -> String {
+    String::from_utf8_lossy(whole_subject(by, key).unwrap_or(key)).into_owned()
+}
+
+/// Returns filters that match all subjects of a key. They may match others too, because a stored token can look like a wildcard.
+pub(super) fn filters_of(by: &OrderBy, key: &[u8]) -> Vec<Filter> {
+    fn plain(token: &[u8]) -> &[u8] {
+        if token == b">" { b"*" } else { token }
+    }
+    let (OrderBy::Tokens(positions), None) = (by, whole_subject(by, key)) else {
+        let subject = whole_subject(by, key).unwrap_or(key);
+        return vec![Filter::new(&tokens(subject).map(plain).collect::<Vec<&[u8]>>().join(&b'.'))];
+    };
+    let mut pattern: Vec<&[u8]> = Vec::new();
+    for (position, token) in positions.iter().zip(tokens(key)) {
+        pattern.resize(usize::from(*position).saturating_sub(1), b"*");
+        pattern.push(plain(token));
+    }
+    let pattern = pattern.join(&b'.');
+    vec![Filter::new(&pattern), Filter::new(&[&pattern, &b".>"[..]].concat())]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_filters_of_a_key_match_its_subjects() {
+        let cases: [(&[u8], &str, &str, &str); 8] = [
+            (&[], "a.b", "a.b", "a.b"),
+            (&[], "a.>.c", "a.>.c", "a.>.c"),
+            (&[2], "a.b.c", "b", "b"),
+            (&[2], "a.b", "b", "b"),
+            (&[2], "b", ".b", "b"),
+            (&[1, 3], "a.b.c.d", "a.c", "a.c"),
+            (&[1, 3], "a.c", "..a.c", "a.c"),
+            (&[1, 3], ">.b.*", ">.*", ">.*"),
+        ];
+        for (positions, subject, stored, text) in cases {
+            let by = if positions.is_empty() { OrderBy::Subject } else { OrderBy::Tokens(positions.to_vec()) };
+            let key = key_of(&by, subject.as_bytes());
+            assert_eq!((&*key, shown(&by, &key).as_str()), (stored.as_bytes(), text));
+            assert!(filters_of(&by, &key).iter().any(|filter| filter.matches(subject.as_bytes())), "{subject}");
+        }
+    }
+}

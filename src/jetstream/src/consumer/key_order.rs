@@ -1,0 +1,331 @@
+//! [`KeyOrder`]: which message of each key is in turn.
+//!
+//! The consumer's cursor *scans* the stream once. The first message of a key becomes its *head*; while the key has one, the scan
+//! *passes over* its other messages and stores nothing about them. When a head ends, the stream's index finds the next one. So
+//! the state grows with the active keys, and not with the messages that wait behind them.
+//!
+//! A head goes through: held (the end of its predecessor is not durable), ready, pending, ended. Without the hold, a crash could
+//! bring the predecessor back after the successor was delivered: workers would see 1, 2, 1.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
+
+use jetstream_api::switches::OrderBy;
+use store::{ConsumerStore, Position, Result, StoredMessage, StreamStore, SwitchChange};
+use store_format::consumer::ConsumerState;
+
+use super::delivery::Found;
+use super::key::{filters_of, key_of};
+use super::pending::Cursor;
+use super::settings::Settings;
+
+/// Reading so many messages is one unit of the delivery budget. Each KiB counts as another message.
+const STEP_WORK: usize = 256;
+
+/// The parts of a consumer and its stream that one call uses.
+pub(super) struct Lent<'a> {
+    pub(super) store: &'a mut dyn ConsumerStore,
+    pub(super) stream: &'a mut dyn StreamStore,
+    pub(super) cursor: &'a mut Cursor,
+    pub(super) settings: &'a Settings,
+}
+
+/// What only the leader knows of the keys. The heads themselves are in the consumer's store.
+#[derive(Debug)]
+pub(super) struct KeyOrder {
+    by: OrderBy,
+    /// The keys that have a head, or whose last end is not durable.
+    keys: BTreeMap<Box<[u8]>, Key>,
+    /// The heads that may be delivered for the first time.
+    ready: BTreeSet<u64>,
+    /// The keys with an [`Key::ended_at`], each once.
+    held: VecDeque<(Position, Box<[u8]>)>,
+    /// The state that was found may have been written without a sync. Nothing new is delivered before this is durable.
+    opened_at: Option<Position>,
+    /// The heads that [`Self::end_heads`] will end, and whether they are given up.
+    ending: BTreeMap<u64, bool>,
+    /// The sum of [`Key::behind`].
+    behind: u64,
+    /// The sequences that [`Key::behind`] does not cover yet.
+    uncounted: Range<u64>,
+    /// Whether the last search has stopped although a message may follow without any client's help.
+    is_searching: bool,
+    loaded: StoredMessage,
+}
+
+#[derive(Debug, Default)]
+struct Key {
+    /// 0 for none.
+    head: u64,
+    /// No later message of the key was passed over.
+    last_passed: u64,
+    /// The messages after the head that were passed over. It is only reported; no decision relies on it.
+    behind: u64,
+    /// The end of the previous head, until that is durable.
+    ended_at: Option<Position>,
+}
+
+impl KeyOrder {
+    /// Continues from the heads of a state, once all its changes so far are durable.
+    ///
+    /// # Errors
+    /// The stream can't be read.
+    pub(super) fn open(by: OrderBy, lent: &mut Lent<'_>) -> Result<Self> {
+        let state = lent.store.state();
+        let mut order = Self {
+            by,
+            keys: heads(state).map(|(head, key)| (key.into(), Key { head, ..Key::default() })).collect(),
+            ready: heads(state).map(|(head, _)| head).filter(|head| !state.pending.contains_key(head)).collect(),
+            held: VecDeque::new(),
+            opened_at: Some(lent.store.assigned()),
+            ending: BTreeMap::new(),
+            behind: 0,
+            uncounted: 0..0,
+            is_searching: false,
+            loaded: StoredMessage::default(),
+        };
+        order.review(lent)?;
+        Ok(order)
+    }
+
+    /// Finds the heads that have left the stream or the filters, and starts counting again. Due after a purge and a change of the
+    /// filters.
+    ///
+    /// # Errors
+    /// The stream can't be read.
+    pub(super) fn review(&mut self, lent: &mut Lent<'_>) -> Result<()> {
+        let (state, scan) = (lent.store.state(), lent.cursor.next_seq().saturating_sub(1));
+        self.keys.values_mut().for_each(|key| (key.last_passed, key.behind) = (scan, 0));
+        self.behind = 0;
+        self.uncounted = heads(state).next().map_or(0..0, |(lowest, _)| lowest.saturating_add(1)..scan + 1);
+        for (head, _) in heads(state) {
+            let stays = match lent.stream.load_seq_into(head, &mut self.loaded)? {
+                true => state.pending.contains_key(&head) || lent.settings.matches(&self.loaded.subject),
+                false => lent.stream.is_being_fetched(head),
+            };
+            if !stays {
+                self.end_later(head, false);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a message that matches the filters, and is not after the scan position, is unfinished.
+    pub(super) fn is_unfinished(&self, seq: u64, subject: &[u8]) -> bool {
+        self.keys.get(&*key_of(&self.by, subject)).is_some_and(|key| (1..=seq).contains(&key.head))
+    }
+
+    /// The unfinished messages up to the scan position that were never delivered. Too low while it [is counting](Self::count).
+    pub(super) fn undelivered(&self, state: &ConsumerState) -> u64 {
+        self.behind + waiting_heads(state) as u64
+    }
+
+    /// The messages that were passed over for a key.
+    pub(super) fn behind(&self, key: &[u8]) -> u64 {
+        self.keys.get(key).map_or(0, |key| key.behind)
+    }
+
+    /// Whether a request that doesn't wait must stay, because the consumer has not looked at everything that it may deliver.
+    pub(super) fn is_searching(&self) -> bool {
+        self.is_searching
+    }
+
+    /// Notes that only an acknowledgement can bring another message.
+    pub(super) fn stop_searching(&mut self) {
+        self.is_searching = false;
+    }
+
+    /// Whether a head may wait for a sync.
+    pub(super) fn wants_sync(&self) -> bool {
+        self.opened_at.is_some() || !self.held.is_empty()
+    }
+
+    /// Frees the keys whose ends are durable. Returns whether there are any.
+    pub(super) fn handle_durable(&mut self, durable: Position) -> bool {
+        let mut has_freed = self.opened_at.take_if(|at| *at <= durable).is_some();
+        while let Some((_, name)) = self.held.pop_front_if(|(at, _)| *at <= durable) {
+            let Some(key) = self.keys.get_mut(&name) else { continue };
+            key.ended_at.take_if(|at| *at <= durable);
+            match (key.ended_at, key.head) {
+                (Some(at), _) => self.held.push_back((at, name)),
+                (None, 0) => _ = self.keys.remove(&name),
+                (None, head) => _ = self.ready.insert(head),
+            }
+            has_freed = true;
+        }
+        has_freed
+    }
+
+    /// Loads the lowest ready head, or scans for one step. [`Self::record_delivered`] is due if the message is sent.
+    ///
+    /// # Errors
+    /// A store fails.
+    pub(super) fn find_next(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
+        let found = self.search(lent, message)?;
+        self.is_searching = matches!(found, Found::Gone | Found::Held);
+        Ok(found)
+    }
+
+    fn search(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
+        if self.opened_at.is_some() {
+            return Ok(Found::Held);
+        }
+        if let Some(head) = self.ready.first().copied() {
+            if lent.stream.load_seq_into(head, message)? {
+                return Ok(Found::Message { count: 1 });
+            }
+            self.end_later(head, false);
+            return Ok(Found::Gone);
+        }
+        // Fewer messages are pending, so some key is held, and its sync ends this.
+        let is_full = |max| heads(lent.store.state()).len() >= max || self.keys.len() >= max.saturating_mul(2);
+        if lent.settings.ack_pending_max.is_some_and(is_full) {
+            return Ok(Found::Held);
+        }
+        let mut work = 0;
+        while work < STEP_WORK {
+            if !lent.cursor.load(&lent.settings.filters, lent.stream, message)? {
+                return Ok(if waiting_heads(lent.store.state()) > 0 { Found::Held } else { Found::Nothing });
+            }
+            let (seq, name) = (message.seq, key_of(&self.by, &message.subject));
+            if let Some(key) = self.keys.get_mut(&*name).filter(|key| key.head > 0) {
+                (key.last_passed, key.behind, self.behind) = (seq, key.behind + 1, self.behind + 1);
+                lent.cursor.record_delivered(seq);
+                work += work_of(message);
+                continue;
+            }
+            let name: Box<[u8]> = name.into();
+            let head = SwitchChange::Head { scan: seq, ended: 0, is_given_up: false, next: seq, key: name.clone() };
+            lent.store.update_switches(head)?;
+            lent.cursor.record_delivered(seq);
+            let key = self.keys.entry(name).or_default();
+            (key.head, key.last_passed) = (seq, seq);
+            if key.ended_at.is_some() {
+                break;
+            }
+            self.ready.insert(seq);
+            return Ok(Found::Message { count: 1 });
+        }
+        Ok(Found::Gone)
+    }
+
+    /// Notes the first delivery of a head.
+    pub(super) fn record_delivered(&mut self, head: u64) {
+        self.ready.remove(&head);
+    }
+
+    /// Takes a matching message that has left the stream. Returns whether it was a head.
+    ///
+    /// The head ends later. Its successor may have left in the same batch; a search now would skip it, and the count would never
+    /// learn of it.
+    pub(super) fn handle_removed(&mut self, seq: u64, subject: &[u8]) -> bool {
+        let Some(key) = self.keys.get_mut(&*key_of(&self.by, subject)).filter(|key| key.head > 0) else { return false };
+        let is_head = key.head == seq;
+        if is_head {
+            self.end_later(seq, false);
+        } else if key.head < seq && seq <= key.last_passed && !self.uncounted.contains(&seq) && key.behind > 0 {
+            key.behind -= 1;
+            self.behind -= 1;
+        }
+        is_head
+    }
+
+    /// Has the next [`Self::end_heads`] end a head. A message that is gone is never given up, because nothing would forget it.
+    pub(super) fn end_later(&mut self, head: u64, is_given_up: bool) {
+        *self.ending.entry(head).or_insert(is_given_up) &= is_given_up;
+        self.ready.remove(&head);
+    }
+
+    /// Ends the heads that wait for that.
+    ///
+    /// # Errors
+    /// A store fails; the others continue to wait.
+    pub(super) fn end_heads(&mut self, lent: &mut Lent<'_>) -> Result<()> {
+        while let Some((&head, &is_given_up)) = self.ending.first_key_value() {
+            self.end(head, is_given_up, lent)?;
+        }
+        Ok(())
+    }
+
+    /// Replaces a head by the next message of its key. Returns the position of the change.
+    ///
+    /// # Errors
+    /// A store fails, and the head stays.
+    pub(super) fn end(&mut self, head: u64, is_given_up: bool, lent: &mut Lent<'_>) -> Result<Position> {
+        let name = lent.store.state().ordered().and_then(|switches| switches.heads.get(&head)).cloned();
+        let Some(name) = name else {
+            self.ending.remove(&head);
+            return Ok(lent.store.assigned());
+        };
+        let next = self.successor(&name, head, lent)?;
+        let (scan, key) = (lent.cursor.next_seq().saturating_sub(1), next.map(|_| name.clone()).unwrap_or_default());
+        let change = SwitchChange::Head { scan, ended: head, is_given_up, next: next.unwrap_or(0), key };
+        let position = lent.store.update_switches(change)?;
+        self.ending.remove(&head);
+        self.ready.remove(&head);
+        if let Some(key) = self.keys.get_mut(&name) {
+            let taken = next.map_or(key.behind, |next| key.behind.min(u64::from(!self.uncounted.contains(&next))));
+            (key.head, key.behind, self.behind) = (next.unwrap_or(0), key.behind - taken, self.behind - taken);
+            if key.ended_at.replace(position).is_none() {
+                self.held.push_back((position, name));
+            }
+        }
+        Ok(position)
+    }
+
+    /// Returns the first message of a key that was passed over after its head.
+    fn successor(&mut self, name: &[u8], head: u64, lent: &mut Lent<'_>) -> Result<Option<u64>> {
+        let Some(to) = self.keys.get(name).map(|key| key.last_passed).filter(|to| *to > head) else { return Ok(None) };
+        let (filters, mut from) = (filters_of(&self.by, name), head + 1);
+        while let Some(seq) = lent.stream.first_match(&filters, from, to)? {
+            if lent.stream.load_seq_into(seq, &mut self.loaded)?
+                && lent.settings.matches(&self.loaded.subject)
+                && *key_of(&self.by, &self.loaded.subject) == *name
+            {
+                return Ok(Some(seq));
+            }
+            from = seq + 1;
+        }
+        Ok(None)
+    }
+
+    /// Counts the messages that were passed over before [`Self::review`], for some steps. Returns whether any are left.
+    ///
+    /// # Errors
+    /// The stream can't be read.
+    pub(super) fn count(&mut self, steps: usize, lent: &mut Lent<'_>) -> Result<bool> {
+        let mut work = 0;
+        while !self.uncounted.is_empty() && work < steps.saturating_mul(STEP_WORK) {
+            let Range { start, end } = self.uncounted;
+            let Some(seq) = lent.stream.first_match(&lent.settings.filters, start, end - 1)? else {
+                self.uncounted = 0..0;
+                break;
+            };
+            if lent.stream.load_seq_into(seq, &mut self.loaded)?
+                && let Some(key) = self.keys.get_mut(&*key_of(&self.by, &self.loaded.subject))
+                && (1..seq).contains(&key.head)
+            {
+                key.behind += 1;
+                self.behind += 1;
+            }
+            self.uncounted.start = seq + 1;
+            work += work_of(&self.loaded);
+        }
+        Ok(!self.uncounted.is_empty())
+    }
+}
+
+/// The heads with their keys, the lowest first.
+fn heads(state: &ConsumerState) -> impl ExactSizeIterator<Item = (u64, &[u8])> {
+    let heads = state.ordered().map(|switches| switches.heads.iter()).unwrap_or_default();
+    heads.map(|(head, key)| (*head, &**key))
+}
+
+/// The number of heads that were never delivered.
+fn waiting_heads(state: &ConsumerState) -> usize {
+    heads(state).len().saturating_sub(state.pending.len())
+}
+
+fn work_of(message: &StoredMessage) -> usize {
+    1 + (message.headers.len() + message.payload.len()) / 1024
+}

@@ -1,0 +1,151 @@
+//! How a consumer puts order by key and dead letters in force, and what it reports of them.
+
+use clock::Moment;
+use jetstream_api::ConsumerConfig;
+use jetstream_api::switches::{OldestKey, Switches, SwitchesInfo};
+use store::{ConsumerStore, StreamStore, SwitchChange};
+use store_format::consumer::ConsumerState;
+use store_format::consumer_switches::SwitchState;
+
+use super::dead_letters::DeadLetters;
+use super::key_order::{KeyOrder, Lent};
+use super::{Consumer, Delivered, Upstream, key};
+use crate::environment::StreamContext;
+
+/// The steps of counting that a request for information waits for.
+pub(super) const INFO_STEPS: usize = 64;
+
+/// Returns what every replica knows of a consumer's switches; `None` if none is in force.
+#[must_use]
+pub fn switches_info(config: &ConsumerConfig, state: &ConsumerState) -> Option<Box<SwitchesInfo>> {
+    let stored = state.switches.as_ref()?;
+    let switches = Switches::of(config).ok().filter(|switches| !switches.is_empty())?;
+    let oldest_key =
+        stored.heads.first_key_value().zip(switches.order_by.as_ref()).map(|((seq, name), by)| OldestKey {
+            key: key::shown(by, name),
+            stream_seq: *seq,
+            deliveries: u64::from(state.pending.contains_key(seq)) + state.redelivered.get(seq).copied().unwrap_or(0),
+            ..OldestKey::default()
+        });
+    Some(Box::new(SwitchesInfo {
+        active: switches.names().map(str::to_owned).collect(),
+        active_keys: stored.heads.len() as u64,
+        oldest_key,
+        dying: stored.dying.len() as u64,
+        last_error: String::new(),
+    }))
+}
+
+/// Gives a stored state the form that the configuration needs, and returns the switches that are in force.
+///
+/// A state that has switches proves that they are allowed: the level of a cluster never goes down, but a server that starts may
+/// not know it yet.
+pub(super) fn adapt_state(
+    store: &mut dyn ConsumerStore,
+    config: &ConsumerConfig,
+    context: &StreamContext<'_>,
+) -> store::Result<Switches> {
+    let state = store.state();
+    let is_allowed = |it: &Switches| it.is_empty() || state.switches.is_some() || context.environment.allows_switches();
+    let switches = Switches::of(config).ok().filter(is_allowed).unwrap_or_default();
+    let is_ordered = switches.order_by.is_some();
+    let is_other_order = is_ordered != state.ordered().is_some();
+    if !is_other_order && state.switches.is_none() == switches.is_empty() {
+        return Ok(switches);
+    }
+    // Only the ack floor means the same with and without heads.
+    let mut adapted = if is_other_order { state.at_ack_floor() } else { state.clone() };
+    for seq in adapted.switches.take().into_iter().flat_map(|old| old.dying.into_keys()) {
+        // It is given up, as after `max_deliver`.
+        adapted.pending.remove(&seq);
+        *adapted.redelivered.entry(seq).or_default() += 1;
+    }
+    adapted.switches = (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, ..SwitchState::default() }));
+    store.force_update(adapted)?;
+    Ok(switches)
+}
+
+impl Consumer {
+    /// Starts the switches that are new, and stops those that are gone. The cursor must follow the state.
+    pub(super) fn set_switches(&mut self, switches: Switches, stream: &mut dyn StreamStore) -> store::Result<()> {
+        let Some(stored) = &self.store.state().switches else {
+            (self.keys, self.dead_letters) = (None, None);
+            return Ok(());
+        };
+        let dying: Vec<u64> = stored.dying.keys().copied().collect();
+        // What a new leader finds is committed. What a start finds may have been written without a sync; a change makes one due.
+        if self.keys.is_none() && self.dead_letters.is_none() && !stream.holds_rounds_together() {
+            self.store.force_update(self.store.state().clone())?;
+        }
+        if let Some(by) = switches.order_by.filter(|_| self.keys.is_none()) {
+            let (store, cursor, settings) = (&mut *self.store, &mut self.cursor, &self.settings);
+            self.keys = Some(Box::new(KeyOrder::open(by, &mut Lent { store, stream, cursor, settings })?));
+        }
+        match (switches.dead_letter, &mut self.dead_letters) {
+            (Some(causes), Some(letters)) => letters.causes = causes,
+            (Some(causes), None) => {
+                let letters = self.dead_letters.insert(Box::new(DeadLetters::new(causes)));
+                dying.into_iter().for_each(|seq| letters.add(seq, self.store.assigned()));
+            }
+            (None, _) => {
+                self.dead_letters = None;
+                self.keys.iter_mut().for_each(|keys| dying.iter().for_each(|seq| keys.end_later(*seq, true)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets the keys act; `None` without order by key.
+    #[inline]
+    pub(super) fn with_keys<T>(
+        &mut self,
+        stream: &mut dyn StreamStore,
+        act: impl FnOnce(&mut KeyOrder, &mut Lent<'_>) -> store::Result<T>,
+    ) -> Option<store::Result<T>> {
+        let (keys, store) = (self.keys.as_deref_mut()?, &mut *self.store);
+        Some(act(keys, &mut Lent { store, stream, cursor: &mut self.cursor, settings: &self.settings }))
+    }
+
+    /// Ends the heads that wait for that, and counts for some steps. After a failure, the consumer tries again when its pause ends.
+    #[inline]
+    pub(super) fn tend_keys(&mut self, steps: usize, now: Moment, upstream: &mut Upstream<'_>) -> Delivered {
+        let tend =
+            |keys: &mut KeyOrder, lent: &mut Lent<'_>| keys.end_heads(lent).and_then(|()| keys.count(steps, lent));
+        match self.with_keys(upstream.store, tend).map(|tended| self.note(tended)) {
+            Some(Some(true)) => return Delivered::More,
+            Some(None) => self.push.wait_after_failure(now),
+            Some(Some(false)) | None => {}
+        }
+        Delivered::Idle
+    }
+
+    /// Stores the scan position, with order by key.
+    pub(super) fn record_scan(&mut self) -> store::Result<()> {
+        let scan = self.cursor.next_seq().saturating_sub(1);
+        if self.keys.is_some() && scan > self.store.state().delivered.stream_seq {
+            self.store.update_switches(SwitchChange::scanned(scan))?;
+        }
+        Ok(())
+    }
+
+    /// The messages that match, are unfinished, and were never delivered.
+    #[inline]
+    pub(super) fn num_pending(&self) -> u64 {
+        self.cursor.num_pending() + self.keys.as_ref().map_or(0, |keys| keys.undelivered(self.store.state()))
+    }
+
+    /// What the leader reports of the switches.
+    pub(super) fn switches_info(&self, stream: &mut dyn StreamStore) -> Option<Box<SwitchesInfo>> {
+        let state = self.store.state();
+        let mut info = switches_info(&self.config, state)?;
+        let head = state.ordered().and_then(|switches| switches.heads.first_key_value());
+        if let Some(((oldest, keys), (seq, name))) = info.oldest_key.as_mut().zip(self.keys.as_ref()).zip(head) {
+            oldest.behind = keys.behind(name);
+            oldest.time = stream.load_seq(*seq).ok().flatten().map(|message| message.timestamp);
+        }
+        if let Some(letters) = self.dead_letters.as_ref().filter(|_| info.dying > 0) {
+            letters.last_error().clone_into(&mut info.last_error);
+        }
+        Some(info)
+    }
+}

@@ -1,0 +1,131 @@
+//! [`SwitchState`]: what order by key and dead letters add to the state of a consumer. It has format level 2.
+//!
+//! | field | type |
+//! |---|---|
+//! | 1 with order by key, otherwise 0 | u8 |
+//! | heads: count; then sequence and key | uvarint; uvarint, counted bytes |
+//! | dying messages: count; then sequence and reason | the same |
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::FormatError;
+use crate::consumer::{ConsumerState, SequencePair};
+use crate::cursor::{Cursor, put_counted, put_uvarint};
+
+/// The heads and the dying messages of a consumer.
+///
+/// With order by key, the last delivered stream sequence is the *scan position*. A message that matches the filters is unfinished if
+/// it is after that position, or at or after the head of its key. Only heads can be pending.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct SwitchState {
+    /// Whether the consumer has order by key.
+    pub is_ordered: bool,
+    /// The oldest unfinished message of each key that has one up to the scan position. The key is stored because the message may be
+    /// removed while the consumer does not run.
+    pub heads: BTreeMap<u64, Box<[u8]>>,
+    /// The pending messages whose dead letters are not known to be stored, with their reasons.
+    pub dying: BTreeMap<u64, Box<[u8]>>,
+    /// With order by key, the consumer sequences of the pending messages, whose order differs from that of the stream. Not stored.
+    pub first_deliveries: BTreeSet<u64>,
+}
+
+impl SwitchState {
+    pub(crate) fn encode(&self, out: &mut Vec<u8>) {
+        out.push(self.is_ordered.into());
+        for table in [&self.heads, &self.dying] {
+            put_uvarint(out, table.len() as u64);
+            for (seq, text) in table {
+                put_uvarint(out, *seq);
+                put_counted(out, text);
+            }
+        }
+    }
+
+    pub(crate) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
+        let is_ordered = cursor.u8("the order of a consumer")? != 0;
+        let mut table = |part| -> Result<_, FormatError> {
+            (0..cursor.uvarint(part)?).map(|_| Ok((cursor.uvarint(part)?, cursor.counted(part)?.into()))).collect()
+        };
+        Ok(Self { is_ordered, heads: table("a head")?, dying: table("a dying message")?, ..Self::default() })
+    }
+}
+
+impl ConsumerState {
+    /// Returns the heads and dying messages, if the consumer has order by key.
+    #[must_use]
+    #[inline]
+    pub fn ordered(&self) -> Option<&SwitchState> {
+        self.switches.as_deref().filter(|switches| switches.is_ordered)
+    }
+
+    /// Whether a message waits for its dead letter to be stored.
+    #[must_use]
+    #[inline]
+    pub fn is_dying(&self, seq: u64) -> bool {
+        self.switches.as_ref().is_some_and(|switches| switches.dying.contains_key(&seq))
+    }
+
+    /// Returns the state that delivers everything after the ack floor again. Any server can continue from it.
+    #[must_use]
+    pub fn at_ack_floor(&self) -> Self {
+        let edge = SequencePair { consumer_seq: self.delivered.consumer_seq, stream_seq: self.ack_floor.stream_seq };
+        let redelivered = self.redelivered.range(..=edge.stream_seq).map(|(seq, count)| (*seq, *count)).collect();
+        Self { delivered: edge, ack_floor: edge, redelivered, ..Self::default() }
+    }
+
+    /// With order by key, sets the ack floor from the heads and the pending messages.
+    pub fn follow_heads(&mut self) {
+        let Some(switches) = self.ordered() else { return };
+        let below = |lowest: Option<&u64>, last| lowest.map_or(last, |lowest| lowest.saturating_sub(1));
+        self.ack_floor = SequencePair {
+            consumer_seq: below(switches.first_deliveries.first(), self.delivered.consumer_seq),
+            stream_seq: below(switches.heads.keys().next(), self.delivered.stream_seq),
+        };
+    }
+
+    /// Rebuilds [`SwitchState::first_deliveries`], after the pending messages were replaced.
+    pub fn index_pending(&mut self) {
+        if let Some(switches) = self.switches.as_mut().filter(|switches| switches.is_ordered) {
+            switches.first_deliveries = self.pending.values().map(|pending| pending.consumer_seq).collect();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clock::Timestamp;
+
+    use super::*;
+    use crate::consumer::Pending;
+
+    fn state() -> ConsumerState {
+        let (heads, dying) = ([(4, b"a"), (7, b"b")], [(7, b"term")]);
+        let (heads, dying) = (heads.map(|(seq, it)| (seq, it[..].into())), dying.map(|(seq, it)| (seq, it[..].into())));
+        let switches = SwitchState { is_ordered: true, heads: heads.into(), dying: dying.into(), ..Default::default() };
+        let mut state = ConsumerState {
+            delivered: SequencePair { consumer_seq: 6, stream_seq: 9 },
+            pending: [(7, Pending { consumer_seq: 5, delivered_at: Timestamp::from_nanos(1) })].into(),
+            switches: Some(Box::new(switches)),
+            ..ConsumerState::default()
+        };
+        state.index_pending();
+        state.follow_heads();
+        state
+    }
+
+    #[test]
+    fn the_bytes_of_heads_and_dying_messages_stay() {
+        let mut bytes = Vec::new();
+        state().encode_exact(&mut bytes);
+        let switches = [&[1, 2, 4, 1, b'a', 7, 1, b'b', 1, 7, 4][..], b"term"].concat();
+        assert_eq!(bytes, [&[0xff; 9][..], &[1], &switches, &[4, 3, 6, 9, 1, 7, 5, 2, 0]].concat());
+        assert_eq!(ConsumerState::decode_exact(&mut Cursor::new(&bytes)), Ok(state()));
+        assert!((0..bytes.len()).all(|len| ConsumerState::decode_exact(&mut Cursor::new(&bytes[..len])).is_err()));
+    }
+
+    #[test]
+    fn other_servers_continue_at_the_lowest_head() {
+        let other = ConsumerState::decode(&state().encode(Timestamp::EPOCH)).expect("it was encoded");
+        assert_eq!((other.delivered.stream_seq, other.ack_floor.stream_seq, other.pending.len()), (3, 3, 0));
+    }
+}

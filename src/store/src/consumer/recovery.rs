@@ -1,0 +1,125 @@
+//! What a consumer starts from: `o.dat`, or the log that continues it or is its second copy.
+
+use store_format::FormatError;
+use store_format::checksum::{Checksum, Hasher};
+use store_format::cipher::AssetKey;
+use store_format::consumer::ConsumerState;
+
+use super::file::{ConsumerLocation, ConsumerRecovery, STATE};
+use super::log::{FileStamp, LogCodec, Replayed, Tail};
+use crate::consumer_store::ConsumerStoreConfig;
+use crate::error::{Error, Result};
+use crate::own_name::own_name;
+
+/// What a consumer starts from.
+#[derive(Debug)]
+pub(super) struct Found {
+    pub(super) state: ConsumerState,
+    pub(super) recovery: ConsumerRecovery,
+    pub(super) has_state_file: bool,
+    pub(super) is_state_file_old: bool,
+    /// Where the log goes on, and the rules it was written under.
+    pub(super) tail: Option<Tail>,
+    pub(super) config: Option<ConsumerStoreConfig>,
+}
+
+pub(super) fn recover(
+    location: &ConsumerLocation,
+    codec: &LogCodec,
+    key: Option<&AssetKey>,
+    meta: Option<Checksum>,
+) -> Result<Found> {
+    let state_file = location.read(&location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
+    let stamp = state_file.as_ref().map(|bytes| stamp(location, bytes)).transpose()?;
+    let read = decode_state_file(state_file.as_deref().unwrap_or_default(), key);
+    let log = location.read(&location.log_path())?;
+    let has_state_file = state_file.is_some();
+    let replayed = log.as_deref().and_then(|bytes| codec.replay(bytes));
+    if let Some(bytes) = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64)) {
+        codec
+            .check_version(&bytes)
+            .map_err(|source| Error::Format { file: own_name(&location.name, ".log"), source })?;
+    }
+    // `o.dat` has no checksum, so another version is damage only if no program has written the file since the log named it.
+    let is_newer = |log: &Replayed| {
+        read.as_ref().is_err_and(FormatError::is_newer) && stamp.is_some_and(|stamp| !log.is_untouched(stamp))
+    };
+    match replayed.filter(|log| !is_newer(log)) {
+        Some(mut log) if continues(&log, stamp, meta) => {
+            let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
+            let is_state_file_old = is_corrected || stamp.is_none_or(|stamp| log.is_ahead_of(stamp));
+            let Replayed { head, state, tail, .. } = log;
+            let config = Some(head.config);
+            let recovery = ConsumerRecovery::Log;
+            let tail = Some(tail).filter(|_| head.has_wall_times);
+            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail, config })
+        }
+        Some(mut log) if is_second_copy(&log, stamp, meta, read.is_ok()) => {
+            if !log.head.has_wall_times {
+                correct_times(location, &mut log.state)?;
+            }
+            let (state, recovery) = (log.state, ConsumerRecovery::SecondCopy);
+            Ok(Found { state, recovery, has_state_file, is_state_file_old: true, tail: None, config: None })
+        }
+        Some(_) | None => {
+            let file = format!("{}/{STATE}", location.name);
+            let (state, is_state_file_old) = read.map_err(|source| Error::Format { file, source })?;
+            let recovery = ConsumerRecovery::StateFile;
+            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail: None, config: None })
+        }
+    }
+}
+
+/// Corrects delivery times that ran ahead of the wall clock: no message was delivered after the log was written. Returns whether
+/// there were any.
+fn correct_times(location: &ConsumerLocation, state: &mut ConsumerState) -> Result<bool> {
+    let written = location.disk.metadata(&location.log_path())?.modified;
+    let mut is_corrected = false;
+    for pending in state.pending.values_mut().filter(|pending| pending.delivered_at > written) {
+        (pending.delivered_at, is_corrected) = (written, true);
+    }
+    Ok(is_corrected)
+}
+
+/// The state in `o.dat`, and whether the file is plain although it should be sealed.
+fn decode_state_file(bytes: &[u8], key: Option<&AssetKey>) -> std::result::Result<(ConsumerState, bool), FormatError> {
+    let Some(key) = key.filter(|_| !bytes.is_empty()) else {
+        return Ok((ConsumerState::decode(bytes)?, false));
+    };
+    match key.unseal(bytes) {
+        Ok(plain) => Ok((ConsumerState::decode(&plain)?, false)),
+        // A conversion to an encrypted store that was cut.
+        Err(sealed) => Ok((ConsumerState::decode(bytes).map_err(|_| sealed)?, true)),
+    }
+}
+
+/// Whether a log continues from the present `o.dat`. If another server has written that since, replaying the log would
+/// undo its deliveries and acknowledgements.
+fn continues(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksum>) -> bool {
+    match (log.head.state_file, stamp) {
+        (_, Some(now)) => log.goes_on_beside(now),
+        // Without a state, only the metadata distinguishes this consumer from a later one of the same name.
+        (None, None) => meta.is_some() && log.head.meta == meta,
+        (Some(_), None) => false,
+    }
+}
+
+/// Whether a log that does not go on from `o.dat` is the better one: the file is damaged or gone, not rewritten.
+fn is_second_copy(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksum>, is_readable: bool) -> bool {
+    let is_same_consumer = meta.is_some() && log.head.meta == meta;
+    match stamp {
+        // The bytes changed but the modification time did not, so this is damage.
+        Some(now) if log.is_untouched(now) => true,
+        Some(_) => is_same_consumer && !is_readable,
+        None => is_same_consumer,
+    }
+}
+
+pub(super) fn state_hasher(location: &ConsumerLocation) -> Hasher {
+    Hasher::named(&format!("{}/{}/{STATE}", location.stream, location.name))
+}
+
+pub(super) fn stamp(location: &ConsumerLocation, bytes: &[u8]) -> Result<FileStamp> {
+    let modified = location.disk.metadata(&location.dir.join(STATE))?.modified;
+    Ok(FileStamp { checksum: state_hasher(location).checksum(&[bytes]), modified })
+}
