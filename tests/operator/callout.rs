@@ -62,6 +62,22 @@ fn config(issuer: &KeyPair, timeout: u32, settings: &str) -> String {
 }
 
 #[test]
+fn a_response_may_have_roles() -> Result<()> {
+    let [issuer] = account_keys();
+    let server = start(OURS, &config(&issuer, 60, ""))?;
+    let begin = |user| Client::begin(&server, None, json!({"user": user, "pass": "p"}));
+    let mut service = Service::new(begin("AUTH")?.accepted()?, None)?;
+    let mut login = |role: &str| {
+        let (client, claims) = (begin("ann")?, json!({"aud": "APP", "pub": {"allow": [role]}}));
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, claims))).map(|_| client)
+    };
+    let mut client = login("$ROLE.kv-write.B")?.accepted()?;
+    assert!(client.may_publish("$KV.B.key")? && !client.may_publish("$KV.C.key")?);
+    assert_eq!(login("$ROLE.kv-write.B.key")?.line()?, REJECTED);
+    server.wait_for_log("the role takes one bucket and no key")
+}
+
+#[test]
 fn only_the_right_response_is_accepted() {
     on_both(|implementation| {
         let [issuer, forger] = account_keys();

@@ -43,7 +43,7 @@ impl Shell {
     }
 
     /// Standard output, or standard error if the line fails.
-    fn attempt(&self, line: &str) -> std::result::Result<String, String> {
+    pub fn attempt(&self, line: &str) -> std::result::Result<String, String> {
         let output = self.command(line).output().unwrap();
         let text = |bytes| String::from_utf8(bytes).unwrap();
         if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }

@@ -7,6 +7,8 @@ mod commands;
 mod imports;
 mod logins;
 mod resolvers;
+mod role_subjects;
+mod roles;
 mod servers;
 mod stores;
 mod text;

@@ -113,7 +113,7 @@ pub(crate) fn show_value(invocation: &mut Invocation, value: &Value) -> Result {
 pub struct InfoArgs {
     /// Print the JWT itself, for 'import' in another store
     #[arg(long)]
-    raw: bool,
+    pub(crate) raw: bool,
 }
 
 impl InfoArgs {

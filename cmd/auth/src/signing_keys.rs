@@ -78,7 +78,7 @@ impl ScopeArgs {
         set(scope, "description", self.description.as_deref());
         self.rights.apply(&mut scope["template"]);
         let template: Option<_> = serde_json::from_value(scope["template"].clone()).map_err(CommandError::usage_of)?;
-        account::check_rights(&template.unwrap_or_default()).map_err(CommandError::usage_of)
+        account::check_template(&template.unwrap_or_default()).map_err(CommandError::usage_of)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use account::{DenyReason, TrustedAccount};
+use account::{DenyReason, Permissions, TrustedAccount};
 use cmd_base::change_report::Guard;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::Result;
 use crate::accounts::{AccountArgs, PUSH_HINT};
 use crate::claims::{Labels, Rights, expiry, set, text};
-use crate::listing::{InfoArgs, ListArgs, REVOKED, Row, show_change, show_planned};
+use crate::listing::{InfoArgs, ListArgs, REVOKED, Row, show_change, show_planned, show_value};
 use crate::location::StoreArgs;
 use crate::revocations::{issue_time, revoke};
 use crate::store::{
@@ -151,7 +151,8 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
         Command::Ls { owner, form } => {
             form.show(invocation, "Users", &owner.open().and_then(|(store, account)| rows(&store, &account))?)
         }
-        Command::Info { target, form } => form.show(invocation, &target.open()?.2),
+        Command::Info { target, form } if form.raw => form.show(invocation, &target.open()?.2),
+        Command::Info { target, .. } => show(target, invocation),
         Command::Credential(CredentialArgs { file, target, expire, force }) => {
             let (store, account, mut user) = target.open()?;
             check_not_revoked(&account, &user)?;
@@ -186,6 +187,33 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
             show_change(invocation, "rm", &user, format!("Moved {what} to {} and {effect}", moved.display()))
         }
     }
+}
+
+/// Prints the claims of a user and the subjects of its roles, which may come from its scope or its account.
+fn show(target: &UserArgs, invocation: &mut Invocation) -> Result {
+    let (store, account, user) = target.open()?;
+    let mut shown = user.claims.clone();
+    let mut warning = None;
+    // The claims of a user with an invalid account are still shown.
+    if let (Ok(account), Ok(claims)) = (store.verify(&account), jwt::Claims::<User>::decode(&user.token)) {
+        match account::user_permissions(&account, &claims) {
+            Ok(permissions) => {
+                let roles = permissions.roles().unwrap_or_default();
+                for role in &roles {
+                    shown["roles"][role.as_str()] = json!(role.subjects());
+                }
+                if !roles.is_empty() && Permissions::compile(&permissions).is_ok_and(|it| it.shares_inboxes()) {
+                    warning = Some(format!("user {:?} {}", user.name(), Permissions::SHARED_INBOXES));
+                }
+            }
+            Err(reason) => warning = Some(format!("servers reject this user: {reason}")),
+        }
+    }
+    show_value(invocation, &shown)?;
+    if let Some(warning) = warning {
+        invocation.remark(&format!("warning: {warning}"));
+    }
+    Ok(())
 }
 
 /// A user without limits, or with those of the scope of `role`.

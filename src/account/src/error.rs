@@ -21,6 +21,50 @@ pub enum PermissionError {
         /// The queue as written.
         queue: String,
     },
+    /// A role is malformed, or is in the wrong list.
+    #[error(transparent)]
+    Role(#[from] RoleError),
+}
+
+/// An entry of a permission that is meant as a role, but cannot be used.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("invalid role {role:?}: {problem}")]
+pub struct RoleError {
+    /// The entry as written.
+    pub role: String,
+    /// What is wrong.
+    pub problem: RoleProblem,
+}
+
+/// What is wrong with a role.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RoleProblem {
+    /// There is no such role.
+    #[error(
+        "\"$ROLE.\" must be followed by consume, read, manage, kv-read, kv-write, object-read, object-write or list"
+    )]
+    Unknown,
+    /// `consume` does not have two names.
+    #[error("the role takes a stream and a consumer, as in \"$ROLE.consume.ORDERS.billing\"")]
+    NeedsConsumer,
+    /// A role for a stream does not have one name.
+    #[error("the role takes one stream, as in \"$ROLE.read.ORDERS\"")]
+    NeedsStream,
+    /// A role for a bucket does not have one name.
+    #[error("the role takes one bucket and no key, as in \"$ROLE.kv-read.CONFIG\"")]
+    NeedsBucket,
+    /// `list` has a name.
+    #[error("\"$ROLE.list\" takes no name")]
+    TakesNothing,
+    /// No stream or consumer can have the name.
+    #[error("a stream or consumer must be \"*\", or a name of 1 to 255 bytes without white space, *, >, / and \\")]
+    NameInvalid,
+    /// No bucket can have the name.
+    #[error("a bucket must be a name of letters, digits, - and _, without wildcards")]
+    BucketInvalid,
+    /// The role is not in `publish.allow`.
+    #[error("only the subjects that a user is allowed to publish to can include roles")]
+    Misplaced,
 }
 
 /// Something in the users of a configuration that cannot be compiled.

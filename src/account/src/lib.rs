@@ -25,8 +25,12 @@ pub use authenticate::{
     AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
     CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,
     PasswordCheck, PeerIdentity, PendingLogin, ProxyEvidence, Renewal, TrustedProxies, check_user, is_bcrypt,
+    user_permissions,
 };
-pub use error::{AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, TranslationError};
+pub use error::{
+    AccountItem, AuthError, GraphError, GraphErrorKind, MappingError, PermissionError, RoleError, RoleProblem,
+    TranslationError,
+};
 pub use graph::{AccountGraph, AccountView, ExportedService, ImportedService, ImportedStream, ShadowSubscription};
 pub use import_export::{
     Export, ExportKind, LatencyConfig, LatencySampling, ResponseKind, ServiceExport, ServiceImport, StreamExport,
@@ -36,11 +40,12 @@ pub use limits::{AccountLimits, ConnectionLimits};
 pub use map::AccountMap;
 pub use mapping::{Mapped, Mapping, MappingDestination, Mappings};
 pub use operator::{
-    ClaimsError, Dependencies, TrustedAccount, TrustedAccounts, TrustedOperators, check_rights, unix_seconds,
+    ClaimsError, Dependencies, TrustedAccount, TrustedAccounts, TrustedOperators, check_rights, check_template,
+    unix_seconds,
 };
 pub use peer_rules::PeerRules;
 pub use permissions::{
-    Permissions, PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule, SubscribeVerdict,
+    Permissions, PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule, SubscribeVerdict,
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};

@@ -18,7 +18,7 @@ pub struct PeerRules {
 }
 
 impl PeerRules {
-    /// Adds a permission, if there is one.
+    /// Adds a permission, if there is one. Roles are not expanded: a hub that knows them sends their subjects.
     ///
     /// # Errors
     /// A rule whose subject or queue group is not valid.
@@ -26,7 +26,7 @@ impl PeerRules {
         if let Some(permission) = permission.filter(|permission| **permission != SubjectPermission::default()) {
             let both = || Some(permission.clone());
             let config = PermissionsConfig { publish: both(), subscribe: both(), responses: None };
-            self.parts.push(Arc::new(Permissions::compile(&config)?));
+            self.parts.push(Arc::new(Permissions::compile_subjects(config)?));
         }
         Ok(self)
     }

@@ -50,7 +50,7 @@ fn check_users(options: &Options, reader: &mut Reader<'_>) {
 }
 
 /// Where a user stands, which is the one with this number in its account.
-fn user_position(user: &User, number: usize, origins: &Origins) -> Position {
+pub(crate) fn user_position(user: &User, number: usize, origins: &Origins) -> Position {
     let account = &user.account;
     let block = if account.as_str() == AccountName::GLOBAL {
         "authorization".to_owned()

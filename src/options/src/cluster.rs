@@ -248,14 +248,23 @@ fn read_authorization(options: &mut ClusterOptions, entry: &ConfEntry, reader: &
         let message = "invalid use of field \"authorization\": setting \"permissions\" within cluster authorization \
                        block is deprecated";
         reader.warn(Some(entry.key_position.clone()), message, true);
+        forbid_roles(&permissions, entry, reader);
         if options.permissions.is_none() {
             options.permissions = Some(RoutePermissions { import: permissions.publish, export: permissions.subscribe });
         }
     }
 }
 
+fn forbid_roles(permissions: &account::PermissionsConfig, entry: &ConfEntry, reader: &mut Reader<'_>) {
+    for role in permissions.roles().unwrap_or_default() {
+        let error = account::RoleError { role: role.as_str().to_owned(), problem: account::RoleProblem::Misplaced };
+        reader.contradiction(&entry.key_position, error.to_string());
+    }
+}
+
 fn read_permissions(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<RoutePermissions> {
     let permissions = permissions::read(entry, reader)?;
+    forbid_roles(&permissions, entry, reader);
     if permissions.responses.is_some() {
         reader.contradiction(&entry.key_position, "Cluster permissions do not support dynamic responses");
     }

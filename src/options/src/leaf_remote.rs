@@ -11,7 +11,7 @@ use crate::compression::{self, Compression};
 use crate::field::{Field, FieldKind};
 use crate::gateway::read_url;
 use crate::nkey;
-use crate::permissions::read_rules;
+use crate::permissions::{RuleList, read_rules};
 use crate::reader::Reader;
 use crate::tls::{self, TlsOptions, TlsUse};
 use crate::url::ServerUrl;
@@ -215,11 +215,11 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
         FieldKind::Texts,
         "Subjects not to receive from the hub.",
         |o, e, r| {
-            o.denials.imports = read_rules(e, r, false).into_iter().map(|rule| rule.subject).collect();
+            o.denials.imports = read_rules(e, r, RuleList::Plain).into_iter().map(|rule| rule.subject).collect();
         },
     ),
     Field::new(&["deny_exports", "deny_export"], FieldKind::Texts, "Subjects not to send to the hub.", |o, e, r| {
-        o.denials.exports = read_rules(e, r, false).into_iter().map(|rule| rule.subject).collect();
+        o.denials.exports = read_rules(e, r, RuleList::Plain).into_iter().map(|rule| rule.subject).collect();
     }),
     Field::new(
         &["ws_compression", "ws_compress", "websocket_compress", "websocket_compression"],

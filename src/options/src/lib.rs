@@ -39,6 +39,7 @@ mod permissions;
 mod process;
 mod reader;
 mod reload;
+mod role_holders;
 mod server;
 mod slips;
 mod subjects;
@@ -83,6 +84,7 @@ pub use options::Options;
 pub use origin::Origins;
 pub use process::ProcessOptions;
 pub use reload::{Change, ChangeKind, Refusal, ReloadPlan, ReloadRefused};
+pub use role_holders::{RoleHolder, role_holders};
 pub use server::{ANY_HOST, CLIENT_PORT, ServerOptions};
 pub use surprises::surprises;
 pub use tls::{

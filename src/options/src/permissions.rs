@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use account::{PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule};
+use account::{PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule};
 use clock::parse_duration;
 use conf::{ConfEntry, ValueKind};
 
@@ -20,13 +20,13 @@ pub(crate) const PERMISSIONS: &[Field<PermissionsConfig>] = &[
         &["publish", "pub", "import"],
         FieldKind::TextOrMap,
         "Subjects to publish to: one, an array, or {allow, deny}.",
-        |p, e, r| p.publish = read_subjects(e, r, false),
+        |p, e, r| p.publish = read_subjects(e, r, RuleList::WithRoles),
     ),
     Field::new(
         &["subscribe", "sub", "export"],
         FieldKind::TextOrMap,
         "Subjects to subscribe to: one, an array, or {allow, deny}; \"subject queue\" restricts the rule to a queue group.",
-        |p, e, r| p.subscribe = read_subjects(e, r, true),
+        |p, e, r| p.subscribe = read_subjects(e, r, RuleList::WithQueues),
     ),
     Field::new(
         &["allow_responses", "publish_allow_responses"],
@@ -42,15 +42,23 @@ pub(crate) fn read(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<Permiss
     reader.block(&mut permissions, entry, PERMISSIONS).then_some(permissions)
 }
 
-/// What `{allow, deny}` holds and which of the two is read with queues.
+/// What a list may have besides plain subjects.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RuleList {
+    Plain,
+    WithQueues,
+    WithRoles,
+}
+
+/// What `{allow, deny}` holds, and what its allow list may have.
 pub(crate) struct SubjectsDraft {
     permission: SubjectPermission,
-    has_queues: bool,
+    list: RuleList,
 }
 
 pub(crate) const SUBJECTS: &[Field<SubjectsDraft>] = &[
     Field::new(&["allow"], FieldKind::Texts, "Allowed subjects.", |d, e, r| {
-        let rules = read_rules(e, r, d.has_queues);
+        let rules = read_rules(e, r, d.list);
         if rules.is_empty() {
             let message = "an empty list of allowed subjects allows everything; deny \">\" to allow nothing";
             r.warn(Some(e.key_position.clone()), message, false);
@@ -58,20 +66,20 @@ pub(crate) const SUBJECTS: &[Field<SubjectsDraft>] = &[
         d.permission.allow = (!rules.is_empty()).then_some(rules);
     }),
     Field::new(&["deny"], FieldKind::Texts, "Denied subjects; these override allowed ones.", |d, e, r| {
-        d.permission.deny = read_rules(e, r, d.has_queues);
+        d.permission.deny = read_rules(e, r, if d.list == RuleList::WithRoles { RuleList::Plain } else { d.list });
     }),
 ];
 
-fn read_subjects(entry: &ConfEntry, reader: &mut Reader<'_>, has_queues: bool) -> Option<SubjectPermission> {
+fn read_subjects(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleList) -> Option<SubjectPermission> {
     match &entry.value.kind {
         ValueKind::Map(map) if map.is_empty() => None,
         ValueKind::Map(map) => {
-            let mut draft = SubjectsDraft { permission: SubjectPermission::default(), has_queues };
+            let mut draft = SubjectsDraft { permission: SubjectPermission::default(), list };
             reader.map(&mut draft, map, &[SUBJECTS]);
             Some(draft.permission)
         }
         ValueKind::Text(_) | ValueKind::Array(_) => {
-            let rules = read_rules(entry, reader, has_queues);
+            let rules = read_rules(entry, reader, list);
             Some(SubjectPermission { allow: (!rules.is_empty()).then_some(rules), deny: Vec::new() })
         }
         ValueKind::Integer { .. } | ValueKind::Float(_) | ValueKind::Bool(_) | ValueKind::Time(_) => {
@@ -82,10 +90,10 @@ fn read_subjects(entry: &ConfEntry, reader: &mut Reader<'_>, has_queues: bool) -
 }
 
 /// Reads one subject or an array of them.
-pub(crate) fn read_rules(entry: &ConfEntry, reader: &mut Reader<'_>, has_queues: bool) -> Vec<SubjectRule> {
+pub(crate) fn read_rules(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleList) -> Vec<SubjectRule> {
     let mut rules = Vec::new();
     for (text, position) in reader.texts(entry).unwrap_or_default() {
-        match rule(&text, has_queues) {
+        match rule(&text, list) {
             Ok(rule) => rules.push(rule),
             Err(reason) => reader.contradiction(&position, reason),
         }
@@ -93,14 +101,17 @@ pub(crate) fn read_rules(entry: &ConfEntry, reader: &mut Reader<'_>, has_queues:
     rules
 }
 
-fn rule(text: &str, has_queues: bool) -> Result<SubjectRule, String> {
+fn rule(text: &str, list: RuleList) -> Result<SubjectRule, String> {
+    let as_role =
+        if list == RuleList::WithRoles { Role::parse(text).map(drop) } else { Role::forbid(text.trim_start()) };
+    as_role.map_err(|error| error.to_string())?;
     if subjects::is_valid(text) {
         return Ok(SubjectRule { subject: text.to_owned(), queue: None });
     }
     let bad_subject = |subject: &str| Err(format!("subject {subject:?} is not a valid subject"));
     let parts: Vec<&str> = text.split_whitespace().collect();
     match parts.as_slice() {
-        [subject, queue] if has_queues => {
+        [subject, queue] if list == RuleList::WithQueues => {
             if !subjects::is_valid(subject) {
                 return bad_subject(subject);
             }

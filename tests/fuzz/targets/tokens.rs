@@ -2,13 +2,13 @@
 
 use std::sync::LazyLock;
 
-use account::{TrustedOperators, check_rights};
+use account::{TrustedOperators, check_rights, check_template};
 use jwt::claims::{User, UserRights};
 use jwt::{Claims, KeyKind, KeyPair, decode_token, encode_token};
 use serde_json::{Value, json};
 
 pub const WORDS: &[&str] =
-    &["eyJ", ".", "e30", "null", "-1", "9223372036854775807", "*", ">", "[]", "{}", "$1", "/129"];
+    &["eyJ", ".", "e30", "null", "-1", "9223372036854775807", "*", ">", "[]", "{}", "$1", "/129", "$ROLE.read.", "{{"];
 
 static SIGNER: LazyLock<(KeyPair, TrustedOperators)> = LazyLock::new(|| {
     let key = KeyPair::from_random(KeyKind::Operator, [1; 32]).expect("a key");
@@ -22,7 +22,7 @@ pub fn run(input: &[u8]) {
         assert!(decode_token(&text).is_ok_and(|claims| claims["iss"] == user.issuer));
     }
     if let Ok(rights) = serde_json::from_slice::<UserRights>(input) {
-        let _ = check_rights(&rights);
+        let _ = (check_rights(&rights), check_template(&rights));
     }
     // Mutation cannot keep a signature valid.
     if let Some(claims) = serde_json::from_slice::<Value>(input).ok().filter(|claims| claims["sub"].is_string())

@@ -1,5 +1,6 @@
 //! `nats-rs config check`.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -35,6 +36,15 @@ struct CheckedFile {
     #[serde(skip_serializing_if = "Option::is_none")]
     digest: Option<String>,
     findings: Vec<Finding>,
+    /// By the text of the role.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    roles: BTreeMap<String, ExpandedRole>,
+}
+
+#[derive(Debug, Serialize)]
+struct ExpandedRole {
+    holders: Vec<String>,
+    subjects: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -102,16 +112,37 @@ fn check(path: &Path) -> CheckedFile {
                     format!("{}, but 'nats-rs serve' does not support it yet", unbuilt.subsystem.description());
                 Finding::at(Severity::Warning, unbuilt.position.as_ref(), message, None)
             });
-            let warnings = warned.chain(at_start).chain(missing);
+            let holders = options::role_holders(&loaded.options, &loaded.origins);
+            let shared = holders.iter().filter_map(|holder| {
+                Some(Finding::at(Severity::Warning, holder.position.as_ref(), holder.warning.clone()?, None))
+            });
+            let warnings = warned.chain(at_start).chain(missing).chain(shared);
             let findings: Vec<Finding> = contradictions.into_iter().chain(warnings).collect();
             let valid = findings.iter().all(|finding| finding.severity != Severity::Error);
-            CheckedFile { file, valid, digest: valid.then_some(loaded.digest), findings }
+            CheckedFile {
+                file,
+                valid,
+                digest: valid.then_some(loaded.digest),
+                findings,
+                roles: expanded_roles(&holders),
+            }
         }
         Err(errors) => {
             let findings = errors.0.iter().map(Finding::error).collect();
-            CheckedFile { file, valid: false, digest: None, findings }
+            CheckedFile { file, valid: false, digest: None, findings, roles: BTreeMap::new() }
         }
     }
+}
+
+fn expanded_roles(holders: &[options::RoleHolder]) -> BTreeMap<String, ExpandedRole> {
+    let mut expanded = BTreeMap::new();
+    for holder in holders {
+        for role in &holder.roles {
+            let new = || ExpandedRole { holders: Vec::new(), subjects: role.subjects().to_vec() };
+            expanded.entry(role.as_str().to_owned()).or_insert_with(new).holders.push(holder.name.clone());
+        }
+    }
+    expanded
 }
 
 impl Finding {
@@ -149,6 +180,10 @@ impl View for Checked {
     fn view(&self) -> Vec<Block> {
         let mut text = String::new();
         for checked in &self.files {
+            for (role, ExpandedRole { holders, subjects }) in &checked.roles {
+                text.push_str(&format!("{role} allows {} to publish to:\n", holders.join(", ")));
+                text.extend(subjects.iter().map(|subject| format!("  {subject}\n")));
+            }
             text.extend(checked.findings.iter().map(Finding::text));
             if let Some(digest) = &checked.digest {
                 text.push_str(&format!("{}: valid ({digest})\n", checked.file));

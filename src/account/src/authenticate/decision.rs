@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::table::UserEntry;
 use super::{Callout, JwtUser, PendingLogin};
 use crate::account::AccountName;
+use crate::error::RoleProblem;
 use crate::permissions::Permissions;
 use crate::user::ConnectionType;
 
@@ -75,6 +76,9 @@ pub enum DenyReason {
     /// The user of a scoped signing key has its own permissions or limits, or the template cannot be applied.
     #[error("the user of a scoped signing key has its own permissions or limits, or the template cannot be applied")]
     ScopeViolated,
+    /// A role of the user is malformed, or is in the wrong list.
+    #[error("the user has an invalid role: {0}")]
+    Role(RoleProblem),
     /// The account does not allow bearer tokens.
     #[error("the account does not allow bearer tokens")]
     BearerNotAllowed,

@@ -25,7 +25,7 @@ pub use proxy::TrustedProxies;
 pub use secret::is_bcrypt;
 use secret::{Secret, decoy_hash, equal_in_constant_time};
 use table::{Proof, UserEntry, UserTable};
-pub use user_jwt::{JwtUser, OperatorMode, PendingLogin, check_user};
+pub use user_jwt::{JwtUser, OperatorMode, PendingLogin, check_user, user_permissions};
 
 use crate::account::{AccountConfig, AccountName};
 use crate::error::AuthError;

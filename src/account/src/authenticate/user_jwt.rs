@@ -14,8 +14,10 @@ use super::callout::{Callout, CalloutConnect, deny_callout_subject};
 use super::{Authenticator, Decision, DenyReason, Evidence, Grant, Login, ProxyEvidence, Renewal};
 use crate::account::AccountName;
 use crate::limits::ConnectionLimits;
-use crate::operator::{TrustedAccount, TrustedAccounts, limit_of, rights, template, time_of, unix_seconds};
-use crate::permissions::Permissions;
+use crate::operator::{
+    ClaimsError, TrustedAccount, TrustedAccounts, limit_of, rights, template, time_of, unix_seconds,
+};
+use crate::permissions::{Permissions, PermissionsConfig};
 use crate::user::ConnectionType;
 
 /// What logins depend on in operator mode.
@@ -252,7 +254,6 @@ impl Authenticator {
         let types = &rights.allowed_connection_types;
         let has_type = types.iter().any(|name| name.eq_ignore_ascii_case(claim_name(origin.connection_type)));
         deny_unless(types.is_empty() || has_type, DenyReason::ConnectionTypeNotAllowed)?;
-        let invalid = |_| DenyReason::JwtInvalid;
         deny_unless(rights::allows_address(rights, origin.address).map_err(invalid)?, DenyReason::AddressNotAllowed)?;
         let end = rights::end_of_times(rights, now).map_err(invalid)?;
         deny_unless(rights.times.is_empty() || end.is_some(), DenyReason::TimeNotAllowed)?;
@@ -261,10 +262,7 @@ impl Authenticator {
             Some(account) => account.config.default_permissions.as_ref(),
             None => self.callout_accounts.get(&candidate.account).and_then(Option::as_ref),
         };
-        let mut permissions = rights::permissions(&rights.permissions)
-            .map_err(invalid)?
-            .or_else(|| defaults.cloned())
-            .unwrap_or_default();
+        let mut permissions = permissions_of(rights, defaults)?;
         if self.has_callout_service(&candidate.account) {
             deny_callout_subject(&mut permissions);
         }
@@ -295,13 +293,37 @@ impl Authenticator {
 /// Why a server would reject the user.
 pub fn check_user(account: &TrustedAccount, user: &Claims<User>) -> Result<(), DenyReason> {
     deny_unless(issuer_account(user) == *account.key(), DenyReason::IssuerUnknown)?;
-    check_issuer(account, user).map(drop)
+    check_issuer(account, user)?.map_or(Ok(()), |scoped| permissions_of(&scoped, None).map(drop))
+}
+
+/// The permissions that a user gets: those of its scope, its own, or the defaults of its account. Roles are not expanded.
+///
+/// # Errors
+/// Why a server would reject these permissions.
+pub fn user_permissions(account: &TrustedAccount, user: &Claims<User>) -> Result<PermissionsConfig, DenyReason> {
+    let scoped = scoped_rights(account, user)?;
+    permissions_of(scoped.as_ref().unwrap_or(&user.nats.rights), account.config.default_permissions.as_ref())
+}
+
+fn permissions_of(rights: &UserRights, defaults: Option<&PermissionsConfig>) -> Result<PermissionsConfig, DenyReason> {
+    Ok(rights::permissions(&rights.permissions).map_err(invalid)?.or_else(|| defaults.cloned()).unwrap_or_default())
+}
+
+fn invalid(error: ClaimsError) -> DenyReason {
+    match error {
+        ClaimsError::Role(error) => DenyReason::Role(error.problem),
+        ClaimsError::Token(_) | ClaimsError::Untrusted { .. } | ClaimsError::Invalid { .. } => DenyReason::JwtInvalid,
+    }
 }
 
 /// Checks that the account has issued the user and not revoked it. Returns the rights that a scope gives.
 fn check_issuer(account: &TrustedAccount, user: &Claims<User>) -> Result<Option<UserRights>, DenyReason> {
     deny_unless(account.has_signer(&user.issuer), DenyReason::IssuerUnknown)?;
     deny_unless(!account.claims.nats.revocations.contains(&user.subject, user.issued_at), DenyReason::UserRevoked)?;
+    scoped_rights(account, user)
+}
+
+fn scoped_rights(account: &TrustedAccount, user: &Claims<User>) -> Result<Option<UserRights>, DenyReason> {
     let Some(scope) = account.scope_of(&user.issuer) else { return Ok(None) };
     deny_unless(rights::is_empty(&user.nats.rights), DenyReason::ScopeViolated)?;
     template::expand(&scope.template, user, &account.claims).map(Some).ok_or(DenyReason::ScopeViolated)

@@ -17,8 +17,10 @@ use jwt::{Claims, TokenError};
 
 pub use dependencies::Dependencies;
 pub use rights::check_rights;
+pub use template::check_template;
 pub use trusted_account::TrustedAccount;
 
+use crate::error::RoleError;
 use crate::map::AccountMap;
 
 /// The accounts that a server uses, by key.
@@ -36,6 +38,9 @@ pub enum ClaimsError {
         /// The key that signed.
         issuer: String,
     },
+    /// A role is malformed, or is in the wrong list.
+    #[error(transparent)]
+    Role(#[from] RoleError),
     /// A claim is invalid.
     #[error("{problem}: {value:?}")]
     Invalid {

@@ -10,7 +10,7 @@ use jwt::claims::{self, Networks, UserRights};
 use subject::subject::is_valid_subject;
 
 use super::{ClaimsError, invalid, require, time_of, unix_seconds};
-use crate::permissions::{PermissionsConfig, ResponsePermission, SubjectPermission, SubjectRule};
+use crate::permissions::{PermissionsConfig, ResponsePermission, Role, SubjectPermission, SubjectRule};
 
 /// Longer durations in claims are cut to this, so that they can be added to any time.
 pub(crate) const DURATION_MAX: Duration = Duration::from_hours(24 * 365 * 10);
@@ -18,7 +18,7 @@ pub(crate) const DURATION_MAX: Duration = Duration::from_hours(24 * 365 * 10);
 /// How long a user may respond to a request if the claims have no time.
 const RESPONSE_TTL: Duration = Duration::from_mins(2);
 
-/// Checks the form of subjects, networks and times.
+/// Checks the form of subjects, roles, networks and times.
 ///
 /// # Errors
 /// The first value for which a server would reject the user.
@@ -37,9 +37,12 @@ pub(crate) fn is_empty(rights: &UserRights) -> bool {
 
 /// `None` if the claims have no permissions at all.
 pub(crate) fn permissions(claimed: &claims::Permissions) -> Result<Option<PermissionsConfig>, ClaimsError> {
+    let (publish, subscribe) = (&claimed.publish, &claimed.subscribe);
+    publish.allow.iter().try_for_each(|text| Role::parse(text).map(drop))?;
+    publish.deny.iter().chain(&subscribe.allow).chain(&subscribe.deny).try_for_each(|text| Role::forbid(text))?;
     let config = PermissionsConfig {
-        publish: direction(&claimed.publish, false)?,
-        subscribe: direction(&claimed.subscribe, true)?,
+        publish: direction(publish, false)?,
+        subscribe: direction(subscribe, true)?,
         responses: claimed.resp.as_ref().map(|responses| ResponsePermission {
             messages_max: if responses.max == 0 { 1 } else { responses.max },
             expires: u64::try_from(responses.ttl)

@@ -3,21 +3,52 @@
 use jwt::Claims;
 use jwt::claims::{Account, User, UserRights};
 
-use super::rights::is_rule;
+use super::ClaimsError;
+use super::rights::{check_rights, is_rule};
+use crate::error::RoleError;
+use crate::permissions::Role;
 
-/// The subjects that one list may expand to, and the bytes of each.
+/// The subjects that one list may expand to, including those of its roles, and the bytes of each.
 const SUBJECTS_MAX: usize = 4096;
 const SUBJECT_BYTES_MAX: usize = 4096;
 
+/// Checks a template as far as that is possible without a user. Each call in a role counts as a part of one name.
+///
+/// # Errors
+/// The first value for which a server would reject the users.
+pub fn check_template(template: &UserRights) -> Result<(), ClaimsError> {
+    let mut rights = template.clone();
+    for pattern in rights.permissions.publish.allow.iter_mut().filter(|pattern| Role::is_meant(pattern)) {
+        let mut parts = pattern.split("{{");
+        let start = parts.next().unwrap_or_default().to_owned();
+        let example = parts.fold(start, |text, part| match part.split_once("}}") {
+            Some((_, literal)) => format!("{text}x{literal}"),
+            None => format!("{text}{{{{{part}"),
+        });
+        let has_open_kind = pattern.split('.').nth(1).is_some_and(|kind| kind.contains("{{"));
+        if !has_open_kind {
+            Role::parse(&example).map_err(|error| RoleError { role: pattern.clone(), ..error })?;
+        }
+        "checked".clone_into(pattern);
+    }
+    check_rights(&rights)
+}
+
 /// The rights of a user; `None` if the template is invalid or too large, or a denied subject lacks a value.
+///
+/// A role stays in its list even if a value has made it malformed, so that the login fails. Values alone never make a role.
 pub(crate) fn expand(template: &UserRights, user: &Claims<User>, account: &Claims<Account>) -> Option<UserRights> {
     let expand_list = |patterns: &[String], needs_all: bool| {
-        let mut rules = Vec::new();
+        let (mut rules, mut subjects) = (Vec::new(), 0);
         for pattern in patterns {
             let expanded = expand_pattern(pattern, user, account)?;
-            let is_complete = !expanded.is_empty() && expanded.iter().all(|rule| is_rule(rule));
-            rules.extend(expanded.into_iter().filter(|rule| is_rule(rule)));
-            if (needs_all && !is_complete) || rules.len() > SUBJECTS_MAX {
+            let is_kept = |rule: &String| Role::is_meant(pattern) || (is_rule(rule) && !Role::is_meant(rule));
+            let is_complete = !expanded.is_empty() && expanded.iter().all(is_kept);
+            for rule in expanded.into_iter().filter(is_kept) {
+                subjects += Role::parse(&rule).ok().flatten().map_or(1, |role| role.subjects().len());
+                rules.push(rule);
+            }
+            if (needs_all && !is_complete) || subjects > SUBJECTS_MAX {
                 return None;
             }
         }

@@ -6,6 +6,7 @@
 
 mod clients;
 mod leafnodes;
+mod role;
 
 use std::time::Duration;
 
@@ -14,6 +15,7 @@ use subject::subject::{is_literal, tokens};
 use crate::error::PermissionError;
 use crate::rule_set::RuleSet;
 pub(crate) use leafnodes::passes_allow_lists;
+pub use role::Role;
 
 /// One subject of a rule; subscribe rules may name a queue (`"orders.> workers"`).
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -92,21 +94,27 @@ impl Rules {
 }
 
 impl Permissions {
-    /// Compiles the permissions of a user.
+    /// Compiles the permissions of a user, and expands its roles.
     ///
     /// With `allow_responses` and no list of allowed publish subjects, nothing but responses may be published.
     ///
     /// # Errors
-    /// A rule whose subject or queue is not valid; nothing is left out in silence.
+    /// A rule whose subject or queue is not valid, or a role that is malformed or misplaced. Nothing is left out, because
+    /// an allow list that becomes empty would allow everything.
     ///
     /// Source: NATS documentation, "Authorization".
     pub fn compile(config: &PermissionsConfig) -> Result<Self, PermissionError> {
+        Self::compile_subjects(config.with_roles_expanded()?)
+    }
+
+    /// Compiles rules in which a role is a subject like any other, as it is for nats-server.
+    pub(crate) fn compile_subjects(config: PermissionsConfig) -> Result<Self, PermissionError> {
         let mut publish = Rules::compile(config.publish.as_ref())?;
         if config.responses.is_some() && publish.allow.is_none() {
             publish.allow = Some(RuleSet::compile(&[])?);
         }
         let subscribe = Rules::compile(config.subscribe.as_ref())?;
-        Ok(Self { config: config.clone(), publish, subscribe })
+        Ok(Self { config, publish, subscribe })
     }
 
     /// The permissions of a user without any rule: everything is allowed.
@@ -115,7 +123,7 @@ impl Permissions {
         Self::default()
     }
 
-    /// The permissions as configured.
+    /// The permissions as configured, with the subjects of roles instead of the roles.
     #[must_use]
     pub fn config(&self) -> &PermissionsConfig {
         &self.config

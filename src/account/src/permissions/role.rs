@@ -1,0 +1,214 @@
+//! Roles: entries of `publish.allow` that stand for the subjects of a task, such as `$ROLE.kv-read.CONFIG`.
+//!
+//! A role has the form of a subject, so JWTs, templates and callouts carry it unchanged.
+
+use std::collections::BTreeSet;
+
+use super::{Permissions, PermissionsConfig, SubjectRule};
+use crate::error::{RoleError, RoleProblem};
+
+/// The first token of a role.
+const PREFIX: &str = "$ROLE";
+
+/// The longest name of a stream or consumer.
+const NAME_BYTES_MAX: usize = 255;
+
+/// A well-formed role.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Role {
+    text: String,
+    subjects: Vec<String>,
+}
+
+// In the tables, `{S}` is the stream, `{C}` the consumer and `{B}` the bucket. A subject without `$` follows `$JS.API.`.
+
+const CONSUME: &[&str] = &["STREAM.INFO.{S}", "CONSUMER.INFO.{S}.{C}", "CONSUMER.MSG.NEXT.{S}.{C}"];
+
+/// The long form has a domain and an account hash before the stream, and only the number of tokens distinguishes it from
+/// the short form. `$JS.ACK.{S}.>` would match the long form of every stream if `{S}` were the name of the domain.
+const ACKNOWLEDGE: &[&str] = &["$JS.ACK.{S}.{C}.*.*.*.*.*", "$JS.ACK.*.*.{S}.{C}.*.*.*.*.>"];
+
+/// Both forms, as in [`ACKNOWLEDGE`].
+const FLOW_CONTROL: &[&str] = &["$JS.FC.{S}.{C}.*", "$JS.FC.*.*.{S}.{C}.*"];
+
+const READ: &[&str] = &[
+    "STREAM.MSG.GET.{S}",
+    "DIRECT.GET.{S}",
+    "DIRECT.GET.{S}.>",
+    "CONSUMER.CREATE.{S}",
+    "CONSUMER.CREATE.{S}.>",
+    "CONSUMER.DURABLE.CREATE.{S}.*",
+    "CONSUMER.DELETE.{S}.*",
+];
+
+/// No role creates, updates, restores or undeletes a stream: its configuration can name any other stream as a source.
+const MANAGE: &[&str] = &[
+    "STREAM.DELETE.{S}",
+    "STREAM.PURGE.{S}",
+    "STREAM.MSG.DELETE.{S}",
+    "STREAM.SNAPSHOT.{S}",
+    "STREAM.LEADER.STEPDOWN.{S}",
+    "STREAM.PEER.REMOVE.{S}",
+    "STREAM.PEER.EVACUATE.{S}",
+    "STREAM.PEER.PLAN.{S}",
+    "STREAM.CANCEL_MOVE.{S}",
+    "STREAM.RESCUE.{S}",
+    "STREAM.HASH.{S}",
+    "CONSUMER.NAMES.{S}",
+    "CONSUMER.LIST.{S}",
+    "CONSUMER.PAUSE.{S}.*",
+    "CONSUMER.UNPIN.{S}.*",
+    "CONSUMER.RESET.{S}.*",
+    "CONSUMER.PENDING.{S}.*",
+    "CONSUMER.LEADER.STEPDOWN.{S}.*",
+    "CONSUMER.PEER.REMOVE.{S}.*",
+    "CONSUMER.PEER.EVACUATE.{S}.*",
+    "$JS.SNAPSHOT.ACK.{S}.>",
+];
+
+const KV_WRITE: &[&str] = &["$KV.{B}.>"];
+
+/// Observed: nats-py 2.16 finds the stream of a bucket by its subject before it gets or lists objects.
+const OBJECT_READ: &[&str] = &["STREAM.NAMES"];
+
+const OBJECT_WRITE: &[&str] = &["$O.{B}.>", "STREAM.PURGE.{S}"];
+
+const LIST: &[&str] = &["STREAM.NAMES", "STREAM.LIST"];
+
+impl Role {
+    /// Whether an entry of a permission is meant as a role, even if it is malformed.
+    #[must_use]
+    pub fn is_meant(text: &str) -> bool {
+        text.split(['.', ' ']).next().is_some_and(|first| first.eq_ignore_ascii_case(PREFIX))
+    }
+
+    /// Reads an entry of `publish.allow`; `None` if it is a plain subject.
+    ///
+    /// # Errors
+    /// The entry is meant as a role, but is malformed.
+    pub fn parse(text: &str) -> Result<Option<Self>, RoleError> {
+        if !Self::is_meant(text) {
+            return Ok(None);
+        }
+        let subjects = expand(text).map_err(|problem| RoleError { role: text.to_owned(), problem })?;
+        Ok(Some(Self { text: text.to_owned(), subjects }))
+    }
+
+    /// Checks an entry of any list other than `publish.allow`.
+    ///
+    /// # Errors
+    /// The entry is meant as a role. On nats-server, a denied role would deny nothing.
+    pub fn forbid(text: &str) -> Result<(), RoleError> {
+        if Self::is_meant(text) {
+            return Err(RoleError { role: text.to_owned(), problem: RoleProblem::Misplaced });
+        }
+        Ok(())
+    }
+
+    /// The role as it is written.
+    #[must_use]
+    pub fn as_str(&self) -> &str {
+        &self.text
+    }
+
+    /// The subjects that the role allows publishing to; never empty.
+    #[must_use]
+    pub fn subjects(&self) -> &[String] {
+        &self.subjects
+    }
+}
+
+fn expand(text: &str) -> Result<Vec<String>, RoleProblem> {
+    let tokens: Vec<&str> = text.split('.').collect();
+    let [PREFIX, kind, names @ ..] = tokens.as_slice() else { return Err(RoleProblem::Unknown) };
+    let (tables, stream_prefix): (&[&[&str]], &str) = match *kind {
+        "consume" => (&[CONSUME, ACKNOWLEDGE, FLOW_CONTROL], ""),
+        "read" => (&[CONSUME, READ, FLOW_CONTROL], ""),
+        "manage" => (&[CONSUME, READ, MANAGE, ACKNOWLEDGE, FLOW_CONTROL], ""),
+        "kv-read" => (&[CONSUME, READ, FLOW_CONTROL], "KV_"),
+        "kv-write" => (&[CONSUME, READ, FLOW_CONTROL, KV_WRITE], "KV_"),
+        "object-read" => (&[CONSUME, READ, OBJECT_READ, FLOW_CONTROL], "OBJ_"),
+        "object-write" => (&[CONSUME, READ, OBJECT_READ, FLOW_CONTROL, OBJECT_WRITE], "OBJ_"),
+        "list" => (&[LIST], ""),
+        _ => return Err(RoleProblem::Unknown),
+    };
+    let (name, consumer) = match (*kind, names) {
+        ("list", []) => ("*", "*"),
+        ("list", _) => return Err(RoleProblem::TakesNothing),
+        ("consume", [stream, consumer]) => (*stream, *consumer),
+        ("consume", _) => return Err(RoleProblem::NeedsConsumer),
+        (_, [name]) => (*name, "*"),
+        ("read" | "manage", _) => return Err(RoleProblem::NeedsStream),
+        (_, _) => return Err(RoleProblem::NeedsBucket),
+    };
+    let stream = format!("{stream_prefix}{name}");
+    if !stream_prefix.is_empty() && !(is_bucket(name) && is_name(&stream)) {
+        return Err(RoleProblem::BucketInvalid);
+    }
+    if ![&stream, consumer].iter().all(|name| *name == "*" || is_name(name)) {
+        return Err(RoleProblem::NameInvalid);
+    }
+    // Token by token, because a name may itself look like a placeholder.
+    let fill = |pattern: &&str| {
+        let tokens = pattern.split('.').map(|token| match token {
+            "{S}" => stream.as_str(),
+            "{C}" => consumer,
+            "{B}" => name,
+            literal => literal,
+        });
+        let prefix = if pattern.starts_with('$') { "" } else { "$JS.API." };
+        format!("{prefix}{}", Vec::from_iter(tokens).join("."))
+    };
+    Ok(["INFO"].iter().chain(tables.iter().copied().flatten()).map(fill).collect())
+}
+
+/// Whether a stream or consumer can have this name.
+fn is_name(name: &str) -> bool {
+    (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains([' ', '\t', '\r', '\n', '\u{c}', '*', '>', '\\', '/'])
+}
+
+fn is_bucket(name: &str) -> bool {
+    !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_'))
+}
+
+impl PermissionsConfig {
+    /// The roles in `publish.allow`.
+    ///
+    /// # Errors
+    /// A role is malformed, or is in another list.
+    pub fn roles(&self) -> Result<Vec<Role>, RoleError> {
+        let denied = self.publish.iter().chain(&self.subscribe).flat_map(|permission| &permission.deny);
+        let subscribed = self.subscribe.iter().flat_map(|permission| permission.allow.iter().flatten());
+        denied.chain(subscribed).try_for_each(|rule| Role::forbid(&rule.subject))?;
+        let published = self.publish.iter().flat_map(|permission| permission.allow.iter().flatten());
+        published.filter_map(|rule| Role::parse(&rule.subject).transpose()).collect()
+    }
+
+    /// The same permissions with the subjects of the roles, each once, after the plain subjects.
+    pub(super) fn with_roles_expanded(&self) -> Result<Self, RoleError> {
+        let (roles, mut expanded) = (self.roles()?, self.clone());
+        if let Some(allow) = expanded.publish.as_mut().and_then(|permission| permission.allow.as_mut()) {
+            allow.retain(|rule| !Role::is_meant(&rule.subject));
+            let mut seen = BTreeSet::new();
+            let subjects = roles.iter().flat_map(Role::subjects).filter(|subject| seen.insert(*subject));
+            allow.extend(subjects.map(|subject| SubjectRule { subject: subject.clone(), queue: None }));
+        }
+        Ok(expanded)
+    }
+}
+
+impl Permissions {
+    /// What the tools say about a user with roles for whom [`Permissions::shares_inboxes`] holds.
+    pub const SHARED_INBOXES: &str = "can subscribe to the inboxes of other users, and so read streams that its roles do \
+        not name; allow subscribing only to a private prefix such as \"_INBOX_name.>\", and set that prefix in the client";
+
+    /// Whether the user can receive responses to other clients, under the default prefix or under any prefix.
+    #[must_use]
+    pub fn shares_inboxes(&self) -> bool {
+        // `?` stands for a random token, which only a wildcard matches.
+        [b"_INBOX.?".as_slice(), b"_INBOX.?.?", b"?.?", b"?.?.?"].into_iter().any(|inbox| {
+            let found = self.subscribe.allow.as_ref().map(|allow| allow.find(inbox, None));
+            found.is_none_or(|found| found.plain || found.any_queue) && !self.is_denied(inbox, None)
+        })
+    }
+}
