@@ -125,8 +125,6 @@ def with_passwords():
 
 
 def with_jwts(tool, home):
-    """Also selects the long form of acknowledgements."""
-
     def auth(line):
         command = [tool, "auth", *line.split()]
         return subprocess.run(command, env={"HOME": home}, cwd=home, check=True, stdout=subprocess.PIPE, text=True).stdout
@@ -136,22 +134,30 @@ def with_jwts(tool, home):
     auth("user add admin A --credential admin.creds")
     for user, role in ROLES.items():
         auth(f"user add {user} A --credential {user}.creds --pub-allow $ROLE.{role} --sub-allow _INBOX_{user}.>")
-    return auth("operator config --memory") + "\nfeature_flags { js_ack_fc_v2: true }"
+    return auth("operator config --memory")
 
 
 def main():
     tool = program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`")
     node = [program("NODE", "./tests/run finds or installs it"), str(HERE / "transport_node" / "roles.mjs")]
     environment = {**os.environ, "NODE_PACKAGES": node_packages()}
+    programs = [node, *([path] for path in sys.argv[1:])]
     with tempfile.TemporaryDirectory() as home:
-        for credentials, config in [("", with_passwords()), (home, with_jwts(tool, home))]:
+        jwts = with_jwts(tool, home)
+        # The ordered consumers of nats-py cannot read the long form of acknowledgements, with or without roles.
+        for credentials, config, has_python, commands in [
+            ("", with_passwords(), True, programs),
+            (home, jwts, True, []),
+            (home, jwts + "\nfeature_flags { js_ack_fc_v2: true }", False, programs),
+        ]:
             server = Server([tool, "serve"], f'jetstream {{ store_dir: "$STORE" }}\n{config}', home)
             try:
                 server.start()
                 url = f"nats://127.0.0.1:{server.port}"
-                for user, work in [("admin", prepare), *WORK.items()]:
-                    asyncio.run(as_user(url, credentials, user, work))
-                for command in [node, *([path] for path in sys.argv[1:])]:
+                if has_python:
+                    for user, work in [("admin", prepare), *WORK.items()]:
+                        asyncio.run(as_user(url, credentials, user, work))
+                for command in commands:
                     asyncio.run(as_user(url, credentials, "admin", prepare))
                     subprocess.run([*command, url, credentials], env=environment, check=True, timeout=120)
                 violations = [line for line in server.log_file.read_text().splitlines() if "Violation" in line]

@@ -42,7 +42,7 @@ impl Labels {
 /// The subjects of a user, of the users of a signing key, or of those without permissions.
 #[derive(Debug, Default, PartialEq, clap::Args)]
 pub(crate) struct Permissions {
-    /// Subjects that may be published to; a list replaces the earlier one, and '' clears it
+    /// Subjects that may be published to, or roles such as $ROLE.read.ORDERS; a list replaces the earlier one, and '' clears it
     #[arg(long, value_name = "SUBJECTS", value_delimiter = ',')]
     pub_allow: Vec<String>,
     /// Subjects that must not be published to

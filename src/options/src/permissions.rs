@@ -19,7 +19,7 @@ pub(crate) const PERMISSIONS: &[Field<PermissionsConfig>] = &[
     Field::new(
         &["publish", "pub", "import"],
         FieldKind::TextOrMap,
-        "Subjects to publish to: one, an array, or {allow, deny}.",
+        "Subjects to publish to: one, an array, or {allow, deny}; users may also be allowed roles, such as $ROLE.list.",
         |p, e, r| p.publish = read_subjects(e, r, RuleList::WithRoles),
     ),
     Field::new(

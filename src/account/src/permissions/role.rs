@@ -142,7 +142,8 @@ fn expand(text: &str) -> Result<Vec<String>, RoleProblem> {
         (_, _) => return Err(RoleProblem::NeedsBucket),
     };
     let stream = format!("{stream_prefix}{name}");
-    if !stream_prefix.is_empty() && !(is_bucket(name) && is_name(&stream)) {
+    let is_for_bucket = !stream_prefix.is_empty();
+    if is_for_bucket && !(is_bucket(name) && is_name(&stream)) {
         return Err(RoleProblem::BucketInvalid);
     }
     if ![&stream, consumer].iter().all(|name| *name == "*" || is_name(name)) {
