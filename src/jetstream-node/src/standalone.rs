@@ -271,7 +271,7 @@ impl Standalone {
                 self.syncs.consumers += 1;
                 host.perform(Effect::Sync(SyncTarget::Consumer(consumer), request));
             }
-            if stream.has_ready_consumers() {
+            if jetstream::has_ready_consumers(stream) {
                 delivered = Delivered::More;
             }
         }

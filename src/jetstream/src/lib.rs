@@ -13,6 +13,7 @@ mod input;
 #[cfg(test)]
 mod instant_log;
 mod log_clock;
+mod mistake;
 mod outputs;
 mod stream;
 
@@ -27,5 +28,5 @@ pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, OpenedStream,
     Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange, TraceResult, WrittenStates,
-    store_config, store_state, take_redefined,
+    has_ready_consumers, store_config, store_state, take_redefined,
 };

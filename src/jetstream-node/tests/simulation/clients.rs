@@ -179,8 +179,9 @@ impl World {
             let Some(seq) = self.pick(seqs) else { break };
             let reply = if self.one_in(4) { String::new() } else { format!("confirmed.{number}.{seq}.{}", self.now) };
             let consumer = &mut self.history(stream).consumers[number];
-            consumer.processed.extend(consumer.covered_by(seq));
-            let ack = consumer.delivered.remove(&seq).map(|subject| message(InputKind::Ack, subject, reply, "+ACK"));
+            let body = if consumer.terminates(seq) { "+TERM" } else { "+ACK" };
+            consumer.processed.extend(consumer.covered_by(seq).filter(|_| body == "+ACK"));
+            let ack = consumer.delivered.remove(&seq).map(|subject| message(InputKind::Ack, subject, reply, body));
             messages.extend(ack.map(|ack| ClientMessage { consumer: Some((consumer.name, number)), ..ack }));
         }
         messages
@@ -208,6 +209,9 @@ impl World {
             String::from_utf8_lossy(body)
         ));
         self.mix_bytes(sent.body);
+        if to.starts_with("$DLQ.") || sent.is_request {
+            return self.take_dead_letter((slot, id), sent);
+        }
         let words: Vec<&str> = to.split('.').collect();
         if words.last() == Some(&SILENT) {
             *if reply.is_empty() { &mut self.worker.has_status } else { &mut self.worker.has_message } = true;
@@ -244,9 +248,13 @@ impl World {
                 let field = |place| reply.split('.').nth(place).and_then(|word| word.parse().ok()).expect("a number");
                 let (count, seq) = (field(4), field(5));
                 history.record_stored(seq, history.number_of(body));
+                history.check_turn(number(1) as usize, (seq, history.publishes[history.number_of(body)].key), epoch);
                 let consumer = &mut history.consumers[number(1) as usize];
                 consumer.record_delivery((seq, count), reply.into_owned(), epoch, now);
                 let is_last = consumer.deliver_max == Some(count);
+                if consumer.order_by.is_some() {
+                    self.count("deliveries in the order of keys");
+                }
                 self.check_delivering(slot, stream);
                 if is_last { "last deliveries" } else { "deliveries" }
             }

@@ -135,7 +135,10 @@ impl World {
         let history = self.history(record.id);
         let first_owed = if name == crate::consumers::IDLE { history.publishes.len() } else { 0 };
         let acks_all = profile.acks_all && record.config.retention != RetentionPolicy::WorkQueue;
-        let consumer = ConsumerHistory::new(name, first_owed, acks_all, profile.deliver_max);
+        let mut consumer = ConsumerHistory::new(name, first_owed, acks_all, profile.deliver_max);
+        if name == crate::consumers::BUSY {
+            (consumer.order_by, consumer.has_dead_letters) = (profile.order_by, profile.has_dead_letters);
+        }
         let config = consumer.config(history.consumers.len());
         history.consumers.push(consumer);
         let promise = exists(&config);

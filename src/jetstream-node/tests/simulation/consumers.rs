@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jetstream_api::ConsumerConfig;
+use jetstream_api::switches::{DEAD_LETTER_KEY, ORDER_BY_KEY};
 
 use crate::history::Epoch;
 use crate::world::MS;
@@ -30,6 +31,15 @@ pub(crate) struct ConsumerHistory {
     /// Whether an acknowledgement covers all earlier messages.
     pub(crate) acks_all: bool,
     pub(crate) deliver_max: Option<u64>,
+    pub(crate) order_by: Option<&'static str>,
+    pub(crate) has_dead_letters: bool,
+    /// The last message of each key that each leader has delivered.
+    pub(crate) newest: BTreeMap<(u64, Epoch), u64>,
+    /// The first leader that has sent the dead letter of each message.
+    pub(crate) copiers: BTreeMap<u64, Epoch>,
+    /// The dead letters that the target has made durable, and the others that it has.
+    pub(crate) copies: BTreeSet<u64>,
+    pub(crate) unsynced_copies: BTreeSet<u64>,
     /// The leaders that have confirmed its creation or an update, with its `MaxAckPending`. Each update raises that.
     pub(crate) versions: BTreeSet<(Epoch, i64)>,
     /// Whether a leader has begun to delete it.
@@ -60,6 +70,8 @@ impl ConsumerHistory {
             deleted: version.is_none().then(Epoch::default),
             is_doomed: version.is_none(),
             processed: self.processed.clone(),
+            order_by: self.order_by,
+            has_dead_letters: self.has_dead_letters,
             ..Self::new(self.name, self.first_owed, self.acks_all, self.deliver_max)
         }
     }
@@ -71,7 +83,13 @@ impl ConsumerHistory {
             r#"{{"name":"{name}","durable_name":"{name}","description":"{number}","deliver_policy":"{start}",
             "ack_policy":"{acks}","ack_wait":700000000,"max_waiting":99,"max_deliver":{max},"max_ack_pending":60}}"#
         );
-        serde_json::from_str(&json).expect("a configuration")
+        let mut config: ConsumerConfig = serde_json::from_str(&json).expect("a configuration");
+        let switches =
+            [(ORDER_BY_KEY, self.order_by), (DEAD_LETTER_KEY, self.has_dead_letters.then_some("max_deliver,term"))];
+        config
+            .metadata
+            .extend(switches.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))));
+        config
     }
 
     /// Whether clients take it to exist.
@@ -110,9 +128,27 @@ impl ConsumerHistory {
         self.counts.insert((seq, epoch), (count, now));
     }
 
-    /// Whether the client has acknowledged a message, or has got it for the last time.
+    /// Whether the client has acknowledged a message, or has got it for the last time. With dead letters, that takes a copy.
     pub(crate) fn is_finished(&self, seq: u64) -> bool {
-        self.processed.contains(&seq) || self.is_exhausted(seq)
+        self.has_released(seq) || (self.is_exhausted(seq) && !self.has_dead_letters)
+    }
+
+    /// Whether a work queue may have removed a message.
+    pub(crate) fn has_released(&self, seq: u64) -> bool {
+        self.processed.contains(&seq) || self.copies.contains(&seq)
+    }
+
+    /// Whether the client terminates a message, in place of an acknowledgement.
+    pub(crate) fn terminates(&self, seq: u64) -> bool {
+        self.has_dead_letters && seq % 5 == 1
+    }
+
+    pub(crate) fn may_die(&self, seq: u64) -> bool {
+        self.has_dead_letters && (self.terminates(seq) || self.is_exhausted(seq))
+    }
+
+    pub(crate) fn has_seen(&self, seq: u64) -> bool {
+        self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default())).next().is_some()
     }
 
     fn is_exhausted(&self, seq: u64) -> bool {

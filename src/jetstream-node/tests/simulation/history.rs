@@ -151,7 +151,7 @@ impl History {
     }
 
     /// Returns the sequences of a key after `seq`.
-    fn seqs_of(&self, key: u64, seq: u64) -> impl DoubleEndedIterator<Item = u64> {
+    pub(crate) fn seqs_of(&self, key: u64, seq: u64) -> impl DoubleEndedIterator<Item = u64> {
         self.keys.range((key, seq + 1)..(key + 1, 0)).map(|(_, seq)| *seq)
     }
 
@@ -195,7 +195,7 @@ impl History {
         let key = self.publishes[self.numbers[&seq]].key;
         self.has_max_age
             || self.doomed.contains(&seq)
-            || (self.is_work_queue && self.consumers.iter().any(|it| it.processed.contains(&seq)))
+            || (self.is_work_queue && self.consumers.iter().any(|it| it.has_released(seq)))
             || self.limits[0].is_some_and(|limit| self.last_seq() - seq >= limit)
             || self.limits[1].is_some_and(|limit| self.seqs_of(key, seq).nth(limit as usize - 1).is_some())
     }

@@ -21,6 +21,7 @@ mod network;
 mod operator;
 mod oracle;
 mod owner;
+mod queues;
 mod reconciler;
 mod relay;
 mod scenario;
@@ -90,8 +91,11 @@ const PATHS: [&str; 39] = [
 ];
 
 /// What 1,000 trials must reach 50 times.
-const TRIAL_PATHS: [&str; 19] = [
+const TRIAL_PATHS: [&str; 25] = [
     "acknowledgements of all earlier messages",
+    "dead letters",
+    "dead letters that were found",
+    "deliveries in the order of keys",
     "different records damaged on all replicas",
     "direct gets after an earlier one",
     "last deliveries",
@@ -107,6 +111,9 @@ const TRIAL_PATHS: [&str; 19] = [
     "new leaders with AckAll",
     "new leaders with MaxDeliver",
     "new leaders with interest retention",
+    "new leaders with dying messages",
+    "new leaders with heads",
+    "rejected dead letters",
     "rescues of streams",
     "rescues of the meta group",
     "streams forgotten by a rescue",
@@ -193,7 +200,7 @@ fn run_all(seeds: Range<u64>, is_verbose: bool) -> BTreeMap<&'static str, u64> {
         let interval = match seed {
             ..SEEDS => SEEDS,
             SEEDS..FIRST_TRIAL_SEED => 50,
-            FIRST_TRIAL_SEED.. => 49,
+            FIRST_TRIAL_SEED.. => 47,
         };
         let is_repeatable = seed % interval != 0 || attempt(seed, false).as_ref() == Ok(&outcome);
         if is_repeatable { Ok(outcome) } else { Err("two runs differ".to_owned()) }

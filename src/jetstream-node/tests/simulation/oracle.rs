@@ -343,7 +343,12 @@ impl World {
             first.map_or(consumers, |stream| stream.consumers().map(|it| it.config().clone()).collect())
         };
         history.check_consumers(epoch, &consumers, &offline);
+        let applied = owner.runner.applied();
+        let switches: Vec<_> =
+            applied.iter().flat_map(|it| it.consumers()).filter_map(|(_, it)| it.state().switches.as_ref()).collect();
         let cases = [
+            (switches.iter().any(|it| !it.heads.is_empty()), "new leaders with heads"),
+            (switches.iter().any(|it| !it.dying.is_empty()), "new leaders with dying messages"),
             (config.retention == RetentionPolicy::Interest, "new leaders with interest retention"),
             (config.storage == StorageType::Memory, "new leaders with consumers of memory streams"),
             (history.consumers.iter().any(|it| it.acks_all), "new leaders with AckAll"),

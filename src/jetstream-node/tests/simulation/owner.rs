@@ -45,6 +45,8 @@ pub(crate) struct Owner {
     pub(crate) epoch: Option<Epoch>,
     pub(crate) last_epoch: Epoch,
     pub(crate) outputs: Outputs,
+    /// The subscription for the responses to its dead letters.
+    pub(crate) listener: Option<jetstream::Listener>,
     pub(crate) inputs: Vec<RunnerInput>,
     messages: VecDeque<ClientMessage>,
     jobs: BTreeMap<u64, Job>,
@@ -103,6 +105,7 @@ impl World {
             epoch: None,
             last_epoch: Epoch::default(),
             outputs: Outputs::default(),
+            listener: None,
             inputs: Vec::new(),
             messages: VecDeque::new(),
             jobs: BTreeMap::new(),

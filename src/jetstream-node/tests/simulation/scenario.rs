@@ -55,6 +55,8 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         trial: Trial::of(seed),
         acks_all: false,
         deliver_max: None,
+        order_by: None,
+        has_dead_letters: false,
     };
     match profile.trial {
         None if seed >= FIRST_LEAFNODE_SEED => {
@@ -65,6 +67,13 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         Some(Trial::Deliveries) => {
             (profile.acks_all, profile.deliver_max) =
                 (choose(&[0, 1]) == 1, Some(choose(&[0, 2, 3])).filter(|it| *it > 0))
+        }
+        Some(trial @ (Trial::Keys | Trial::DeadLetters)) => {
+            let has_both = choose(&[0, 1]) == 1;
+            profile.order_by =
+                Some(["subject", "2"][choose(&[0, 1]) as usize]).filter(|_| has_both || trial == Trial::Keys);
+            profile.has_dead_letters = has_both || trial == Trial::DeadLetters;
+            profile.deliver_max = Some(choose(&[0, 1, 2])).filter(|it| *it > 0);
         }
         // No further fault may take the last good copy.
         Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
@@ -78,7 +87,7 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     // The seeds of the normal run are short, so that a debug build has time for all of them.
     let span = if profile.is_short { 3 * SECOND } else { world.between(2 * SECOND, 10 * SECOND) };
     match profile.trial {
-        None | Some(Trial::Deliveries) => world.suffer(span),
+        None | Some(Trial::Deliveries | Trial::Keys | Trial::DeadLetters) => world.suffer(span),
         Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
             world.load = Some(20 * MS);
             world.run_for(SECOND);
@@ -135,6 +144,7 @@ impl World {
         let choices: &[usize] = match self.profile.trial {
             None => &[0, 0, 1, 1, 2, 2, 3, 3, 4, 5],
             Some(Trial::Deliveries) => &[0, 1, 2, 6, 6, 6],
+            Some(Trial::Keys | Trial::DeadLetters) => &[0, 1, 2, 2, 3, 6, 6],
             // Without compression, damage takes single records.
             Some(Trial::ScatteredDamage | Trial::RuinedRecords) => &[0, 0, 0, 1, 2, 7],
             Some(Trial::LostMeta | Trial::LostQuorum) => &[0, 0, 1, 2, 3, 5],
@@ -162,7 +172,9 @@ impl World {
                 world.history(record.id).known_consumer(first).is_none().then(String::new)
             });
         }
-        self.load = Some(if self.profile.trial == Some(Trial::Deliveries) { 50 * MS } else { 100 * MS });
+        let is_about_consumers =
+            matches!(self.profile.trial, Some(Trial::Deliveries | Trial::Keys | Trial::DeadLetters));
+        self.load = Some(if is_about_consumers { 50 * MS } else { 100 * MS });
         self.run_for(200 * MS);
     }
 
@@ -460,11 +472,14 @@ impl World {
             return Some("no server leads it".to_owned());
         };
         let (consumers, history) = (consumers_of(applied), &self.histories[&record.id]);
+        let switches = applied.consumers().filter_map(|(_, consumer)| consumer.state().switches.as_ref());
+        let dying = switches.flat_map(|it| it.dying.keys()).min().map(|seq| format!("{seq} is still dying"));
         if consumers.iter().all(|consumer| consumer.name != BUSY) {
             self.request(record, Command::AddConsumer(BUSY));
             return Some("it has no consumer".to_owned());
         }
-        let (number, seq) = consumers.iter().map(number_of_consumer).find_map(|it| Some((it, history.owed_by(it)?)))?;
+        let owed = consumers.iter().map(number_of_consumer).find_map(|it| Some((it, history.owed_by(it)?)));
+        let Some((number, seq)) = owed else { return dying };
         let messages = self.acknowledge(record.id, number, 100);
         self.send_to_leaders(record.id, messages);
         self.pull(record, number, 100);

@@ -142,6 +142,8 @@ pub(crate) enum Input {
     Alarm(OwnerId, Alarm),
     Events(OwnerId, Vec<jetstream_node::Event>),
     Client(Copies),
+    /// A response on a subscription of the stream itself.
+    Heard(OwnerId, crate::clients::ClientMessage),
     Route(Box<Call>),
     Handle(Box<Call>),
     /// A consumer was checked in this tenure, and is created now.
@@ -416,6 +418,7 @@ impl World {
             Input::Job(id, number) => self.run_job(slot, id, number),
             Input::Alarm(id, alarm) => self.ring(slot, id, alarm),
             Input::Events(id, events) => events.into_iter().for_each(|event| self.handle_event(slot, id, event)),
+            Input::Heard(id, message) => self.enqueue(slot, id, vec![message]),
             Input::Client(copies) => self.take_copies(slot, copies),
             Input::Route(call) => self.route(slot, call),
             Input::Handle(call) => self.handle_call(slot, call),

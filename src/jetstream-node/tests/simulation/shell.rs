@@ -194,6 +194,9 @@ impl World {
             Effect::Unsubscribe => owner.is_subscribed = false,
             Effect::Show(availability) => owner.shown = availability,
             Effect::Tenure(tenure) => owner.tenure = tenure,
+            Effect::Subscription(jetstream::SubscriptionChange::Listen { listener, .. }) => {
+                owner.listener = Some(listener)
+            }
             Effect::CloseFiles => owner.has_closed_files = true,
             Effect::Sync(target, request) => self.add_job(slot, id, Job::Sync(target, request)),
             Effect::Work(work) => self.add_job(slot, id, Job::Work(work)),

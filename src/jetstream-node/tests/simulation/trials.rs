@@ -36,11 +36,22 @@ pub(crate) enum Trial {
     LostQuorum,
     /// Interest retention, `AckAll`, `MaxDeliver`, and many reads from followers.
     Deliveries,
+    /// Order by key, with or without dead letters.
+    Keys,
+    /// Dead letters, with or without order by key.
+    DeadLetters,
 }
 
 impl Trial {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::ScatteredDamage, Self::RuinedRecords, Self::LostMeta, Self::LostQuorum, Self::Deliveries];
+    pub(crate) const ALL: [Self; 7] = [
+        Self::ScatteredDamage,
+        Self::RuinedRecords,
+        Self::LostMeta,
+        Self::LostQuorum,
+        Self::Deliveries,
+        Self::Keys,
+        Self::DeadLetters,
+    ];
 
     pub(crate) fn of(seed: u64) -> Option<Self> {
         let number = seed.checked_sub(FIRST_TRIAL_SEED).filter(|_| seed < FIRST_LEAFNODE_SEED)?;

@@ -13,7 +13,7 @@ use level::Level;
 use raft_group::{GroupId, HostEffect, HostInput, Lane, Liveness, PeerId};
 use store::{
     AckPolicy, ConsumerStoreConfig, Delivery, Filter, MemoryStore, NewMessage, Purge, Removal, StoreConfig,
-    StoredMessage,
+    StoredMessage, SwitchChange,
 };
 use store_format::SequenceSet;
 use store_format::checksum::Hasher;
@@ -85,6 +85,25 @@ fn the_bytes_of_every_change_stay() {
     for (change, kind, fields) in changes {
         let len = u8::try_from(fields.len()).expect("short");
         let bytes = [&[1, 0, 3, 0, 0, 0, 0, 0, 0, 0, kind, len], fields].concat();
+        assert_eq!(entry(vec![change.clone()]), bytes, "{change:?}");
+        assert_eq!(StreamEntry::decode(&bytes).map(|entry| entry.changes), Ok(vec![change]));
+    }
+}
+
+#[test]
+fn only_entries_with_switches_have_level_two() {
+    let head = SwitchChange::Head { scan: 9, ended: 2, is_given_up: true, next: 4, key: b"k"[..].into() };
+    let dying = SwitchChange::Dying { seq: 4, reason: b"r"[..].into() };
+    let state = ConsumerState { switches: Some(Box::default()), ..ConsumerState::default() };
+    let replaced = [&[7][..], &[0xff; 9], &[1], &[0; 9]].concat();
+    let changes: [(_, u8, &[u8]); 3] = [
+        (ConsumerChange::Switch(head), 40, &[7, 9, 2, 1, 4, 1, b'k']),
+        (ConsumerChange::Switch(dying), 41, &[7, 4, 1, b'r']),
+        (ConsumerChange::Replaced(Box::new(state)), 39, &replaced),
+    ];
+    for (change, kind, fields) in changes {
+        let (change, len) = (Change::Consumer(7, change), u8::try_from(fields.len()).expect("short"));
+        let bytes = [&[2, 0, 3, 0, 0, 0, 0, 0, 0, 0, kind, len], fields].concat();
         assert_eq!(entry(vec![change.clone()]), bytes, "{change:?}");
         assert_eq!(StreamEntry::decode(&bytes).map(|entry| entry.changes), Ok(vec![change]));
     }

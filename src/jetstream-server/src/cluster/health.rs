@@ -8,6 +8,7 @@ use server_core::{Batch, Gateways, ServerView};
 
 use super::{Cluster, Orphan};
 use crate::account::JsAccounts;
+use crate::stream_owner::is_occupied;
 
 impl Cluster {
     /// Returns the streams on disk that the cluster does not assign to this server, also those that were moved aside.
@@ -108,7 +109,7 @@ impl Cluster {
                 Some(Availability::Serving) if record.is_standalone => continue,
                 Some(Availability::Serving | Availability::HandingOver | Availability::Current) => {
                     let status =
-                        owner.filter(|owner| !owner.is_occupied(batch)).and_then(|owner| owner.replica_status(batch));
+                        owner.filter(|owner| !is_occupied(owner, batch)).and_then(|owner| owner.replica_status(batch));
                     if status.is_none_or(|status| votes(status.raft.as_ref(), own)) {
                         continue;
                     }

@@ -13,7 +13,7 @@ use crate::account::JsAccounts;
 use crate::account::{CONSUMER_IS_MISSING, JsAccount};
 use crate::cluster::Cluster;
 use crate::recover::IS_MISSING;
-use crate::stream_owner::StreamOwner;
+use crate::stream_owner::{StreamOwner, is_occupied};
 
 impl JetStream {
     /// Returns whether everything that is asked for exists and works.
@@ -172,7 +172,7 @@ impl Search<'_> {
             Standalone(Option<String>),
         }
         let Self { asked, batch, warnings, has_consumer, .. } = self;
-        if asked.consumer.is_empty() && owner.is_occupied(batch) {
+        if asked.consumer.is_empty() && is_occupied(&owner, batch) {
             return (owner.availability() == Availability::Behind).then(|| "is not current".to_owned());
         }
         let mut warn_of = |lost: &store::Lost| {

@@ -532,16 +532,6 @@ impl StreamOwner {
         }
     }
 
-    /// Whether one piece of work, such as a large purge, holds the claim for longer than a probe can wait. Health checks then go by
-    /// the [`Availability`]: one tenant's stream must not make probes take the server away.
-    pub(crate) fn is_occupied(&self, batch: &mut Batch) -> bool {
-        disk::assert_may_wait();
-        let Some(running) = self.running.try_lock_for(PROBE_WAIT_MAX) else { return true };
-        self.use_claim(running, batch, |_, _| ((), Round::Done));
-        batch.flush();
-        false
-    }
-
     /// Does maintenance for a while. Its jobs run outside the claim.
     pub(crate) fn maintain(&self, at: Timestamp, batch: &mut Batch) {
         let (is_maintenance, is_checkpoint) = (self.maintenance.ring(at), self.checkpoint.ring(at));
@@ -564,6 +554,16 @@ impl StreamOwner {
             self.use_claim(running, batch, |_, shell| (shell.release_buffers(), Round::Done));
         }
     }
+}
+
+/// Whether one piece of work, such as a large purge, holds the claim of a stream for longer than a probe can wait. Health checks then go by
+/// the [`Availability`]: one tenant's stream must not make probes take the server away.
+pub(crate) fn is_occupied(owner: &StreamOwner, batch: &mut Batch) -> bool {
+    disk::assert_may_wait();
+    let Some(running) = owner.running.try_lock_for(PROBE_WAIT_MAX) else { return true };
+    owner.use_claim(running, batch, |_, _| ((), Round::Done));
+    batch.flush();
+    false
 }
 
 impl Owner for StreamOwner {

@@ -14,6 +14,7 @@ use super::settings::CHECK_DELAY;
 use super::update::forget;
 use super::{Consumer, Upstream, no_message};
 use crate::environment::StreamContext;
+use crate::mistake::Mistake;
 
 /// Why a message that is out is given up: it left the stream.
 const REASON_VANISHED: &str = "Unacknowledged message was deleted";
@@ -129,7 +130,7 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
     ) -> Option<Position> {
         let is_future = stream_seq >= self.cursor.next_seq() && !self.settings.has_flow_control;
-        if is_future || stream_seq == u64::MAX {
+        if is_future || stream_seq == u64::MAX || (self.keys.is_some() && self.awaits_turn(stream_seq, upstream)) {
             return None;
         }
         self.activity.record_ack(now);
@@ -142,6 +143,23 @@ impl Consumer {
         }
     }
 
+    /// With order by key, whether a message before the scan position is still to be delivered. A client can have it all the
+    /// same, from a leader whose delivery was not committed. A response would promise that it never comes again.
+    fn awaits_turn(&self, seq: u64, upstream: &mut Upstream<'_>) -> bool {
+        let state = self.store.state();
+        if seq <= state.ack_floor.stream_seq
+            || state.pending.contains_key(&seq)
+            || Mistake::UndeliveredAcknowledged.is_on()
+        {
+            return false;
+        }
+        let is_unfinished = |message: store::StoredMessage| {
+            self.settings.matches(&message.subject)
+                && self.keys.as_ref().is_some_and(|keys| keys.is_unfinished(seq, &message.subject))
+        };
+        upstream.store.load_seq(seq).map_or(true, |found| found.is_some_and(is_unfinished))
+    }
+
     /// Acknowledges one message.
     pub(super) fn end_message(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> Option<Position> {
         let state = self.store.state();
@@ -151,9 +169,10 @@ impl Consumer {
         self.redelivery.remove(stream_seq);
         // The delivery that counts is the first; 0 forgets only how often it was delivered.
         let consumer_seq = pending.map_or(0, |pending| pending.consumer_seq);
-        // A head that was never delivered, and a message that was passed over, are not pending, so they stay.
-        let ended =
-            pending.and_then(|_| self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, false, lent)));
+        let is_in_turn = pending.is_some() || Mistake::UndeliveredAcknowledged.is_on();
+        let ended = is_in_turn
+            .then_some(())
+            .and_then(|()| self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, false, lent)));
         if matches!(ended, Some(Err(_))) {
             self.redelivery.check_by(Moment::default());
         }

@@ -91,6 +91,7 @@ impl Consumer {
     ) -> Step {
         let is_open = if self.settings.is_pull { !self.waiting.is_empty() } else { self.push.is_open() };
         if !is_open || self.is_paused(now) {
+            self.keys.iter_mut().for_each(|keys| keys.stop_searching());
             return Step::Blocked;
         }
         if !self.is_clear(now) {

@@ -12,6 +12,7 @@ use store::{Position, StoredMessage, SwitchChange, header_value};
 
 use super::{Consumer, Delivered, Upstream, no_message};
 use crate::environment::StreamContext;
+use crate::mistake::Mistake;
 use crate::stream::FieldWriter;
 
 /// The longest text of a `+TERM` that a reason keeps.
@@ -73,7 +74,7 @@ impl Consumer {
         let noted = self.store.update_switches(SwitchChange::Dying { seq, reason: cause.reason() });
         let position = self.note(noted);
         if let Some((position, letters)) = position.zip(self.dead_letters.as_mut()) {
-            letters.add(seq, position);
+            letters.add(seq, if Mistake::CopiesEarly.is_on() { Position::default() } else { position });
             self.redelivery.remove(seq);
         }
         Some(position)
@@ -131,7 +132,9 @@ impl Consumer {
             let start = body.len();
             let mut fields = FieldWriter::begin(body, &original_headers(&message.headers));
             fields.add_text(headers::MSG_ID, subject.as_bytes());
-            fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
+            if !Mistake::IdOnly.is_on() {
+                fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
+            }
             fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
             fields.add_text(dead_letter::CONSUMER, self.config.name.as_bytes());
             fields.add_text(dead_letter::SUBJECT, &message.subject);
@@ -238,7 +241,8 @@ fn judge_publish(payload: &[u8], own_domain: Option<&str>) -> Option<Verdict> {
     let is_local = domain.is_empty() || Some(domain.as_str()) == own_domain;
     if error.is(ErrorCode::StreamWrongLastSequence) && is_valid_name(&stream) && (is_local || is_valid_name(&domain)) {
         let prefix = if is_local { API_PREFIX.to_owned() } else { format!("$JS.{domain}.API") };
-        return Some(Verdict::Unproven(format!("{prefix}.STREAM.MSG.GET.{stream}")));
+        let verdict = Verdict::Unproven(format!("{prefix}.STREAM.MSG.GET.{stream}"));
+        return Some(if Mistake::RejectionTrusted.is_on() { Verdict::Stored } else { verdict });
     }
     Some(Verdict::Failed(shortened(&format!("the stream {stream} rejects the copy: {}", error.description))))
 }

@@ -18,6 +18,7 @@ use super::delivery::Found;
 use super::key::{filters_of, key_of};
 use super::pending::Cursor;
 use super::settings::Settings;
+use crate::mistake::Mistake;
 
 /// Reading so many messages is one unit of the delivery budget. Each KiB counts as another message.
 const STEP_WORK: usize = 256;
@@ -85,6 +86,13 @@ impl KeyOrder {
             loaded: StoredMessage::default(),
         };
         order.review(lent)?;
+        if Mistake::KeyNotStored.is_on() {
+            order
+                .keys
+                .values_mut()
+                .filter(|key| order.ending.contains_key(&key.head))
+                .for_each(|key| key.last_passed = 0);
+        }
         Ok(order)
     }
 
@@ -112,7 +120,8 @@ impl KeyOrder {
 
     /// Whether a message that matches the filters, and is not after the scan position, is unfinished.
     pub(super) fn is_unfinished(&self, seq: u64, subject: &[u8]) -> bool {
-        self.keys.get(&*key_of(&self.by, subject)).is_some_and(|key| (1..=seq).contains(&key.head))
+        let lowest = if Mistake::NeedsOnlyHeads.is_on() { seq } else { 1 };
+        self.keys.get(&*key_of(&self.by, subject)).is_some_and(|key| (lowest..=seq).contains(&key.head))
     }
 
     /// The unfinished messages up to the scan position that were never delivered. Too low while it [is counting](Self::count).
@@ -130,7 +139,7 @@ impl KeyOrder {
         self.is_searching
     }
 
-    /// Notes that only an acknowledgement can bring another message.
+    /// Notes that only a client can bring about another delivery.
     pub(super) fn stop_searching(&mut self) {
         self.is_searching = false;
     }
@@ -260,13 +269,16 @@ impl KeyOrder {
         let next = self.successor(&name, head, lent)?;
         let (scan, key) = (lent.cursor.next_seq().saturating_sub(1), next.map(|_| name.clone()).unwrap_or_default());
         let change = SwitchChange::Head { scan, ended: head, is_given_up, next: next.unwrap_or(0), key };
-        let position = lent.store.update_switches(change)?;
+        let position = record_end(lent.store, change)?;
         self.ending.remove(&head);
         self.ready.remove(&head);
         if let Some(key) = self.keys.get_mut(&name) {
             let taken = next.map_or(key.behind, |next| key.behind.min(u64::from(!self.uncounted.contains(&next))));
             (key.head, key.behind, self.behind) = (next.unwrap_or(0), key.behind - taken, self.behind - taken);
-            if key.ended_at.replace(position).is_none() {
+            let is_free = Mistake::NoWait.is_on() || (Mistake::FreeKeyForgotten.is_on() && next.is_none());
+            if is_free {
+                self.ready.extend(next);
+            } else if key.ended_at.replace(position).is_none() {
                 self.held.push_back((position, name));
             }
         }
@@ -313,6 +325,22 @@ impl KeyOrder {
         }
         Ok(!self.uncounted.is_empty())
     }
+}
+
+fn record_end(store: &mut dyn ConsumerStore, change: SwitchChange) -> Result<Position> {
+    if let (SwitchChange::Head { scan, ended, is_given_up, .. }, true) = (&change, Mistake::TwoChanges.is_on()) {
+        let (scan, ended, is_given_up) = (*scan, *ended, *is_given_up);
+        store.update_switches(SwitchChange::Head { scan, ended, is_given_up, next: 0, key: Box::default() })?;
+        store.stop()?;
+    }
+    let delivered = store.state().delivered;
+    let position = store.update_switches(change)?;
+    if Mistake::ScanNotRecorded.is_on() {
+        let mut state = ConsumerState { delivered, ..store.state().clone() };
+        state.follow_heads();
+        return store.force_update(state).or(Ok(position));
+    }
+    Ok(position)
 }
 
 /// The heads with their keys, the lowest first.

@@ -37,6 +37,7 @@ use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, Retentio
 use store::{ConsumerStore, StateWrite, StoredMessage, StreamStore, SyncOutcome, SyncRequest};
 
 use crate::environment::StreamContext;
+use crate::mistake::Mistake;
 use ack_replies::AckReplies;
 use activity::Activity;
 use consumer_clock::ConsumerClock;
@@ -314,6 +315,9 @@ impl Consumer {
         } else if self.store.state().redelivered.contains_key(&seq) {
             let forgotten = self.store.update_acks(0, seq);
             self.note(forgotten);
+        }
+        if Mistake::AdvancesEarly.is_on() {
+            let _ = self.tend_keys(0, context.now.mono, upstream);
         }
         was_out || was_head
     }

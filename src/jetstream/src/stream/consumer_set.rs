@@ -108,6 +108,13 @@ pub fn take_redefined(stream: &mut super::Stream) -> Vec<String> {
     std::mem::take(&mut stream.consumers.set.redefined)
 }
 
+/// Whether some consumer may have something to deliver, so that [`Stream::deliver`](super::Stream::deliver) is due.
+#[inline]
+#[must_use]
+pub fn has_ready_consumers(stream: &super::Stream) -> bool {
+    !stream.consumers.set.ready.is_empty()
+}
+
 fn lasting_name(consumer: &Consumer) -> Option<String> {
     consumer.config().is_lasting().then(|| consumer.name().to_owned())
 }
@@ -223,11 +230,6 @@ impl ConsumerSet {
     /// Whether the subject of a message decides if some consumer needs it.
     pub(super) fn reads_subjects(&self) -> bool {
         self.filters.has_filters() || self.keyed > 0
-    }
-
-    /// Whether some consumer may have something to deliver.
-    pub(super) fn has_ready(&self) -> bool {
-        !self.ready.is_empty()
     }
 
     /// Whether a claim holds for one of the consumers that may want a subject.

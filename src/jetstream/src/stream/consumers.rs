@@ -407,7 +407,7 @@ impl Stream {
             result
         });
         self.consumers.counts = counts;
-        if !copying.is_empty() && self.send_dead_letters(copying, context) == Delivered::More {
+        if !copying.is_empty() && CopyInbox::send(self, copying, context) == Delivered::More {
             delivered = Delivered::More;
         }
         self.handle_released(context);
@@ -419,14 +419,8 @@ impl Stream {
         Delivered::More
     }
 
-    /// Whether [`Stream::deliver`] is due again.
-    #[must_use]
-    pub fn has_ready_consumers(&self) -> bool {
-        self.consumers.set.has_ready()
-    }
-
     /// Starts making consumers' changes durable; each request belongs to the consumer named beside it. A store that needs no sync
-    /// may [leave a consumer ready](Stream::has_ready_consumers).
+    /// may [leave a consumer ready](crate::has_ready_consumers).
     pub fn start_consumer_syncs(&mut self, context: &mut StreamContext<'_>) -> Vec<(ConsumerId, SyncRequest)> {
         self.lend(context, |set, upstream, context| {
             let wanting = set.wanting_sync().to_vec().into_iter();

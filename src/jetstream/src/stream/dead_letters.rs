@@ -16,14 +16,14 @@ pub(super) struct CopyInbox {
     prefix: String,
 }
 
-impl Stream {
+impl CopyInbox {
     /// Lets consumers send the copies that are due.
-    pub(super) fn send_dead_letters(&mut self, ids: Vec<ConsumerId>, context: &mut StreamContext<'_>) -> Delivered {
-        let inbox = self.consumers.copy_inbox.take().unwrap_or_else(|| {
+    pub(super) fn send(stream: &mut Stream, ids: Vec<ConsumerId>, context: &mut StreamContext<'_>) -> Delivered {
+        let inbox = stream.consumers.copy_inbox.take().unwrap_or_else(|| {
             let prefix = reply_subject(context.rng);
-            Box::new(CopyInbox { listener: self.sourcing.listen(format!("{prefix}.>")), prefix })
+            Box::new(Self { listener: stream.sourcing.listen(format!("{prefix}.>")), prefix })
         });
-        let sent = self.lend(context, |set, upstream, context| {
+        let sent = stream.lend(context, |set, upstream, context| {
             let mut sent = Delivered::Idle;
             for id in ids {
                 let consumer = set.give_out(id);
@@ -35,23 +35,25 @@ impl Stream {
             }
             sent
         });
-        self.consumers.copy_inbox = Some(inbox);
+        stream.consumers.copy_inbox = Some(inbox);
         sent
     }
 
     /// Passes a message to its consumer, if it has come on the inbox. Returns whether it has.
-    pub(super) fn take_copy_response(
-        &mut self,
+    pub(super) fn take_response(
+        stream: &mut Stream,
         listener: Listener,
         input: &Input<'_>,
         context: &mut StreamContext<'_>,
     ) -> bool {
-        let Some(inbox) = self.consumers.copy_inbox.as_ref().filter(|it| it.listener == listener) else { return false };
+        let Some(inbox) = stream.consumers.copy_inbox.as_ref().filter(|it| it.listener == listener) else {
+            return false;
+        };
         let subject = text(input.subject);
         let rest = subject.strip_prefix(inbox.prefix.as_str()).and_then(|rest| rest.strip_prefix('.'));
         let prefix = subject.get(..inbox.prefix.len());
         if let Some((prefix, (name, tokens))) = prefix.zip(rest.and_then(|rest| rest.split_once('.'))) {
-            self.with_consumer(name, context, |consumer, upstream, context| {
+            stream.with_consumer(name, context, |consumer, upstream, context| {
                 consumer.handle_copy_response((prefix, tokens), input.payload, upstream, context);
             });
         }

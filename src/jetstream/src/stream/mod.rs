@@ -48,6 +48,7 @@ use subject::SubjectTransform;
 use batch::AtomicBatches;
 use consumers::Consumers;
 use counter::{Running, RunningCounters};
+use dead_letters::CopyInbox;
 use dedupe::Dedupe;
 use fast_batch::FastBatches;
 use in_flight::{AckText, HeldAcks, InFlight};
@@ -63,7 +64,7 @@ use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
 pub use batch::BATCH_BYTES_MAX;
-pub use consumer_set::{ConsumerCounts, ConsumerId, take_redefined};
+pub use consumer_set::{ConsumerCounts, ConsumerId, has_ready_consumers, take_redefined};
 pub use direct_get::DirectGets;
 pub use from_disk::{OpenedStream, StreamOnDisk};
 pub use hand_over::HandedOver;
@@ -248,7 +249,7 @@ impl Stream {
             InputKind::Publish => self.publish(input, context),
             InputKind::DirectGet => self.handle_direct_get(input, context),
             InputKind::Heard(listener) => {
-                if !self.take_copy_response(listener, input, context) {
+                if !CopyInbox::take_response(self, listener, input, context) {
                     self.handle_heard(listener, input, context);
                 }
             }

@@ -3,13 +3,16 @@
 use clock::Rng;
 use disk::{CrashOutcome, SimDisk};
 use store_format::consumer::ConsumerState;
+use store_format::consumer_switches::SwitchState;
 
 use super::FileConsumerStore;
 use super::tests::{apply, keys, location, sync};
 use crate::fixtures::{CrashCount, seeds};
-use crate::{AckPolicy, ConsumerStore, ConsumerStoreConfig, Position, StateWrite, StoreKeys};
+use crate::{AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Position, StateWrite, StoreKeys, SwitchChange};
 
 const STEPS: u64 = 40;
+/// From this seed on, the consumer has order by key and dead letters.
+const FIRST_ORDERED_SEED: u64 = 1_000_000;
 const META: &[u8] = b"{\"Name\":\"C\"}";
 
 /// Every state that there was, with its position, and how far it was promised.
@@ -47,6 +50,25 @@ fn told(state: &ConsumerState) -> ConsumerState {
     told
 }
 
+/// Takes the lowest head one step further, or adds one.
+fn change_heads(store: &mut FileConsumerStore, rng: &mut Rng) -> crate::Result<Position> {
+    let state = store.state();
+    let Some(switches) = state.ordered() else {
+        let switches = Some(Box::new(SwitchState { is_ordered: true, ..SwitchState::default() }));
+        return store.force_update(ConsumerState { switches, ..ConsumerState::default() });
+    };
+    let (scan, key) = (state.delivered.stream_seq + 1 + rng.below(3), b"key"[..].into());
+    let head = switches.heads.keys().next().copied().filter(|_| rng.below(4) > 0).unwrap_or(0);
+    if head > 0 && !state.pending.contains_key(&head) {
+        let consumer_seq = state.delivered.consumer_seq + 1;
+        store.update_delivered(Delivery { consumer_seq, stream_seq: head, count: 1, at: clock::Timestamp::EPOCH })
+    } else if head > 0 && rng.below(3) == 0 {
+        store.update_switches(SwitchChange::Dying { seq: head, reason: key })
+    } else {
+        store.update_switches(SwitchChange::Head { scan, ended: head, is_given_up: false, next: scan, key })
+    }
+}
+
 fn run(disk: &SimDisk, keys: Option<StoreKeys>, config: ConsumerStoreConfig, seed: u64) -> Witness {
     let (mut rng, mut witness) = (Rng::seeded(seed), Witness::default());
     let Ok(mut store) = FileConsumerStore::create(location(disk, keys), config, META) else { return witness };
@@ -69,6 +91,7 @@ fn run(disk: &SimDisk, keys: Option<StoreKeys>, config: ConsumerStoreConfig, see
                 witness.is_deleted = true;
                 store.delete()
             }
+            _ if seed >= FIRST_ORDERED_SEED => change_heads(&mut store, &mut rng).map(drop),
             _ => apply(&mut store, kind, 1 + rng.below(40), 1 + rng.below(30), 1 + rng.below(3)),
         };
         witness.note(&store);
@@ -136,11 +159,22 @@ fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
     count.tell("consumers", 1300);
 }
 
+/// `o.dat` has none of them, so it must never be without a log that fits it.
+#[test]
+fn no_promised_head_is_lost_by_a_crash_at_any_operation() {
+    let (mut count, config) = (CrashCount::default(), ConsumerStoreConfig::new(AckPolicy::Explicit));
+    for seed in 0..seeds(4) {
+        let keys = (seed % 4 == 3).then(|| keys("k"));
+        crash_everywhere(keys.as_ref(), config, FIRST_ORDERED_SEED + seed, &mut count);
+    }
+    count.tell("consumers with heads", 200);
+}
+
 #[test]
 fn a_log_that_a_killed_process_has_begun_survives_a_power_cut_after_the_next_sync() {
     let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
     let deliver = |store: &mut FileConsumerStore, seq| {
-        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
+        let delivery = Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
         store.update_delivered(delivery).expect("there is space");
     };
     let mut killed = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");
@@ -159,7 +193,7 @@ fn a_log_that_a_killed_process_has_begun_survives_a_power_cut_after_the_next_syn
 fn a_new_log_does_not_rely_on_a_state_file_whose_name_a_killed_process_has_not_synced() {
     let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
     let deliver = |store: &mut FileConsumerStore, seq| {
-        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
+        let delivery = Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
         store.update_delivered(delivery).expect("there is space");
     };
     let mut killed = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");

@@ -25,6 +25,7 @@ use crate::outputs::Outputs;
 mod clock_jumps;
 mod large;
 mod limits;
+mod queues;
 mod schedules;
 
 /// An account in which everybody listens, with room for so many bytes of messages and IDs.

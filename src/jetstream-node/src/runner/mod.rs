@@ -12,6 +12,9 @@
 //! A round is [`StreamRunner::handle_input`] for all inputs; then, if [`StreamRunner::is_accepting`], the messages of clients; then
 //! [`StreamRunner::advance`]. A round also follows each command.
 
+#[cfg(feature = "simulation")]
+mod inspection;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
@@ -759,26 +762,6 @@ impl StreamRunner {
         host.perform(Effect::Share(Sharing::End));
         host.perform(Effect::Count(self.storage, Footprint::default()));
         host.perform(Effect::Unregister);
-    }
-}
-
-/// The role, for the checks of the simulation. The program is built without this feature.
-#[cfg(feature = "simulation")]
-impl StreamRunner {
-    /// Returns its replica.
-    #[must_use]
-    pub fn replica(&self) -> Option<&jetstream_replica::StreamReplica> {
-        if let Role::Replicated(replicated) = &self.role { Some(&replicated.replica) } else { None }
-    }
-
-    /// Returns the stream that its replica leads.
-    pub fn led_stream(&mut self) -> Option<&mut Stream> {
-        if let Role::Replicated(replicated) = &mut self.role { replicated.replica.led_stream() } else { None }
-    }
-
-    /// Returns its standalone stream.
-    pub fn standalone(&mut self) -> Option<&mut Stream> {
-        if let Role::Standalone(standalone) = &mut self.role { Some(&mut standalone.stream) } else { None }
     }
 }
 
