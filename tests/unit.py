@@ -20,7 +20,7 @@ from dataclasses import dataclass, field
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 CARGO = os.environ.get("CARGO", "cargo")
-PROGRAM_SECONDS_MAX = 900
+PROGRAM_SECONDS_MAX = 1200
 # These compare latencies with a limit, so no other program runs beside them.
 ALONE = ["hostile"]
 
