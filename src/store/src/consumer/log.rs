@@ -2,7 +2,7 @@
 //!
 //! | part | content |
 //! |---|---|
-//! | 8 bytes | `NRSOLOG1`; `NRSOLOG2` if the state has switches, so that older builds continue from `o.dat` |
+//! | 8 bytes | `NRSOLOG1`; `NRSQLOG1` if the state has switches |
 //! | frames | u32 length of the body, 8 bytes checksum, body |
 //!
 //! The first frame's body is the [`Head`]: what the log extends, the rules it was written under, and the whole state at
@@ -26,7 +26,8 @@ use crate::config::Durability;
 use crate::consumer_store::{AckPolicy, ConsumerStoreConfig};
 
 const MAGIC: [u8; 8] = *b"NRSOLOG1";
-const MAGIC_WITH_SWITCHES: [u8; 8] = *b"NRSOLOG2";
+/// Older builds ignore a log with another name, and continue from `o.dat`. Another version would keep the consumer offline.
+const MAGIC_WITH_SWITCHES: [u8; 8] = *b"NRSQLOG1";
 /// What a [`Head`] ends with if its times are those of the wall clock.
 const HAS_WALL_TIMES: u8 = 1;
 const FRAME_HEAD_LEN: usize = 4 + CHECKSUM_LEN;
@@ -127,8 +128,10 @@ impl LogCodec {
     /// # Errors
     /// One that [is newer](FormatError::is_newer).
     pub(super) fn check_version(&self, bytes: &[u8]) -> Result<(), FormatError> {
-        let [name @ .., known_max] = MAGIC_WITH_SWITCHES;
-        let Some((&got, rest)) = bytes.strip_prefix(&name).and_then(<[u8]>::split_first) else { return Ok(()) };
+        let split = |[name @ .., known_max]: [u8; 8]| Some((bytes.strip_prefix(&name)?.split_first()?, known_max));
+        let Some(((&got, rest), known_max)) = split(MAGIC).or_else(|| split(MAGIC_WITH_SWITCHES)) else {
+            return Ok(());
+        };
         let (mut cursor, mut tail) = (Cursor::new(rest), Tail { len: 0, checksum: Checksum::default() });
         if self.next_body(&mut cursor, &mut tail).is_err() {
             return Ok(());

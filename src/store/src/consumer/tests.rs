@@ -102,7 +102,7 @@ fn files_of_a_newer_version_keep_the_consumer_closed() {
         let mut path = location(&disk, None).log_path();
         let mut bytes = disk.contents(&path).expect("a log");
         match form {
-            "version of the log" => bytes[7] = b'3',
+            "version of the log" => bytes[7] = b'2',
             "kind of change" => {
                 bytes.extend(codec.frame(codec.replay(&bytes).expect("whole").tail, &[200]).expect("short").0)
             }
