@@ -1,0 +1,86 @@
+//! The metadata that switches the features on: mistakes, and the confirmation.
+
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::application::{Application, DEAD_LETTER, ORDER_BY, code};
+use crate::servers::Servers;
+
+const ACTIVE: &str = "_nats.rs.active";
+
+fn reject_mistakes(app: &Application, replicas: usize) {
+    app.put_stream("CREATE", "S", replicas, &Value::Null);
+    let ordered = json!({ORDER_BY: "subject"});
+    let mistakes = [
+        json!({"metadata": {"nats-rs.orderby": "subject"}}),
+        json!({"metadata": {"NATS_RS.dead_letter": "term"}}),
+        json!({"metadata": {"_nats.rs.order_by": "subject"}}),
+        json!({"metadata": {ORDER_BY: "key"}}),
+        json!({"metadata": {ORDER_BY: "3,2"}}),
+        json!({"metadata": {DEAD_LETTER: "nak"}}),
+        json!({"metadata": {DEAD_LETTER: "term"}, "mem_storage": true}),
+        json!({"metadata": ordered, "ack_policy": "all"}),
+        json!({"metadata": ordered, "replay_policy": "original"}),
+        json!({"metadata": ordered, "deliver_policy": "last_per_subject", "filter_subject": "S.*"}),
+    ];
+    for config in &mistakes {
+        let response = app.try_put_consumer("S", config);
+        assert_eq!(code(&response), Some(10012), "{config}: {response}");
+    }
+    assert_eq!(app.state("S", "consumer_count"), 0);
+    app.put_consumer("S", &json!({"metadata": ordered}));
+    let updates = [json!({}), json!({ORDER_BY: "2"}), json!({ORDER_BY: "subject", "nats-rs.deadletter": "term"})];
+    for metadata in updates {
+        let response = app.try_put_consumer("S", &json!({"metadata": metadata}));
+        assert_eq!(code(&response), Some(10012), "{metadata}: {response}");
+    }
+    // A switch belongs to a consumer. A stream gets the error of any invalid configuration.
+    for (verb, name) in [("CREATE", "T"), ("UPDATE", "S")] {
+        let config = json!({"name": name, "num_replicas": replicas, "metadata": ordered});
+        assert_eq!(code(&app.try_api(&format!("STREAM.{verb}.{name}"), &config)), Some(10052));
+    }
+}
+
+fn confirm_only_what_is_in_force(app: &Application, replicas: usize) {
+    assert_eq!(app.api("INFO", &Value::Null)["nats_rs"], json!({"features": ["order_by", "dead_letter"]}));
+    let confirmed = |info: &Value| [info["config"]["metadata"][ACTIVE].clone(), info["nats_rs"]["active"].clone()];
+    app.put_stream("CREATE", "A", replicas, &json!({"metadata": {ACTIVE: "order_by"}}));
+    assert_eq!(confirmed(&app.api("STREAM.INFO.A", &Value::Null)), [Value::Null, Value::Null]);
+    let created = app.put_consumer("A", &json!({"metadata": {ACTIVE: "order_by"}}));
+    assert_eq!(confirmed(&created), [Value::Null, Value::Null]);
+    let updated = app.put_consumer("A", &json!({"metadata": {ACTIVE: "order_by", DEAD_LETTER: "term"}}));
+    // Clients send back the configuration that they have received.
+    let repeated = app.put_consumer("A", &updated["config"]);
+    // A list has the configurations as they are stored.
+    let listed = app.api("CONSUMER.LIST.A", &Value::Null)["consumers"][0].take();
+    assert_eq!(confirmed(&listed), [Value::Null, json!(["dead_letter"])]);
+    for info in [&updated, &repeated, &app.consumer("A")] {
+        assert_eq!(confirmed(info), [json!("dead_letter"), json!(["dead_letter"])], "{info}");
+    }
+    let mut config = repeated["config"].clone();
+    config["metadata"].as_object_mut().unwrap().remove(DEAD_LETTER);
+    assert_eq!(confirmed(&app.put_consumer("A", &config)), [Value::Null, Value::Null]);
+}
+
+fn check(servers: &Servers) {
+    let (app, replicas) = (Application::connect(servers.addresses()), servers.all().len());
+    reject_mistakes(&app, replicas);
+    confirm_only_what_is_in_force(&app, replicas);
+    let files_with = |text: &str| {
+        let stores = servers.all().iter().map(|server| server.folder().join("store"));
+        String::from_utf8(Command::new("grep").args(["-rlF", text]).args(stores).output().unwrap().stdout).unwrap()
+    };
+    assert_ne!(files_with(ORDER_BY), "");
+    assert_eq!(files_with(ACTIVE), "");
+}
+
+#[test]
+fn one_server_rejects_mistakes_and_never_stores_its_confirmation() {
+    check(&Servers::one());
+}
+
+#[test]
+fn a_cluster_rejects_mistakes_and_never_stores_its_confirmation() {
+    check(&Servers::three());
+}
