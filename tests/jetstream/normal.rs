@@ -19,6 +19,9 @@ const CHANGING: [&str; 9] =
 /// What a text goes on with differs from run to run.
 const IDENTITY_REFUSED: &str = "consumer's stream identity does not match: ";
 
+/// The type of the response to `$JS.API.INFO`.
+const ACCOUNT_INFO: &str = "io.nats.jetstream.api.v1.account_info_response";
+
 /// The first time there is, which Go has for none.
 const NO_TIME: &str = "0001-01-01T00:00:00Z";
 
@@ -90,6 +93,10 @@ fn normalise(value: &mut Value) {
             if members.get("events").is_some_and(Value::is_array) {
                 // A trace: `monitoring` compares what servers say of themselves.
                 members.remove("server");
+            }
+            if members.get("type").is_some_and(|kind| kind == ACCOUNT_INFO) {
+                // The features that only nats-rs has; `tests/queues` checks them.
+                members.remove("nats_rs");
             }
             normalise_cluster(members);
             for (name, member) in members.iter_mut() {
