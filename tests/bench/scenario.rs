@@ -142,6 +142,7 @@ pub fn all() -> Vec<Scenario> {
     rows.extend(linked());
     rows.push(js::redis_scenario());
     rows.extend(js::replicated_scenarios());
+    rows.extend(js::keyed_scenarios());
     rows
 }
 

@@ -3,6 +3,7 @@
 mod api;
 mod crowd;
 mod incidents;
+mod keyed;
 mod load;
 mod plain;
 mod publish;
@@ -75,6 +76,8 @@ pub enum Task {
     },
     /// Requests of the API.
     Api(api::ApiTask),
+    /// Workers with order by key.
+    Keyed(keyed::KeyedTask),
     /// Something beside many consumers.
     Crowd {
         /// How many.
@@ -86,6 +89,7 @@ pub enum Task {
 
 pub use api::ApiTask;
 pub use crowd::{CrowdTask, Reopening};
+pub use keyed::scenarios as keyed_scenarios;
 pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};
 pub use redis::scenario as redis_scenario;
@@ -161,6 +165,7 @@ impl JsWork {
             Task::Push { is_ordered, messages } => read::push(round, self.storage, is_ordered, messages),
             Task::Get { window, messages } => api::get(round, window, messages),
             Task::Api(task) => task.run(round),
+            Task::Keyed(task) => task.run(round),
             Task::Crowd { consumers, task } => task.run(round, consumers),
         }
     }
