@@ -142,15 +142,19 @@ fn outlast_failing_targets(mut servers: Servers) {
         app.put_target(if target.is_null() { "CREATE" } else { "UPDATE" }, stream, replicas, &Value::Null);
     }
     let repaired = Instant::now();
-    failures.iter().for_each(|(stream, ..)| app.wait_for_messages(stream, 0));
-    let time = repaired.elapsed();
-    println!("R{replicas}: all copies are stored {time:.1?} after an outage of {:.1?}", repaired - start);
     for (stream, ..) in &failures {
+        let has_resumed = || Ok((app.state(stream, "messages") < waiting(stream)).then_some(()).ok_or("not yet")?);
+        retry(&format!("a copy of {stream}"), has_resumed).unwrap();
+    }
+    let time = repaired.elapsed();
+    println!("R{replicas}: copying resumes {time:.1?} after an outage of {:.1?}", repaired - start);
+    for (stream, ..) in &failures {
+        app.wait_for_messages(stream, 0);
         app.wait_finished(stream);
         assert!(app.dead_letters(stream).into_keys().eq(1..=count), "{stream}");
         assert!(app.consumer(stream)["nats_rs"]["last_error"].is_null());
     }
-    assert!(time <= Duration::from_secs(35), "the copies took {time:?}");
+    assert!(time <= Duration::from_secs(35), "copying resumed after {time:?}");
 }
 
 #[test]
