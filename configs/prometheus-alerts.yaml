@@ -78,6 +78,11 @@ groups:
         for: 10m
         labels: {severity: warning, runbook: a-consumer-is-stuck}
         annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} has a backlog and does not advance"}
+      - alert: NatsDeadLettersWait
+        expr: max by (account, stream_name, consumer_name) (natsrs_consumer_dead_letters_waiting) > 0
+        for: 5m
+        labels: {severity: warning, runbook: a-consumer-is-stuck}
+        annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} cannot store its dead letters"}
       - alert: NatsMirrorBroken
         expr: |
           jetstream_stream_mirror_active_duration_ns{is_stream_leader="true"} < 0

@@ -40,11 +40,13 @@ const STREAM: [Question; 6] = [
     question("max-age", "Maximum message age, such as 7d", "unlimited"),
 ];
 
-const CONSUMER: [Question; 4] = [
+const CONSUMER: [Question; 6] = [
     question("filter", "Only messages of these subjects", "all"),
     question("deliver", "Start with: all, new, last, subject, a sequence, a time or an age", "all"),
     question("ack", "Acknowledgements: explicit, all or none", "explicit"),
     question("max-deliver", "Maximum number of deliveries per message", "unlimited"),
+    question("order-by", "Order by key (nats-rs only): subject, or token positions", "none"),
+    question("dead-letter", "Dead letters (nats-rs only): max_deliver, term or max_deliver,term", "none"),
 ];
 
 /// Asks for missing arguments of the program if it runs at a terminal and questions are allowed.

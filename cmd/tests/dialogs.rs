@@ -87,6 +87,8 @@ fn new_streams_and_consumers_are_asked_for_what_they_need() {
         ("Start with", ""),
         ("Acknowledgements", ""),
         ("number of deliveries", "5"),
+        ("Order by key", ""),
+        ("Dead letters", ""),
     ];
     answer(&mut terminal, &dialog);
     assert!(terminal.wait_for_end().success(), "{}", terminal.screen());
@@ -98,6 +100,25 @@ fn new_streams_and_consumers_are_asked_for_what_they_need() {
     assert_eq!(script.status, 0, "scripts get the defaults: {script:?}");
     let unnamed = js.run(&["consumer", "add", "ORDERS"]);
     assert!(unnamed.stderr.contains("disappears after 5s without use"), "{unnamed:?}");
+}
+
+#[test]
+fn a_stream_for_dead_letters_is_offered() {
+    let js = JetStream::start_ours();
+    js.json(&["stream", "add", "S", "--subjects", "s.>"]);
+    let mut terminal = js.at_terminal(&["consumer", "add", "S", "C"]);
+    let skipped = ["Only messages", "Start with", "Acknowledgements", "number of deliveries"].map(|it| (it, ""));
+    answer(&mut terminal, &skipped);
+    answer(&mut terminal, &[("Order by key", "2"), ("Dead letters (", "term"), ("Create the stream", "n")]);
+    terminal.wait_for(&["hint: create one"]);
+    assert!(terminal.wait_for_end().success(), "{}", terminal.screen());
+    assert_eq!(js.json(&["consumer", "info", "S", "C"])["nats_rs"]["active"], json!(["order_by", "dead_letter"]));
+    assert_eq!(js.json(&["stream", "ls", "--names"]), json!(["S"]));
+
+    let mut terminal = js.at_terminal(&["consumer", "copy", "S", "C", "D"]);
+    answer(&mut terminal, &[("Create the stream", "y")]);
+    assert!(terminal.wait_for_end().success(), "{}", terminal.screen());
+    assert_eq!(js.json(&["stream", "info", "DLQ_S_D"])["config"]["subjects"], json!(["$DLQ.S.D.*"]));
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod migration;
 #[allow(dead_code, reason = "each test program uses its part of it")]
 mod run;
+mod switches;
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;

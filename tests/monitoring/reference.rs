@@ -115,13 +115,16 @@ fn add_running(metrics: &mut Metrics, server: &Server, name: &str) {
     add(metrics, &scraped.unwrap());
 }
 
-/// Starts a server whose stream has a damaged message.
+/// Starts a server whose stream has a damaged message, and a consumer with order by key.
 fn damaged_server() -> Server {
     let config = "http: 127.0.0.1:@HTTP_PORT@\njetstream: { store_dir: \"@DIR@/js\" }";
     let launch = Launch::new(Implementation::NatsRs).config(config).argument("--scrub_interval").argument("100ms");
     let mut server = launch.start().unwrap();
     let mut client = Client::connect_with(server.address(), "").unwrap();
     client.api("STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["s"] })).unwrap();
+    let config =
+        json!({ "durable_name": "c", "ack_policy": "explicit", "metadata": { "nats-rs.order_by": "subject" } });
+    client.api("CONSUMER.CREATE.S.c", &json!({ "stream_name": "S", "config": config })).unwrap();
     for payload in ["first", "second", "third"] {
         client.request("s", &[], payload.as_bytes()).unwrap();
     }

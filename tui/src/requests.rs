@@ -101,9 +101,7 @@ async fn preview(jetstream: &JetStream, target: &Target) -> Result<Vec<PreviewMe
     let (stream, count) = (target.stream.name.as_str(), u64::from(PREVIEW_MESSAGES));
     let (start, mut filters) = if let Some(consumer) = &target.consumer {
         let info = jetstream.consumer(stream, consumer).await?;
-        // Before its first acknowledgement, a consumer reports the floor 0, wherever it has started.
-        let done = if info.num_ack_pending == 0 { info.delivered } else { info.ack_floor };
-        (done.stream_seq.saturating_add(1), info.config.unwrap_or_default().filters().to_vec())
+        (client::switches::finished_seq(&info).saturating_add(1), info.config.unwrap_or_default().filters().to_vec())
     } else {
         let state = jetstream.stream(stream).await?.state;
         let last = MsgGetRequest { last_by_subj: ">".to_owned(), ..MsgGetRequest::default() };

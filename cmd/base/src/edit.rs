@@ -93,8 +93,13 @@ fn decode_config<C: Configuration>(text: &str, source: &str) -> Result<C, Comman
 }
 
 impl EditFlags {
+    /// Whether nothing may be changed.
+    pub fn is_dry(self) -> bool {
+        self.dry_run
+    }
+
     /// Settles what is wanted, shows the differences, and lets `change` make them unless the user says no. In a dry run, `check`
-    /// finds out whether the server would accept them, and returns what it could not check.
+    /// finds out whether the server would accept them, and returns its warnings and what it could not check.
     ///
     /// # Errors
     /// The status [`DIFFERENT`] of a dry run; `Refused` when the user does not agree; what `check` or `change` fails with.

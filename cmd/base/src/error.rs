@@ -426,6 +426,12 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
             ),
         ),
         Error::Unsupported { .. } | Error::SettingsDropped { .. } => (CommandErrorKind::Failed, None),
+        Error::SwitchIgnored { needs_upgrade: true, .. } => {
+            (CommandErrorKind::Refused, Some("upgrade all servers, then run 'nats-rs meta upgrade' as a system user"))
+        }
+        Error::SwitchIgnored { needs_upgrade: false, .. } => {
+            (CommandErrorKind::Refused, Some("order by key and dead letters need a current nats-rs as the server"))
+        }
         Error::OtherAccount { .. } | Error::Unreported { .. } => (CommandErrorKind::Failed, None),
         Error::OtherDomain { .. } => {
             (CommandErrorKind::Refused, Some("connect to a server of that domain with --server, without --js-domain"))

@@ -48,6 +48,13 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
+fn messages_that_wait_for_their_key_move_and_a_target_without_order_is_refused() {
+    for sides in ["ours ours", "ours go"].into_iter().chain(is_full_run().then_some("ours*3 ours*3")) {
+        run_script("switches", sides);
+    }
+}
+
+#[test]
 fn a_stored_subject_with_white_space_is_named_and_not_sent() {
     run_script("hostile_subject", "go ours");
 }

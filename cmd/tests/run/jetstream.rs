@@ -7,30 +7,40 @@ use super::{Run, run_as};
 /// The reference server with JetStream in a folder of its own.
 pub(crate) struct JetStream {
     pub(crate) server: Server,
-    _store: tempfile::TempDir,
+    store: tempfile::TempDir,
 }
 
 impl JetStream {
     /// Starts it. What may be reserved is given: by default it is a share of what is free on the disk.
     pub(crate) fn start() -> Self {
-        Self::launch(Launch::new(Implementation::NatsServer))
+        Self::launch(Launch::new(Implementation::NatsServer), "")
     }
 
     /// Starts another release of the reference server.
     pub(crate) fn start_release(version: &str) -> Self {
         let program = support::released_server(version).expect("tests/run installs it");
-        Self::launch(Launch::new(Implementation::NatsServer).program(program))
+        Self::launch(Launch::new(Implementation::NatsServer).program(program), "")
     }
 
-    fn launch(launch: Launch) -> Self {
+    /// Starts nats-rs instead, with a monitoring port.
+    pub(crate) fn start_ours() -> Self {
+        Self::launch(Launch::new(Implementation::NatsRs), "http: 127.0.0.1:@HTTP_PORT@\n")
+    }
+
+    /// The store directory.
+    pub(crate) fn store(&self) -> &std::path::Path {
+        self.store.path()
+    }
+
+    fn launch(launch: Launch, more: &str) -> Self {
         let store = tempfile::tempdir().expect("a folder");
         let config = format!(
-            r#"jetstream {{ store_dir: {:?}, max_file_store: 64G }}
+            r#"{more}jetstream {{ store_dir: {:?}, max_file_store: 64G }}
 accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}, B {{ users: [{{user: b, password: b}}] }} }}"#,
             store.path()
         );
         let server = launch.config(config).start().expect("the server starts");
-        Self { server, _store: store }
+        Self { server, store }
     }
 
     /// Runs the program as the user with JetStream.

@@ -16,7 +16,8 @@ use jetstream_api::response::{
     ConsumerCreated, ConsumerDeleted, ConsumerInfoGiven, ConsumerList, ConsumerNames, ConsumerPaused, ConsumerReset,
     ConsumerUnpinned, Page,
 };
-use jetstream_api::{ConsumerConfig, ConsumerInfo, Nanos, consumer_features};
+use jetstream_api::switches::ACTIVE_KEY;
+use jetstream_api::{ConsumerConfig, ConsumerInfo, Nanos};
 
 use crate::connection::Connection;
 use crate::error::Error;
@@ -107,13 +108,21 @@ impl JetStream {
                 path.push_str(&config.filter_subject);
             }
         }
-        self.require(consumer_features(config)).await?;
-        let config = ConsumerConfig { name: name.clone(), ..config.clone() };
+        self.require_for_consumer(config).await?;
+        let mut config = ConsumerConfig { name: name.clone(), ..config.clone() };
+        // nats-server would store it, and seem to confirm switches.
+        config.metadata.remove(ACTIVE_KEY);
         let request = CreateConsumerRequest { stream_name: stream.to_owned(), config, action, pedantic: false };
         let answer: ConsumerCreated = self.ask(&path, &request).await?;
         let info = answer.info.unwrap_or_default();
         if let Some(given) = &info.config {
-            check_kept(format!("the consumer {stream} > {}", info.name), &request.config, given)?;
+            let what = format!("the consumer {stream} > {}", info.name);
+            check_kept(what.clone(), &request.config, given)?;
+            // Behind a gateway or a leafnode, another server than the one that was checked may have responded.
+            let ignored = crate::switches::inactive(&info);
+            if !ignored.is_empty() {
+                return Err(Error::SettingsDropped { what, settings: ignored.join(", ") });
+            }
         }
         Ok(info)
     }

@@ -15,7 +15,7 @@ use jetstream_api::{
     check_consumer_request, check_consumer_reset, check_consumer_unpin, check_consumer_update, check_message_delete,
     check_purge, check_stream, check_stream_create_request, check_stream_update, check_stream_update_request,
     check_upstream_filters, check_work_queue, check_work_queue_update, complete_changed_consumer,
-    complete_new_consumer, consumer_features, missing_message,
+    complete_new_consumer, missing_message,
 };
 use subject::overlap::filters_overlap;
 
@@ -233,7 +233,7 @@ impl DryRun {
         config: &ConsumerConfig,
         action: ConsumerAction,
     ) -> Result<(), Error> {
-        self.jetstream.require(consumer_features(config)).await?;
+        self.jetstream.require_for_consumer(config).await?;
         let stream = self.stream(stream)?.clone();
         let (account, is_single_server) = (self.limits(stream.num_replicas), self.is_single_server);
         let consumers = self.consumers_of(&stream.name).await?;
@@ -263,6 +263,12 @@ impl DryRun {
         let count = consumers.len();
         consumers.retain(|consumer| consumer.name != name);
         if consumers.len() < count { Ok(()) } else { Err(refused(ErrorCode::ConsumerNotFound.error())) }
+    }
+
+    /// The streams after the changes so far.
+    #[must_use]
+    pub fn streams(&self) -> &[StreamConfig] {
+        &self.streams
     }
 
     fn stream(&self, name: &str) -> Result<&StreamConfig, Error> {

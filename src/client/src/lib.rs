@@ -49,6 +49,7 @@ mod service;
 pub mod shell;
 mod stream;
 pub mod survey;
+pub mod switches;
 mod system;
 mod tls;
 mod unfinished;

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use client::diagnosis::{full_percent, is_at_ack_limit};
+use client::switches;
 use jetstream_api::{ConsumerInfo, StorageType, StreamConfig, StreamState};
 
 use super::list::Keyed;
@@ -153,6 +154,10 @@ impl Consumer {
             if has_leader { "follower" } else { "no leader" }
         } else if self.info.paused {
             "paused"
+        } else if switches::dead_letter_error(&self.info).is_some() {
+            "dead letters"
+        } else if switches::stuck_key(&self.info).is_some() {
+            "stuck key"
         } else if is_at_ack_limit(&self.info) {
             "ack limit"
         } else if self.info.push_bound {

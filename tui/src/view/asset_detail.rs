@@ -1,6 +1,8 @@
 //! Everything about the selected stream or consumer.
 
+use client::switches;
 use clock::Timestamp;
+use jetstream_api::ConsumerInfo;
 use ratatui::text::Line;
 
 use super::header::labelled;
@@ -67,7 +69,7 @@ pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<
     let config = info.config.clone().unwrap_or_default();
     let filters = consumer.filters();
     let place = format!("{} › {}", clean(&consumer.id.stream.account), clean(&consumer.id.stream.name));
-    vec![
+    let mut lines = vec![
         labelled(theme, &[("of ", place), ("filters ", text(&filters.join(", ")))]),
         labelled(
             theme,
@@ -82,7 +84,10 @@ pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<
         labelled(
             theme,
             &[
-                ("delivered ", info.delivered.stream_seq.to_string()),
+                (
+                    if switches::is_ordered(info) { "scanned to " } else { "delivered " },
+                    info.delivered.stream_seq.to_string(),
+                ),
                 ("last ", ago(app, info.delivered.last_active)),
                 ("ack floor ", info.ack_floor.stream_seq.to_string()),
                 ("last ", ago(app, info.ack_floor.last_active)),
@@ -105,8 +110,25 @@ pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<
                 ("paused for ", if info.paused { span(info.pause_remaining.to_duration()) } else { none() }),
             ],
         ),
-        labelled(theme, &[("description ", text(&config.description))]),
-    ]
+    ];
+    lines.extend(switch_line(app, info, theme));
+    lines.push(labelled(theme, &[("description ", text(&config.description))]));
+    lines
+}
+
+/// The state of order by key and dead letters, if the consumer has one of them.
+fn switch_line(app: &App, info: &ConsumerInfo, theme: Theme) -> Option<Line<'static>> {
+    let (state, is_raw, mut facts) = (info.nats_rs.as_ref()?, app.settings().is_raw, Vec::new());
+    facts.extend(switches::is_ordered(info).then(|| ("active keys ", count(state.active_keys, is_raw))));
+    if let Some(key) = &state.oldest_key {
+        facts.push(("oldest ", format!("{} at {}", text(&key.key), key.stream_seq)));
+        facts.push(("deliveries ", count(key.deliveries, is_raw)));
+    }
+    if state.active.iter().any(|name| name == jetstream_api::switches::DEAD_LETTER) {
+        facts.push(("dead letters waiting ", count(state.dying, is_raw)));
+        facts.extend(switches::dead_letter_error(info).map(|error| ("error ", text(error))));
+    }
+    Some(labelled(theme, &facts))
 }
 
 fn none() -> String {

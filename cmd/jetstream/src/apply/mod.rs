@@ -11,6 +11,7 @@ use cmd_base::edit::{Change, DIFFERENT};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Table};
+use jetstream_api::StreamConfig;
 use serde::Serialize;
 
 use self::document::Document;
@@ -89,6 +90,12 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         outcomes.push(Outcome { step, is_done, error });
     }
     invocation.output.show_list(&outcomes, |outcomes| blocks(outcomes.iter().map(Row::of), "Applied"))?;
+    // The changes are made, so a failure to list the streams only costs the warnings.
+    if outcomes.iter().any(|outcome| outcome.step.has_dead_letters())
+        && let Ok(listed) = jetstream.streams("").await
+    {
+        warn(&outcomes, &listed.items.into_iter().map(|info| info.config).collect::<Vec<_>>(), invocation);
+    }
     CommandError::of_many(failures, outcomes.len(), "nothing could be applied", "could not be applied")
 }
 
@@ -113,8 +120,15 @@ async fn dry_run(steps: Vec<Step>, jetstream: &JetStream, invocation: &mut Invoc
         outcomes.push(Outcome { step, is_done: false, error: text });
     }
     show_plan(&outcomes, invocation)?;
+    warn(&outcomes, dry_run.streams(), invocation);
     CommandError::of_many(failures, outcomes.len(), "the server would reject this", "would be rejected by the server")?;
     status_of(&outcomes)
+}
+
+/// Warns of consumers whose dead letters these streams would not keep.
+fn warn(outcomes: &[Outcome], streams: &[StreamConfig], invocation: &Invocation) {
+    let steps = outcomes.iter().filter(|outcome| outcome.error.is_none()).map(|outcome| &outcome.step);
+    steps.flat_map(|step| step.warnings(streams)).for_each(|warning| invocation.remark(&warning));
 }
 
 fn show_plan(outcomes: &[Outcome], invocation: &mut Invocation) -> Result<(), CommandError> {

@@ -6,14 +6,16 @@ use client::{DryRun, Error, JetStream};
 use cmd_base::edit::{Change, changes};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use jetstream_api::request::ConsumerAction;
+use jetstream_api::switches::ACTIVE_KEY;
 use jetstream_api::{
     AccountLimits, ConsumerConfig, ConsumerContext, ServerLimits, StreamConfig, StreamContext, check_consumer,
-    check_stream, consumer_features,
+    check_stream,
 };
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::document::{Document, WantedStream, consumer_name};
+use crate::consumer::dead_letter_stream::{has_dead_letters, warnings};
 
 /// What is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -80,6 +82,18 @@ impl Step {
                 jetstream.delete_consumer(stream, name_of(config)).await
             }
         }
+    }
+
+    /// Whether it is about a consumer with dead letters that exists afterwards.
+    pub(super) fn has_dead_letters(&self) -> bool {
+        matches!(&self.target, Target::Consumer { config, .. } if has_dead_letters(config))
+    }
+
+    /// Returns the warnings about the dead letters of its consumer, beside these streams.
+    pub(super) fn warnings(&self, streams: &[StreamConfig]) -> Vec<String> {
+        let Target::Consumer { stream, config } = &self.target else { return Vec::new() };
+        let origin = self.has_dead_letters().then(|| streams.iter().find(|it| it.name == *stream)).flatten();
+        origin.map(|origin| warnings(origin, name_of(config), config, streams)).unwrap_or_default()
     }
 
     /// Finds out whether the server would do it.
@@ -154,7 +168,7 @@ pub(super) async fn check_supported(steps: &[Step], jetstream: &JetStream) -> Re
     for step in steps.iter().filter(|step| matches!(step.action, Action::Create | Action::Update)) {
         let support = match &step.target {
             Target::Stream(config) => jetstream.require_for_stream(config).await,
-            Target::Consumer { config, .. } => jetstream.require(consumer_features(config)).await,
+            Target::Consumer { config, .. } => jetstream.require_for_consumer(config).await,
         };
         support.map_err(|error| {
             CommandError::from(error)
@@ -256,7 +270,8 @@ async fn consumer_steps(
         if !names.insert(name.clone()) {
             return Err(CommandError::usage(format!("the consumer {stream} > {name} is defined twice")));
         }
-        let old = there.iter().find(|info| info.name == name).map(|info| info.config.clone().unwrap_or_default());
+        let mut old = there.iter().find(|info| info.name == name).map(|info| info.config.clone().unwrap_or_default());
+        old.iter_mut().for_each(|old| _ = old.metadata.remove(ACTIVE_KEY));
         let mut settings = settings.clone();
         settings.entry("durable_name").or_insert_with(|| Value::String(name.clone()));
         let default = ConsumerConfig { ack_policy: jetstream_api::AckPolicy::Explicit, ..ConsumerConfig::default() };

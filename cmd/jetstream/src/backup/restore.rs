@@ -65,6 +65,9 @@ pub(super) struct HowArgs {
     /// With several backups: skip streams that already exist
     #[arg(long)]
     pub(super) resume: bool,
+    /// Restore consumers with order by key or dead letters also on a server that ignores these settings
+    #[arg(long)]
+    ignore_switches: bool,
     /// Only print what would be restored
     #[arg(long)]
     pub(super) dry_run: bool,
@@ -197,9 +200,17 @@ pub(super) async fn one(
     let backup = cmd_store::backup::read(path)?;
     let old_name = backup.config().and_then(|config| config["name"].as_str().map(str::to_owned));
     let format = backup.format();
+    let consumers = backup.consumers().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     drop(backup);
     let messages = head.state["messages"].as_u64().unwrap_or(0);
     let jetstream = invocation.jetstream().await?;
+    for (consumer, saved) in consumers.iter().filter(|_| !how.ignore_switches) {
+        let metadata = serde_json::from_value(saved["config"]["metadata"].clone()).unwrap_or_default();
+        jetstream.require_switches(&metadata).await.map_err(|error| {
+            let title = format!("{name} > {}", quantity::one_line(consumer));
+            CommandError::from(error).hint(format!("--ignore-switches restores {title} as an ordinary consumer"))
+        })?;
+    }
     if how.dry_run {
         jetstream.dry_run_restore(&head).await?;
         let text = path.display().to_string();

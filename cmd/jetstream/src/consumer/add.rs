@@ -13,6 +13,7 @@ use jetstream_api::{
 };
 
 use super::config_flags::ConfigFlags;
+use super::dead_letter_stream::TargetFlag;
 use super::info::{config_block, show};
 use crate::stream::refused;
 
@@ -37,6 +38,8 @@ pub struct Args {
     defaults: bool,
     #[command(flatten)]
     flags: ConfigFlags,
+    #[command(flatten)]
+    target: TargetFlag,
 }
 
 /// Creates a consumer; messages have to be acknowledged one by one unless asked otherwise.
@@ -52,6 +55,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         config.durable_name.clone_from(name);
     }
     args.flags.apply(&mut config)?;
+    args.target.check(&config)?;
     if let Some(path) = &args.save {
         return save_config(&config, path, invocation);
     }
@@ -67,7 +71,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             info.name
         ));
     }
-    show(info, invocation)
+    show(info.clone(), invocation)?;
+    args.target.provide(&info, true, &jetstream, invocation).await
 }
 
 /// The configuration as a server without limits would take it, for a stream that stores what the consumer asks for.

@@ -6,6 +6,7 @@ use clock::Timestamp;
 use cmd_base::argument::{self, WordList, all_words};
 use cmd_base::error::CommandError;
 use cmd_base::words::one_of;
+use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER_KEY, DeadLetterCauses, ORDER_BY_KEY, OrderBy};
 use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, PriorityPolicy, ReplayPolicy};
 
 use crate::stream::config_flags::{pair, set, size, span};
@@ -15,6 +16,12 @@ const BACKOFF_STEPS: u32 = 10;
 
 /// The most steps of a backoff.
 const BACKOFF_STEPS_MAX: u32 = 1_000;
+
+/// The heading of the flags for what only nats-rs has.
+pub(super) const SWITCHES_HEADING: &str = "Order by key and dead letters (nats-rs only)";
+
+/// The value that removes a switch.
+const NONE: &str = "none";
 
 /// All settings of a consumer.
 #[derive(Debug, clap::Args)]
@@ -31,6 +38,8 @@ pub(crate) struct ConfigFlags {
     backoff: BackoffFlags,
     #[command(flatten)]
     groups: GroupFlags,
+    #[command(flatten)]
+    switches: SwitchFlags,
 }
 
 /// What it is.
@@ -176,6 +185,24 @@ struct GroupFlags {
     prioritized_groups: Vec<WordList>,
 }
 
+/// What the metadata switches on.
+#[derive(Debug, clap::Args)]
+#[command(next_help_heading = SWITCHES_HEADING)]
+struct SwitchFlags {
+    /// Deliver the messages of each key one at a time: subject, token positions such as 2,3, or none
+    ///
+    /// The key is the whole subject, or its tokens at these positions. Different keys are delivered in parallel. The key
+    /// of an existing consumer cannot be changed.
+    #[arg(long, value_name = "KEY", value_parser = one_of(&["subject", NONE], order_by))]
+    order_by: Option<String>,
+    /// Copy failed messages to another stream: max_deliver, term, both with a comma, or none
+    ///
+    /// A message stays in the consumer until a stream on the subjects $DLQ.STREAM.CONSUMER.* has stored its copy. With
+    /// none, the dead letters that still wait are given up.
+    #[arg(long, value_name = "CAUSES", value_parser = one_of(&["max_deliver", "term", "max_deliver,term", NONE], dead_letter))]
+    dead_letter: Option<String>,
+}
+
 /// Where a consumer begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Start {
@@ -208,6 +235,7 @@ impl ConfigFlags {
         self.apply_receivers(config);
         self.backoff.apply(config)?;
         self.groups.apply(config);
+        self.switches.apply(config);
         Ok(())
     }
 
@@ -305,6 +333,37 @@ impl GroupFlags {
     }
 }
 
+impl SwitchFlags {
+    fn apply(&self, config: &mut ConsumerConfig) {
+        // It comes with the output of `info`, and describes the consumer that this was taken from.
+        config.metadata.remove(ACTIVE_KEY);
+        for (key, value) in [(ORDER_BY_KEY, &self.order_by), (DEAD_LETTER_KEY, &self.dead_letter)] {
+            match value.as_deref() {
+                None => {}
+                Some(NONE) => _ = config.metadata.remove(key),
+                Some(value) => _ = config.metadata.insert(key.to_owned(), value.to_owned()),
+            }
+        }
+    }
+}
+
+fn order_by(text: &str) -> Result<String, String> {
+    let wrong = "subject, ascending token positions from 1 to 64 such as 2,3, or none";
+    switch_value(text, |value| OrderBy::parse(value).is_ok()).ok_or_else(|| wrong.to_owned())
+}
+
+fn dead_letter(text: &str) -> Result<String, String> {
+    let wrong = "max_deliver, term, both with a comma, or none";
+    let text = text.to_ascii_lowercase().replace("max-deliver", "max_deliver");
+    switch_value(&text, |value| DeadLetterCauses::parse(value).is_ok()).ok_or_else(|| wrong.to_owned())
+}
+
+/// Returns a valid value in one spelling, so that repeating a command shows no difference.
+fn switch_value(text: &str, is_valid: impl Fn(&str) -> bool) -> Option<String> {
+    let value = text.split(',').map(str::trim).collect::<Vec<_>>().join(",").to_ascii_lowercase();
+    (value == NONE || is_valid(&value)).then_some(value)
+}
+
 fn start(text: &str) -> Result<Start, String> {
     let policy = match text.to_ascii_lowercase().replace('-', "_").as_str() {
         "all" => Some(DeliverPolicy::All),
@@ -360,6 +419,15 @@ mod tests {
         assert_eq!((none.filter_subject.as_str(), none.filter_subjects.len()), ("", 0));
         let two = config(&["--filter", "a", "--filter", "b"]);
         assert_eq!((two.filter_subject.as_str(), two.filter_subjects.len()), ("", 2));
+    }
+
+    #[test]
+    fn switches_are_metadata_in_one_spelling() {
+        let metadata = config(&["--order-by", "2, 3", "--dead-letter", "Max-Deliver, term"]).metadata;
+        assert_eq!((&*metadata[ORDER_BY_KEY], &*metadata[DEAD_LETTER_KEY]), ("2,3", "max_deliver,term"));
+        let words = ["--metadata=nats-rs.dead_letter=term", "--metadata=_nats.rs.active=x", "--dead-letter=none"];
+        assert!(config(&words).metadata.is_empty());
+        assert!(["", "3,2", "1 2", "key"].iter().all(|text| order_by(text).is_err()) && dead_letter("nak").is_err());
     }
 
     #[test]

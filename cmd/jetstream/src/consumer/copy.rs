@@ -5,6 +5,7 @@ use cmd_base::invocation::Invocation;
 use jetstream_api::request::ConsumerAction;
 
 use super::config_flags::ConfigFlags;
+use super::dead_letter_stream::TargetFlag;
 use super::info::show;
 
 /// Arguments of the command.
@@ -19,6 +20,8 @@ pub struct Args {
     destination: String,
     #[command(flatten)]
     flags: ConfigFlags,
+    #[command(flatten)]
+    target: TargetFlag,
 }
 
 /// Creates a consumer like another.
@@ -32,6 +35,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     // What the server notes about its own consumer is not copied.
     config.metadata.retain(|key, _| !key.starts_with("_nats."));
     args.flags.apply(&mut config)?;
+    args.target.check(&config)?;
     let info = jetstream.create_consumer(&args.stream, &config, ConsumerAction::Create).await?;
-    show(info, invocation)
+    show(info.clone(), invocation)?;
+    args.target.provide(&info, true, &jetstream, invocation).await
 }

@@ -2,13 +2,17 @@
 
 use std::path::PathBuf;
 
+use client::switches;
 use cmd_base::edit::{Edit, EditFlags, read_config};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::quantity::counted;
 use jetstream_api::ConsumerConfig;
 use jetstream_api::request::ConsumerAction;
+use jetstream_api::switches::ACTIVE_KEY;
 
 use super::config_flags::ConfigFlags;
+use super::dead_letter_stream::{TargetFlag, has_dead_letters};
 use super::info::ConsumerView;
 
 /// Arguments of the command.
@@ -28,13 +32,16 @@ pub struct Args {
     edit: EditFlags,
     #[command(flatten)]
     flags: ConfigFlags,
+    #[command(flatten)]
+    target: TargetFlag,
 }
 
 /// Changes a consumer.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let info = jetstream.consumer(&args.stream, &args.name).await?;
-    let old = info.config.clone().unwrap_or_default();
+    let mut old = info.config.clone().unwrap_or_default();
+    old.metadata.remove(ACTIVE_KEY);
     let mut wanted = match &args.config {
         Some(path) => {
             ConsumerConfig { name: old.name.clone(), durable_name: old.durable_name.clone(), ..read_config(path)? }
@@ -42,6 +49,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         None => old.clone(),
     };
     args.flags.apply(&mut wanted)?;
+    args.target.check(&wanted)?;
+    if switches::dying(&info) > 0 && !has_dead_letters(&wanted) {
+        let waiting = counted(switches::dying(&info), "waiting dead letter");
+        invocation.remark(&format!("warning: this gives up {waiting} without a copy"));
+    }
+    let mut current = info.clone();
     let edit = Edit {
         name: format!("the consumer {}", args.name),
         old,
@@ -50,9 +63,16 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         is_asked: !args.force,
     };
     let change = async |wanted: ConsumerConfig| {
-        Ok(ConsumerView(jetstream.create_consumer(&args.stream, &wanted, ConsumerAction::Update).await?))
+        current = jetstream.create_consumer(&args.stream, &wanted, ConsumerAction::Update).await?;
+        Ok(ConsumerView(current.clone()))
     };
-    let check =
-        async |wanted: &ConsumerConfig| jetstream.dry_run_update_consumer(&args.stream, wanted).await.map(|()| None);
-    args.edit.run(edit, invocation, check, change).await
+    let check = async |wanted: &ConsumerConfig| {
+        jetstream.dry_run_update_consumer(&args.stream, wanted).await?;
+        args.target.dry_run((&args.stream, &args.name), wanted, &jetstream).await
+    };
+    args.edit.run(edit, invocation, check, change).await?;
+    if args.edit.is_dry() {
+        return Ok(());
+    }
+    args.target.provide(&current, !args.force, &jetstream, invocation).await
 }

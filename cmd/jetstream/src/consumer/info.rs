@@ -1,11 +1,13 @@
 //! `nats-rs consumer info`, and consumers as people see them.
 
+use client::switches;
 use clock::plain_duration;
 use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity;
+use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, ORDER_BY_KEY, OldestKey};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, Nanos, SequenceInfo};
 use serde::Serialize;
 
@@ -74,6 +76,9 @@ pub(super) fn config_block(config: &ConsumerConfig) -> Block {
         names if names.is_empty() => names,
         names => format!("{names} ({})", config.priority_policy),
     };
+    let mut metadata = config.metadata.clone();
+    let [order_by, dead_letter, _] =
+        [ORDER_BY_KEY, DEAD_LETTER_KEY, ACTIVE_KEY].map(|key| metadata.remove(key).unwrap_or_default());
     let fields = Fields::titled("Configuration")
         .row_if("Description", &config.description)
         .row("Mode", if config.is_pull() { "pull" } else { "push" })
@@ -98,13 +103,15 @@ pub(super) fn config_block(config: &ConsumerConfig) -> Block {
         .row_if("Rate Limit", rate)
         .row_if("Sampling", &config.sample_freq)
         .row_if("Priority Groups", groups)
-        .row_if("Metadata", pairs(&config.metadata));
+        .row_if("Order By", quantity::one_line(&order_by))
+        .row_if("Dead Letters", quantity::one_line(&dead_letter))
+        .row_if("Metadata", pairs(&metadata));
     Block::Fields(fields)
 }
 
 fn state_block(info: &ConsumerInfo) -> Block {
     let mut fields = Fields::titled("State")
-        .row("Last Delivered", position(&info.delivered))
+        .row(if switches::is_ordered(info) { "Scanned to" } else { "Last Delivered" }, position(&info.delivered))
         .row("Ack Floor", position(&info.ack_floor))
         .row("Waiting for Ack", quantity::count(info.num_ack_pending))
         .row("Redelivered", quantity::count(info.num_redelivered))
@@ -120,7 +127,35 @@ fn state_block(info: &ConsumerInfo) -> Block {
         let client = if group.pinned_client_id.is_empty() { "no client" } else { &group.pinned_client_id };
         fields = fields.row("Pinned", format!("{}: {client}", group.group));
     }
-    Block::Fields(fields)
+    Block::Fields(switch_rows(fields, info))
+}
+
+/// Adds the state of order by key and dead letters.
+pub(super) fn switch_rows(mut fields: Fields, info: &ConsumerInfo) -> Fields {
+    fields = fields.row_if("Ignored by Server", switches::inactive(info).join(", "));
+    let Some(state) = &info.nats_rs else { return fields };
+    if switches::is_ordered(info) {
+        fields = fields
+            .row("Active Keys", quantity::count(state.active_keys))
+            .row_if("Oldest Key", state.oldest_key.as_ref().map(|key| key_text(key, info)).unwrap_or_default());
+    }
+    if state.active.iter().any(|name| name == DEAD_LETTER) {
+        fields = fields
+            .row("Dead Letters Waiting", quantity::count(state.dying))
+            .row_if("Dead Letter Error", quantity::one_line(&state.last_error));
+    }
+    fields
+}
+
+fn key_text(key: &OldestKey, info: &ConsumerInfo) -> String {
+    let mut text = format!("{:?} at message {}", key.key, key.stream_seq);
+    text.extend(key.time.zip(info.ts).map(|(time, now)| format!(", {} old", quantity::span(now.since(time)))));
+    text += &match key.deliveries {
+        0 => ", not delivered yet".to_owned(),
+        count => format!(", delivered {}", quantity::counted(count, "time")),
+    };
+    text.extend((key.behind > 0).then(|| format!(", at least {} behind it", quantity::count(key.behind))));
+    text
 }
 
 fn position(at: &SequenceInfo) -> String {

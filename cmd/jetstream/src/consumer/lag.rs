@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::JetStream;
+use client::{JetStream, switches};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -35,7 +35,7 @@ struct Lag {
     unprocessed: u64,
     ack_pending: u64,
     redelivered: u64,
-    /// Seconds since the next message to deliver was stored.
+    /// Seconds since the next message to deliver was stored; with order by key, the oldest unfinished one.
     #[serde(skip_serializing_if = "Option::is_none")]
     lag_seconds: Option<f64>,
     /// Deliveries per second.
@@ -109,6 +109,10 @@ async fn next_time(
     config: &StreamConfig,
     info: &ConsumerInfo,
 ) -> Result<Option<clock::Timestamp>, CommandError> {
+    // The messages that wait for their keys are before the last delivery.
+    if let Some(time) = switches::oldest_key(info).and_then(|key| key.time) {
+        return Ok(Some(time));
+    }
     let consumer = info.config.clone().unwrap_or_default();
     let filters =
         if consumer.filter_subjects.is_empty() { vec![consumer.filter_subject] } else { consumer.filter_subjects };

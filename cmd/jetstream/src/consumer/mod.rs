@@ -4,6 +4,7 @@ mod add;
 mod cluster;
 mod config_flags;
 mod copy;
+pub(crate) mod dead_letter_stream;
 mod edit;
 mod find;
 mod graph;

@@ -9,6 +9,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Table, View};
 use cmd_base::quantity::{count, counted, span};
 use jetstream_api::pending::PendingMessage;
+use jetstream_api::switches::SwitchesInfo;
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -42,6 +43,9 @@ struct Report<'a> {
     messages: Option<Vec<Message>>,
     /// The `--from` for the next messages, if there are any.
     next_seq: Option<u64>,
+    /// Only with order by key or dead letters.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    nats_rs: Option<&'a SwitchesInfo>,
 }
 
 #[derive(Debug, Serialize)]
@@ -68,6 +72,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         num_redelivered: info.num_redelivered,
         ack_floor: info.ack_floor.stream_seq,
         delivered: info.delivered.stream_seq,
+        nats_rs: info.nats_rs.as_deref(),
         next_seq: page.as_ref().map(|page| page.next_seq).filter(|seq| *seq > 0),
         messages: page.map(|page| page.messages.into_iter().map(aged).collect()),
     })?)
@@ -81,13 +86,24 @@ impl View for Report<'_> {
             let (first, last) = (self.ack_floor.saturating_add(1), self.delivered);
             text += &format!(" This server reports only the range of their sequences: {first} to {last}.");
         }
+        let (dying, keys) = self.nats_rs.map_or((0, 0), |state| (state.dying, state.active_keys));
+        if dying > 0 {
+            text += &format!(" That includes {} without a stored copy.", counted(dying, "dead letter"));
+        }
+        if keys > 0 && self.num_ack_pending > 0 {
+            text += " Later messages of the same keys wait for them, and are not listed.";
+        }
         text.extend(self.next_seq.map(|seq| format!(" List more with --from {seq}.")));
         let messages = self.messages.as_deref().filter(|messages| !messages.is_empty());
-        messages.map(table).into_iter().chain([Block::Text(wrapped("", &text))]).collect()
+        messages
+            .map(|messages| table(messages, dying > 0))
+            .into_iter()
+            .chain([Block::Text(wrapped("", &text))])
+            .collect()
     }
 }
 
-fn table(messages: &[Message]) -> Block {
+fn table(messages: &[Message], has_dying: bool) -> Block {
     let has_subjects = messages.iter().any(|message| !message.pending.subject.is_empty());
     let mut table = Table::new().number("Sequence").number("Age").number("Deliveries").number("Ack Due");
     if has_subjects {
@@ -99,7 +115,8 @@ fn table(messages: &[Message]) -> Block {
             Some(pending.stream_seq.to_string()),
             age_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).map(span),
             (pending.deliveries > 0).then(|| count(pending.deliveries)),
-            pending.due_in.map(|left| due(left.to_duration())),
+            // No acknowledgement is due for a dead letter.
+            pending.due_in.map(|left| due(left.to_duration())).or_else(|| has_dying.then(|| "dead letter".to_owned())),
         ];
         let cells = cells.into_iter().map(|cell| cell.unwrap_or_else(|| "?".to_owned()));
         table.push(cells.chain(has_subjects.then(|| pending.subject.clone())));

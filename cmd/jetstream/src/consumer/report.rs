@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use client::switches;
 use clock::plain_duration;
 use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::condition::ExpressionFlag;
@@ -11,6 +12,7 @@ use cmd_base::output::{Block, Table};
 use cmd_base::quantity;
 use jetstream_api::ConsumerInfo;
 
+use super::dead_letter_stream::has_dead_letters;
 use crate::stream::report::{leaders, level, peers, remark_unlisted};
 
 /// Arguments of the command.
@@ -67,9 +69,15 @@ pub(super) fn blocks(consumers: &[Row<ConsumerInfo>], is_raw: bool) -> Vec<Block
         .minor()
         .text("Cluster")
         .minor();
+    let has_switches = consumers.iter().any(|info| info.nats_rs.is_some());
+    if has_switches {
+        table = table.number("Active Keys").number("Dead Letters Waiting");
+    }
     for info in consumers {
         let config = info.config.clone().unwrap_or_default();
-        table.push([
+        let keys = info.nats_rs.as_ref().filter(|_| switches::is_ordered(info)).map(|state| state.active_keys);
+        let dying = has_dead_letters(&config).then(|| switches::dying(info));
+        let cells = [
             info.title(),
             if config.is_pull() { "pull".to_owned() } else { "push".to_owned() },
             config.ack_policy.to_string(),
@@ -80,7 +88,9 @@ pub(super) fn blocks(consumers: &[Row<ConsumerInfo>], is_raw: bool) -> Vec<Block
             number(info.ack_floor.stream_seq),
             level(&config.metadata),
             peers(info.cluster.as_ref()),
-        ]);
+        ];
+        let own = [keys, dying].into_iter().filter(|_| has_switches).map(|it| it.map(number).unwrap_or_default());
+        table.push(cells.into_iter().chain(own));
     }
     vec![Block::Table(table)]
 }

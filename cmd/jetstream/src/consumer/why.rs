@@ -17,6 +17,8 @@ use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamInfo};
 use serde::Serialize;
 
+use super::info::switch_rows;
+
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -69,9 +71,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
     };
     let stuck = reasons.iter().any(|reason| reason.cause.is_obstacle());
+    let is_partly = reasons.iter().any(|reason| reason.cause == Cause::Advancing);
     invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info })?;
     if stuck {
-        return Err(CommandError::message(CommandErrorKind::Findings, "the consumer does not advance").of_ours());
+        let text =
+            if is_partly { "a part of the consumer's messages is stuck" } else { "the consumer does not advance" };
+        return Err(CommandError::message(CommandErrorKind::Findings, text).of_ours());
     }
     Ok(())
 }
@@ -177,7 +182,7 @@ impl View for Explanation<'_> {
                 .row("Last Delivery", ago(info.delivered.last_active))
                 .row("Last Ack", ago(info.ack_floor.last_active))
                 .row_if("Leader", info.cluster.as_ref().map_or("", |cluster| &cluster.leader));
-            blocks.push(Block::Fields(fields));
+            blocks.push(Block::Fields(switch_rows(fields, info)));
         }
         blocks
     }

@@ -63,7 +63,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     Ok(invocation.output.show(&StreamView(info))?)
 }
 
-fn unlimited() -> StreamConfig {
+/// A configuration without limits.
+pub(crate) fn unlimited() -> StreamConfig {
     StreamConfig { max_msgs: -1, max_bytes: -1, max_msgs_per_subject: -1, max_msg_size: -1, ..StreamConfig::default() }
 }
 

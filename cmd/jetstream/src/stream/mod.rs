@@ -7,6 +7,7 @@ mod clone;
 mod cluster;
 pub mod config_flags;
 mod copy;
+mod dead_letters;
 mod edit;
 mod export;
 mod find;
@@ -37,7 +38,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::run_chosen;
 
-pub(super) use self::add::refused;
+pub(super) use self::add::{refused, unlimited};
 
 use super::backup;
 
@@ -100,7 +101,10 @@ pub enum Command {
     Search(Box<search::Args>),
     /// Create a stream with the configuration and messages of another one
     Clone(Box<clone::Args>),
-    /// Republish messages that exceeded a consumer's delivery limit
+    /// Republish dead letters, or messages that exceeded a consumer's delivery limit
+    ///
+    /// If a stream stores the consumer's dead letters, the command publishes each to its original subject and then deletes
+    /// it there. Otherwise, it republishes the messages that stored advisories name.
     ///
     /// Each message has an ID (Nats-Msg-Id) made of its stream, sequence and time, so the command can be repeated
     /// safely: within the duplicate window, the stream stores nothing twice.

@@ -8,11 +8,14 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
+use jetstream_api::ErrorCode;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
 use serde::Deserialize;
 
+use super::dead_letters::DeadLetters;
 use super::import::headers_again;
+use crate::consumer::dead_letter_stream::has_dead_letters;
 
 /// What the advisories begin with that tell of messages that were given up.
 const ADVISORIES: [&str; 2] =
@@ -23,15 +26,15 @@ const ADVISORIES: [&str; 2] =
 pub struct Args {
     /// Name of the stream
     name: String,
-    /// Consumer whose delivery limit was exceeded; default: any consumer
+    /// Consumer that gave the messages up; default, only with advisories: any consumer
     consumer: Option<String>,
-    /// Sequences of the messages; default: those named in advisories
+    /// Sequences of the messages; default: all dead letters, or those named in advisories
     #[arg(long, value_name = "SEQUENCES", value_delimiter = ',')]
     seq: Vec<u64>,
-    /// Stream that stores the advisories; default: found automatically
+    /// Use the advisories in this stream, even if there are dead letters; default: found automatically
     #[arg(long, value_name = "STREAM")]
     advisories: Option<String>,
-    /// Include messages that a client terminated
+    /// Include the advisories of messages that a client terminated; dead letters always include them
     #[arg(long)]
     terminated: bool,
     /// Publish to this subject instead of the original ones
@@ -53,6 +56,9 @@ struct GivenUp {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let config = jetstream.stream(&args.name).await?.config;
+    if let Some(letters) = dead_letters(args, &jetstream).await? {
+        return letters.redrive((&config, args.to.as_deref()), &args.seq, args.guard, &jetstream, invocation).await;
+    }
     let wanted =
         if args.seq.is_empty() { given_up(args, &jetstream).await? } else { args.seq.iter().copied().collect() };
     let mut messages = Vec::new();
@@ -89,6 +95,31 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         .with("duplicates", duplicates)
         .with("missing", gone);
     Ok(invocation.output.show(&change_report)?)
+}
+
+/// Returns the dead letters to redrive; `None` if the messages come from the stream itself.
+async fn dead_letters(args: &Args, jetstream: &JetStream) -> Result<Option<DeadLetters>, CommandError> {
+    if args.advisories.is_some() || (args.consumer.is_none() && !args.seq.is_empty()) {
+        return Ok(None);
+    }
+    let name = args.consumer.as_deref().unwrap_or("*");
+    let mut found = DeadLetters::find(&args.name, name, jetstream).await?;
+    if name == "*" {
+        // Advisories also name the dead letters. Their copies would stay, and return a second time with the next run.
+        let Some(consumer) = found.iter().find_map(DeadLetters::first_consumer) else { return Ok(None) };
+        return Err(CommandError::usage(format!("the stream {} has dead letters; name their consumer", args.name))
+            .hint_command("for example", ["stream", "redrive", &args.name, consumer])
+            .hint("use advisories instead with --advisories"));
+    }
+    if let Some(at) = found.iter().position(|letters| letters.first_consumer().is_some()) {
+        return Ok(Some(found.swap_remove(at)));
+    }
+    // A stream on `$DLQ.>` also matches the consumers that have no dead letters.
+    let Some(empty) = found.pop() else { return Ok(None) };
+    match jetstream.consumer(&args.name, name).await {
+        Err(client::Error::Api { error }) if error.is(ErrorCode::ConsumerNotFound) => Ok(None),
+        info => Ok(info?.config.as_ref().is_some_and(has_dead_letters).then_some(empty)),
+    }
 }
 
 /// Publishes a message once more; whether the stream had it from an earlier call.

@@ -1,5 +1,6 @@
 //! Which consumers move, and how each gets its position on the target.
 
+use client::switches;
 use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamConfig};
 
@@ -40,6 +41,7 @@ pub(crate) fn is_rewound(config: &ConsumerConfig, target: &Facts) -> bool {
 /// Whether the ack floor of a consumer with the policy `new` hides where it began. It can before the first acknowledgement.
 pub(crate) fn hides_start(config: &ConsumerConfig, info: &ConsumerInfo) -> bool {
     config.deliver_policy == DeliverPolicy::New
+        && !switches::is_ordered(info)
         && info.ack_floor.stream_seq == 0
         && info.num_ack_pending > 0
         && info.delivered.stream_seq > info.delivered.consumer_seq
@@ -48,7 +50,13 @@ pub(crate) fn hides_start(config: &ConsumerConfig, info: &ConsumerInfo) -> bool 
 /// Whether a consumer may have acknowledged messages after its ack floor that the stream keeps. It would receive them again.
 pub(crate) fn repeats(stream: &StreamConfig, info: &ConsumerInfo) -> bool {
     let deliveries = info.delivered.consumer_seq.saturating_sub(info.ack_floor.consumer_seq);
-    stream.retention != RetentionPolicy::WorkQueue && (1..deliveries).contains(&info.num_ack_pending)
+    // With order by key, the oldest message may be delivered last, so consumer sequences say nothing about those after it.
+    let span = info.delivered.stream_seq.saturating_sub(info.ack_floor.stream_seq);
+    let has_gaps = match info.nats_rs.as_ref().filter(|_| switches::is_ordered(info)) {
+        Some(state) => (1..span).contains(&state.active_keys),
+        None => (1..deliveries).contains(&info.num_ack_pending),
+    };
+    stream.retention != RetentionPolicy::WorkQueue && has_gaps
 }
 
 fn has_fixed_start(config: &ConsumerConfig) -> bool {
@@ -68,10 +76,10 @@ pub(crate) fn staged(config: &ConsumerConfig, stream: &StreamConfig, target: &Fa
 
 /// The first sequence that a consumer must receive on the target, in a stream that ends at `last_seq`.
 ///
-/// Servers do not say which messages are pending. So all from the ack floor on are delivered again if any is.
+/// Servers do not say which messages are pending. So all from the ack floor on are delivered again if any is, or if a key
+/// is active.
 pub(crate) fn resume_seq(info: &ConsumerInfo, last_seq: u64) -> u64 {
-    let done = if info.num_ack_pending == 0 { info.delivered.stream_seq } else { info.ack_floor.stream_seq };
-    done.min(last_seq).saturating_add(1)
+    switches::finished_seq(info).min(last_seq).saturating_add(1)
 }
 
 /// How a consumer of a followed stream gets its position.

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use client::switches;
 use cmd_base::quantity::{bytes, count};
+use jetstream_api::switches::{ACTIVE_KEY, Switches};
 use jetstream_api::{
     ConsumerInfo, DeliverPolicy, RetentionPolicy, StorageType, StreamConfig, StreamInfo, consumer_features,
     first_release, stream_features, unsupported_level,
@@ -74,6 +76,10 @@ impl Survey<'_> {
     pub(crate) fn saved(&self, info: &StreamInfo) -> SavedStream {
         let earlier = self.earlier.and_then(|earlier| earlier.get(&info.config.name)).map(|it| &it.config);
         let configs = self.consumers_of(info).filter_map(|it| Some((it.name.clone(), it.config.clone()?)));
+        let configs = configs.map(|(name, mut config)| {
+            config.metadata.remove(ACTIVE_KEY);
+            (name, config)
+        });
         SavedStream {
             config: stream::portable(&info.config),
             wanted: stream::wanted(&info.config, earlier, self.source, self.target),
@@ -134,6 +140,12 @@ impl Survey<'_> {
         let features = stream_features(&saved.wanted).chain(saved.consumers.values().flat_map(consumer_features));
         for feature in features.filter(|feature| feature.level > self.target.account.api.level) {
             found.push(format!("{} needs nats-server {} on the target", feature.name, first_release(feature.level)));
+        }
+        for (name, config) in &saved.consumers {
+            // nats-server stores any value, and nats-rs would reject it during the pause.
+            let refusal = switches::check_supported(&self.target.account, &config.metadata).err();
+            let refusal = refusal.map(|error| error.to_string()).or_else(|| Switches::of(config).err());
+            found.extend(refusal.map(|text| format!("its consumer {name} cannot move to the target: {text}")));
         }
         if saved.method != Method::Follow && config.storage == StorageType::Memory && !self.target.restores_memory() {
             found.push("it must be copied, and the target cannot restore streams in memory".to_owned());
@@ -231,6 +243,11 @@ impl Survey<'_> {
                 let span = info.delivered.stream_seq.saturating_sub(info.ack_floor.stream_seq);
                 let text = "These consumers would now repeat acknowledged messages, because an earlier one is pending.";
                 plan.add_loss(text, format!("{name} (up to {})", count(span)));
+            }
+            if consumer::is_moved(own) && switches::dying(info) > 0 {
+                let text =
+                    "Dead letters that wait in these consumers are delivered again, and copied if they fail again.";
+                plan.add_loss(text, format!("{name} ({})", count(switches::dying(info))));
             }
             let is_rewound = consumer::is_rewound(own, self.target) && !consumer::hides_start(own, info);
             let text = if !consumer::is_moved(own) {

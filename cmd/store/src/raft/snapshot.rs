@@ -120,12 +120,16 @@ fn stream_state(snapshot: &FoundSnapshot) -> Value {
     let stored = snapshot.stored();
     let consumers = snapshot.consumers().iter().map(|(_, consumer)| {
         let state = consumer.state();
-        json!({
+        let mut shown = json!({
             "name": consumer.name,
             "delivered": state.delivered.stream_seq,
             "ack_floor": state.ack_floor.stream_seq,
             "num_ack_pending": state.pending.len(),
-        })
+        });
+        if let Some(switches) = &state.switches {
+            (shown["active_keys"], shown["dying"]) = (json!(switches.heads.len()), json!(switches.dying.len()));
+        }
+        shown
     });
     json!({
         "messages": stored.index.msgs,

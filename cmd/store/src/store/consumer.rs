@@ -5,6 +5,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
+use jetstream_api::switches::{DEAD_LETTER_KEY, ORDER_BY_KEY};
 use serde::Serialize;
 use serde_json::Value;
 use store_format::consumer::{ConsumerState, SequencePair};
@@ -105,6 +106,12 @@ struct Progress {
     ack_floor: Position,
     num_ack_pending: u64,
     num_redelivered: u64,
+    /// Only with order by key. `delivered` is then a scan position, and the keys have unfinished messages before it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    active_keys: Option<u64>,
+    /// The dead letters whose copies are not stored yet; only with order by key or dead letters.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    dying: Option<u64>,
 }
 
 impl Progress {
@@ -115,6 +122,8 @@ impl Progress {
             ack_floor: position(state.ack_floor),
             num_ack_pending: state.pending.len() as u64,
             num_redelivered: state.redelivered.len() as u64,
+            active_keys: state.ordered().map(|switches| switches.heads.len() as u64),
+            dying: state.switches.as_ref().map(|switches| switches.dying.len() as u64),
         }
     }
 }
@@ -127,11 +136,29 @@ struct PendingRow {
     redeliveries: u64,
 }
 
+/// An active key with its oldest unfinished message.
+#[derive(Debug, Serialize)]
+struct KeyRow {
+    stream_seq: u64,
+    key: String,
+}
+
+/// A dead letter whose copy is not stored yet.
+#[derive(Debug, Serialize)]
+struct DyingRow {
+    stream_seq: u64,
+    reason: String,
+}
+
 #[derive(Debug, Serialize)]
 struct Shown {
     #[serde(flatten)]
     row: Row,
     pending: Vec<PendingRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    keys: Vec<KeyRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    dead_letters: Vec<DyingRow>,
     #[serde(skip_serializing_if = "Option::is_none")]
     config: Option<Value>,
 }
@@ -176,13 +203,19 @@ fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
         }
         let mut table = Table::new().text("Account").minor().text("Stream").text("Consumer").number("Delivered");
         table = table.number("Acknowledged").number("Pending").number("Redelivered").minor().text("State");
+        let has_switches = rows.iter().filter_map(|row| row.progress.as_ref()).any(|of| of.dying.is_some());
+        if has_switches {
+            table = table.number("Active Keys").number("Dead Letters Waiting");
+        }
         for row in rows {
+            let own = row.progress.as_ref().map_or([None; 2], |of| [of.active_keys, of.dying]);
+            let own = own.into_iter().filter(|_| has_switches).map(|it| it.map(quantity::count).unwrap_or_default());
             let numbers = row.progress.as_ref().map_or_else(Default::default, |of| {
                 [of.delivered.stream_seq, of.ack_floor.stream_seq, of.num_ack_pending, of.num_redelivered]
                     .map(quantity::count)
             });
             let names = [row.account.clone(), row.stream.clone(), row.consumer.clone()];
-            table.push(names.into_iter().chain(numbers).chain([row.state.clone()]));
+            table.push(names.into_iter().chain(numbers).chain([row.state.clone()]).chain(own));
         }
         vec![Block::Table(table)]
     })?)
@@ -196,7 +229,7 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     if matches!(file, StateFile::Locked) {
         return Err(inspect_error(InspectError::Key { file: reader.rel("meta.key") }));
     }
-    let mut pending = Vec::new();
+    let (mut pending, mut keys, mut dead_letters) = (Vec::new(), Vec::new(), Vec::new());
     if let StateFile::Decoded(state) = &file {
         pending.extend(state.pending.iter().map(|(seq, of)| PendingRow {
             stream_seq: *seq,
@@ -204,9 +237,16 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
             delivered_at: of.delivered_at.to_string(),
             redeliveries: state.redelivered.get(seq).copied().unwrap_or(0),
         }));
+        if let Some(switches) = &state.switches {
+            let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+            // Dots precede the key of a subject that has too few tokens.
+            let key = |bytes: &[u8]| text(bytes).trim_start_matches('.').to_owned();
+            keys.extend(switches.heads.iter().map(|(seq, it)| KeyRow { stream_seq: *seq, key: key(it) }));
+            dead_letters.extend(switches.dying.iter().map(|(seq, it)| DyingRow { stream_seq: *seq, reason: text(it) }));
+        }
     }
     let row = row([&entry.account, &entry.name, &args.consumer], &file);
-    Ok(invocation.output.show(&Shown { row, pending, config: reader.meta().json().cloned() })?)
+    Ok(invocation.output.show(&Shown { row, pending, keys, dead_letters, config: reader.meta().json().cloned() })?)
 }
 
 impl View for Shown {
@@ -217,7 +257,7 @@ impl View for Shown {
             Fields::titled(format!("Consumer {} of stream {}", row.consumer, row.stream)).row("State", &row.state);
         if let Some(progress) = &row.progress {
             fields = fields
-                .row("Delivered", both(&progress.delivered))
+                .row(if progress.active_keys.is_some() { "Scanned to" } else { "Delivered" }, both(&progress.delivered))
                 .row("Acknowledged", both(&progress.ack_floor))
                 .row("Pending", progress.num_ack_pending)
                 .row("Redelivered", progress.num_redelivered);
@@ -235,7 +275,26 @@ impl View for Shown {
             }
             blocks.push(Block::Table(table));
         }
+        let keys = self.keys.iter().map(|it| (it.stream_seq, &it.key)).collect::<Vec<_>>();
+        let letters = self.dead_letters.iter().map(|it| (it.stream_seq, &it.reason)).collect::<Vec<_>>();
+        for (title, heading, rows) in [("Active Keys", "Key", keys), ("Dead Letters Waiting", "Reason", letters)] {
+            let mut table = Table::titled(title).number("Stream").text(heading);
+            rows.iter().for_each(|(seq, text)| table.push([seq.to_string(), quantity::one_line(text)]));
+            blocks.extend((!rows.is_empty()).then_some(Block::Table(table)));
+        }
         blocks
+    }
+}
+
+/// Warns if the `meta.inf` of a consumer that nats-server gets has order by key or dead letters.
+pub(super) fn warn_of_switches(stream: &str, name: &str, meta: &Value, invocation: &Invocation) {
+    let effects = [
+        (ORDER_BY_KEY, "delivers all messages after the ack floor again, and those of a key in parallel"),
+        (DEAD_LETTER_KEY, "stores no dead letters, also not those that wait"),
+    ];
+    for (key, effect) in effects.into_iter().filter(|(key, _)| meta["metadata"].get(key).is_some()) {
+        invocation
+            .remark(&format!("warning: nats-server ignores {key} of the consumer {stream} > {name}: it {effect}"));
     }
 }
 

@@ -13,9 +13,11 @@ use serde::Serialize;
 use store_format::cipher::ServerKey;
 use store_inspect::InspectError;
 use store_inspect::change::{Extent, Plan, UndoEntry, discard, plan_repair, undo, undo_entries, undo_loss};
+use store_inspect::consumer::ConsumerReader;
 use store_inspect::finding::Severity;
 
 use super::changing::{ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, unsolved_text, write_plan};
+use super::consumer::warn_of_switches;
 use super::place::{Place, StoreArgs, inspect_error, now, read_key};
 use super::verify::BeyondMessages;
 use super::{give_back, in_use};
@@ -257,5 +259,11 @@ pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocati
     }
     store_inspect::refuse_cluster_for_go(&place.root).map_err(inspect_error)?;
     let plan = make_plan(&place, &args.streams, Extent::ForGo, invocation)?;
+    for entry in place.streams(&args.streams)? {
+        for name in &entry.consumers {
+            let reader = ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
+            reader.meta().json().into_iter().for_each(|meta| warn_of_switches(&entry.name, name, meta, invocation));
+        }
+    }
     propose(&plan, &place, &args.change, None, invocation).await
 }

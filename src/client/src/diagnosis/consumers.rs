@@ -3,12 +3,14 @@
 use std::time::Duration;
 
 use clock::{Timestamp, plain_duration};
+use jetstream_api::switches::DEAD_LETTER_KEY;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, PriorityPolicy, ReplayPolicy, StreamInfo};
 use serde::Serialize;
 
 use super::{Finding, Observation, Rule, Severity};
-use crate::quantity::{count, counted, date, listed, span};
+use crate::quantity::{count, counted, date, listed, one_line, span};
 use crate::survey::{LedConsumer, LedStream};
+use crate::switches;
 
 /// A consumer that was active within this time is between two batches.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
@@ -27,6 +29,10 @@ pub enum Cause {
     FilterMatchesNothing,
     /// It starts after the last message of the stream.
     StartsLater,
+    /// Dead letters wait for a stream to store them.
+    DeadLettersWait,
+    /// With order by key, the oldest key waits for a message that is not acknowledged.
+    StuckKey,
     /// It has reached `max_ack_pending`.
     MaxAckPending,
     /// No client has a pull request open.
@@ -45,13 +51,15 @@ pub enum Cause {
     Advancing,
     /// It has nothing to deliver.
     CaughtUp,
+    /// Its server ignores its order by key or dead letters.
+    SwitchIgnored,
 }
 
 impl Cause {
     /// Whether the consumer needs something to change before it advances.
     #[must_use]
     pub const fn is_obstacle(self) -> bool {
-        !matches!(self, Self::Advancing | Self::CaughtUp)
+        !matches!(self, Self::Advancing | Self::CaughtUp | Self::SwitchIgnored)
     }
 }
 
@@ -102,13 +110,65 @@ pub fn reasons(
     earlier: Option<&ConsumerInfo>,
     now: Timestamp,
 ) -> Vec<Reason> {
+    let is_advancing = !info.paused && earlier.is_some_and(|earlier| has_advanced(info, earlier));
+    let mut reasons = delivery_reasons(stream, info, is_advancing, now);
+    let waiting = [waiting_dead_letters(info, is_advancing), waiting_key(info, earlier, is_advancing)];
+    let waiting: Vec<Reason> = waiting.into_iter().flatten().collect();
+    if !waiting.is_empty() {
+        reasons.retain(|reason| reason.cause != Cause::HeldBack);
+        // A pause or a lack of clients also stops the keys, and is then the main reason.
+        let is_first = |it: &Reason| matches!(it.cause, Cause::Paused | Cause::NoPullRequests | Cause::NoSubscriber);
+        let has_failed = switches::dead_letter_error(info).is_some() || switches::stuck_key(info).is_some();
+        let at = if has_failed { 0 } else { reasons.iter().rposition(is_first).map_or(0, |at| at + 1) };
+        reasons.splice(at..at, waiting);
+    }
+    let ignored = switches::inactive(info);
+    if !ignored.is_empty() {
+        let text = format!("has {} in its metadata, which its server ignores", ignored.join(" and "));
+        let advice = "This needs nats-rs, and in a cluster format level 2: see 'nats-rs meta upgrade'.";
+        reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
+    }
+    reasons
+}
+
+fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reason> {
+    let letters = counted(switches::dying(info), "dead letter");
+    let text = match switches::dead_letter_error(info) {
+        Some(error) => format!("cannot store {letters}: {}", one_line(error)),
+        None if switches::dying(info) > 0 && !is_advancing => format!("waits for a stream to confirm {letters}"),
+        None => return None,
+    };
+    let advice = "Create the stream for its $DLQ subjects, or give that room and a leader; nothing is lost meanwhile.";
+    Some(Reason::new(Cause::DeadLettersWait, text, advice))
+}
+
+/// Other keys continue beside a stuck one, so the consumer as a whole may be advancing.
+fn waiting_key(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>, is_advancing: bool) -> Option<Reason> {
+    let key = switches::oldest_key(info).filter(|key| key.deliveries > 0)?;
+    let is_same = earlier.is_none_or(|it| switches::oldest_key(it).is_some_and(|it| it.stream_seq == key.stream_seq));
+    let is_waiting = switches::stuck_key(info).is_some() || (!is_advancing && key.behind > 0);
+    if !is_same || !is_waiting || info.num_ack_pending <= switches::dying(info) {
+        return None;
+    }
+    let (times, behind) = (counted(key.deliveries, "time"), counted(key.behind, "later message"));
+    let text = format!("has a key that waits: {:?} at message {}, delivered {times}", key.key, key.stream_seq);
+    let text = if key.behind > 0 { format!("{text}, with at least {behind}") } else { text };
+    let advice = if switches::dying(info) > 0 {
+        "If 'nats-rs consumer pending' lists that message as a dead letter, the key continues when its copy is stored."
+    } else {
+        "The key continues when that message is acknowledged, terminated or deleted, or exceeds --max-deliver."
+    };
+    Some(Reason::new(Cause::StuckKey, text, advice))
+}
+
+fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool, now: Timestamp) -> Vec<Reason> {
     let Some(config) = &info.config else { return Vec::new() };
     let mut reasons = Vec::new();
     let waiting = format!("{} to deliver", counted(info.num_pending, "message"));
     if info.paused {
         let text = format!("is paused until {}, with {waiting}", date(config.pause_until));
         reasons.push(Reason::new(Cause::Paused, text, "Resume it with 'nats-rs consumer resume'."));
-    } else if earlier.is_some_and(|earlier| has_advanced(info, earlier)) {
+    } else if is_advancing {
         return vec![Reason::new(Cause::Advancing, format!("is advancing, with {waiting}"), "")];
     }
     if info.num_pending == 0 && info.num_ack_pending == 0 {
@@ -118,13 +178,19 @@ pub fn reasons(
         }
         return reasons;
     }
-    let unacknowledged = counted(info.num_ack_pending, "unacknowledged message");
     if is_at_ack_limit(info) {
+        let unacknowledged = counted(info.num_ack_pending, "unacknowledged message");
         let text = format!("is stalled: {unacknowledged} (max ack pending reached)");
         let advice =
             "Check that its clients acknowledge messages, or raise --max-pending with 'nats-rs consumer edit'.";
         reasons.push(Reason::new(Cause::MaxAckPending, text, advice));
     }
+    // Dead letters count as unacknowledged, but no client receives them again.
+    let with_clients = info.num_ack_pending.saturating_sub(switches::dying(info));
+    if info.num_pending == 0 && with_clients == 0 {
+        return reasons;
+    }
+    let unacknowledged = counted(with_clients, "unacknowledged message");
     let work = if info.num_pending > 0 { &waiting } else { &unacknowledged };
     if config.is_pull() && info.num_waiting == 0 {
         let text = format!("has {work}, but no client pulls");
@@ -134,15 +200,15 @@ pub fn reasons(
         reasons.push(Reason::new(Cause::NoSubscriber, text, "Start its clients, or delete it if it is unused."));
     }
     let advice = "Its clients fail on the messages in 'nats-rs consumer pending'; --max-deliver limits the attempts.";
-    if info.num_ack_pending > 0 && !config.backoff.is_empty() {
+    if with_clients > 0 && !config.backoff.is_empty() {
         let delays = listed(config.backoff.iter().map(|delay| plain_duration(delay.to_duration())));
         let text = format!("has {unacknowledged} in backoff, with delays of {delays}");
         reasons.push(Reason::new(Cause::Backoff, text, advice));
-    } else if info.num_ack_pending > 0 && info.num_redelivered > 0 {
+    } else if with_clients > 0 && info.num_redelivered > 0 {
         let (again, floor) = (counted(info.num_redelivered, "message"), count(info.ack_floor.stream_seq));
         let text = format!("redelivers {again}, and its ack floor stays at sequence {floor}");
         reasons.push(Reason::new(Cause::Redelivering, text, advice));
-    } else if info.num_ack_pending > 0 && !is_at_ack_limit(info) {
+    } else if with_clients > 0 && !is_at_ack_limit(info) {
         let ack_wait = plain_duration(config.ack_wait.to_duration());
         let text = format!("has {unacknowledged}, for redelivery after {ack_wait} or the delay of a NAK");
         reasons.push(Reason::new(Cause::AwaitingAcks, text, "Check that its clients acknowledge messages."));
@@ -155,9 +221,15 @@ pub fn reasons(
 
 /// Redeliveries are no progress.
 fn has_advanced(info: &ConsumerInfo, earlier: &ConsumerInfo) -> bool {
+    // With order by key, the stream sequence also passes messages that are not delivered.
+    let has_delivered = if switches::is_ordered(info) {
+        info.num_ack_pending > earlier.num_ack_pending
+    } else {
+        info.delivered.stream_seq > earlier.delivered.stream_seq
+    };
     info.ack_floor.stream_seq > earlier.ack_floor.stream_seq
         || info.ack_floor.last_active > earlier.ack_floor.last_active
-        || (info.delivered.stream_seq > earlier.delivered.stream_seq && !is_at_ack_limit(info))
+        || (has_delivered && !is_at_ack_limit(info))
 }
 
 fn without_messages(stream: &StreamInfo, config: &ConsumerConfig, now: Timestamp) -> Option<Reason> {
@@ -202,9 +274,35 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let before = earlier.and_then(|earlier| earlier.stream(stream));
         for consumer in stream.consumers.iter().filter(|consumer| consumer.is_led) {
             let before = before.and_then(|before| before.consumer(&consumer.info.name));
-            found.extend(stuck(stream, consumer, before).map(|it| it.in_domain(now, now.domain_of(stream))));
+            let findings = stuck(stream, consumer, before).into_iter().chain(unfit_target(now, stream, &consumer.info));
+            found.extend(findings.map(|it| it.in_domain(now, now.domain_of(stream))));
         }
     }
+}
+
+/// Finds a target that is missing or can lose dead letters, before the first one waits for it.
+fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> Option<Finding> {
+    info.config.as_ref().filter(|config| config.metadata.contains_key(DEAD_LETTER_KEY) && info.nats_rs.is_some())?;
+    let filter = switches::dead_letter_filter(&stream.info.config.name, &info.name);
+    let streams = now.streams.iter().filter(|it| it.account == stream.account).map(|it| &it.info.config);
+    let title = format!("consumer {} > {}", stream.title(), info.name);
+    let (summary, advice, facts, mut words) = match switches::find_target(&filter, streams) {
+        Some(target) => {
+            let faults = switches::target_faults(target).into_iter().map(|fault| format!("it {fault}"));
+            let facts = Some(faults.collect::<Vec<_>>()).filter(|facts| !facts.is_empty())?;
+            let summary = format!("{title} may lose dead letters in the stream {}", target.name);
+            (summary, "Change that stream, unless this is intended.", facts, vec!["stream", "info", &target.name])
+        }
+        // The error of the waiting dead letters says the same.
+        None if switches::dead_letter_error(info).is_some() => return None,
+        None => {
+            let summary = format!("{title} has dead letters, but no stream of its account stores {filter}");
+            let advice = "Create one, unless another account or domain stores them.";
+            (summary, advice, Vec::new(), vec!["consumer", "info", &stream.info.config.name, &info.name])
+        }
+    };
+    words.extend(["--account", stream.account_name.as_str()].into_iter().filter(|_| !stream.account_name.is_empty()));
+    Some(Finding::new(Severity::Notice, Rule::Consumer, summary).because(facts).advise(advice).run(words))
 }
 
 fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer>) -> Option<Finding> {
@@ -218,7 +316,11 @@ fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer
     // A client may work on what it has received for as long as the consumer waits for the acknowledgement.
     let may_be_working = info.num_ack_pending > 0 && idle <= config.ack_wait.to_duration();
     let severity = |reason: &Reason| match reason.cause {
-        Cause::NoQuorum | Cause::FilterMatchesNothing => Some(Severity::Warning),
+        Cause::NoQuorum | Cause::FilterMatchesNothing | Cause::SwitchIgnored => Some(Severity::Warning),
+        Cause::DeadLettersWait => switches::dead_letter_error(info).map(|_| Severity::Warning),
+        Cause::StuckKey => {
+            switches::stuck_key(info).map(|key| if key.behind > 0 { Severity::Warning } else { Severity::Notice })
+        }
         Cause::Paused if info.num_pending > 0 => Some(Severity::Warning),
         Cause::Paused => Some(Severity::Notice),
         Cause::MaxAckPending if info.num_pending == 0 && may_be_working => None,

@@ -285,6 +285,33 @@ fn a_consumer_has_a_reason_for_each_state() {
 }
 
 #[test]
+fn keys_and_dead_letters_that_wait_are_found_while_the_consumer_advances() {
+    let look = |floor: u64, key: &str, nats_rs: Value| {
+        let state = json!({
+            "num_pending": 9, "num_ack_pending": 2, "num_waiting": 1, "ack_floor": {"stream_seq": floor}, "nats_rs": nats_rs,
+        });
+        let value = if key.ends_with("order_by") { "subject" } else { "term" };
+        observed("abc", &[("a", "$c", state), ("a", "$c/config", json!({"metadata": {key: value}}))])
+    };
+    let ordered = |floor: u64, stream_seq: u64, deliveries: u64| {
+        let key = json!({"key": "s.\n1", "stream_seq": stream_seq, "deliveries": deliveries, "behind": 7});
+        look(floor, "nats-rs.order_by", json!({"active": ["order_by"], "active_keys": 2, "oldest_key": key}))
+    };
+    assert_only(&ordered(2, 4, 3), &ordered(1, 4, 2), Rule::Consumer, r#""s.\n1" at message 4, delivered 3 times"#);
+    assert_eq!(found(&ordered(2, 4, 2), &ordered(1, 4, 1)), []);
+    assert_eq!(found(&ordered(2, 5, 3), &ordered(1, 4, 3)), []);
+
+    let dying = |floor: u64, dying: u64, error: &str| {
+        look(floor, "nats-rs.dead_letter", json!({"active": ["dead_letter"], "dying": dying, "last_error": error}))
+    };
+    assert_only(&dying(2, 1, "full"), &dying(1, 1, "full"), Rule::Consumer, "cannot store 1 dead letter: full");
+    assert_only(&dying(2, 0, ""), &dying(1, 0, ""), Rule::Consumer, "no stream of its account stores $DLQ.S.c.*");
+
+    let ignored = |floor: u64| look(floor, "nats-rs.order_by", Value::Null);
+    assert_only(&ignored(2), &ignored(1), Rule::Consumer, "which its server ignores");
+}
+
+#[test]
 fn the_next_command_names_the_domain_if_there_are_others() {
     let changes = [
         ("abc", "/jsz/config", json!({"domain": "edge"})),

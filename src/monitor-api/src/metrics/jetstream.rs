@@ -157,6 +157,7 @@ fn add_ephemeral(metrics: &mut Exposition, labels: &OwnedLabels, consumers: &[&O
     let figures = COUNTS
         .map(|(name, help)| (name, help, consumers.iter().map(|consumer| number(consumer, &[name])).sum::<f64>()));
     add_all(metrics, &labels, "consumer", &figures);
+    add_switches(metrics, &labels, consumers);
 }
 
 fn add_upstream(
@@ -211,13 +212,37 @@ fn add_consumer(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabel
         ),
     ];
     figures.extend(COUNTS.map(|(name, help)| (name, help, of(&[name]))));
-    if let Some(seconds) = seconds_since(consumer, "delivered") {
+    if let Some(seconds) = seconds_since(consumer, &["delivered", "last_active"]) {
         figures.push(("last_delivery_seconds", "Seconds since last message delivery to consumer", seconds));
     }
-    if let Some(seconds) = seconds_since(consumer, "ack_floor") {
+    if let Some(seconds) = seconds_since(consumer, &["ack_floor", "last_active"]) {
         figures.push(("last_ack_seconds", "Seconds since last ack from consumer", seconds));
     }
     add_all(metrics, &labels, "consumer", &figures);
+    add_switches(metrics, &labels, &[consumer]);
+}
+
+/// Adds the state of order by key and dead letters, for the consumers that share these labels. Keys are no labels, because
+/// publishers choose them without a limit.
+fn add_switches(metrics: &mut Exposition, labels: &OwnedLabels, consumers: &[&OrderedJson]) {
+    let switched = || consumers.iter().filter(|consumer| consumer.get("nats_rs").is_some());
+    if switched().next().is_none() {
+        return;
+    }
+    let sum = |name: &str| switched().map(|consumer| number(consumer, &["nats_rs", name])).sum::<f64>();
+    let deliveries = switched().map(|consumer| number(consumer, &["nats_rs", "oldest_key", "deliveries"]));
+    let ages = switched().filter_map(|consumer| seconds_since(consumer, &["nats_rs", "oldest_key", "time"]));
+    let gauges = [
+        ("active_keys", "Keys with an unfinished message, with order by key", sum("active_keys")),
+        ("oldest_key_deliveries", "Deliveries of the message of the oldest active key", deliveries.fold(0.0, f64::max)),
+        (
+            "oldest_key_age_seconds",
+            "Age of the message of the oldest active key; 0 on followers",
+            ages.fold(0.0, f64::max),
+        ),
+        ("dead_letters_waiting", "Dead letters whose copies are not stored yet", sum("dying")),
+    ];
+    metrics.add_whole_asset("natsrs_consumer_", &borrowed(labels), &gauges);
 }
 
 /// The leader of a group, and whether it is this server; what has no group is led by whoever has it.
@@ -227,8 +252,8 @@ fn leader<'a>(cluster: Option<&'a OrderedJson>, server_name: &str) -> (&'a str, 
     (leader, if leader == server_name { "true" } else { "false" })
 }
 
-fn seconds_since(consumer: &OrderedJson, event: &str) -> Option<f64> {
-    let last = Timestamp::parse(text(consumer, &[event, "last_active"]))?;
+fn seconds_since(consumer: &OrderedJson, path: &[&str]) -> Option<f64> {
+    let last = Timestamp::parse(text(consumer, path))?;
     let told = Timestamp::parse(text(consumer, &["ts"]))?;
     Some(told.since(last).as_secs_f64())
 }

@@ -285,7 +285,8 @@ impl Changer {
         let position =
             SequencePair { consumer_seq: old.delivered.consumer_seq, stream_seq: next_seq.saturating_sub(1) };
         let state = ConsumerState { delivered: position, ack_floor: position, ..ConsumerState::default() };
-        self.write_consumer(&consumer, &state, journal)
+        self.write_consumer(&consumer, &state, journal)?;
+        self.remove_switch_log(&consumer, &old, journal)
     }
 
     fn put_consumer(
@@ -317,9 +318,23 @@ impl Changer {
         let name = asset.consumer.as_deref().unwrap_or_default();
         let consumer = ConsumerReader::open(&self.root, &entry, name, reader.keys())?;
         match consumer.state()? {
-            StateFile::Decoded(state) => self.write_consumer(&consumer, &state, journal),
+            StateFile::Decoded(state) => {
+                self.write_consumer(&consumer, &state, journal)?;
+                self.remove_switch_log(&consumer, &state, journal)
+            }
             StateFile::Missing | StateFile::Damaged(_) => Ok(()),
             StateFile::Locked => Err(InspectError::Key { file: consumer.rel("meta.key") }),
+        }
+    }
+
+    /// Removes the log of a consumer with order by key or dead letters, whose `o.dat` is rewritten.
+    ///
+    /// That file has only a part of such a state, so the new one may have the bytes of the old one. The log would then still
+    /// continue it, and undo the change.
+    fn remove_switch_log(&self, consumer: &ConsumerReader, state: &ConsumerState, journal: &mut Journal) -> Result<()> {
+        match consumer.log_rel()?.filter(|_| state.switches.is_some()) {
+            Some(log) => journal.remove(&self.root.absolute(&log)?),
+            None => Ok(()),
         }
     }
 

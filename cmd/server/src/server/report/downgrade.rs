@@ -39,6 +39,9 @@ struct Downgrade {
     streams: BTreeSet<StreamRow>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     consumers: BTreeSet<ConsumerRow>,
+    /// The consumers with order by key or dead letters, which nats-server runs without them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    nats_rs_only: BTreeSet<ConsumerRow>,
 }
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -93,14 +96,16 @@ impl Downgrade {
                 for consumer in &stream.consumer_detail {
                     let consumer = serde_json::to_value(consumer).unwrap_or_default();
                     let api_level = self::level(&consumer["config"]);
+                    let row = || ConsumerRow {
+                        account: account.name.clone(),
+                        stream: stream.name.clone(),
+                        name: consumer["name"].as_str().unwrap_or_default().to_owned(),
+                        api_level,
+                    };
                     if api_level > args.api_level || (is_too_new && args.all) {
-                        self.consumers.insert(ConsumerRow {
-                            account: account.name.clone(),
-                            stream: stream.name.clone(),
-                            name: consumer["name"].as_str().unwrap_or_default().to_owned(),
-                            api_level,
-                        });
+                        self.consumers.insert(row());
                     }
+                    self.nats_rs_only.extend(consumer["nats_rs"].is_object().then(row));
                 }
             }
         }
@@ -122,10 +127,11 @@ impl View for Downgrade {
             }
             blocks.push(Block::Table(table));
         }
-        if !self.consumers.is_empty() {
-            let mut table =
-                Table::titled("Consumers").text("Account").text("Stream").text("Consumer").number("API Level");
-            for row in &self.consumers {
+        let own = "Consumers whose order by key or dead letters nats-server ignores";
+        let lists = [("Consumers", &self.consumers), (own, &self.nats_rs_only)];
+        for (title, rows) in lists.into_iter().filter(|(_, rows)| !rows.is_empty()) {
+            let mut table = Table::titled(title).text("Account").text("Stream").text("Consumer").number("API Level");
+            for row in rows {
                 let names = [&row.account, &row.stream, &row.name].map(Clone::clone);
                 table.push(names.into_iter().chain([row.api_level.to_string()]));
             }

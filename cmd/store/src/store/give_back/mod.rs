@@ -26,6 +26,7 @@ use self::layout::{GoVersion, Layout};
 use self::report::{Report, SCHEMA_VERSION};
 use self::staging::Staging;
 use super::changing::{ChangeArgs, propose};
+use super::consumer::warn_of_switches;
 use super::in_use;
 use super::place::{Place, inspect_error, now};
 
@@ -85,6 +86,9 @@ pub(super) async fn run(
         return Err(CommandError::message(CommandErrorKind::Refused, finding.message).hint(finding.next));
     }
     let staging = Staging::build(place).map_err(inspect_error)?;
+    for replica in &staging.report.replicas {
+        replica.consumers.iter().for_each(|(name, meta)| warn_of_switches(&replica.name, name, meta, invocation));
+    }
     if let Some(file) = &args.report {
         let text =
             serde_json::to_string(&staging.report).map_err(|it| CommandError::new(CommandErrorKind::Failed, it))?;
