@@ -31,13 +31,15 @@ async def main(folder):
         info = await old.api(f"CONSUMER.INFO.{stream}.C")
         assert (info["num_ack_pending"], info["delivered"]["stream_seq"], info["num_pending"]) == (0, 3, 1), info
 
+    planner = Tool(folder)
+    planner.flags = ["--no-context"]
+    plan = " ".join((await planner.run("plan", *sides, status=0 if sys.argv[3].startswith("ours") else 8)).split())
     if not sys.argv[3].startswith("ours"):
-        for verb in "plan", "start":
-            output = " ".join((await tool.run(verb, *sides, status=8)).split())
+        for output in plan, await tool.run("start", *sides, status=8):
             assert "would ignore the consumer's nats-rs.order_by" in output, output
         assert await new.listed("STREAM.LIST", "streams") == []
         return
-    assert "S > C (up to 2)" in await tool.run("plan", *sides)
+    assert "S > C (up to 2)" in plan, plan
     await tool.run_until("The target is current", "start", *sides)
     await tool.run_until("Forwarding", "cutover", "--max-pause", f"{PATIENCE}s")
     for stream in streams:

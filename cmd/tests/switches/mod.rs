@@ -3,7 +3,7 @@
 use std::process::Stdio;
 
 use serde_json::{Value, json};
-use support::retry;
+use support::{Cluster, Implementation, Launch, retry};
 
 use crate::run::jetstream::JetStream;
 use crate::run::{self, Run};
@@ -251,4 +251,35 @@ fn a_consumer_without_dead_letters_is_redriven_from_advisories_beside_a_stream_f
     js.publish("s", "x", "1");
     js.ok("consumer next S C --term");
     js.wait_for("stream redrive S C --terminated --dry-run", "/sequences", &json!([1]));
+}
+
+#[test]
+fn a_cluster_needs_level_2_and_the_store_of_a_replica_shows_its_keys() {
+    let claim = |index, launch: Launch| launch.environment("NATS_RS_TEST_LEVEL", ["2", "2", "1"][index]);
+    let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(claim).start().expect("it starts");
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s.*"], "num_replicas": 3})).expect("it is created");
+    let until = |cluster: &Cluster, user: &str, line: &str, status: i32| {
+        let attempt = || {
+            let run = run::run_as(user, cluster.server(0), &line.split(' ').collect::<Vec<_>>());
+            if run.status == status { Ok(run) } else { Err(format!("{run:?}").into()) }
+        };
+        retry(line, attempt).expect("a leader responds")
+    };
+    let add = "consumer add S C --order-by 2 --dead-letter term --wait 1h";
+    assert_has(&until(&cluster, "app", add, 8).stderr, &["below format level 2", "meta upgrade"]);
+
+    cluster.stop(2).expect("it stops");
+    cluster.server_mut(2).set_environment("NATS_RS_TEST_LEVEL", "2");
+    cluster.restart(2).expect("it starts");
+    until(&cluster, "sys", "meta upgrade --yes", 0);
+    assert_has(&until(&cluster, "app", add, 0).stderr, &["--replicas 3"]);
+    until(&cluster, "app", "pub -J s.a x -H Nats-Msg-Id:1", 0);
+    until(&cluster, "app", "consumer next S C --term", 0);
+    assert_has(&until(&cluster, "sys", "server report downgrade 5", 0).stdout, &["nats-server ignores"]);
+    let leader = cluster.stream_leader("S").expect("it has one");
+    cluster.stop(leader).expect("it stops");
+    let store = cluster.server(leader).folder().join("store").display().to_string();
+    let shown = run::run(&["store", "consumer", "show", &store, "S", "C", "-o", "json"]).json();
+    assert_eq!(shown["keys"], json!([{"stream_seq": 1, "key": "a"}]));
+    assert_eq!(shown["dead_letters"], json!([{"stream_seq": 1, "reason": "term"}]));
 }

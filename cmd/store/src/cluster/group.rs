@@ -9,6 +9,7 @@ use jetstream_meta::StoredStream;
 use jetstream_replica::{Digest, FoundSnapshot, LocalFault, StoredReplica};
 use raft_group::{ChosenLog, DataLossCause, LogState, Membership, Payload, RaftSnapshot, Store, StoredLog};
 use store::StoreDirectory;
+use store_format::consumer::ConsumerState;
 use store_inspect::finding::{Finding, FindingKind, Severity};
 use store_inspect::layout::Scope;
 use store_inspect::raft::{META_GROUP, SnapshotFile};
@@ -221,6 +222,17 @@ impl OpenGroup<'_> {
         let is_trusted = self.is_trusted();
         let replayed = self.replica.take().filter(|_| is_trusted).map(StoredReplica::replay).transpose();
         replayed.map_err(|fault| self.of_fault("the log cannot be applied to the files", &fault).into())
+    }
+
+    /// Applies the log of a stream, and returns the states of its consumers with order by key or dead letters. Returns none if
+    /// [`Self::replay`] would fail or do nothing.
+    pub(crate) fn switch_states(mut self) -> Vec<(String, ConsumerState)> {
+        let is_trusted = self.is_trusted();
+        let Some(Ok((applied, _))) = self.replica.take().filter(|_| is_trusted).map(StoredReplica::apply_log) else {
+            return Vec::new();
+        };
+        let switched = applied.consumers().filter(|(_, consumer)| consumer.state().switches.is_some());
+        switched.map(|(_, consumer)| (consumer.name.clone(), consumer.state().clone())).collect()
     }
 
     fn name(&self) -> String {

@@ -32,7 +32,7 @@ use store_inspect::raft::META_GROUP;
 pub(crate) use self::entry::EntryDecoder;
 pub(crate) use self::group::{Group, OpenGroup};
 pub(crate) use self::overlay::Overlay;
-pub(crate) use self::replay::{Replayed, replay};
+pub(crate) use self::replay::{Replayed, replay, switch_states};
 pub(crate) use self::verify::verify;
 
 const RAFT_DIR: &str = CLUSTER_DIRECTORIES[0];

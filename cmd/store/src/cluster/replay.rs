@@ -9,6 +9,7 @@ use std::sync::Arc;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use disk::Disk;
+use store_format::consumer::ConsumerState;
 use store_inspect::finding::Severity;
 use store_inspect::is_replicated;
 use store_inspect::layout::{Scope, StoreRoot};
@@ -91,4 +92,19 @@ pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) 
         }
     }
     Ok(Replayed { place, is_incomplete })
+}
+
+/// Returns the exact states of the replicated consumers with order by key or dead letters, by account, stream and name.
+///
+/// A clean stop writes only their `o.dat`, which has no keys and no dead letters. [`replay`] reports what cannot be read.
+pub(crate) fn switch_states(stored: &Place, names: &[String]) -> BTreeMap<[String; 3], ConsumerState> {
+    let mut states = BTreeMap::new();
+    let Ok(Some(cluster)) = ClusterStore::open(&stored.root, &stored.keys) else { return states };
+    let mut groups = cluster.groups();
+    groups.retain(|group| group.has_files() && group.is_selected(&stored.scope, names));
+    for open in cluster.open_groups(&groups) {
+        let Some((account, stream)) = open.group.stream.clone() else { continue };
+        states.extend(open.switch_states().into_iter().map(|(name, it)| ([account.clone(), stream.clone(), name], it)));
+    }
+    states
 }

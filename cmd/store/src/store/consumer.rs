@@ -1,5 +1,8 @@
 //! `nats-rs store consumer ls|show|set|reset`.
 
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
@@ -11,10 +14,12 @@ use serde_json::Value;
 use store_format::consumer::{ConsumerState, SequencePair};
 use store_inspect::change::plan_consumer;
 use store_inspect::consumer::{ConsumerReader, StateFile};
+use store_inspect::layout::StreamEntry;
 use store_inspect::{InspectError, is_replicated};
 
 use super::changing::{ChangeArgs, propose};
-use super::place::{StoreArgs, inspect_error, now};
+use super::place::{Place, StoreArgs, inspect_error, now};
+use crate::cluster;
 
 /// Consumer subcommands.
 #[derive(Debug, Subcommand)]
@@ -177,6 +182,38 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
     }
 }
 
+/// Reads the consumers of some streams, with the Raft logs of replicas applied.
+struct Consumers<'a> {
+    streams: &'a [String],
+    stored: Place,
+    replayed: Place,
+    /// Filled when it is first needed, because that applies the logs again.
+    switch_states: OnceCell<BTreeMap<[String; 3], ConsumerState>>,
+}
+
+impl<'a> Consumers<'a> {
+    fn open(store: &StoreArgs, streams: &'a [String], invocation: &Invocation) -> Result<Self, CommandError> {
+        let stored = store.open(invocation)?;
+        let replayed = cluster::replay(&stored, streams, invocation)?.place;
+        Ok(Self { streams, stored, replayed, switch_states: OnceCell::new() })
+    }
+
+    fn read(&self, entry: &StreamEntry, name: &str) -> Result<(ConsumerReader, StateFile), CommandError> {
+        let Place { root, keys, .. } = &self.replayed;
+        let reader = ConsumerReader::open(root, entry, name, keys).map_err(inspect_error)?;
+        let has = |key: &&str| reader.meta().json().is_some_and(|meta| meta["metadata"].get(*key).is_some());
+        let exact = [ORDER_BY_KEY, DEAD_LETTER_KEY].iter().any(has).then(|| {
+            let states = self.switch_states.get_or_init(|| cluster::switch_states(&self.stored, self.streams));
+            states.get(&[entry.account.clone(), entry.name.clone(), name.to_owned()]).cloned()
+        });
+        let file = match exact.flatten() {
+            Some(state) => StateFile::Decoded(state),
+            None => reader.state().map_err(inspect_error)?,
+        };
+        Ok((reader, file))
+    }
+}
+
 fn row(names: [&str; 3], file: &StateFile) -> Row {
     let (state, progress) = match file {
         StateFile::Missing => ("none".to_owned(), Some(Progress::of(&ConsumerState::default()))),
@@ -189,12 +226,11 @@ fn row(names: [&str; 3], file: &StateFile) -> Row {
 }
 
 fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open_replayed(&args.streams, invocation)?;
+    let consumers = Consumers::open(&args.store, &args.streams, invocation)?;
     let mut rows = Vec::new();
-    for entry in place.streams(&args.streams)? {
+    for entry in consumers.replayed.streams(&args.streams)? {
         for name in &entry.consumers {
-            let reader = ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
-            rows.push(row([&entry.account, &entry.name, name], &reader.state().map_err(inspect_error)?));
+            rows.push(row([&entry.account, &entry.name, name], &consumers.read(&entry, name)?.1));
         }
     }
     Ok(invocation.output.show_list(&rows, |rows| {
@@ -222,10 +258,9 @@ fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
 }
 
 fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let place = args.store.open_replayed(std::slice::from_ref(&args.stream), invocation)?;
-    let entry = place.stream(Some(&args.stream))?;
-    let reader = ConsumerReader::open(&place.root, &entry, &args.consumer, &place.keys).map_err(inspect_error)?;
-    let file = reader.state().map_err(inspect_error)?;
+    let consumers = Consumers::open(&args.store, std::slice::from_ref(&args.stream), invocation)?;
+    let entry = consumers.replayed.stream(Some(&args.stream))?;
+    let (reader, file) = consumers.read(&entry, &args.consumer)?;
     if matches!(file, StateFile::Locked) {
         return Err(inspect_error(InspectError::Key { file: reader.rel("meta.key") }));
     }
