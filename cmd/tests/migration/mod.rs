@@ -48,8 +48,9 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
-fn messages_that_wait_for_their_key_move_and_a_target_without_order_is_refused() {
-    for sides in ["ours ours", "ours go"].into_iter().chain(is_full_run().then_some("ours*3 ours*3")) {
+#[ignore = "a long run; see docs/internals/testing.md"]
+fn switches_move_with_all_that_waits_and_a_target_without_them_is_refused() {
+    for sides in ["ours ours", "ours go", "ours*3 ours*3"] {
         run_script("switches", sides);
     }
 }

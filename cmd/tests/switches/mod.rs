@@ -3,7 +3,7 @@
 use std::process::Stdio;
 
 use serde_json::{Value, json};
-use support::{Cluster, Implementation, Launch, retry};
+use support::{Client, Cluster, Implementation, Launch, retry};
 
 use crate::run::jetstream::JetStream;
 use crate::run::{self, Run};
@@ -25,9 +25,11 @@ impl JetStream {
         self.ok(&format!("{line} -o json")).json()
     }
 
-    fn wait_for(&self, line: &str, pointer: &str, wanted: &Value) {
+    /// Waits until the response to a request of the API has a value.
+    fn wait_for(&self, request: &str, pointer: &str, wanted: &Value) {
+        let mut client = Client::connect_with(self.server.address(), r#","user":"a","pass":"a""#).expect("it connects");
         let is_wanted = || {
-            let found = self.value(line);
+            let found = client.api(request, &Value::Null)?;
             Ok((found.pointer(pointer) == Some(wanted)).then_some(()).ok_or(found.to_string())?)
         };
         retry(pointer, is_wanted).expect("it arrives");
@@ -98,6 +100,7 @@ fn nothing_is_created_on_a_server_that_would_ignore_a_switch() {
 }
 
 #[test]
+#[ignore = "a long run; see docs/internals/testing.md"]
 fn what_the_server_adds_is_no_difference() {
     let js = JetStream::with_keys();
     let folder = js.server.folder().display();
@@ -129,7 +132,7 @@ fn a_stuck_key_is_named_and_what_waits_for_it_survives_every_copy() {
     }
     assert_eq!(js.ok("consumer next S C --raw --no-ack").stdout, "a1\n");
     assert_eq!(js.bodies(2), ["b1", "b2"]);
-    js.wait_for("consumer info S C", "/nats_rs/active_keys", &json!(1));
+    js.wait_for("CONSUMER.INFO.S.C", "/nats_rs/active_keys", &json!(1));
     let key = r#""s.a" at message 1"#;
     assert_has(&js.ok("consumer info S C").stdout, &["Order By: subject", "Active Keys: 1", key, "delivered 3 times"]);
     assert_has(&js.ok("consumer report S").stdout, &["Active Keys"]);
@@ -179,13 +182,13 @@ fn dead_letters_wait_for_their_stream_and_return_once() {
     js.ok("pub -J s.a first -H Trace:7 -H Nats-Msg-Id:one");
     js.ok("pub -J s.b second");
     js.ok("consumer next S C --term --count 2");
-    js.wait_for("consumer info S C", "/nats_rs/last_error", &json!("no stream listens on $DLQ.S.C.*"));
+    js.wait_for("CONSUMER.INFO.S.C", "/nats_rs/last_error", &json!("no stream listens on $DLQ.S.C.*"));
     assert_has(&js.line("consumer why S C --interval 1ms").stdout, &["cannot store 2 dead letters: no stream"]);
     assert_has(&js.ok("consumer pending S C").stdout, &["includes 2 dead letters"]);
     assert_has(&js.line("consumer edit S C --dead-letter none --dry-run").stderr, &["gives up 2 waiting dead letters"]);
 
     js.ok("consumer edit S C --dead-letter-stream D");
-    js.wait_for("stream info S", "/state/messages", &json!(0));
+    js.wait_for("STREAM.INFO.S", "/state/messages", &json!(0));
     assert_has(&js.line("stream redrive S --yes").stderr, &["stream redrive S C"]);
     assert_eq!(js.value("stream redrive S C --dry-run")["sequences"], json!([1, 2]));
     assert_eq!(js.line("stream redrive S C").status, 8);
@@ -215,6 +218,7 @@ fn dead_letters_wait_for_their_stream_and_return_once() {
 }
 
 #[test]
+#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_redrive_that_is_stopped_and_repeated_returns_each_dead_letter_once_and_in_order() {
     const COUNT: u64 = 60;
     let js = JetStream::start_ours();
@@ -222,7 +226,7 @@ fn a_redrive_that_is_stopped_and_repeated_returns_each_dead_letter_once_and_in_o
     js.ok("consumer add S C --dead-letter term --dead-letter-stream D");
     js.publish("s", "{{Count}}", &COUNT.to_string());
     js.ok(&format!("consumer next S C --term --count {COUNT}"));
-    js.wait_for("stream info S", "/state/messages", &json!(0));
+    js.wait_for("STREAM.INFO.S", "/state/messages", &json!(0));
     js.ok("stream edit S --dupe-window 100ms --yes");
     let (home, url) = (tempfile::tempdir().expect("a folder"), format!("nats://a:a@{}", js.server.address()));
     for signal in [rustix::process::Signal::KILL, rustix::process::Signal::TERM].repeat(2) {
@@ -242,18 +246,21 @@ fn a_redrive_that_is_stopped_and_repeated_returns_each_dead_letter_once_and_in_o
 }
 
 #[test]
+#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_consumer_without_dead_letters_is_redriven_from_advisories_beside_a_stream_for_all() {
     let js = JetStream::start_ours();
     js.ok("stream add S --subjects s");
     js.ok("stream add D --subjects $DLQ.>");
-    js.ok("stream add A --subjects $JS.EVENT.ADVISORY.CONSUMER.>");
+    js.ok("stream add A --subjects $JS.EVENT.ADVISORY.CONSUMER.MSG_TERMINATED.>,$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.>");
     js.ok("consumer add S C");
     js.publish("s", "x", "1");
     js.ok("consumer next S C --term");
-    js.wait_for("stream redrive S C --terminated --dry-run", "/sequences", &json!([1]));
+    js.wait_for("STREAM.INFO.A", "/state/messages", &json!(1));
+    assert_eq!(js.value("stream redrive S C --terminated --dry-run")["sequences"], json!([1]));
 }
 
 #[test]
+#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_cluster_needs_level_2_and_the_store_of_a_replica_shows_its_keys() {
     let claim = |index, launch: Launch| launch.environment("NATS_RS_TEST_LEVEL", ["2", "2", "1"][index]);
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(claim).start().expect("it starts");

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use cmd_base::output::View;
+use jetstream_api::switches::{AccountFeatures, ORDER_BY, ORDER_BY_KEY, SwitchesInfo};
 use jetstream_api::{
     ConsumerConfig, ConsumerInfo, DeliverPolicy, Placement, RetentionPolicy, StreamConfig, StreamInfo, StreamSource,
     StreamSourceInfo, StreamState,
@@ -170,6 +171,27 @@ fn sources_keep_their_positions() {
     let mut wanted = emptied.config.clone();
     stream::pin_sources(&mut wanted, &emptied);
     assert_eq!(wanted.sources[0].opt_start_seq, 8);
+}
+
+#[test]
+fn order_by_key_moves_at_the_ack_floor_and_only_to_a_target_that_has_it() {
+    let metadata = [(ORDER_BY_KEY.to_owned(), "subject".to_owned())].into();
+    let (durable_name, ack_policy) = ("c".to_owned(), jetstream_api::AckPolicy::Explicit);
+    let mut consumer = ConsumerInfo {
+        stream_name: "S".to_owned(),
+        config: Some(ConsumerConfig { durable_name, ack_policy, metadata, ..ConsumerConfig::default() }),
+        nats_rs: Some(Box::new(SwitchesInfo { active_keys: 1, ..SwitchesInfo::default() })),
+        ..ConsumerInfo::default()
+    };
+    (consumer.delivered.stream_seq, consumer.ack_floor.stream_seq) = (9, 4);
+    assert_eq!(resume_seq(&consumer, 20), 5);
+
+    let (streams, consumers, mut target) = ([info("S", |_| {})], [consumer], facts(5));
+    let objections =
+        |target: &Facts| Survey { consumers: &consumers, ..survey(target, &streams, &[]) }.plan().objections;
+    assert!(objections(&target).concat().contains("would ignore the consumer's nats-rs.order_by"));
+    target.account.nats_rs = Some(AccountFeatures { features: vec![ORDER_BY.to_owned()] });
+    assert_eq!(objections(&target), [""; 0]);
 }
 
 #[test]
