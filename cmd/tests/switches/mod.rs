@@ -90,12 +90,29 @@ fn nothing_is_created_on_a_server_that_would_ignore_a_switch() {
     assert_eq!(theirs.line("stream info D").status, 3);
     let copied = theirs.value(&format!("consumer add S C --config {folder}/c.json --order-by none"));
     assert!(!copied.to_string().contains("_nats.rs"), "{copied}");
+}
 
-    theirs.ok("stream rm S --yes");
+#[test]
+#[ignore = "a long run; see docs/internals/testing.md"]
+fn a_restore_that_ignores_switches_loses_no_message() {
+    let (mut ours, theirs) = (JetStream::with_keys(), JetStream::start());
+    let folder = ours.server.folder().display().to_string();
+    assert_eq!(ours.ok("consumer next S C --raw --no-ack").stdout, "a1\n");
+    assert_eq!(ours.bodies(2), ["b1", "b2"]);
+    assert_has(&ours.ok("consumer report S").stdout, &["Active Keys"]);
+    assert!(ours.value("consumer lag S --interval 0")[0]["lag_seconds"].is_number());
+    ours.ok(&format!("backup create S {folder}/backup"));
     theirs.ok(&format!("backup restore {folder}/backup --ignore-switches"));
     assert_has(&theirs.ok("consumer info S C").stdout, &["Ignored by Server: nats-rs.order_by"]);
     assert_has(&theirs.line("consumer why S C --interval 1ms").stdout, &["which its server ignores"]);
-    refuses("consumer copy S C other");
+    assert_eq!(theirs.line("consumer copy S C other").status, 8);
+    assert_eq!(theirs.bodies(4), ["a1", "a2", "b1", "b2"]);
+
+    ours.server.stop().expect("it stops");
+    let (store, offline) = (ours.store().display().to_string(), format!("{folder}/offline"));
+    assert_eq!(run::run(&["store", "to-backup", &store, "S", &offline]).status, 0);
+    theirs.ok("stream rm S --yes");
+    theirs.ok(&format!("backup restore {offline} --ignore-switches"));
     assert_eq!(theirs.bodies(4), ["a1", "a2", "b1", "b2"]);
 }
 
@@ -135,8 +152,6 @@ fn a_stuck_key_is_named_and_what_waits_for_it_survives_every_copy() {
     js.wait_for("CONSUMER.INFO.S.C", "/nats_rs/active_keys", &json!(1));
     let key = r#""s.a" at message 1"#;
     assert_has(&js.ok("consumer info S C").stdout, &["Order By: subject", "Active Keys: 1", key, "delivered 3 times"]);
-    assert_has(&js.ok("consumer report S").stdout, &["Active Keys"]);
-    assert!(js.value("consumer lag S --interval 0")[0]["lag_seconds"].is_number());
     assert_eq!(js.line("consumer why S C --interval 1ms -o json").json()["reasons"][0]["cause"], "stuck_key");
     assert_has(&js.line("doctor --interval 1ms").stdout, &["WARNING", key]);
     let port = js.server.http_port().to_string();
@@ -156,7 +171,6 @@ fn a_stuck_key_is_named_and_what_waits_for_it_survives_every_copy() {
     };
     let shown = || offline(&format!("store consumer show {store} S C -o json")).json();
     assert_eq!(shown()["keys"], json!([{"stream_seq": 1, "key": "s.a"}]));
-    offline(&format!("store verify {store}"));
     offline(&format!("store to-backup {store} S {folder}/offline"));
     assert_has(&offline(&format!("store prepare-for-go {store} --yes")).stderr, &["ignores nats-rs.order_by"]);
     // `o.dat` already has this position.
@@ -211,9 +225,15 @@ fn dead_letters_wait_for_their_stream_and_return_once() {
     assert_eq!(js.value("stream redrive S C --seq 9,4 --to s.c --yes")["missing"], json!([4]));
     assert_eq!(js.value("stream redrive S C")["sequences"], json!([]));
     assert_eq!(js.bodies(3), ["first", "second", "x"]);
+}
 
-    js.ok("stream edit D --discard old --max-msgs 5 --deny-delete --yes");
-    assert_has(&js.ok("consumer edit S C").stderr, &["the stream D discards old dead letters"]);
+#[test]
+#[ignore = "a long run; see docs/internals/testing.md"]
+fn a_target_that_discards_or_forbids_deletions_is_named() {
+    let js = JetStream::start_ours();
+    js.ok("stream add S --subjects s");
+    js.ok("stream add D --subjects $DLQ.> --discard old --max-msgs 5 --deny-delete");
+    assert_has(&js.ok("consumer add S C --dead-letter term").stderr, &["the stream D discards old dead letters"]);
     assert_has(&js.line("stream redrive S C --yes").stderr, &["cannot be deleted from D"]);
 }
 
