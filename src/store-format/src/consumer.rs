@@ -126,13 +126,11 @@ impl ConsumerState {
     /// The bytes of the file, to be sealed in an encrypted store; `now` becomes the base of the delivery times.
     ///
     /// Pending entries at or below the ack floor, which mean nothing, are left out. So is a count of redeliveries of the
-    /// very message at the floor, which the form has no room for. With order by key, the file has the state [at the ack
-    /// floor](Self::at_ack_floor): other servers would take the messages that were passed over for finished. With dead
-    /// letters, pending messages have no counts: other servers would give them up after their last delivery, without a copy.
+    /// very message at the floor, which the form has no room for. The file has the state [without switches](Self::without_switches).
     #[must_use]
     pub fn encode(&self, now: Timestamp) -> Vec<u8> {
-        if self.ordered().is_some() {
-            return self.at_ack_floor().encode(now);
+        if self.switches.is_some() {
+            return self.without_switches().encode(now);
         }
         let mut out = vec![MAGIC, VERSION];
         for pair in [self.ack_floor, self.delivered] {
@@ -151,9 +149,7 @@ impl ConsumerState {
             put_uvarint(&mut out, entry.consumer_seq.wrapping_sub(floor.consumer_seq));
             put_varint(&mut out, base - entry.delivered_at.nanos() / SECOND);
         }
-        let starts_again = |seq| self.switches.is_some() && self.pending.contains_key(seq);
-        let redelivered: Vec<_> =
-            self.redelivered.iter().filter(|(seq, _)| **seq != floor.stream_seq && !starts_again(*seq)).collect();
+        let redelivered: Vec<_> = self.redelivered.iter().filter(|(seq, _)| **seq != floor.stream_seq).collect();
         put_uvarint(&mut out, redelivered.len() as u64);
         for (stream_seq, times) in redelivered {
             put_uvarint(&mut out, stream_seq.wrapping_sub(floor.stream_seq));

@@ -6,6 +6,7 @@
 //! | heads: count; then sequence and key | uvarint; uvarint, counted bytes |
 //! | dying messages: count; then sequence and reason | the same |
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::FormatError;
@@ -71,6 +72,23 @@ impl ConsumerState {
         let edge = SequencePair { consumer_seq: self.delivered.consumer_seq, stream_seq: self.ack_floor.stream_seq };
         let redelivered = self.redelivered.range(..=edge.stream_seq).map(|(seq, count)| (*seq, *count)).collect();
         Self { delivered: edge, ack_floor: edge, redelivered, ..Self::default() }
+    }
+
+    /// Returns the state for `o.dat` and backups, which have no room for switches. Messages may repeat, but none is lost.
+    ///
+    /// With order by key, that is the state at the ack floor: messages that were passed over would count as finished. With dead
+    /// letters, pending messages lose their counts: after a last delivery, they would be given up without a copy.
+    #[must_use]
+    pub fn without_switches(&self) -> Cow<'_, Self> {
+        match &self.switches {
+            None => Cow::Borrowed(self),
+            Some(switches) if switches.is_ordered => Cow::Owned(self.at_ack_floor()),
+            Some(_) => {
+                let mut plain = Self { switches: None, ..self.clone() };
+                plain.redelivered.retain(|seq, _| !self.pending.contains_key(seq));
+                Cow::Owned(plain)
+            }
+        }
     }
 
     /// With order by key, sets the ack floor from the heads and the pending messages.

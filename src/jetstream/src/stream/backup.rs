@@ -77,9 +77,7 @@ impl Stream {
     pub fn consumer_backups(&self, last_seq: u64) -> Vec<ConsumerBackup> {
         let kept = self.consumers().filter(|consumer| !consumer.config().direct);
         let shown = kept.map(|consumer| {
-            // The format has no heads, and would count the messages that were passed over as finished.
-            let at_floor = consumer.store_state().ordered().map(|_| consumer.store_state().at_ack_floor());
-            let state = ShownState::new(at_floor.as_ref().unwrap_or(consumer.store_state()), last_seq);
+            let state = ShownState::new(&consumer.store_state().without_switches(), last_seq);
             let config = consumer.config();
             let created =
                 (config.deliver_policy == DeliverPolicy::LastPerSubject).then(|| consumer.created().to_string());

@@ -402,8 +402,7 @@ pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
         let none = json!({ "consumer_seq": 0, "stream_seq": 0 });
         return Ok(json!({ "config": config, "state": { "delivered": none, "ack_floor": none }, HAS_STATE: false }));
     };
-    // The format has no keys, and would count the messages that wait for theirs as finished.
-    let state = if state.ordered().is_some() { state.at_ack_floor() } else { state };
+    let state = state.without_switches().into_owned();
     let pair = |pair: store_format::consumer::SequencePair| json!({ "consumer_seq": pair.consumer_seq, "stream_seq": pair.stream_seq });
     let mut shown = json!({ "delivered": pair(state.delivered), "ack_floor": pair(state.ack_floor) });
     let pending: serde_json::Map<String, Value> = state
