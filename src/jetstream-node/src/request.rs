@@ -259,10 +259,15 @@ impl UpdateCheck {
     /// Checks what needs the runner.
     ///
     /// # Errors
-    /// As [`check_consumers`]; 10008 if the stream does not serve here.
+    /// As [`check_consumers`]; 10008 if the stream does not serve here; 10036 if other servers could not read its consumers.
     pub fn begin(runner: &mut StreamRunner, new: &StreamConfig, host: &mut impl Host) -> Result<Self, ApiError> {
+        let allows_switches = host.context().environment.allows_switches();
         let check = |stream: &Stream| {
-            check_consumers(stream, new).map(|()| (stream.held_bytes(), changes_servers(stream.config(), new)))
+            let moves = changes_servers(stream.config(), new);
+            if moves && !allows_switches && stream.consumers().any(Consumer::has_switches) {
+                return Err(ErrorCode::ClusterUnSupportFeature.error());
+            }
+            check_consumers(stream, new).map(|()| (stream.held_bytes(), moves))
         };
         let (stored_bytes, moves) = runner.read(host, check).ok_or_else(not_leading)??;
         Ok(Self { stored_bytes, consumers: if moves { runner.local_offline_consumers() } else { Vec::new() } })

@@ -3,6 +3,7 @@
 //! | field | type |
 //! |---|---|
 //! | 1 with order by key, otherwise 0 | u8 |
+//! | the token positions of its keys; none for whole subjects | counted bytes |
 //! | heads: count; then sequence and key | uvarint; uvarint, counted bytes |
 //! | dying messages: count; then sequence and reason | the same |
 
@@ -21,6 +22,8 @@ use crate::cursor::{Cursor, put_counted, put_uvarint};
 pub struct SwitchState {
     /// Whether the consumer has order by key.
     pub is_ordered: bool,
+    /// The token positions of its keys; none for whole subjects. Another server may have changed the configuration.
+    pub positions: Vec<u8>,
     /// The oldest unfinished message of each key that has one up to the scan position. The key is stored because the message may be
     /// removed while the consumer does not run.
     pub heads: BTreeMap<u64, Box<[u8]>>,
@@ -31,8 +34,15 @@ pub struct SwitchState {
 }
 
 impl SwitchState {
+    /// Returns the state with the same keys, and no heads or dying messages.
+    #[must_use]
+    pub fn cleared(&self) -> Self {
+        Self { is_ordered: self.is_ordered, positions: self.positions.clone(), ..Self::default() }
+    }
+
     pub(crate) fn encode(&self, out: &mut Vec<u8>) {
         out.push(self.is_ordered.into());
+        put_counted(out, &self.positions);
         for table in [&self.heads, &self.dying] {
             put_uvarint(out, table.len() as u64);
             for (seq, text) in table {
@@ -44,10 +54,11 @@ impl SwitchState {
 
     pub(crate) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
         let is_ordered = cursor.u8("the order of a consumer")? != 0;
+        let positions = cursor.counted("the key of a consumer")?.to_vec();
         let mut table = |part| -> Result<_, FormatError> {
             (0..cursor.uvarint(part)?).map(|_| Ok((cursor.uvarint(part)?, cursor.counted(part)?.into()))).collect()
         };
-        Ok(Self { is_ordered, heads: table("a head")?, dying: table("a dying message")?, ..Self::default() })
+        Ok(Self { is_ordered, positions, heads: table("a head")?, dying: table("a dying message")?, ..Self::default() })
     }
 }
 
@@ -67,9 +78,16 @@ impl ConsumerState {
     }
 
     /// Returns the state that delivers everything after the ack floor again. Any server can continue from it.
+    ///
+    /// It also repeats messages that were given up at the floor. `o.dat` has no room for the count of that one message, and without
+    /// it a work queue would take the message for acknowledged.
     #[must_use]
     pub fn at_ack_floor(&self) -> Self {
-        let edge = SequencePair { consumer_seq: self.delivered.consumer_seq, stream_seq: self.ack_floor.stream_seq };
+        let mut edge =
+            SequencePair { consumer_seq: self.delivered.consumer_seq, stream_seq: self.ack_floor.stream_seq };
+        while edge.stream_seq > 0 && self.redelivered.contains_key(&edge.stream_seq) {
+            edge.stream_seq -= 1;
+        }
         let redelivered = self.redelivered.range(..=edge.stream_seq).map(|(seq, count)| (*seq, *count)).collect();
         Self { delivered: edge, ack_floor: edge, redelivered, ..Self::default() }
     }
@@ -135,10 +153,17 @@ mod tests {
     fn the_bytes_of_heads_and_dying_messages_stay() {
         let mut bytes = Vec::new();
         state().encode_exact(&mut bytes);
-        let switches = [&[1, 2, 4, 1, b'a', 7, 1, b'b', 1, 7, 4][..], b"term"].concat();
+        let switches = [&[1, 0, 2, 4, 1, b'a', 7, 1, b'b', 1, 7, 4][..], b"term"].concat();
         assert_eq!(bytes, [&[0xff; 9][..], &[1], &switches, &[4, 3, 6, 9, 1, 7, 5, 2, 0]].concat());
         assert_eq!(ConsumerState::decode_exact(&mut Cursor::new(&bytes)), Ok(state()));
         assert!((0..bytes.len()).all(|len| ConsumerState::decode_exact(&mut Cursor::new(&bytes[..len])).is_err()));
+    }
+
+    #[test]
+    fn other_servers_do_not_take_a_given_up_message_for_acknowledged() {
+        let given_up = ConsumerState { redelivered: [(1, 2), (3, 2)].into(), ..state() };
+        let other = ConsumerState::decode(&given_up.encode(Timestamp::EPOCH)).expect("it was encoded");
+        assert_eq!((other.delivered.stream_seq, other.redelivered), (2, [(1, 2)].into()));
     }
 
     #[test]

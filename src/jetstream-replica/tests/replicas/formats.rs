@@ -95,7 +95,7 @@ fn only_entries_with_switches_have_level_two() {
     let head = SwitchChange::Head { scan: 9, ended: 2, is_given_up: true, next: 4, key: b"k"[..].into() };
     let dying = SwitchChange::Dying { seq: 4, reason: b"r"[..].into() };
     let state = ConsumerState { switches: Some(Box::default()), ..ConsumerState::default() };
-    let replaced = [&[7][..], &[0xff; 9], &[1], &[0; 9]].concat();
+    let replaced = [&[7][..], &[0xff; 9], &[1], &[0; 10]].concat();
     let changes: [(_, u8, &[u8]); 3] = [
         (ConsumerChange::Switch(head), 40, &[7, 9, 2, 1, 4, 1, b'k']),
         (ConsumerChange::Switch(dying), 41, &[7, 4, 1, b'r']),

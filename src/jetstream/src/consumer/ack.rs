@@ -10,6 +10,7 @@ use store::{Delivery, Position, header_value};
 
 use super::advisory::advisory_domain;
 use super::dying::Cause;
+use super::key_order::End;
 use super::settings::CHECK_DELAY;
 use super::update::forget;
 use super::{Consumer, Upstream, no_message};
@@ -172,9 +173,10 @@ impl Consumer {
         let is_in_turn = pending.is_some() || Mistake::UndeliveredAcknowledged.is_on();
         let ended = is_in_turn
             .then_some(())
-            .and_then(|()| self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, false, lent)));
-        if matches!(ended, Some(Err(_))) {
-            self.redelivery.check_by(Moment::default());
+            .and_then(|()| self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, End::Acknowledged, lent)));
+        if let (Some(Err(_)), Some(keys)) = (&ended, &mut self.keys) {
+            // The stream can't be searched while it is repaired. The acknowledgement counts later, without a response.
+            keys.end_later(stream_seq, End::Acknowledged);
         }
         let acked = ended.unwrap_or_else(|| self.store.update_acks(consumer_seq, stream_seq));
         let position = self.note(acked)?;
@@ -252,7 +254,8 @@ impl Consumer {
         let is_in_range =
             consumer_seq > state.ack_floor.consumer_seq && consumer_seq <= state.delivered.consumer_seq + 1;
         let Some(pending) = state.pending.get(&stream_seq).copied().filter(|_| is_in_range) else { return };
-        if state.is_dying(stream_seq) {
+        // The NAK of an earlier delivery must not take the message from the worker that has it now, and with it its key.
+        if self.has_switches() && (state.is_dying(stream_seq) || delivered < self.deliveries(stream_seq)) {
             return;
         }
         let redelivered = state.redelivered.get(&stream_seq).copied().unwrap_or(0);
@@ -260,7 +263,7 @@ impl Consumer {
         let domain = advisory_domain(upstream);
         self.advise(Event::Nak { stream, consumer, consumer_seq, stream_seq, deliveries: delivered, domain }, context);
         // The next message of the key, and the dead letter, wait neither for the delay nor for a pull request.
-        if self.store.state().switches.is_some() && self.give_up_if_exceeded(stream_seq, upstream, context) {
+        if self.has_switches() && self.give_up_if_exceeded(stream_seq, upstream, context) {
             return;
         }
         let Some(delay) = delay else {
@@ -300,7 +303,7 @@ impl Consumer {
         self.redelivery.remove(stream_seq);
         self.dead_letters.iter_mut().for_each(|letters| letters.remove(stream_seq));
         if let Some(keys) = &mut self.keys {
-            keys.end_later(stream_seq, false);
+            keys.end_later(stream_seq, End::Gone);
         } else {
             let forgotten = forget(&mut *self.store, &[stream_seq]);
             self.note(forgotten);

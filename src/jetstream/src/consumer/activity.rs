@@ -107,7 +107,7 @@ impl Consumer {
     pub fn handle_timer(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> Lifetime {
         let now = self.read_time(context);
         self.is_clear(now);
-        let _ = self.tend_keys(0, now, upstream);
+        let _ = self.tend_keys(1, now, upstream);
         if let Some(letters) = &mut self.dead_letters {
             letters.handle_deadline(now);
             self.warn_of_dead_letters(upstream, context);

@@ -24,7 +24,7 @@ pub enum Delivered {
 /// With so many bytes to be sent others get their turn.
 const OUTPUTS_LEN_MAX: usize = 1 << 20;
 
-/// With order by key, this part of the budget is added for counting the messages that wait behind heads.
+/// With order by key, this part of the budget is added for ending heads, and for counting the messages behind them.
 const COUNTING_SHARE: usize = 16;
 
 /// What one step of the loop came to.
@@ -32,6 +32,8 @@ const COUNTING_SHARE: usize = 16;
 enum Step {
     /// A message was sent, or found to be gone.
     Done,
+    /// There is more, after others have had their turn.
+    Yield,
     /// Nothing can be sent before something happens.
     Blocked,
     /// There is more, but not now: too many messages are out, a pause is in force, or a store failed.
@@ -68,7 +70,7 @@ impl Consumer {
                 return Delivered::More;
             }
         }
-        if step == Step::Done {
+        if matches!(step, Step::Done | Step::Yield) {
             return Delivered::More;
         }
         if self.settings.is_pull {
@@ -101,6 +103,7 @@ impl Consumer {
         let step = match self.find_next(&mut message, upstream, context) {
             Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, context),
             Ok(Found::Gone) => Step::Done,
+            Ok(Found::Ending) => Step::Yield,
             Ok(Found::Nothing) => Step::Blocked,
             Ok(Found::TooManyOut | Found::Uncounted | Found::Held) => Step::Later,
             Err(error) => {
@@ -123,7 +126,9 @@ impl Consumer {
         if !self.cursor.want_count(&self.settings.filters, upstream.store)? {
             return Ok(Found::Uncounted);
         }
-        self.with_keys(upstream.store, |keys, lent| keys.end_heads(lent)).transpose()?;
+        if self.keys.is_some() && self.end_heads(1, upstream)? {
+            return Ok(Found::Ending);
+        }
         if let Some(seq) = self.redelivery.peek() {
             if self.give_up_if_exceeded(seq, upstream, context) || !self.store.state().pending.contains_key(&seq) {
                 self.redelivery.remove(seq);
@@ -299,4 +304,6 @@ pub(super) enum Found {
     Uncounted,
     /// With order by key: the next message waits for a sync.
     Held,
+    /// With order by key: many heads must end first.
+    Ending,
 }

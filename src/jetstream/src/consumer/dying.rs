@@ -13,7 +13,7 @@ use store::{Position, StoredMessage, SwitchChange, header_value};
 use super::{Consumer, Delivered, Upstream, no_message};
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
-use crate::stream::FieldWriter;
+use crate::stream::{FieldWriter, HEADERS_LENGTH_MAX};
 
 /// The longest text of a `+TERM` that a reason keeps.
 const TEXT_BYTES_MAX: usize = 256;
@@ -128,25 +128,30 @@ impl Consumer {
         }
         let reason = self.store.state().switches.as_ref().and_then(|switches| switches.dying.get(&seq));
         let reply = format!("{inbox}.{}.{seq}.{PUBLISHED}", self.config.name);
-        context.outputs.send_with(subject.as_bytes(), reply.as_bytes(), |body| {
-            let start = body.len();
-            let mut fields = FieldWriter::begin(body, &original_headers(&message.headers));
-            fields.add_text(headers::MSG_ID, subject.as_bytes());
-            if !Mistake::IdOnly.is_on() {
-                fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
-            }
-            fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
-            fields.add_text(dead_letter::CONSUMER, self.config.name.as_bytes());
-            fields.add_text(dead_letter::SUBJECT, &message.subject);
-            fields.add_number(dead_letter::SEQUENCE, seq);
-            fields.add_text(dead_letter::TIME, message.timestamp.to_string().as_bytes());
-            fields.add_number(dead_letter::DELIVERIES, self.deliveries(seq));
-            fields.add_text(dead_letter::REASON, reason.map_or(&[], |reason| reason));
-            fields.end();
-            let header_length = body.len() - start;
-            body.extend_from_slice(&message.payload);
-            header_length
-        });
+        let mut block = Vec::new();
+        let mut fields = FieldWriter::begin(&mut block, &original_headers(&message.headers));
+        fields.add_text(headers::MSG_ID, subject.as_bytes());
+        if !Mistake::IdOnly.is_on() {
+            fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
+        }
+        fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
+        fields.add_text(dead_letter::CONSUMER, self.config.name.as_bytes());
+        fields.add_text(dead_letter::SUBJECT, &message.subject);
+        fields.add_number(dead_letter::SEQUENCE, seq);
+        fields.add_text(dead_letter::TIME, message.timestamp.to_string().as_bytes());
+        fields.add_number(dead_letter::DELIVERIES, self.deliveries(seq));
+        fields.add_text(dead_letter::REASON, reason.map_or(&[], |reason| reason));
+        fields.end();
+        // A leafnode connection would be closed for it, at each attempt, and no client could publish it again.
+        let (len, payload_max) =
+            (block.len() + message.payload.len(), context.environment.publish_limits().payload_max);
+        if len > payload_max {
+            return Err(format!("the copy of message {seq} has {len} bytes, and max_payload is {payload_max}"));
+        }
+        if block.len() > HEADERS_LENGTH_MAX {
+            return Err(format!("the copy of message {seq} has {} bytes of headers, more than 64 KiB", block.len()));
+        }
+        context.outputs.send(subject.as_bytes(), reply.as_bytes(), &block, &message.payload);
         Ok(())
     }
 
@@ -178,7 +183,7 @@ impl Consumer {
         let Ok(Some(message)) = upstream.store.load_seq(seq) else { return };
         let subject = self.copy_subject(&message, upstream);
         let verdict = match kind {
-            PUBLISHED => judge_publish(payload, upstream.domain),
+            PUBLISHED => judge_publish(payload),
             _ => Some(judge_get(payload, &subject)),
         };
         let failure = match verdict {
@@ -234,14 +239,13 @@ fn original_headers(block: &[u8]) -> Vec<u8> {
 }
 
 /// Reads the response to a copy. `None` if it is not from a stream: any subscriber may respond.
-fn judge_publish(payload: &[u8], own_domain: Option<&str>) -> Option<Verdict> {
+fn judge_publish(payload: &[u8]) -> Option<Verdict> {
     let PubAckResponse { error, ack } = PubAckResponse::decode(payload).ok()?;
-    let PubAck { stream, seq, domain, .. } = ack.unwrap_or_default();
+    let PubAck { stream, seq, .. } = ack.unwrap_or_default();
     let Some(error) = error else { return (seq > 0).then_some(Verdict::Stored) };
-    let is_local = domain.is_empty() || Some(domain.as_str()) == own_domain;
-    if error.is(ErrorCode::StreamWrongLastSequence) && is_valid_name(&stream) && (is_local || is_valid_name(&domain)) {
-        let prefix = if is_local { API_PREFIX.to_owned() } else { format!("$JS.{domain}.API") };
-        let verdict = Verdict::Unproven(format!("{prefix}.STREAM.MSG.GET.{stream}"));
+    // The rejection names no domain, so a target in another one cannot be asked.
+    if error.is(ErrorCode::StreamWrongLastSequence) && is_valid_name(&stream) {
+        let verdict = Verdict::Unproven(format!("{API_PREFIX}.STREAM.MSG.GET.{stream}"));
         return Some(if Mistake::RejectionTrusted.is_on() { Verdict::Stored } else { verdict });
     }
     Some(Verdict::Failed(shortened(&format!("the stream {stream} rejects the copy: {}", error.description))))
@@ -254,6 +258,9 @@ fn judge_get(payload: &[u8], subject: &str) -> Verdict {
     let problem = match decode_response::<MsgGot>(payload) {
         Ok(Ok(found)) if found.message.as_ref().is_some_and(is_copy) => return Verdict::Stored,
         Ok(Ok(_)) => "it is not the copy".to_owned(),
+        Ok(Err(error)) if error.is(ErrorCode::StreamNotFound) => {
+            "it cannot be read in another domain or account".to_owned()
+        }
         Ok(Err(error)) => error.description,
         Err(_) => "there is no valid response".to_owned(),
     };
@@ -285,13 +292,11 @@ mod tests {
 
     #[test]
     fn only_an_acknowledgement_or_the_copy_itself_proves_storage() {
-        let judge = |text: &str| judge_publish(text.as_bytes(), Some("hub"));
+        let judge = |text: &str| judge_publish(text.as_bytes());
         assert_eq!(judge(r#"{"stream":"D","seq":4,"duplicate":true}"#), Some(Verdict::Stored));
         assert!(["", "ok", "{}", r#"{"seq":4}"#].iter().all(|text| judge(text).is_none()));
         let taken = |rest: &str| judge(&format!(r#"{{"error":{{"code":400,"err_code":10071}},{rest}}}"#));
         assert_eq!(taken(r#""stream":"D""#), Some(Verdict::Unproven("$JS.API.STREAM.MSG.GET.D".to_owned())));
-        let elsewhere = Verdict::Unproven("$JS.leaf.API.STREAM.MSG.GET.D".to_owned());
-        assert_eq!(taken(r#""stream":"D","domain":"leaf""#), Some(elsewhere));
         assert!(matches!(taken(r#""stream":"D.>""#), Some(Verdict::Failed(_))));
         let other = br#"{"message":{"subject":"s","seq":1,"time":"2026-01-01T00:00:00Z"}}"#;
         assert!(matches!(judge_get(other, "s"), Verdict::Failed(_)));

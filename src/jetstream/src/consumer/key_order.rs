@@ -1,17 +1,18 @@
 //! [`KeyOrder`]: which message of each key is in turn.
 //!
 //! The consumer's cursor *scans* the stream once. The first message of a key becomes its *head*; while the key has one, the scan
-//! *passes over* its other messages and stores nothing about them. When a head ends, the stream's index finds the next one. So
+//! *passes over* its other messages and remembers only the first few. After those, the stream's index finds the next head. So
 //! the state grows with the active keys, and not with the messages that wait behind them.
 //!
 //! A head goes through: held (the end of its predecessor is not durable), ready, pending, ended. Without the hold, a crash could
 //! bring the predecessor back after the successor was delivered: workers would see 1, 2, 1.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 
+use hashbrown::HashMap;
 use jetstream_api::switches::OrderBy;
-use store::{ConsumerStore, Position, Result, StoredMessage, StreamStore, SwitchChange};
+use store::{ConsumerStore, Filter, Position, Result, StoredMessage, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
 
 use super::delivery::Found;
@@ -22,6 +23,22 @@ use crate::mistake::Mistake;
 
 /// Reading so many messages is one unit of the delivery budget. Each KiB counts as another message.
 const STEP_WORK: usize = 256;
+
+/// A key remembers so many of the messages that wait behind its head, which spares the searches for them. Tests need both ways.
+const UPCOMING_MAX: usize = if cfg!(test) { 2 } else { 32 };
+
+/// A search in the stream costs as much as so many ends without one.
+pub(super) const SEARCH_WORK: usize = 32;
+
+/// Why a head ends. If several reasons meet, the greatest counts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum End {
+    /// It has reached `max_deliver`, and stays in a stream that keeps what consumers need.
+    GivenUp,
+    /// It has left the stream, or the filters.
+    Gone,
+    Acknowledged,
+}
 
 /// The parts of a consumer and its stream that one call uses.
 pub(super) struct Lent<'a> {
@@ -36,18 +53,18 @@ pub(super) struct Lent<'a> {
 pub(super) struct KeyOrder {
     by: OrderBy,
     /// The keys that have a head, or whose last end is not durable.
-    keys: BTreeMap<Box<[u8]>, Key>,
+    keys: HashMap<Box<[u8]>, Key>,
     /// The heads that may be delivered for the first time.
     ready: BTreeSet<u64>,
     /// The keys with an [`Key::ended_at`], each once.
     held: VecDeque<(Position, Box<[u8]>)>,
     /// The state that was found may have been written without a sync. Nothing new is delivered before this is durable.
     opened_at: Option<Position>,
-    /// The heads that [`Self::end_heads`] will end, and whether they are given up.
-    ending: BTreeMap<u64, bool>,
+    /// The heads that [`Self::end_heads`] will end.
+    ending: BTreeMap<u64, End>,
     /// The sum of [`Key::behind`].
     behind: u64,
-    /// The sequences that [`Key::behind`] does not cover yet.
+    /// The sequences that [`Key::behind`] does not cover yet, for the keys that are [`Key::is_recounted`].
     uncounted: Range<u64>,
     /// Whether the last search has stopped although a message may follow without any client's help.
     is_searching: bool,
@@ -60,8 +77,13 @@ struct Key {
     head: u64,
     /// No later message of the key was passed over.
     last_passed: u64,
-    /// The messages after the head that were passed over. It is only reported; no decision relies on it.
+    /// The first messages that were passed over after the head.
+    upcoming: VecDeque<u64>,
+    /// Whether others may follow them, which only a search finds.
+    has_more: bool,
+    /// How many were passed over. `num_pending` includes it, but which message is next never depends on it.
     behind: u64,
+    is_recounted: bool,
     /// The end of the previous head, until that is durable.
     ended_at: Option<Position>,
 }
@@ -85,34 +107,48 @@ impl KeyOrder {
             is_searching: false,
             loaded: StoredMessage::default(),
         };
-        order.review(lent)?;
+        order.review(None, lent)?;
         if Mistake::KeyNotStored.is_on() {
             order
                 .keys
                 .values_mut()
                 .filter(|key| order.ending.contains_key(&key.head))
-                .for_each(|key| key.last_passed = 0);
+                .for_each(|key| key.has_more = false);
         }
         Ok(order)
     }
 
-    /// Finds the heads that have left the stream or the filters, and starts counting again. Due after a purge and a change of the
-    /// filters.
+    /// Finds the heads that have left the stream or the filters, and starts counting again. Due after a purge, with its filter, and
+    /// after a change of the consumer's filters.
     ///
     /// # Errors
     /// The stream can't be read.
-    pub(super) fn review(&mut self, lent: &mut Lent<'_>) -> Result<()> {
+    pub(super) fn review(&mut self, purged: Option<&Filter>, lent: &mut Lent<'_>) -> Result<()> {
         let (state, scan) = (lent.store.state(), lent.cursor.next_seq().saturating_sub(1));
-        self.keys.values_mut().for_each(|key| (key.last_passed, key.behind) = (scan, 0));
-        self.behind = 0;
-        self.uncounted = heads(state).next().map_or(0..0, |(lowest, _)| lowest.saturating_add(1)..scan + 1);
+        let is_counting = !self.uncounted.is_empty();
+        let mut lowest = None;
+        for (head, name) in heads(state) {
+            let Some(key) = self.keys.get_mut(name) else { continue };
+            if purged.is_none() {
+                key.last_passed = scan;
+            }
+            let is_purged = |filter| !filters_of(&self.by, name, std::slice::from_ref(filter)).is_empty();
+            key.is_recounted =
+                key.last_passed > head && ((is_counting && key.is_recounted) || purged.is_none_or(is_purged));
+            if key.is_recounted {
+                self.behind -= std::mem::take(&mut key.behind);
+                (key.upcoming, key.has_more) = (VecDeque::new(), true);
+                lowest = lowest.or(Some(head));
+            }
+        }
+        self.uncounted = lowest.map_or(0..0, |lowest| lowest + 1..scan + 1);
         for (head, _) in heads(state) {
             let stays = match lent.stream.load_seq_into(head, &mut self.loaded)? {
                 true => state.pending.contains_key(&head) || lent.settings.matches(&self.loaded.subject),
                 false => lent.stream.is_being_fetched(head),
             };
             if !stays {
-                self.end_later(head, false);
+                self.end_later(head, End::Gone);
             }
         }
         Ok(())
@@ -170,12 +206,12 @@ impl KeyOrder {
     /// # Errors
     /// A store fails.
     pub(super) fn find_next(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
-        let found = self.search(lent, message)?;
+        let found = self.scan(lent, message)?;
         self.is_searching = matches!(found, Found::Gone | Found::Held);
         Ok(found)
     }
 
-    fn search(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
+    fn scan(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
         if self.opened_at.is_some() {
             return Ok(Found::Held);
         }
@@ -183,7 +219,7 @@ impl KeyOrder {
             if lent.stream.load_seq_into(head, message)? {
                 return Ok(Found::Message { count: 1 });
             }
-            self.end_later(head, false);
+            self.end_later(head, End::Gone);
             return Ok(Found::Gone);
         }
         // Fewer messages are pending, so some key is held, and its sync ends this.
@@ -199,6 +235,8 @@ impl KeyOrder {
             let (seq, name) = (message.seq, key_of(&self.by, &message.subject));
             if let Some(key) = self.keys.get_mut(&*name).filter(|key| key.head > 0) {
                 (key.last_passed, key.behind, self.behind) = (seq, key.behind + 1, self.behind + 1);
+                key.has_more |= key.upcoming.len() >= UPCOMING_MAX;
+                key.upcoming.extend((!key.has_more).then_some(seq));
                 lent.cursor.record_delivered(seq);
                 work += work_of(message);
                 continue;
@@ -231,74 +269,78 @@ impl KeyOrder {
         let Some(key) = self.keys.get_mut(&*key_of(&self.by, subject)).filter(|key| key.head > 0) else { return false };
         let is_head = key.head == seq;
         if is_head {
-            self.end_later(seq, false);
-        } else if key.head < seq && seq <= key.last_passed && !self.uncounted.contains(&seq) && key.behind > 0 {
-            key.behind -= 1;
-            self.behind -= 1;
+            self.end_later(seq, End::Gone);
+        } else if key.head < seq && seq <= key.last_passed {
+            key.upcoming.retain(|passed| *passed != seq);
+            self.behind -= key.uncount(seq, &self.uncounted);
         }
         is_head
     }
 
-    /// Has the next [`Self::end_heads`] end a head. A message that is gone is never given up, because nothing would forget it.
-    pub(super) fn end_later(&mut self, head: u64, is_given_up: bool) {
-        *self.ending.entry(head).or_insert(is_given_up) &= is_given_up;
+    /// Has [`Self::end_heads`] end a head.
+    pub(super) fn end_later(&mut self, head: u64, why: End) {
+        self.ending.entry(head).and_modify(|known| *known = why.max(*known)).or_insert(why);
         self.ready.remove(&head);
     }
 
-    /// Ends the heads that wait for that.
+    /// Ends heads that wait for that, until `work_max` is done, and passes on those that were acknowledged. Returns whether any
+    /// are left.
     ///
     /// # Errors
     /// A store fails; the others continue to wait.
-    pub(super) fn end_heads(&mut self, lent: &mut Lent<'_>) -> Result<()> {
-        while let Some((&head, &is_given_up)) = self.ending.first_key_value() {
-            self.end(head, is_given_up, lent)?;
+    pub(super) fn end_heads(
+        &mut self,
+        work_max: usize,
+        lent: &mut Lent<'_>,
+        mut release: impl FnMut(u64),
+    ) -> Result<bool> {
+        let mut work = 0;
+        while let Some((&head, &why)) = self.ending.first_key_value().filter(|_| work < work_max) {
+            let name = lent.store.state().ordered().and_then(|switches| switches.heads.get(&head));
+            let key = name.and_then(|name| self.keys.get(name));
+            work += if key.is_some_and(|key| key.has_more) { SEARCH_WORK } else { 1 };
+            let is_acknowledged = key.is_some() && why == End::Acknowledged;
+            self.end(head, why, lent)?;
+            if is_acknowledged {
+                release(head);
+            }
         }
-        Ok(())
+        Ok(!self.ending.is_empty())
     }
 
     /// Replaces a head by the next message of its key. Returns the position of the change.
     ///
     /// # Errors
     /// A store fails, and the head stays.
-    pub(super) fn end(&mut self, head: u64, is_given_up: bool, lent: &mut Lent<'_>) -> Result<Position> {
+    pub(super) fn end(&mut self, head: u64, why: End, lent: &mut Lent<'_>) -> Result<Position> {
         let name = lent.store.state().ordered().and_then(|switches| switches.heads.get(&head)).cloned();
-        let Some(name) = name else {
+        let Some((key, name)) = name.and_then(|name| Some((self.keys.get_mut(&name)?, name))) else {
             self.ending.remove(&head);
             return Ok(lent.store.assigned());
         };
-        let next = self.successor(&name, head, lent)?;
-        let (scan, key) = (lent.cursor.next_seq().saturating_sub(1), next.map(|_| name.clone()).unwrap_or_default());
-        let change = SwitchChange::Head { scan, ended: head, is_given_up, next: next.unwrap_or(0), key };
+        let next = match key.upcoming.front() {
+            None if key.has_more => search((&self.by, &name), head + 1..=key.last_passed, &mut self.loaded, lent)?,
+            known => known.copied(),
+        };
+        let (scan, is_given_up) = (lent.cursor.next_seq().saturating_sub(1), why == End::GivenUp);
+        let next_key = next.map(|_| name.clone()).unwrap_or_default();
+        let change = SwitchChange::Head { scan, ended: head, is_given_up, next: next.unwrap_or(0), key: next_key };
         let position = record_end(lent.store, change)?;
         self.ending.remove(&head);
         self.ready.remove(&head);
-        if let Some(key) = self.keys.get_mut(&name) {
-            let taken = next.map_or(key.behind, |next| key.behind.min(u64::from(!self.uncounted.contains(&next))));
-            (key.head, key.behind, self.behind) = (next.unwrap_or(0), key.behind - taken, self.behind - taken);
-            let is_free = Mistake::NoWait.is_on() || (Mistake::FreeKeyForgotten.is_on() && next.is_none());
-            if is_free {
-                self.ready.extend(next);
-            } else if key.ended_at.replace(position).is_none() {
-                self.held.push_back((position, name));
-            }
+        key.upcoming.pop_front();
+        key.has_more &= next.is_some_and(|next| next < key.last_passed);
+        key.head = next.unwrap_or(0);
+        self.behind -= match next {
+            Some(next) => key.uncount(next, &self.uncounted),
+            None => std::mem::take(&mut key.behind),
+        };
+        if Mistake::NoWait.is_on() || (Mistake::FreeKeyForgotten.is_on() && next.is_none()) {
+            self.ready.extend(next);
+        } else if key.ended_at.replace(position).is_none() {
+            self.held.push_back((position, name));
         }
         Ok(position)
-    }
-
-    /// Returns the first message of a key that was passed over after its head.
-    fn successor(&mut self, name: &[u8], head: u64, lent: &mut Lent<'_>) -> Result<Option<u64>> {
-        let Some(to) = self.keys.get(name).map(|key| key.last_passed).filter(|to| *to > head) else { return Ok(None) };
-        let (filters, mut from) = (filters_of(&self.by, name), head + 1);
-        while let Some(seq) = lent.stream.first_match(&filters, from, to)? {
-            if lent.stream.load_seq_into(seq, &mut self.loaded)?
-                && lent.settings.matches(&self.loaded.subject)
-                && *key_of(&self.by, &self.loaded.subject) == *name
-            {
-                return Ok(Some(seq));
-            }
-            from = seq + 1;
-        }
-        Ok(None)
     }
 
     /// Counts the messages that were passed over before [`Self::review`], for some steps. Returns whether any are left.
@@ -315,6 +357,7 @@ impl KeyOrder {
             };
             if lent.stream.load_seq_into(seq, &mut self.loaded)?
                 && let Some(key) = self.keys.get_mut(&*key_of(&self.by, &self.loaded.subject))
+                && key.is_recounted
                 && (1..seq).contains(&key.head)
             {
                 key.behind += 1;
@@ -325,6 +368,37 @@ impl KeyOrder {
         }
         Ok(!self.uncounted.is_empty())
     }
+}
+
+impl Key {
+    /// Takes a message that was passed over out of the count, if it is in it. Returns by how much the count has fallen.
+    fn uncount(&mut self, seq: u64, uncounted: &Range<u64>) -> u64 {
+        let taken = self.behind.min(u64::from(!(self.is_recounted && uncounted.contains(&seq))));
+        self.behind -= taken;
+        taken
+    }
+}
+
+/// Returns the first message of a key that the filters match.
+fn search(
+    (by, name): (&OrderBy, &[u8]),
+    seqs: RangeInclusive<u64>,
+    loaded: &mut StoredMessage,
+    lent: &mut Lent<'_>,
+) -> Result<Option<u64>> {
+    let (filters, (mut from, to)) = (filters_of(by, name, &lent.settings.filters), seqs.into_inner());
+    while !filters.is_empty()
+        && let Some(seq) = lent.stream.first_match(&filters, from, to)?
+    {
+        if lent.stream.load_seq_into(seq, loaded)?
+            && lent.settings.matches(&loaded.subject)
+            && *key_of(by, &loaded.subject) == *name
+        {
+            return Ok(Some(seq));
+        }
+        from = seq + 1;
+    }
+    Ok(None)
 }
 
 fn record_end(store: &mut dyn ConsumerStore, change: SwitchChange) -> Result<Position> {

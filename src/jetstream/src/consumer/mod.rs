@@ -317,7 +317,7 @@ impl Consumer {
             self.note(forgotten);
         }
         if Mistake::AdvancesEarly.is_on() {
-            let _ = self.tend_keys(0, context.now.mono, upstream);
+            let _ = self.tend_keys(1, context.now.mono, upstream);
         }
         was_out || was_head
     }

@@ -9,6 +9,7 @@ use store::Delivery;
 
 use super::advisory::advisory_domain;
 use super::dying::Cause;
+use super::key_order::End;
 use super::settings::CHECK_DELAY;
 use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
@@ -169,7 +170,7 @@ impl Consumer {
                     self.redelivery.check_by(context.now.mono + FAILURE_PAUSE);
                     return true;
                 }
-                (None, Some(keys)) => keys.end_later(seq, true),
+                (None, Some(keys)) => keys.end_later(seq, End::GivenUp),
                 (None, None) => {
                     // One more than was made takes the message out of what is waited for, and keeps the count.
                     let (consumer_seq, count, at) = (pending.consumer_seq, deliveries + 1, pending.delivered_at);

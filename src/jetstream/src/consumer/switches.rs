@@ -2,13 +2,13 @@
 
 use clock::Moment;
 use jetstream_api::ConsumerConfig;
-use jetstream_api::switches::{OldestKey, Switches, SwitchesInfo};
+use jetstream_api::switches::{OldestKey, OrderBy, Switches, SwitchesInfo};
 use store::{ConsumerStore, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
 use store_format::consumer_switches::SwitchState;
 
 use super::dead_letters::DeadLetters;
-use super::key_order::{KeyOrder, Lent};
+use super::key_order::{End, KeyOrder, Lent, SEARCH_WORK};
 use super::{Consumer, Delivered, Upstream, key};
 use crate::environment::StreamContext;
 
@@ -38,8 +38,8 @@ pub fn switches_info(config: &ConsumerConfig, state: &ConsumerState) -> Option<B
 
 /// Gives a stored state the form that the configuration needs, and returns the switches that are in force.
 ///
-/// A state that has switches proves that they are allowed: the level of a cluster never goes down, but a server that starts may
-/// not know it yet.
+/// A state that has switches keeps them: a server that starts may not know the level of its cluster yet. It only reaches other
+/// servers if that level allows it.
 pub(super) fn adapt_state(
     store: &mut dyn ConsumerStore,
     config: &ConsumerConfig,
@@ -48,19 +48,24 @@ pub(super) fn adapt_state(
     let state = store.state();
     let is_allowed = |it: &Switches| it.is_empty() || state.switches.is_some() || context.environment.allows_switches();
     let switches = Switches::of(config).ok().filter(is_allowed).unwrap_or_default();
-    let is_ordered = switches.order_by.is_some();
-    let is_other_order = is_ordered != state.ordered().is_some();
+    let positions = switches.order_by.as_ref().map(|by| match by {
+        OrderBy::Subject => Vec::new(),
+        OrderBy::Tokens(positions) => positions.clone(),
+    });
+    let is_other_order = positions.as_ref() != state.ordered().map(|stored| &stored.positions);
     if !is_other_order && state.switches.is_none() == switches.is_empty() {
         return Ok(switches);
     }
-    // Only the ack floor means the same with and without heads.
+    // Only the ack floor means the same with other keys, or without any.
     let mut adapted = if is_other_order { state.at_ack_floor() } else { state.clone() };
     for seq in adapted.switches.take().into_iter().flat_map(|old| old.dying.into_keys()) {
         // It is given up, as after `max_deliver`.
         adapted.pending.remove(&seq);
         *adapted.redelivered.entry(seq).or_default() += 1;
     }
-    adapted.switches = (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, ..SwitchState::default() }));
+    let (is_ordered, positions) = (positions.is_some(), positions.unwrap_or_default());
+    adapted.switches =
+        (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
     store.force_update(adapted)?;
     Ok(switches)
 }
@@ -89,7 +94,7 @@ impl Consumer {
             }
             (None, _) => {
                 self.dead_letters = None;
-                self.keys.iter_mut().for_each(|keys| dying.iter().for_each(|seq| keys.end_later(*seq, true)));
+                self.keys.iter_mut().for_each(|keys| dying.iter().for_each(|seq| keys.end_later(*seq, End::GivenUp)));
             }
         }
         Ok(())
@@ -106,17 +111,37 @@ impl Consumer {
         Some(act(keys, &mut Lent { store, stream, cursor: &mut self.cursor, settings: &self.settings }))
     }
 
-    /// Ends the heads that wait for that, and counts for some steps. After a failure, the consumer tries again when its pause ends.
+    /// Ends some of the heads that wait for that. Returns whether any are left; nothing may be delivered then.
+    #[inline]
+    pub(super) fn end_heads(&mut self, steps: usize, upstream: &mut Upstream<'_>) -> store::Result<bool> {
+        let (releases, released) = (upstream.asks_consumers(), &mut *upstream.released);
+        let release = |seq| released.extend(releases.then_some(seq));
+        self.with_keys(upstream.store, |keys, lent| keys.end_heads(steps * SEARCH_WORK, lent, release))
+            .unwrap_or(Ok(false))
+    }
+
+    /// Ends heads and counts, for some steps each. After a failure, the consumer tries again when its pause ends.
     #[inline]
     pub(super) fn tend_keys(&mut self, steps: usize, now: Moment, upstream: &mut Upstream<'_>) -> Delivered {
-        let tend =
-            |keys: &mut KeyOrder, lent: &mut Lent<'_>| keys.end_heads(lent).and_then(|()| keys.count(steps, lent));
-        match self.with_keys(upstream.store, tend).map(|tended| self.note(tended)) {
-            Some(Some(true)) => return Delivered::More,
-            Some(None) => self.push.wait_after_failure(now),
-            Some(Some(false)) | None => {}
+        if self.keys.is_none() {
+            return Delivered::Idle;
+        }
+        let tended = self.end_heads(steps, upstream).and_then(|has_more| {
+            Ok(self.with_keys(upstream.store, |keys, lent| keys.count(steps, lent)).transpose()? == Some(true)
+                || has_more)
+        });
+        match self.note(tended) {
+            Some(true) => return Delivered::More,
+            Some(false) => {}
+            None => self.push.wait_after_failure(now),
         }
         Delivered::Idle
+    }
+
+    /// Whether order by key or dead letters are in force.
+    #[must_use]
+    pub fn has_switches(&self) -> bool {
+        self.store.state().switches.is_some()
     }
 
     /// Stores the scan position, with order by key.

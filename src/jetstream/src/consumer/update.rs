@@ -65,7 +65,7 @@ impl Consumer {
             self.may_have_strays = true;
             let next_seq = self.cursor.next_seq();
             self.place_cursor(next_seq, upstream)?;
-            self.with_keys(upstream.store, |keys, lent| keys.review(lent)).transpose()?;
+            self.with_keys(upstream.store, |keys, lent| keys.review(None, lent)).transpose()?;
         }
         Ok(())
     }
@@ -86,7 +86,7 @@ impl Consumer {
         self.push.reset();
         (self.activity.last_delivered, self.activity.last_ack) = (None, None);
         self.place_cursor(start, upstream).map_err(|error| refusal(&error))?;
-        if self.store.state().switches.is_some() {
+        if self.has_switches() {
             (self.keys, self.dead_letters) = (None, None);
             let switches = Switches::of(&self.config).unwrap_or_default();
             self.set_switches(switches, upstream.store).map_err(|error| refusal(&error))?;
@@ -145,8 +145,8 @@ impl Consumer {
             && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.scratch.message), Ok(false));
         let needed_seq = if is_emptied { upstream.store.state().last_seq + 1 } else { first_seq };
         self.cursor.raise(needed_seq, filters, upstream.store)?;
-        match self.with_keys(upstream.store, |keys, lent| keys.review(lent).and_then(|()| keys.end_heads(lent))) {
-            Some(reviewed) => reviewed.and_then(|()| self.record_scan()),
+        match self.with_keys(upstream.store, |keys, lent| keys.review(Some(filter), lent)) {
+            Some(reviewed) => reviewed.and_then(|()| self.end_heads(1, upstream)).and_then(|_| self.record_scan()),
             None => raise_floor(&mut *self.store, needed_seq),
         }
     }

@@ -64,6 +64,7 @@ use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
 pub use batch::BATCH_BYTES_MAX;
+pub(crate) use checks::HEADERS_LENGTH_MAX;
 pub use consumer_set::{ConsumerCounts, ConsumerId, has_ready_consumers, take_redefined};
 pub use direct_get::DirectGets;
 pub use from_disk::{OpenedStream, StreamOnDisk};

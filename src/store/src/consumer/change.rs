@@ -76,8 +76,7 @@ impl Change {
             Self::StartingRaised { stream_seq } => Ok(raise_starting(state, config.ack_policy, *stream_seq)),
             Self::Reset { stream_seq } => {
                 let edge = SequencePair { consumer_seq: 0, stream_seq: *stream_seq };
-                let cleared = |old: &SwitchState| SwitchState { is_ordered: old.is_ordered, ..SwitchState::default() };
-                let switches = state.switches.as_deref().map(cleared).map(Box::new);
+                let switches = state.switches.as_deref().map(SwitchState::cleared).map(Box::new);
                 *state = ConsumerState { delivered: edge, ack_floor: edge, switches, ..ConsumerState::default() };
                 Ok(true)
             }

@@ -22,7 +22,7 @@ use crate::environment::StreamContext;
 pub(super) use staging::Stage;
 
 /// The longest header block that a record holds.
-const HEADERS_LENGTH_MAX: usize = u16::MAX as usize;
+pub(crate) const HEADERS_LENGTH_MAX: usize = u16::MAX as usize;
 
 /// What a message is checked against. Checks only read, so a message that is refused leaves no trace.
 pub(super) struct Checks<'a> {

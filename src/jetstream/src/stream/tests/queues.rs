@@ -304,6 +304,11 @@ impl World {
         let other = ConsumerState::decode(&file).expect("it was encoded");
         let is_kept = |seq: &u64| *seq > other.delivered.stream_seq || other.pending.contains_key(seq);
         assert!(todo.iter().all(is_kept), "another server would lose a message");
+        let mut given_up = oracle.given_up.iter().filter(|seq| oracle.messages.contains_key(seq));
+        assert!(
+            given_up.all(|seq| is_kept(seq) || other.redelivered.contains_key(seq)),
+            "a given-up message is forgotten"
+        );
         self.oracle.floor = floor;
     }
 
@@ -366,6 +371,15 @@ impl World {
             &if is_confirmed { format!("done.{seq}") } else { String::new() },
             body.as_bytes(),
         );
+    }
+
+    fn reject_earlier_delivery(&mut self) {
+        let redelivered = self.oracle.out.values().filter(|reply| !reply.starts_with("$JS.ACK.S.C.1."));
+        let Some(reply) = pick(&mut self.rng, redelivered.cloned()) else { return };
+        let before = (self.state().clone(), self.oracle.deliveries.len());
+        let rest = reply.splitn(6, '.').last().expect("it has tokens");
+        self.input(InputKind::Ack, &format!("$JS.ACK.S.C.1.{rest}"), "", b"-NAK");
+        assert!(before == (self.state().clone(), self.oracle.deliveries.len()), "a late NAK has an effect");
     }
 
     fn acknowledge_undelivered(&mut self) {
@@ -566,7 +580,7 @@ impl World {
                 105..110 => self.crash(),
                 110 => self.update(),
                 _ if self.rng.below(3) == 0 => self.reset(),
-                _ => {}
+                _ => self.reject_earlier_delivery(),
             }
             self.check();
         }
@@ -615,7 +629,7 @@ fn every_known_mistake_is_found() {
         (Wrong::Inside(Mistake::FreeKeyForgotten), 8, "out of order"),
         (Wrong::Inside(Mistake::ScanNotRecorded), 1, "is wrong"),
         (Wrong::Inside(Mistake::TwoChanges), 12, "is lost"),
-        (Wrong::Inside(Mistake::AdvancesEarly), 1, "num_pending is wrong"),
+        (Wrong::Inside(Mistake::AdvancesEarly), 2, "num_pending is wrong"),
         (Wrong::Inside(Mistake::NeedsOnlyHeads), 0, "is lost"),
         (Wrong::PlainStateFile, 0, "another server would lose"),
         (Wrong::Inside(Mistake::UndeliveredAcknowledged), 2, "is lost"),
@@ -634,4 +648,38 @@ fn every_known_mistake_is_found() {
     };
     let missed: Vec<_> = mistakes.into_iter().filter(is_missed).collect();
     assert!(missed.is_empty(), "not found: {missed:?}");
+}
+
+#[test]
+fn heads_are_dropped_if_another_server_has_changed_the_key() {
+    let is_fit =
+        |it: &World| it.config.filters().is_empty() && it.config.metadata[ORDER_BY_KEY] == "2" && it.heads_max > 2;
+    let mut world = (0..).map(|seed| World::new(seed, Wrong::Nothing)).find(is_fit).expect("some seed has that");
+    for subject in ["x.a", "y.a", "x.a", "x.b"] {
+        world.weights = vec![subject];
+        world.publish();
+    }
+    (0..2).for_each(|_| world.pull());
+    assert_eq!(world.state().delivered.stream_seq, 4);
+    world.call(|stream, context| {
+        stream.with_consumer("C", context, |it, _, context| it.stop(context).expect("it has space"))
+    });
+    world.config.metadata.insert(ORDER_BY_KEY.to_owned(), "subject".to_owned());
+    world.crash();
+    assert!((1..=3).all(|seq| world.needs(seq)));
+}
+
+#[test]
+fn a_copy_above_max_payload_waits_and_is_not_sent() {
+    let is_fit = |it: &World| it.config.filters().is_empty() && it.has_dead_letters();
+    let mut world = (0..).map(|seed| World::new(seed, Wrong::Nothing)).find(is_fit).expect("some seed has that");
+    world.oracle.messages.insert(1, "x.a");
+    world.input(InputKind::Publish, "x.a", "", &vec![0; (1 << 20) - 100]);
+    world.sync();
+    world.pull();
+    world.answer("+TERM");
+    world.sync();
+    let info = world.call(|stream, context| stream.with_consumer("C", context, |it, up, context| it.info(up, context)));
+    let error = info.and_then(|info| info.nats_rs).expect("it has switches").last_error;
+    assert!(world.target.requests.is_empty() && error.contains("max_payload is 1048576"), "{error}");
 }
