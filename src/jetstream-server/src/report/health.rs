@@ -172,7 +172,7 @@ impl Search<'_> {
             Standalone(Option<String>),
         }
         let Self { asked, batch, warnings, has_consumer, .. } = self;
-        if asked.consumer.is_empty() && is_occupied(&owner, batch) {
+        if asked.consumer.is_empty() && is_occupied(owner, batch) {
             return (owner.availability() == Availability::Behind).then(|| "is not current".to_owned());
         }
         let mut warn_of = |lost: &store::Lost| {
