@@ -1,5 +1,7 @@
 //! The tools with order by key and dead letters: against nats-rs, and against nats-server, which would ignore both.
 
+mod redrive;
+
 use std::process::Stdio;
 
 use serde_json::{Value, json};

@@ -8,7 +8,7 @@ use jetstream_api::switches::{
     ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, ORDER_BY, ORDER_BY_KEY, OldestKey, dead_letter,
 };
 use jetstream_api::{
-    AccountInfo, ConsumerConfig, ConsumerInfo, DiscardPolicy, RetentionPolicy, StorageType, StreamConfig,
+    AccountInfo, ConsumerConfig, ConsumerInfo, DiscardPolicy, PersistMode, RetentionPolicy, StorageType, StreamConfig,
     consumer_features,
 };
 use subject::overlap::filters_overlap;
@@ -81,6 +81,13 @@ pub fn inactive(info: &ConsumerInfo) -> Vec<&'static str> {
     SWITCHES.into_iter().filter(|(key, name)| is_set(key) && !is_active(info, name)).map(|(key, _)| key).collect()
 }
 
+/// Returns the keys of a consumer that look like switches, and are none. nats-server stores them.
+#[must_use]
+pub fn mistyped(info: &ConsumerInfo) -> Vec<&str> {
+    let keys = info.config.iter().flat_map(|config| switch_keys(&config.metadata));
+    keys.filter(|key| SWITCHES.iter().all(|(known, _)| known != key)).collect()
+}
+
 /// Whether order by key is in force.
 #[must_use]
 pub fn is_ordered(info: &ConsumerInfo) -> bool {
@@ -150,7 +157,14 @@ pub fn target_faults(target: &StreamConfig) -> Vec<&'static str> {
         (target.discard == DiscardPolicy::Old && has_limit, "discards old dead letters when it reaches its limits"),
         (!target.max_age.is_zero(), "discards dead letters after its max_age"),
         (target.storage == StorageType::Memory, "is in memory, so a restart can lose dead letters"),
-        (target.subject_transform.is_some(), "transforms subjects, which can hide dead letters from 'stream redrive'"),
+        (target.persist_mode == PersistMode::Async, "has persist_mode async, so a crash can lose dead letters"),
+        (target.msg_len_max().is_some(), "has a max_msg_size, so larger dead letters stay in their consumer"),
+        (target.allow_msg_counter, "has allow_msg_counter, so it rejects all dead letters"),
+        (target.deny_delete, "has deny_delete, so 'stream redrive' cannot move dead letters"),
+        (
+            target.subject_transform.is_some(),
+            "transforms subjects, which can hide dead letters from 'stream redrive', and blocks the consumer if two get the same subject",
+        ),
     ];
     faults.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
 }

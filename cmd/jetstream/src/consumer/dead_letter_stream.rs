@@ -1,9 +1,10 @@
 //! The stream that stores the dead letters of a consumer: warnings about it, and the offer to create it.
 
 use client::JetStream;
-use client::switches::{dead_letter_filter, find_target, target_faults};
+use client::switches::{dead_letter_filter, dying, find_target, target_faults};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::quantity::counted;
 use cmd_base::shell;
 use jetstream_api::switches::{DEAD_LETTER_KEY, Switches};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, DiscardPolicy, StreamConfig};
@@ -100,6 +101,14 @@ impl TargetFlag {
 
 pub(crate) fn has_dead_letters(config: &ConsumerConfig) -> bool {
     config.metadata.contains_key(DEAD_LETTER_KEY)
+}
+
+/// Warns before a change that discards the state of a consumer, if dead letters wait in it.
+pub(super) fn warn_of_waiting(info: &ConsumerInfo, invocation: &Invocation) {
+    if dying(info) > 0 {
+        let waiting = counted(dying(info), "waiting dead letter");
+        invocation.remark(&format!("warning: this gives up {waiting} of the consumer {} without a copy", info.name));
+    }
 }
 
 /// Returns why the dead letters of a consumer of `origin` would wait, get lost or never occur, beside these streams.

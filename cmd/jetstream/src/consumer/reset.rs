@@ -10,6 +10,8 @@ use cmd_base::quantity::counted;
 use jetstream_api::request::MsgGetRequest;
 use regex::Regex;
 
+use super::dead_letter_stream::warn_of_waiting;
+
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -63,6 +65,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         [name] => format!("the consumer {name}"),
         names => counted(names.len() as u64, "consumer"),
     };
+    for name in &names {
+        // The reset reports a consumer that is missing or does not respond.
+        if let Ok(info) = jetstream.consumer(&args.stream, name).await {
+            warn_of_waiting(&info, invocation);
+        }
+    }
     let mut reset_seq = seq;
     let mut failures = Vec::new();
     let is_done = args.guard.allows(invocation, &format!("Reset {what} to resume {place}?")).await?;

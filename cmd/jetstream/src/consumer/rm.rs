@@ -6,6 +6,8 @@ use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::ErrorCode;
 
+use super::dead_letter_stream::warn_of_waiting;
+
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
 pub struct Args {
@@ -21,7 +23,10 @@ pub struct Args {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let unprocessed = match jetstream.consumer(&args.stream, &args.name).await {
-        Ok(info) => Some(info.num_pending),
+        Ok(info) => {
+            warn_of_waiting(&info, invocation);
+            Some(info.num_pending)
+        }
         Err(client::Error::Api { error }) if error.is(ErrorCode::ConsumerOfflineReason) => None,
         Err(error) => return Err(error.into()),
     };

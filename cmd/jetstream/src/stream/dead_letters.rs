@@ -2,9 +2,13 @@
 //!
 //! Each is published and then deleted, one at a time. So an interruption loses none, keeps their order, and leaves at most one
 //! that is both back and still a dead letter. Its message ID keeps the next run from storing it again.
+//!
+//! A copy is deleted only if its message is back unchanged, and has replaced no unfinished one. Otherwise it stays, and the others
+//! continue.
 
 use std::pin::pin;
 
+use async_nats::HeaderMap;
 use client::JetStream;
 use client::switches::dead_letter_filter;
 use cmd_base::change_report::{ChangeReport, Guard};
@@ -12,14 +16,18 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
-use jetstream_api::headers::{EXPECTED_STREAM, MSG_ID};
+use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::switches::dead_letter;
 use jetstream_api::{StreamConfig, check_message_delete};
 use protocol::HeaderBlock;
 use subject::overlap::matches_filter;
 
+use super::destination::Destination;
 use super::import::headers_again;
+
+/// The most bytes of headers that a stream accepts.
+const HEADERS_LEN_MAX: usize = 65_535;
 
 /// The dead letters that a stream held at one moment. Those that arrive later are left for the next run, so a worker that still
 /// fails cannot keep the command running.
@@ -78,6 +86,12 @@ impl DeadLetters {
                 format!("the dead letters cannot be deleted from {target}, so each run would repeat them: {error}");
             return Err(CommandError::message(CommandErrorKind::Refused, text));
         }
+        if self.target.subject_transform.is_some() {
+            invocation.remark(&format!(
+                "warning: {target} transforms subjects; dead letters with a changed subject are not found"
+            ));
+        }
+        let mut destination = Destination::find(origin, to, jetstream).await?;
         self.copies.retain(|(seq, _)| seqs.is_empty() || seqs.contains(seq));
         let mut missing: Vec<u64> = seqs.to_vec();
         missing.retain(|seq| self.copies.binary_search_by_key(seq, |(seq, _)| *seq).is_err());
@@ -89,7 +103,7 @@ impl DeadLetters {
         let (mut moved, mut duplicates, mut failures) = (Vec::new(), Vec::new(), Vec::new());
         let (mut interrupted, mut signal) = (pin!(invocation.interrupted()), None);
         for (seq, subject) in &self.copies {
-            let mut moving = pin!(self.move_one(subject, (origin, to), is_done, jetstream));
+            let mut moving = pin!(self.move_one(subject, (&mut destination, to), is_done, jetstream));
             // A signal waits for the deletion, so that the next run does not depend on the duplicate window.
             let outcome = tokio::select! {
                 biased;
@@ -99,7 +113,7 @@ impl DeadLetters {
                 }
                 outcome = &mut moving => outcome,
             };
-            // The later dead letters of its key must not overtake one that has failed.
+            // Such an error is not about this message, and leaves open whether it is stored.
             let stopped = |error: CommandError| {
                 error.hint(format!("moved {} before message {seq}; repeat the command for the rest", what(moved.len())))
             };
@@ -117,6 +131,9 @@ impl DeadLetters {
                 invocation.remark(&format!("Moved {}; repeat the command for the rest", what(moved.len())));
                 return Err(CommandError::interrupted(signal));
             }
+        }
+        if let Some(note) = destination.note() {
+            invocation.remark(&note);
         }
         if !duplicates.is_empty() {
             let count = counted(duplicates.len() as u64, "dead letter");
@@ -140,37 +157,74 @@ impl DeadLetters {
     async fn move_one(
         &self,
         copy_subject: &str,
-        (origin, to): (&StreamConfig, Option<&str>),
+        (destination, to): (&mut Destination, Option<&str>),
         is_done: bool,
         jetstream: &JetStream,
     ) -> Result<Outcome, CommandError> {
         let last = |subject: &str| MsgGetRequest { last_by_subj: subject.to_owned(), ..MsgGetRequest::default() };
-        let Some(copy) = jetstream.message(&self.target.name, &last(copy_subject)).await? else {
-            return Ok(Outcome::Gone);
+        let copy = match jetstream.message(&self.target.name, &last(copy_subject)).await {
+            Ok(Some(copy)) => copy,
+            Ok(None) => return Ok(Outcome::Gone),
+            Err(error) => return unfit(error),
         };
+        // The client library sends only text, and a replacement character would change the message.
+        let is_needed = |name: &str| !is_for_jetstream(name) || (to.is_none() && name == dead_letter::SUBJECT);
+        let not_text = HeaderBlock::new(&copy.headers).fields().find_map(|(name, value)| {
+            let is_text = str::from_utf8(name).is_ok() && str::from_utf8(value).is_ok();
+            Some(String::from_utf8_lossy(name).into_owned()).filter(|name| !is_text && is_needed(name))
+        });
+        if let Some(name) = not_text {
+            return Ok(Outcome::Unfit(format!("its header {name:?} is not UTF-8, which this command cannot publish")));
+        }
         let mut copy = StoredRecord::of(&self.target.name, copy);
-        let subject = match to.map_or_else(|| original_subject(&copy, origin), |to| Ok(to.to_owned())) {
+        let subject = match to.map_or_else(|| original_subject(&copy, destination), |to| Ok(to.to_owned())) {
             Ok(subject) => subject,
             Err(reason) => return Ok(Outcome::Unfit(reason)),
         };
+        let stream = destination.config().name.clone();
+        let Some(stored_subject) = destination.stored_subject(&subject) else {
+            return Ok(Outcome::Unfit(format!("the stream {stream} would store it under a random subject")));
+        };
         copy.headers.retain(|name, _| !is_for_jetstream(name));
-        let mut headers = match headers_again(&copy) {
-            Ok(headers) => headers,
+        let id = format!("redrive:{}:{}:{}", copy.stream, copy.seq, copy.time);
+        let payload_max = jetstream.connection().client().max_payload();
+        let len_max = destination.config().msg_len_max().map_or(payload_max, |max| max.min(payload_max));
+        let (headers, len) = match headers_that_fit(&copy, &id, len_max) {
+            Ok(fitting) => fitting,
             Err(reason) => return Ok(Outcome::Unfit(reason)),
         };
+        // The stream forgets an ID after its duplicate window, but may still have the message.
+        let latest = match jetstream.message(&stream, &last(&stored_subject)).await {
+            Ok(latest) => latest,
+            Err(error) => return unfit(error),
+        };
+        let mut is_duplicate =
+            latest.is_some_and(|it| HeaderBlock::new(&it.headers).get(MSG_ID) == Some(id.as_bytes()));
+        if !is_duplicate && let Some(reason) = destination.obstacle((&stored_subject, len), jetstream).await? {
+            return Ok(Outcome::Unfit(reason));
+        }
         if !is_done {
+            destination.plan((&stored_subject, len));
             return Ok(Outcome::Returned);
         }
-        let id = format!("redrive:{}:{}:{}", copy.stream, copy.seq, copy.time);
-        headers.insert(MSG_ID, id.as_str());
-        if to.is_none() {
-            headers.insert(EXPECTED_STREAM, origin.name.as_str());
+        if !is_duplicate {
+            // `Nats-Expected-Stream` would be stored and republished, and a stream that receives it from there would reject it.
+            let publishing = async {
+                jetstream.check_sole_receiver(&subject).await?;
+                jetstream.publish(&subject, headers, std::mem::take(&mut copy.body).into()).await
+            };
+            match publishing.await {
+                Ok(ack) if ack.stream == stream => is_duplicate = ack.duplicate,
+                Ok(ack) => {
+                    let reason = format!(
+                        "{:?} has acknowledged it instead of the stream {stream}; check the mappings of {subject}",
+                        ack.stream
+                    );
+                    return Ok(Outcome::Unfit(reason));
+                }
+                Err(error) => return unfit(error),
+            }
         }
-        jetstream.check_sole_receiver(&subject).await?;
-        // The stream forgets an ID after its duplicate window, but may still have the message.
-        let latest = jetstream.message(&origin.name, &last(&subject)).await?.filter(|it| !it.headers.is_empty());
-        let is_duplicate = latest.is_some_and(|it| HeaderBlock::new(&it.headers).get(MSG_ID) == Some(id.as_bytes()))
-            || jetstream.publish(&subject, Some(headers), copy.body.into()).await?.duplicate;
         match jetstream.delete_message(&self.target.name, copy.seq, false).await.map_err(CommandError::from) {
             Err(error) if error.kind() != CommandErrorKind::NotFound => Err(error),
             Ok(()) | Err(_) => Ok(if is_duplicate { Outcome::Duplicate } else { Outcome::Returned }),
@@ -178,18 +232,63 @@ impl DeadLetters {
     }
 }
 
+/// Keeps a dead letter after an error that may concern only this message. Any other error ends the run.
+fn unfit(error: client::Error) -> Result<Outcome, CommandError> {
+    use client::Error::{Api, NoResponders, OtherDomain, PermissionDenied, Send};
+    let is_open = error.is_leaderless() || matches!(&error, Api { error } if error.leaves_outcome_open());
+    if !is_open
+        && matches!(
+            error,
+            Api { .. } | NoResponders { .. } | OtherDomain { .. } | PermissionDenied { .. } | Send { .. }
+        )
+    {
+        return Ok(Outcome::Unfit(error.to_string()));
+    }
+    Err(error.into())
+}
+
+/// Returns the headers to publish, and the length of the message with them.
+///
+/// The original may have just fitted a limit. It then returns without an ID, at the risk of a duplicate after a kill.
+fn headers_that_fit(copy: &StoredRecord, id: &str, len_max: usize) -> Result<(Option<HeaderMap>, usize), String> {
+    const FRAME_LEN: usize = "NATS/1.0\r\n\r\n".len();
+    let line_len = |name: &str, value: &str| name.len() + value.len() + ": \r\n".len();
+    let lines = copy.headers.iter().flat_map(|(name, values)| values.iter().map(move |value| line_len(name, value)));
+    let own_len = FRAME_LEN + lines.sum::<usize>();
+    let (mut headers, with_id) = (headers_again(copy)?, own_len + line_len(MSG_ID, id));
+    if with_id <= HEADERS_LEN_MAX && with_id + copy.body.len() <= len_max {
+        headers.insert(MSG_ID, id);
+        return Ok((Some(headers), with_id + copy.body.len()));
+    }
+    let len = copy.body.len() + if headers.is_empty() { 0 } else { own_len };
+    if len > len_max {
+        return Err(format!("it has {len} bytes, and max_payload or max_msg_size allows {len_max}"));
+    }
+    Ok(((!headers.is_empty()).then_some(headers), len))
+}
+
 /// Reads the subject of the original from a copy.
 ///
 /// Any client with permissions on `$DLQ.>` can write that header. Unless the subject belongs to the stream, this command would
 /// publish that client's message elsewhere with the permissions of its own user, for example to the JetStream API.
-fn original_subject(copy: &StoredRecord, origin: &StreamConfig) -> Result<String, String> {
+fn original_subject(copy: &StoredRecord, destination: &Destination) -> Result<String, String> {
+    let origin = destination.config();
     let subject = copy.headers.get(dead_letter::SUBJECT).and_then(|values| values.last());
     let subject = subject.ok_or_else(|| format!("it has no header {}", dead_letter::SUBJECT))?;
     let is_one_word = !subject.contains(|letter: char| letter.is_ascii_whitespace() || letter.is_control());
-    if is_one_word && origin.subjects.iter().any(|filter| matches_filter(subject, filter)) {
-        return Ok(subject.clone());
+    if !is_one_word || !origin.subjects.iter().any(|filter| matches_filter(subject, filter)) {
+        return Err(format!(
+            "the stream {} does not listen on its subject {subject:?}; choose one with --to",
+            origin.name
+        ));
     }
-    Err(format!("the stream {} does not listen on its subject {subject:?}; choose one with --to", origin.name))
+    if destination.stored_subject(subject).as_ref() != Some(subject) {
+        return Err(format!(
+            "the stream {} would transform its subject {subject:?} again; choose one with --to",
+            origin.name
+        ));
+    }
+    Ok(subject.clone())
 }
 
 /// Whether a header describes the dead letter, or has told JetStream how to store the original.

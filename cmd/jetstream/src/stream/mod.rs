@@ -8,6 +8,7 @@ mod cluster;
 pub mod config_flags;
 mod copy;
 mod dead_letters;
+mod destination;
 mod edit;
 mod export;
 mod find;

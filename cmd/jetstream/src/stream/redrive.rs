@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use client::switches::dead_letter_filter;
 use client::{JetStream, ReadOptions};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
-use jetstream_api::ErrorCode;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
+use jetstream_api::{ConsumerInfo, ErrorCode, key_value, object_store};
 use serde::Deserialize;
 
 use super::dead_letters::DeadLetters;
@@ -56,6 +57,15 @@ struct GivenUp {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let config = jetstream.stream(&args.name).await?.config;
+    let is_bucket =
+        [key_value::STREAM_PREFIX, object_store::STREAM_PREFIX].iter().any(|it| config.name.starts_with(*it));
+    if is_bucket && args.to.is_none() {
+        let text =
+            format!("the stream {} is a bucket, in which old messages would overwrite newer values", config.name);
+        return Err(
+            CommandError::message(CommandErrorKind::Refused, text).hint("choose a subject of another stream with --to")
+        );
+    }
     if let Some(letters) = dead_letters(args, &jetstream).await? {
         return letters.redrive((&config, args.to.as_deref()), &args.seq, args.guard, &jetstream, invocation).await;
     }
@@ -114,12 +124,30 @@ async fn dead_letters(args: &Args, jetstream: &JetStream) -> Result<Option<DeadL
     if let Some(at) = found.iter().position(|letters| letters.first_consumer().is_some()) {
         return Ok(Some(found.swap_remove(at)));
     }
+    let info = match jetstream.consumer(&args.name, name).await {
+        Err(client::Error::Api { error }) if error.is(ErrorCode::ConsumerNotFound) => return Ok(None),
+        info => info?,
+    };
     // A stream on `$DLQ.>` also matches the consumers that have no dead letters.
-    let Some(empty) = found.pop() else { return Ok(None) };
-    match jetstream.consumer(&args.name, name).await {
-        Err(client::Error::Api { error }) if error.is(ErrorCode::ConsumerNotFound) => Ok(None),
-        info => Ok(info?.config.as_ref().is_some_and(has_dead_letters).then_some(empty)),
+    if !stores_dead_letters(&info) {
+        return Ok(None);
     }
+    found.pop().map(Some).ok_or_else(|| no_target(&info))
+}
+
+/// Whether a consumer has dead letters, and a server that acts on that.
+fn stores_dead_letters(info: &ConsumerInfo) -> bool {
+    info.nats_rs.is_some() && info.config.as_ref().is_some_and(has_dead_letters)
+}
+
+fn no_target(info: &ConsumerInfo) -> CommandError {
+    let filter = dead_letter_filter(&info.stream_name, &info.name);
+    CommandError::message(
+        CommandErrorKind::NotFound,
+        format!("no stream of this account and domain stores the dead letters on {filter}"),
+    )
+    .hint("this command cannot return dead letters from another account or domain; read them there with 'stream cat'")
+    .hint_command("if no stream stores them, they wait", ["consumer", "why", &info.stream_name, &info.name])
 }
 
 /// Publishes a message once more; whether the stream had it from an earlier call.
@@ -140,15 +168,23 @@ async fn given_up(args: &Args, jetstream: &JetStream) -> Result<BTreeSet<u64>, C
     let filters: Vec<String> = kinds.map(|kind| format!("{kind}.{}.{consumer}", args.name)).collect();
     let first = filters.first().cloned().unwrap_or_default();
     let keeper = match &args.advisories {
-        Some(stream) => stream.clone(),
-        None => jetstream.stream_names(&first).await?.into_iter().next().ok_or_else(|| {
-            CommandError::message(
-                CommandErrorKind::NotFound,
-                "no stream stores the advisories about exceeded delivery limits",
-            )
-            .hint_command("store future advisories", ["stream", "add", "ADVISORIES", "--subjects", &first])
-            .hint("name messages directly with --seq")
-        })?,
+        Some(stream) => Some(stream.clone()),
+        None => jetstream.stream_names(&first).await?.into_iter().next(),
+    };
+    let Some(keeper) = keeper else {
+        if args.consumer.is_none()
+            && let Ok(consumers) = jetstream.consumers(&args.name).await
+            && let Some(info) = consumers.items.iter().find(|it| stores_dead_letters(it))
+            && jetstream.stream_names(&dead_letter_filter(&args.name, &info.name)).await?.is_empty()
+        {
+            return Err(no_target(info));
+        }
+        return Err(CommandError::message(
+            CommandErrorKind::NotFound,
+            "no stream stores the advisories about exceeded delivery limits",
+        )
+        .hint_command("store future advisories", ["stream", "add", "ADVISORIES", "--subjects", &first])
+        .hint("name messages directly with --seq"));
     };
     let mut reader = jetstream.read(&keeper, ReadOptions { filters, ..ReadOptions::default() }).await?;
     let mut found = BTreeSet::new();

@@ -128,6 +128,12 @@ pub fn reasons(
         let advice = "This needs nats-rs, and in a cluster format level 2: see 'nats-rs meta upgrade'.";
         reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
     }
+    let mistyped = switches::mistyped(info);
+    if !mistyped.is_empty() {
+        let text = format!("has the unknown metadata key {}, which has no effect", one_line(&mistyped.join(" and ")));
+        let advice = "The keys are nats-rs.dead_letter and nats-rs.order_by; order by key needs a new consumer.";
+        reasons.push(Reason::new(Cause::SwitchIgnored, text, advice));
+    }
     reasons
 }
 
@@ -138,7 +144,15 @@ fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reaso
         None if switches::dying(info) > 0 && !is_advancing => format!("waits for a stream to confirm {letters}"),
         None => return None,
     };
-    let advice = "Create the stream for its $DLQ subjects, or give that room and a leader; nothing is lost meanwhile.";
+    let error = switches::dead_letter_error(info).unwrap_or_default();
+    let advice = if error.contains("resource limits exceeded") || error.contains("insufficient ") {
+        "The account or server is full, and a work queue frees a message only after its copy is stored. Raise the limit, delete \
+         other data, or save a waiting message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
+    } else if error.contains("max_payload") {
+        "Raise max_payload, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
+    } else {
+        "Create the stream for its $DLQ subjects, or give that room and a leader; nothing is lost meanwhile."
+    };
     Some(Reason::new(Cause::DeadLettersWait, text, advice))
 }
 
@@ -290,7 +304,7 @@ fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> O
         Some(target) => {
             let faults = switches::target_faults(target).into_iter().map(|fault| format!("it {fault}"));
             let facts = Some(faults.collect::<Vec<_>>()).filter(|facts| !facts.is_empty())?;
-            let summary = format!("{title} may lose dead letters in the stream {}", target.name);
+            let summary = format!("{title} has an unsuitable stream for its dead letters: {}", target.name);
             (summary, "Change that stream, unless this is intended.", facts, vec!["stream", "info", &target.name])
         }
         // The error of the waiting dead letters says the same.
