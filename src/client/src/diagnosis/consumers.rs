@@ -148,6 +148,9 @@ fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reaso
     let advice = if error.contains("resource limits exceeded") || error.contains("insufficient ") {
         "The account or server is full, and a work queue frees a message only after its copy is stored. Raise the limit, delete \
          other data, or save a waiting message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
+    } else if error.contains("already has a message") {
+        "If the target transforms subjects, remove that. If it is in another domain or account and has the copy, delete the \
+         original with 'nats-rs stream rmm'."
     } else if error.contains("max_payload") {
         "Raise max_payload, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
     } else {
