@@ -29,8 +29,10 @@ const KEYS: u64 = 1000;
 const WORKERS: u64 = 32;
 /// How long a slow message takes.
 const SLOW: Duration = Duration::from_secs(1);
-/// Consumers whose memory is measured. The first one, which fills the caches of the stream, is not among them.
+/// Consumers whose memory is measured. The first one is not among them.
 const FURTHER_CONSUMERS: u64 = 32;
+/// After this pause the stream has dropped its cached blocks, which are far larger than a consumer.
+const REST: Duration = Duration::from_secs(40);
 /// Longest time of one consumer's work.
 const BOUND: Duration = Duration::from_secs(300);
 
@@ -130,10 +132,12 @@ impl KeyedTask {
                     return workers.run(round, &mut client, &[("C".to_owned(), json!({"filter_subject": "s.*.*"}))]);
                 }
                 let figures = workers.run(round, &mut client, &[("C".to_owned(), ordered.clone())])?;
+                thread::sleep(REST);
                 let before = round.resident_bytes()?;
                 for number in 0..FURTHER_CONSUMERS {
                     workers.run(round, &mut client, &[(format!("C{number}"), ordered.clone())])?;
                 }
+                thread::sleep(REST);
                 let grown = whole(round.resident_bytes()?.saturating_sub(before));
                 let each = grown / whole(FURTHER_CONSUMERS * round.servers().count() as u64);
                 Ok(Figures { named: vec![(OTHER_KEYS, figures.wall_seconds), (CONSUMER_BYTES, each)], ..figures })
