@@ -88,6 +88,9 @@ pub enum ConsumerRefusal {
         /// The message.
         stream_seq: u64,
     },
+    /// The largest consumer sequence has no successor, and marks an encoded state with switches.
+    #[error("the consumer sequence is too large")]
+    SequenceTooLarge,
     /// The change is one of order by key or of dead letters, which the state does not have.
     #[error("the consumer does not have this switch")]
     NoSwitch,

@@ -79,6 +79,8 @@ mod tests {
     #[test]
     fn a_mutated_log_leaves_a_state_that_can_be_written() {
         let (next, largest) = (9_u64.to_le_bytes(), [0xff_u8, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1]);
+        // The store refuses the largest consumer sequence, which mutations reach.
+        let below_largest = [&[0xfe][..], &largest[1..]].concat();
         let after_snapshot = [
             CONSUMER_STATE.to_vec(),
             vec![7, 3, 3, 1, 2],
@@ -90,9 +92,9 @@ mod tests {
         let after_reset = [
             [&[18_u8][..], &next].concat(),
             vec![7, 1, 9, 1, 2],
-            [&[7_u8][..], &largest, &largest, &[1, 2]].concat(),
+            [&[7_u8][..], &below_largest, &largest, &[1, 2]].concat(),
             vec![8, 1, 9],
-            [&[8_u8][..], &largest, &largest].concat(),
+            [&[8_u8][..], &below_largest, &largest].concat(),
         ];
         fuzz(vec![after_snapshot.join(&SEPARATOR), after_reset.join(&SEPARATOR)], &[], 2000, |input| {
             let replayed = [AckPolicy::Explicit, AckPolicy::All, AckPolicy::None].map(|policy| replay(input, policy));

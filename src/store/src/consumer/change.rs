@@ -64,6 +64,9 @@ impl Change {
         config: &ConsumerStoreConfig,
     ) -> Result<bool, ConsumerRefusal> {
         match self {
+            Self::Delivered(Delivery { consumer_seq: u64::MAX, .. }) | Self::Acked { consumer_seq: u64::MAX, .. } => {
+                Err(ConsumerRefusal::SequenceTooLarge)
+            }
             Self::Delivered(delivery) => apply_delivered(state, config, *delivery),
             Self::Acked { consumer_seq, stream_seq } => {
                 apply_acked(state, config.ack_policy, *consumer_seq, *stream_seq)
@@ -171,6 +174,9 @@ pub(super) fn check(state: &ConsumerState) -> Result<(), ConsumerRefusal> {
     let ConsumerState { delivered, ack_floor, pending, .. } = state;
     if ack_floor.consumer_seq > delivered.consumer_seq || ack_floor.stream_seq > delivered.stream_seq {
         return Err(ConsumerRefusal::BadAckFloor);
+    }
+    if delivered.consumer_seq == u64::MAX {
+        return Err(ConsumerRefusal::SequenceTooLarge);
     }
     let mut outside = pending.keys().filter(|seq| **seq <= ack_floor.stream_seq || **seq > delivered.stream_seq);
     match outside.next() {
