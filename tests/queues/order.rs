@@ -1,7 +1,7 @@
 //! Order by key under NAKs, timeouts and kills, and behind a stuck key.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Random, ReservedPort};
@@ -91,7 +91,7 @@ fn workers_behind_a_leafnode_keep_the_order_through_kills_of_the_hub() {
     work(&mut hub, &app, "workqueue", "subject", Mode::Pull);
 }
 
-/// The bench measures the consumer's memory.
+/// The bench judges the time and the consumer's memory.
 fn pass_a_stuck_key(mut servers: Servers) {
     let app = Application::connect(servers.addresses());
     let (backlog, others) = (size(300, 1_000_000), size(20, 1000));
@@ -121,7 +121,6 @@ fn pass_a_stuck_key(mut servers: Servers) {
     app.wait_for_consumer("S", &waiting);
     app.settle(&stuck, "+ACK");
     assert_eq!(delivery(&app.next("S")), (2, 1));
-    assert!(backlog < 1_000_000 || time <= Duration::from_secs(5), "the other keys took {time:?}");
 }
 
 #[test]

@@ -31,9 +31,7 @@ pub(crate) struct Outcome {
     trace: u64,
 }
 
-pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
-    crate::shell::KEEPS_DELETED.set(seed % 7 == 6);
-    let mut rng = Rng::seeded(seed);
+fn choose_profile(seed: u64, rng: &mut Rng) -> Profile {
     let mut choose = |from: &[u64]| from[rng.below(from.len() as u64) as usize];
     let mut profile = Profile {
         is_short: seed < crate::SEEDS
@@ -81,6 +79,13 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
         }
         Some(Trial::LostMeta | Trial::LostQuorum) => profile.syncs_entries = true,
     }
+    profile
+}
+
+pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
+    crate::shell::KEEPS_DELETED.set(seed % 7 == 6);
+    let mut rng = Rng::seeded(seed);
+    let profile = choose_profile(seed, &mut rng);
     let mut world = World::new(rng, profile, is_verbose);
     world.log_line(format_args!("{profile:?}"));
     world.begin();
