@@ -8,11 +8,13 @@
 //! | dying messages: count; then sequence and reason | the same |
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use crate::FormatError;
 use crate::consumer::{ConsumerState, SequencePair};
 use crate::cursor::{Cursor, put_counted, put_uvarint};
+use crate::sequence_set::SequenceSet;
 
 /// The heads and the dying messages of a consumer.
 ///
@@ -26,11 +28,11 @@ pub struct SwitchState {
     pub positions: Vec<u8>,
     /// The oldest unfinished message of each key that has one up to the scan position. The key is stored because the message may be
     /// removed while the consumer does not run.
-    pub heads: BTreeMap<u64, Box<[u8]>>,
+    pub heads: BTreeMap<u64, Arc<[u8]>>,
     /// The pending messages whose dead letters are not known to be stored, with their reasons.
-    pub dying: BTreeMap<u64, Box<[u8]>>,
+    pub dying: BTreeMap<u64, Arc<[u8]>>,
     /// With order by key, the consumer sequences of the pending messages, whose order differs from that of the stream. Not stored.
-    pub first_deliveries: BTreeSet<u64>,
+    pub first_deliveries: SequenceSet,
 }
 
 impl SwitchState {
@@ -112,10 +114,10 @@ impl ConsumerState {
     /// With order by key, sets the ack floor from the heads and the pending messages.
     pub fn follow_heads(&mut self) {
         let Some(switches) = self.ordered() else { return };
-        let below = |lowest: Option<&u64>, last| lowest.map_or(last, |lowest| lowest.saturating_sub(1));
+        let below = |lowest: Option<u64>, last| lowest.map_or(last, |lowest| lowest.saturating_sub(1));
         self.ack_floor = SequencePair {
             consumer_seq: below(switches.first_deliveries.first(), self.delivered.consumer_seq),
-            stream_seq: below(switches.heads.keys().next(), self.delivered.stream_seq),
+            stream_seq: below(switches.heads.first_key_value().map(|(head, _)| *head), self.delivered.stream_seq),
         };
     }
 

@@ -78,15 +78,15 @@ impl<'a> Cursor<'a> {
     /// An unsigned LEB128 number; one that does not fit 64 bits is refused.
     #[inline]
     pub fn uvarint(&mut self, part: &'static str) -> Result<u64, FormatError> {
-        let mut value = 0_u64;
+        let (mut value, rest) = (0_u64, self.rest());
         for group in 0..UVARINT_LEN_MAX {
-            let byte = self.u8(part)?;
-            let bits = u64::from(byte & 0x7f);
+            let Some(&byte) = rest.get(group) else { return Err(FormatError::Truncated { part }) };
             if group == UVARINT_LEN_MAX - 1 && byte > 1 {
                 break;
             }
-            value |= bits << (7 * group);
+            value |= u64::from(byte & 0x7f) << (7 * group);
             if byte & 0x80 == 0 {
+                self.position += group + 1;
                 return Ok(value);
             }
         }

@@ -144,7 +144,12 @@ impl Consumer {
             self.activity.write_at,
             self.dead_letters.as_ref().and_then(|letters| letters.deadline()),
         ];
-        deadlines.into_iter().flatten().min()
+        // This runs after every input, and takes a fraction of the instructions of `flatten` and `min`.
+        let mut first: Option<Moment> = None;
+        for deadline in &deadlines {
+            first = deadline.map(|at| first.map_or(at, |first| first.min(at))).or(first);
+        }
+        first
     }
 
     /// Notes that the consumer is being deleted, and that the stream has removed what only it needed before `seq`. From now on

@@ -55,7 +55,10 @@ impl Consumer {
             return Delivered::Idle;
         }
         let now = self.read_time(context);
-        let tended = self.tend_keys(budget.div_ceil(COUNTING_SHARE), now, upstream);
+        let tended = match self.keys {
+            Some(_) => self.tend_keys(budget.div_ceil(COUNTING_SHARE), now, upstream),
+            None => Delivered::Idle,
+        };
         let round = self.activity.next_round();
         let mut step = Step::Done;
         if !self.settings.is_pull {

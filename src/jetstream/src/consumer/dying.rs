@@ -3,6 +3,8 @@
 //! The copy has a subject of its own, and expects to be the first message on it. So a target stores it once, however often and
 //! however late it is sent. The original is acknowledged only after that.
 
+use std::sync::Arc;
+
 use jetstream_api::api_subjects::API_PREFIX;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::response::{MsgGot, decode_response};
@@ -33,7 +35,7 @@ pub(super) enum Cause<'a> {
 }
 
 impl Cause<'_> {
-    fn reason(self) -> Box<[u8]> {
+    fn reason(self) -> Arc<[u8]> {
         let Self::Term(text) = self else { return b"max_deliver"[..].into() };
         let text = String::from_utf8_lossy(text.get(..TEXT_BYTES_MAX * 2).unwrap_or(text));
         let text = text.replace(char::is_control, " ");

@@ -9,6 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::{Range, RangeInclusive};
+use std::sync::Arc;
 
 use hashbrown::HashMap;
 use jetstream_api::switches::OrderBy;
@@ -53,11 +54,11 @@ pub(super) struct Lent<'a> {
 pub(super) struct KeyOrder {
     by: OrderBy,
     /// The keys that have a head, or whose last end is not durable.
-    keys: HashMap<Box<[u8]>, Key>,
+    keys: HashMap<Arc<[u8]>, Key>,
     /// The heads that may be delivered for the first time.
     ready: BTreeSet<u64>,
     /// The keys with an [`Key::ended_at`], each once.
-    held: VecDeque<(Position, Box<[u8]>)>,
+    held: VecDeque<(Position, Arc<[u8]>)>,
     /// The state that was found may have been written without a sync. Nothing new is delivered before this is durable.
     opened_at: Option<Position>,
     /// The heads that [`Self::end_heads`] will end.
@@ -241,7 +242,7 @@ impl KeyOrder {
                 work += work_of(message);
                 continue;
             }
-            let name: Box<[u8]> = name.into();
+            let name: Arc<[u8]> = name.into();
             let head = SwitchChange::Head { scan: seq, ended: 0, is_given_up: false, next: seq, key: name.clone() };
             lent.store.update_switches(head)?;
             lent.cursor.record_delivered(seq);
@@ -404,7 +405,7 @@ fn search(
 fn record_end(store: &mut dyn ConsumerStore, change: SwitchChange) -> Result<Position> {
     if let (SwitchChange::Head { scan, ended, is_given_up, .. }, true) = (&change, Mistake::TwoChanges.is_on()) {
         let (scan, ended, is_given_up) = (*scan, *ended, *is_given_up);
-        store.update_switches(SwitchChange::Head { scan, ended, is_given_up, next: 0, key: Box::default() })?;
+        store.update_switches(SwitchChange::Head { scan, ended, is_given_up, next: 0, key: Arc::default() })?;
         store.stop()?;
     }
     let delivered = store.state().delivered;

@@ -396,8 +396,8 @@ impl Consumer {
     /// Frees the keys and the dead letters that have waited for a sync. Returns whether [`Consumer::deliver`] is due for them.
     #[inline]
     pub(crate) fn follow_durable(&mut self) -> bool {
-        self.keys.as_mut().is_some_and(|keys| keys.handle_durable(self.store.durable()))
-            | self.dead_letters.as_mut().is_some_and(|letters| letters.handle_durable(self.store.durable()))
+        (self.keys.is_some() || self.dead_letters.is_some())
+            && switches::free(self.keys.as_deref_mut(), self.dead_letters.as_deref_mut(), &*self.store)
     }
 
     /// Hands what is buffered to the operating system.

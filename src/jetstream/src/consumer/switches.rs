@@ -70,6 +70,13 @@ pub(super) fn adapt_state(
     Ok(switches)
 }
 
+/// Frees what has waited for a sync. Returns whether there was anything. It stays out of the code that every consumer runs.
+#[inline(never)]
+pub(super) fn free(keys: Option<&mut KeyOrder>, letters: Option<&mut DeadLetters>, store: &dyn ConsumerStore) -> bool {
+    let durable = store.durable();
+    keys.is_some_and(|keys| keys.handle_durable(durable)) | letters.is_some_and(|it| it.handle_durable(durable))
+}
+
 impl Consumer {
     /// Starts the switches that are new, and stops those that are gone. The cursor must follow the state.
     pub(super) fn set_switches(&mut self, switches: Switches, stream: &mut dyn StreamStore) -> store::Result<()> {

@@ -72,7 +72,6 @@ pub(super) struct ConsumerSet {
     keyed: u32,
     /// Memory that is used again and again.
     found: MatchResult<ConsumerId>,
-    concerned: Vec<ConsumerId>,
 }
 
 /// How many consumers a stream has.
@@ -262,9 +261,8 @@ impl ConsumerSet {
         self.filters.find_filtered(subject, &mut self.found);
         let slots = &self.slots;
         self.strays.retain(|id| slots.get(id).is_some_and(|slot| slot.consumer.has_strays()));
-        let mut concerned = std::mem::take(&mut self.concerned);
-        concerned.clear();
-        for ids in [self.filters.unfiltered(), &self.found.plain, &self.strays] {
+        let mut concerned = std::mem::take(&mut self.found.plain);
+        for ids in [self.filters.unfiltered(), &self.strays] {
             concerned.extend_from_slice(ids);
         }
         if !self.strays.is_empty() {
@@ -276,7 +274,7 @@ impl ConsumerSet {
                 self.set_ready(*id);
             }
         }
-        self.concerned = concerned;
+        self.found.plain = concerned;
     }
 
     /// The consumers that may want a message that one of these filters stands for; all of them without filters.

@@ -219,7 +219,12 @@ impl SequenceSet {
     /// The lowest sequence.
     #[must_use]
     pub fn first(&self) -> Option<u64> {
-        self.ranges().next().map(|(first, _)| first)
+        let full = self.full.first_key_value().map(|(first, _)| first * CHUNK_LEN);
+        let partial = self.partial.first_key_value().and_then(|(chunk, bitmap)| {
+            let word = bitmap.iter().position(|bits| *bits != 0)?;
+            Some(chunk * CHUNK_LEN + 64 * word as u64 + u64::from(bitmap.get(word)?.trailing_zeros()))
+        });
+        full.into_iter().chain(partial).min()
     }
 
     /// The highest sequence.

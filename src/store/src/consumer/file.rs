@@ -498,12 +498,9 @@ impl FileConsumerStore {
     }
 
     /// Whether a log that begins now would be much shorter.
+    #[inline]
     fn is_log_long(&self) -> bool {
-        let len = self.log.tail.map_or(0, |tail| tail.len);
-        // An entry of the state takes some 16 bytes in the log's head.
-        let mut state_len = (self.state.pending.len() + self.state.redelivered.len()) as u64 * 16;
-        state_len += self.state.switches.as_ref().map_or(0, |it| (it.heads.len() + it.dying.len()) as u64 * 64);
-        len > LOG_LEN_LONG.max(4 * state_len)
+        self.log.tail.is_some_and(|tail| tail.len > LOG_LEN_LONG && tail.len > 4 * state_len(&self.state))
     }
 
     /// Lets the log name the state before it is written aside. Until that has its place, the log also fits what is there.
@@ -563,6 +560,12 @@ impl Log {
         (self.file, self.idle) = (None, None);
         self.unsynced.clear();
     }
+}
+
+/// About how many bytes a state takes in the log's head.
+fn state_len(state: &ConsumerState) -> u64 {
+    let with_texts = state.switches.as_ref().map_or(0, |switches| switches.heads.len() + switches.dying.len());
+    (state.pending.len() + state.redelivered.len()) as u64 * 16 + with_texts as u64 * 64
 }
 
 fn remove_if_there(disk: &dyn Disk, path: &Path) -> Result<()> {

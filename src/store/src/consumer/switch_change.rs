@@ -1,5 +1,7 @@
 //! [`SwitchChange`]: the changes that only consumers with order by key or dead letters make, and their rules.
 
+use std::sync::Arc;
+
 use store_format::FormatError;
 use store_format::consumer::{ConsumerState, Pending};
 use store_format::cursor::{Cursor, put_counted, put_uvarint};
@@ -21,14 +23,14 @@ pub enum SwitchChange {
         /// The new head; 0 for none.
         next: u64,
         /// The key of the new head.
-        key: Box<[u8]>,
+        key: Arc<[u8]>,
     },
     /// Notes that a pending message gets a dead letter.
     Dying {
         /// The message.
         seq: u64,
         /// The value of its header `Nats-Dead-Reason`.
-        reason: Box<[u8]>,
+        reason: Arc<[u8]>,
     },
 }
 
@@ -36,7 +38,7 @@ impl SwitchChange {
     /// Returns the change that only records the scan position.
     #[must_use]
     pub fn scanned(scan: u64) -> Self {
-        Self::Head { scan, ended: 0, is_given_up: false, next: 0, key: Box::default() }
+        Self::Head { scan, ended: 0, is_given_up: false, next: 0, key: Arc::default() }
     }
 
     /// Appends the fields in their order. Returns the kind, which follows `first_kind`.
@@ -81,15 +83,19 @@ impl SwitchChange {
             Self::Head { .. } if !switches.is_ordered => return Err(ConsumerRefusal::NoSwitch),
             Self::Head { scan, ended, is_given_up, next, key } => {
                 state.delivered.stream_seq = state.delivered.stream_seq.max(*scan).max(*next);
-                if switches.heads.remove(ended).is_some() {
+                if *ended > 0 && switches.heads.remove(ended).is_some() {
                     switches.dying.remove(ended);
                     if let Some(pending) = state.pending.remove(ended) {
-                        switches.first_deliveries.remove(&pending.consumer_seq);
+                        switches.first_deliveries.remove(pending.consumer_seq);
                     }
                     let redeliveries = state.redelivered.remove(ended).unwrap_or(0);
-                    state.redelivered.extend(is_given_up.then(|| (*ended, redeliveries.saturating_add(1))));
+                    if *is_given_up {
+                        state.redelivered.insert(*ended, redeliveries.saturating_add(1));
+                    }
                 }
-                switches.heads.extend((*next > 0).then(|| (*next, key.clone())));
+                if *next > 0 {
+                    switches.heads.insert(*next, key.clone());
+                }
                 state.follow_heads();
             }
         }
