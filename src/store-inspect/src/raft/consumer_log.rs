@@ -80,7 +80,7 @@ mod tests {
     fn a_mutated_log_leaves_a_state_that_can_be_written() {
         let (next, largest) = (9_u64.to_le_bytes(), [0xff_u8, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1]);
         // The store refuses the largest consumer sequence, which mutations reach.
-        let below_largest = [&[0xfe][..], &largest[1..]].concat();
+        let below_largest = [&[0xfd][..], &largest[1..]].concat();
         let after_snapshot = [
             CONSUMER_STATE.to_vec(),
             vec![7, 3, 3, 1, 2],
