@@ -62,6 +62,8 @@ struct Oracle {
     /// The reply subjects of the messages that are pending.
     out: BTreeMap<u64, String>,
     ever_sent: BTreeMap<u64, String>,
+    /// The messages that were redelivered, unless a crash has made the server forget that.
+    repeated: BTreeSet<u64>,
     dying: BTreeSet<u64>,
     ended: BTreeSet<u64>,
     given_up: BTreeSet<u64>,
@@ -262,6 +264,7 @@ impl World {
         self.oracle.deliveries.push((seq, count));
         assert!(count == 1 || self.oracle.out.contains_key(&seq), "a message comes back after its end");
         assert!(!self.oracle.dying.contains(&seq), "a dying message is delivered");
+        _ = if count > 1 { self.oracle.repeated.insert(seq) } else { self.oracle.repeated.remove(&seq) };
         self.oracle.out.insert(seq, reply.clone());
         self.oracle.ever_sent.insert(seq, reply);
     }
@@ -374,7 +377,7 @@ impl World {
     }
 
     fn reject_earlier_delivery(&mut self) {
-        let redelivered = self.oracle.out.values().filter(|reply| !reply.starts_with("$JS.ACK.S.C.1."));
+        let redelivered = self.oracle.repeated.iter().filter_map(|seq| self.oracle.out.get(seq));
         let Some(reply) = pick(&mut self.rng, redelivered.cloned()) else { return };
         let before = (self.state().clone(), self.oracle.deliveries.len());
         let rest = reply.splitn(6, '.').last().expect("it has tokens");
@@ -512,6 +515,7 @@ impl World {
         }
         self.oracle.out = state.pending.keys().map(|seq| (*seq, self.oracle.ever_sent[seq].clone())).collect();
         self.oracle.dying = state.pending.keys().copied().filter(|seq| state.is_dying(*seq)).collect();
+        self.oracle.repeated.retain(|seq| state.redelivered.contains_key(seq));
         self.oracle.floor = 0;
         self.drop_removed();
     }
