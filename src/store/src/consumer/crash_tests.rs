@@ -212,3 +212,30 @@ fn a_new_log_does_not_rely_on_a_state_file_whose_name_a_killed_process_has_not_s
     let (store, _) = FileConsumerStore::open(location(&after, None), config).expect("it is whole");
     assert_eq!(store.state().delivered.stream_seq, 3);
 }
+
+#[test]
+fn a_change_after_a_torn_frame_stays_lost_when_that_frame_is_written_again() {
+    let (disk, config) = (SimDisk::new(1), ConsumerStoreConfig::new(AckPolicy::Explicit));
+    let deliver = |store: &mut FileConsumerStore, seq| {
+        let delivery = Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: clock::Timestamp::EPOCH };
+        store.update_delivered(delivery).expect("there is space");
+        sync(store).expect("the disk works");
+    };
+    let path = location(&disk, None).log_path();
+    let mut store = FileConsumerStore::create(location(&disk, None), config, META).expect("there is space");
+    deliver(&mut store, 1);
+    let second_frame = disk.contents(&path).expect("there is a log").len();
+    deliver(&mut store, 2);
+    deliver(&mut store, 3);
+    drop(store);
+    let mut bytes = disk.contents(&path).expect("there is a log");
+    bytes[second_frame] = 0;
+    disk::Disk::replace(&disk, &path, &bytes).expect("there is space");
+
+    let (mut store, _) = FileConsumerStore::open(location(&disk, None), config).expect("it opens");
+    assert_eq!(store.state().delivered.stream_seq, 1);
+    deliver(&mut store, 2);
+    let after = disk.after_crash(CrashOutcome::Lost);
+    let (store, _) = FileConsumerStore::open(location(&after, None), config).expect("it opens");
+    assert_eq!(store.state().delivered.stream_seq, 2);
+}

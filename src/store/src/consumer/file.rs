@@ -148,6 +148,8 @@ struct Log {
     idle: Option<IdleFile>,
     /// Where it goes on; `None` if there is none that fits `o.dat`.
     tail: Option<Tail>,
+    /// Whether a crash has left bytes after the tail.
+    is_torn: bool,
     /// Encoded changes that are not written.
     buffer: Vec<u8>,
     /// Whether changes were dropped from the buffer, so that only the whole state will do.
@@ -254,6 +256,7 @@ impl FileConsumerStore {
         let is_same_config =
             found.config.is_none_or(|before| before == ConsumerStoreConfig { durability: before.durability, ..config });
         store.log.tail = found.tail.filter(|_| is_same_config);
+        store.log.is_torn = found.is_torn && store.log.tail.is_some();
         // The process that has created the log may have been killed before it synced the name.
         store.log.is_dir_unsynced = store.log.tail.is_some();
         if is_sealing && store.is_state_file_old {
@@ -369,6 +372,12 @@ impl FileConsumerStore {
             Some(file) => file,
             None => self.disk().open(&self.location.log_path(), OpenMode::Write)?,
         };
+        if self.log.is_torn {
+            // If this frame equals the torn one, the old frames after it would be valid again.
+            file.set_len(tail.len)?;
+            file.sync_data()?;
+            self.log.is_torn = false;
+        }
         file.write_all_at(&frame, tail.len)?;
         self.log.tail = Some(after);
         self.log.buffer.clear();

@@ -21,6 +21,8 @@ pub(super) struct Found {
     /// Where the log goes on, and the rules it was written under.
     pub(super) tail: Option<Tail>,
     pub(super) config: Option<ConsumerStoreConfig>,
+    /// Whether the log has bytes after its last valid frame.
+    pub(super) is_torn: bool,
 }
 
 pub(super) fn recover(
@@ -35,7 +37,9 @@ pub(super) fn recover(
     let log = location.read(&location.log_path())?;
     let has_state_file = state_file.is_some();
     let replayed = log.as_deref().and_then(|bytes| codec.replay(bytes));
-    if let Some(bytes) = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64)) {
+    let torn = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64));
+    let is_torn = torn.is_some();
+    if let Some(bytes) = torn {
         codec
             .check_version(&bytes)
             .map_err(|source| Error::Format { file: own_name(&location.name, ".log"), source })?;
@@ -52,20 +56,20 @@ pub(super) fn recover(
             let config = Some(head.config);
             let recovery = ConsumerRecovery::Log;
             let tail = Some(tail).filter(|_| head.has_wall_times);
-            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail, config })
+            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail, config, is_torn })
         }
         Some(mut log) if is_second_copy(&log, stamp, meta, read.is_ok()) => {
             if !log.head.has_wall_times {
                 correct_times(location, &mut log.state)?;
             }
             let (state, recovery) = (log.state, ConsumerRecovery::SecondCopy);
-            Ok(Found { state, recovery, has_state_file, is_state_file_old: true, tail: None, config: None })
+            Ok(Found { state, recovery, has_state_file, is_state_file_old: true, tail: None, config: None, is_torn })
         }
         Some(_) | None => {
             let file = format!("{}/{STATE}", location.name);
             let (state, is_state_file_old) = read.map_err(|source| Error::Format { file, source })?;
             let recovery = ConsumerRecovery::StateFile;
-            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail: None, config: None })
+            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail: None, config: None, is_torn })
         }
     }
 }
