@@ -48,7 +48,6 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn switches_move_with_all_that_waits_and_a_target_without_them_is_refused() {
     for sides in ["ours ours", "ours go", "ours*3 ours*3"] {
         run_script("switches", sides);

@@ -95,7 +95,6 @@ fn nothing_is_created_on_a_server_that_would_ignore_a_switch() {
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_restore_that_ignores_switches_loses_no_message() {
     let (mut ours, theirs) = (JetStream::with_keys(), JetStream::start());
     let folder = ours.server.folder().display().to_string();
@@ -119,7 +118,6 @@ fn a_restore_that_ignores_switches_loses_no_message() {
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn what_the_server_adds_is_no_difference() {
     let js = JetStream::with_keys();
     let folder = js.server.folder().display();
@@ -230,7 +228,6 @@ fn dead_letters_wait_for_their_stream_and_return_once() {
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_target_that_discards_or_forbids_deletions_is_named() {
     let js = JetStream::start_ours();
     js.ok("stream add S --subjects s");
@@ -240,7 +237,6 @@ fn a_target_that_discards_or_forbids_deletions_is_named() {
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_redrive_that_is_stopped_and_repeated_returns_each_dead_letter_once_and_in_order() {
     const COUNT: u64 = 60;
     let js = JetStream::start_ours();
@@ -268,7 +264,6 @@ fn a_redrive_that_is_stopped_and_repeated_returns_each_dead_letter_once_and_in_o
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_consumer_without_dead_letters_is_redriven_from_advisories_beside_a_stream_for_all() {
     let js = JetStream::start_ours();
     js.ok("stream add S --subjects s");
@@ -282,7 +277,6 @@ fn a_consumer_without_dead_letters_is_redriven_from_advisories_beside_a_stream_f
 }
 
 #[test]
-#[ignore = "a long run; see docs/internals/testing.md"]
 fn a_cluster_needs_level_2_and_the_store_of_a_replica_shows_its_keys() {
     let claim = |index, launch: Launch| launch.environment("NATS_RS_TEST_LEVEL", ["2", "2", "1"][index]);
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(claim).start().expect("it starts");
