@@ -274,6 +274,11 @@ fn a_consumer_without_dead_letters_is_redriven_from_advisories_beside_a_stream_f
     js.ok("consumer next S C --term");
     js.wait_for("STREAM.INFO.A", "/state/messages", &json!(1));
     assert_eq!(js.value("stream redrive S C --terminated --dry-run")["sequences"], json!([1]));
+
+    // Only dead letters are kept out of a bucket: the release redrives its messages.
+    js.ok("stream add KV_B --subjects b");
+    js.publish("b", "x", "1");
+    assert_eq!(js.value("stream redrive KV_B --seq 1 --dry-run")["sequences"], json!([1]));
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use client::JetStream;
 use cmd_base::error::{CommandError, CommandErrorKind};
-use jetstream_api::{DiscardPolicy, RetentionPolicy, StorageType, StreamConfig};
+use jetstream_api::{DiscardPolicy, RetentionPolicy, StorageType, StreamConfig, key_value, object_store};
 use subject::overlap::matches_filter;
 use subject::transform::SubjectTransform;
 
@@ -40,7 +40,10 @@ impl Destination {
                 jetstream.stream(&name).await?.config
             }
         };
+        let is_bucket =
+            [key_value::STREAM_PREFIX, object_store::STREAM_PREFIX].iter().any(|it| config.name.starts_with(*it));
         let faults = [
+            (is_bucket && to.is_none(), "is a bucket, in which old messages would overwrite newer values"),
             (config.no_ack, "has no_ack, so it would not confirm the messages"),
             (config.allow_msg_counter, "has counters, which would count an increment a second time"),
         ];

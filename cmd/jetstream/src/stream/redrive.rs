@@ -11,7 +11,7 @@ use cmd_base::quantity::counted;
 use cmd_base::stored_message::StoredRecord;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
-use jetstream_api::{ConsumerInfo, ErrorCode, key_value, object_store};
+use jetstream_api::{ConsumerInfo, ErrorCode};
 use serde::Deserialize;
 
 use super::dead_letters::DeadLetters;
@@ -57,15 +57,6 @@ struct GivenUp {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let config = jetstream.stream(&args.name).await?.config;
-    let is_bucket =
-        [key_value::STREAM_PREFIX, object_store::STREAM_PREFIX].iter().any(|it| config.name.starts_with(*it));
-    if is_bucket && args.to.is_none() {
-        let text =
-            format!("the stream {} is a bucket, in which old messages would overwrite newer values", config.name);
-        return Err(
-            CommandError::message(CommandErrorKind::Refused, text).hint("choose a subject of another stream with --to")
-        );
-    }
     if let Some(letters) = dead_letters(args, &jetstream).await? {
         return letters.redrive((&config, args.to.as_deref()), &args.seq, args.guard, &jetstream, invocation).await;
     }
