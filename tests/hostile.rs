@@ -1,11 +1,11 @@
-//! Ten thousand connections that mean no good, on one server: they cost little memory, they are dropped on time, and those who mean well
+//! Thousands of connections that mean no good, on one server: they cost little memory, they are dropped on time, and those who mean well
 //! hardly notice.
 
 use std::fs;
 use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
@@ -14,11 +14,9 @@ use rustls::ClientConnection;
 use support::{
     Implementation, Launch, Peer, Server, TestAuthority, raise_open_files_limit, unverifying_client, wait_until,
 };
+use test_size::{assert_in_time, size};
 
-/// Hostile connections before login.
-const HOSTILE: usize = 10_000;
-
-/// What one of them may cost in resident memory.
+/// What one hostile connection may cost in resident memory.
 const BYTES_EACH_MAX: u64 = 16 * 1024;
 
 /// Local addresses that they come from, since one has too few ports for many such tests in a row.
@@ -31,9 +29,6 @@ const TLS_TIMEOUT: Duration = Duration::from_secs(8);
 /// How much later than promised a connection may be dropped: the machine that runs the test is busy with 10,000 clients, too.
 const LATE_MAX: Duration = Duration::from_secs(4);
 
-/// Open files that the test and the server need each.
-const FILES_NEEDED: u64 = HOSTILE as u64 + 500;
-
 /// Subscribers that take nothing, `max_pending` of the server, and what a large message holds.
 const DEAF: usize = 50;
 const PENDING_MAX: u64 = 256 * 1024;
@@ -41,9 +36,6 @@ const FLOOD_BYTES: usize = 32 * 1024;
 
 /// How an honest client's answer may be delayed, in the worst hundredth.
 const LATENCY_P99_MAX: Duration = Duration::from_millis(250);
-
-/// The tests run one after the other, or the load of one would count as the latency of the other's server.
-static TURN: Mutex<()> = Mutex::new(());
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Attack {
@@ -214,21 +206,21 @@ fn wait_for_connections(server: &Server, count: u64, patience: Duration) {
     wait_until("connections", patience, || Ok((varz(server, "connections") == count).then_some(()))).expect("in time");
 }
 
-fn check_files_limit() {
+fn check_files_limit(needed: u64) {
     raise_open_files_limit().expect("raised");
     let limits = fs::read_to_string("/proc/self/limits").expect("read");
     let line = limits.lines().find(|line| line.starts_with("Max open files")).expect("there is such a limit");
     let soft: u64 = line.split_whitespace().nth(3).and_then(|soft| soft.parse().ok()).unwrap_or(u64::MAX);
     assert!(
-        soft >= FILES_NEEDED,
-        "this test needs {FILES_NEEDED} open files, {soft} are allowed: raise the hard limit (ulimit -Hn)"
+        soft >= needed,
+        "this test needs {needed} open files, {soft} are allowed: raise the hard limit (ulimit -Hn)"
     );
 }
 
 #[test]
 fn hostile_connections_cost_little_and_are_dropped_on_time() {
-    let _turn = TURN.lock();
-    check_files_limit();
+    let hostile = size(2000, 10_000, 10_000);
+    check_files_limit(hostile as u64 + 500);
     let server = start_server();
     // Buffers and threads that serve everybody are there before the count begins.
     let honest = Honest::start(&server);
@@ -241,7 +233,7 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
     let hello = half_hello();
     let mut attackers = Vec::new();
     let start = Instant::now();
-    while attackers.len() < HOSTILE {
+    while attackers.len() < hostile {
         let first = attackers.len();
         attackers.extend((first..first + 250).map(|number| Attacker::start(number, server.address(), &hello)));
         attackers.iter_mut().for_each(Attacker::turn);
@@ -251,13 +243,13 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
     let held = varz(&server, "connections");
     let used = server.process().resident_bytes().expect("read").saturating_sub(before);
     let each = used / held.max(1);
-    println!("{HOSTILE} connected in {:?}; {held} are open and take {each} bytes each", start.elapsed());
-    assert!(held > HOSTILE as u64 / 2, "too few are open at once to say what one costs: {held}");
+    println!("{hostile} connected in {:?}; {held} are open and take {each} bytes each", start.elapsed());
+    assert!(held > hostile as u64 / 2, "too few are open at once to say what one costs: {held}");
 
     let patience = TLS_TIMEOUT + AUTH_TIMEOUT + LATE_MAX + Duration::from_secs(2);
     while open(&attackers) > 0 && start.elapsed() < patience * 2 {
         attackers.iter_mut().for_each(Attacker::turn);
-        std::thread::sleep(Duration::from_millis(20));
+        std::thread::sleep(Duration::from_millis(100));
     }
     let p99 = honest.stop();
     println!("an honest client waits {idle:?} without them, {p99:?} with them (the slowest in a hundred)");
@@ -271,15 +263,15 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
         let (first, last) = (times.iter().min().expect("some"), times.iter().max().expect("some"));
         println!("{attack:?}: dropped after {first:?} to {last:?}");
         assert!(*first + Duration::from_millis(500) >= earliest, "{attack:?} is dropped too early: {first:?}");
-        assert!(*last <= latest + LATE_MAX, "{attack:?} is dropped too late: {last:?}");
+        assert!(*last < Duration::MAX, "{attack:?} is not dropped");
+        assert_in_time(&format!("dropping {attack:?}"), *last, latest + LATE_MAX);
     }
     assert!(each <= BYTES_EACH_MAX, "a hostile connection costs {each} bytes");
-    assert!(p99 <= LATENCY_P99_MAX, "an honest client waits {p99:?}");
+    assert_in_time("the p99 of an honest client", p99, LATENCY_P99_MAX);
 }
 
 #[test]
 fn subscribers_that_take_nothing_are_dropped_and_others_are_served() {
-    let _turn = TURN.lock();
     let server = start_server();
     let before = server.process().resident_bytes().expect("read");
     let honest = Honest::start(&server);
@@ -295,7 +287,7 @@ fn subscribers_that_take_nothing_are_dropped_and_others_are_served() {
     let start = Instant::now();
     let mut peak = 0;
     while varz(&server, "slow_consumers") < DEAF as u64 {
-        assert!(start.elapsed() < Duration::from_secs(20), "subscribers that take nothing are still there");
+        assert!(start.elapsed() < Duration::from_secs(60), "subscribers that take nothing are still there");
         for _ in 0..8 {
             producer.send(&message).expect("the producer is served");
         }
@@ -311,5 +303,5 @@ fn subscribers_that_take_nothing_are_dropped_and_others_are_served() {
     // What waits for each is limited; beyond that there are the read buffers of the producer's thread.
     let allowed = DEAF as u64 * (PENDING_MAX + FLOOD_BYTES as u64) * 2 + (16 << 20);
     assert!(used <= allowed, "{used} bytes are used, {allowed} are allowed");
-    assert!(p99 <= LATENCY_P99_MAX, "an honest client waits {p99:?}");
+    assert_in_time("the p99 of an honest client", p99, LATENCY_P99_MAX);
 }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::time::{Duration, Instant};
 
-use crate::{assert_well, log_in, refusal, start};
+use crate::advisories::{assert_well, log_in, refusal, start};
 
 /// A circle of accounts, each of which imports from the next one.
 fn circle(kind: &str, count: usize) -> String {
@@ -27,7 +27,7 @@ fn circles_of_imports_are_refused_however_long() {
             let text = refusal(&circle(kind, count))
                 .unwrap_or_else(|| panic!("a circle of {count} {kind} imports is let through"));
             assert!(text.contains("cycle"), "{text}");
-            assert!(start.elapsed() < Duration::from_secs(10), "{count} accounts took {:?}", start.elapsed());
+            test_size::assert_in_time(&format!("{count} accounts"), start.elapsed(), Duration::from_secs(10));
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::client::Client;
-use crate::start;
+use crate::advisories::client::Client;
+use crate::advisories::start;
 
 /// `B` has JetStream under the prefix `x`, and `N` that of single requests.
 const CONFIG: &str = r#"
@@ -134,7 +134,7 @@ fn a_service_answers_the_flow_control_of_a_consumer() {
 
 #[test]
 fn a_verbose_service_gets_ok_for_a_response_that_only_allow_responses_permits() {
-    let server = crate::start(
+    let server = crate::advisories::start(
         "authorization { timeout: 60, users: [{user: asker, password: p},
          {user: service, password: p, permissions: {subscribe: help, allow_responses: true}}] }",
     );
@@ -142,7 +142,7 @@ fn a_verbose_service_gets_ok_for_a_response_that_only_allow_responses_permits() 
     service.info().expect("the greeting");
     service.send("CONNECT {\"verbose\":true,\"user\":\"service\",\"pass\":\"p\"}\r\nSUB help 1\r\n").expect("sent");
     service.expect("+OK\r\n+OK\r\n").expect("subscribed");
-    let mut asker = crate::client::Client::new(&server, "asker");
+    let mut asker = crate::advisories::client::Client::new(&server, "asker");
     asker.publish("help", "back", "");
     service.read_message().expect("the request");
     service.send("PUB back 0\r\n\r\n").expect("sent");

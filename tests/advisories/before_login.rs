@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use support::{Random, Server};
 
-use crate::{assert_well, start};
+use crate::advisories::{assert_well, start};
 
 /// What the server takes of a line before it gives up, at the most: the socket's buffers hold some of what it never reads.
 const TAKEN_MAX: usize = 16 * 1024 * 1024;
@@ -33,11 +33,12 @@ fn who_does_not_log_in_makes_room() {
         peer.info().expect("the greeting");
     }
     let connect = r#"{"verbose":false,"user":"u","pass":"p"}"#;
-    let mut honest: Vec<_> = (0..2).map(|_| crate::log_in(&server, connect).expect("there is room")).collect();
+    let mut honest: Vec<_> =
+        (0..2).map(|_| crate::advisories::log_in(&server, connect).expect("there is room")).collect();
     for peer in &mut silent {
         peer.expect_closed("-ERR 'Authentication Timeout'\r\n").expect("closed to make room");
     }
-    crate::log_in(&server, connect).map(drop).expect_err("those who have logged in don't make room");
+    crate::advisories::log_in(&server, connect).map(drop).expect_err("those who have logged in don't make room");
     for peer in &mut honest {
         peer.ping().expect("who has logged in stays");
     }
@@ -49,7 +50,7 @@ fn who_does_not_log_in_makes_room() {
 fn max_connections_of_zero_admits_no_client() {
     for limit in ["0", "-1"] {
         let server = start(&format!("max_connections: {limit}"));
-        crate::log_in(&server, r#"{"verbose":false}"#).map(drop).expect_err("no client is admitted");
+        crate::advisories::log_in(&server, r#"{"verbose":false}"#).map(drop).expect_err("no client is admitted");
         await_log(&server, "so no client can connect");
     }
 }

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Message, Peer, Server};
 
-use crate::log_in;
+use crate::advisories::log_in;
 
 /// A client that makes requests to JetStream.
 pub(crate) struct Client {

@@ -3,8 +3,8 @@
 
 use serde_json::{Value, json};
 
-use crate::client::Client;
-use crate::{assert_well, start};
+use crate::advisories::client::Client;
+use crate::advisories::{assert_well, start};
 
 /// `A` imports services of `C`, and its `reader` may only read from the stream PUBLIC.
 const CONFIG: &str = r#"

@@ -2,7 +2,7 @@
 
 use rustix::process::Signal;
 
-use crate::{assert_well, log_in, start};
+use crate::advisories::{assert_well, log_in, start};
 
 const ACCOUNTS: &str =
     "accounts { A { users: [{user: a, password: p}] }, SYS { users: [{user: s, password: p}] } }\nsystem_account: SYS";

@@ -2,7 +2,7 @@
 
 use support::{Peer, Random};
 
-use crate::{assert_well, log_in, refusal, start};
+use crate::advisories::{assert_well, log_in, refusal, start};
 
 /// Parts of what a client may choose; some of them would be protocol if they got out.
 const PARTS: [&[u8]; 20] = [

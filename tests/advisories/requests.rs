@@ -1,6 +1,6 @@
 //! Numbers at the edge of their type, wherever one can ask something.
 
-use crate::{assert_well, log_in, start};
+use crate::advisories::{assert_well, log_in, start};
 
 const NUMBERS: [&str; 14] = [
     "-1",

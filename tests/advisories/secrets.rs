@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::{log_in, start};
+use crate::advisories::{log_in, start};
 
 const SEED: &str = "SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY";
 
@@ -129,7 +129,7 @@ fn a_refused_configuration_does_not_tell_its_secrets() {
         "authorization { token: {a: \"canary-token\"} }",
         "accounts { A { users: [{nkey: SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY}] } }",
     ] {
-        let text = crate::refusal(config).unwrap_or_else(|| panic!("{config} is let through"));
+        let text = crate::advisories::refusal(config).unwrap_or_else(|| panic!("{config} is let through"));
         for secret in SECRETS {
             assert!(!text.contains(secret), "the refusal tells {secret}:\n{text}");
         }

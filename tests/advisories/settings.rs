@@ -2,7 +2,7 @@
 
 use support::{Implementation, Launch, Server, TestAuthority, unverifying_client};
 
-use crate::refusal;
+use crate::advisories::refusal;
 
 #[test]
 fn odd_permissions_are_refused_or_harmless() {

@@ -1,6 +1,4 @@
 //! A replica that is far behind catches up while clients write, also if a second server was killed meanwhile.
-//!
-//! `BEHIND_MIB` and `BEHIND_ROUNDS` set the sizes of longer runs. In each round the replica misses that much.
 
 use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,9 +7,10 @@ use std::time::{Duration, Instant};
 
 use serde_json::json;
 use support::{Client, Cluster, Implementation};
+use test_size::{assert_in_time, size};
 
-use crate::application::{Application, move_leader};
-use crate::healing::{setting, store_dir};
+use crate::cluster::application::{Application, move_leader};
+use crate::cluster::healing::store_dir;
 
 /// In a long run, writes resume within this time after two of three servers were down.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
@@ -62,6 +61,7 @@ fn with_writer(client: Client, act: impl FnOnce()) -> Writes {
     })
 }
 
+/// In each round, the replica misses `mebibytes`.
 fn catch_up_under_load(storage: &str, mebibytes: u64, rounds: u64) {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     let config = json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "storage": storage, "max_bytes": (mebibytes + 64) << 20});
@@ -96,7 +96,8 @@ fn catch_up_under_load(storage: &str, mebibytes: u64, rounds: u64) {
             cluster.wait_current("S").unwrap();
         });
         println!("round {round}, {mebibytes} MiB in {storage}: caught up in {:.1?}; {writes:.2?}", began.elapsed());
-        assert!(writes.count > 0 && (rounds == 1 || writes.longest_pause <= PAUSE_MAX), "{writes:?}");
+        assert!(writes.count > 0, "{writes:?}");
+        assert_in_time("the longest pause of writes", writes.longest_pause, PAUSE_MAX);
         move_leader(&cluster, "S", server);
         // Messages whose acknowledgements the writer did not wait for may follow.
         let [count, first, newest] = Application::connect(&cluster, server).state("S");
@@ -107,10 +108,10 @@ fn catch_up_under_load(storage: &str, mebibytes: u64, rounds: u64) {
 
 #[test]
 fn a_replica_that_is_far_behind_catches_up_while_clients_write() {
-    catch_up_under_load("file", setting("BEHIND_MIB", 2), setting("BEHIND_ROUNDS", 1));
+    catch_up_under_load("file", size(2, 512, 2048), size(1, 3, 50));
 }
 
 #[test]
 fn so_does_one_in_memory() {
-    catch_up_under_load("memory", setting("BEHIND_MIB", 1).min(256), 1);
+    catch_up_under_load("memory", size(1, 256, 256), 1);
 }

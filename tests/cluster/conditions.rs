@@ -1,6 +1,4 @@
 //! Disks that fail, are slow, full or damaged, and a clock that is wrong: the cluster continues and loses nothing.
-//!
-//! `DISK_ROUNDS` repeats the tests of failed syncs and full disks, and checks their times.
 
 use std::fs;
 use std::ops::RangeInclusive;
@@ -11,8 +9,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::{Client, Cluster, FaultSwitches, Implementation, MountedImage, Server, retry};
 use tempfile::TempDir;
-
-use crate::healing::setting;
+use test_size::{assert_in_time, size};
 
 fn start_with_faults() -> (FaultSwitches, Cluster) {
     let (faults, launch) = FaultSwitches::install(Cluster::launch(Implementation::NatsRs, 3));
@@ -79,7 +76,7 @@ fn the_tools_repeat_a_message_with_an_id_whose_leader_fails() {
     let leader = create(&cluster, "S");
     store(cluster.server(leader), "S", 1..=3);
     faults.set(leader, "fail", true);
-    let output = crate::commands::command(&cluster, "app", "pub -J S x -H Nats-Msg-Id:4").output().unwrap();
+    let output = crate::cluster::commands::command(&cluster, "app", "pub -J S x -H Nats-Msg-Id:4").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     store(cluster.server(leader), "S", 5..=5);
 }
@@ -89,7 +86,7 @@ fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
     let (faults, mut cluster) = start_with_faults();
     let mut slowest = Duration::ZERO;
     create(&cluster, "S");
-    for last in (0..setting("DISK_ROUNDS", 1)).map(|round| round * 8) {
+    for last in (0..size(1, 10, 50)).map(|round| round * 8) {
         let leader = cluster.stream_leader("S").unwrap();
         store(cluster.server(leader), "S", last + 1..=last + 3);
         faults.set(leader, "fail", true);
@@ -111,13 +108,7 @@ fn a_failed_sync_stops_the_replicas_of_its_server_and_not_the_server() {
         cluster.restart(leader).unwrap();
         expect_messages(&cluster, "S", last + 8);
     }
-    check_time("another leader after a failed sync", slowest, Duration::from_secs(5));
-}
-
-/// Prints the longest time that something took. Only a long run has the machine to itself, and must meet the goal.
-fn check_time(what: &str, slowest: Duration, goal: Duration) {
-    println!("{what}: within {slowest:.2?}");
-    assert!(slowest <= goal || std::env::var_os("DISK_ROUNDS").is_none(), "{what} took more than {goal:?}");
+    assert_in_time("another leader after a failed sync", slowest, Duration::from_secs(5));
 }
 
 #[test]
@@ -170,7 +161,7 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
     let (mut rejection, mut resumption) = (Duration::ZERO, Duration::ZERO);
     create(&cluster, "S");
     create(&cluster, "OLD");
-    for round in 0..setting("DISK_ROUNDS", 1) {
+    for round in 0..size(1, 10, 50) {
         let (leader, last) = (cluster.stream_leader("S").unwrap(), round * 7);
         let (server, full) = (cluster.server(leader), [leader, cluster.other_than(leader)]);
         store(server, "S", last + 1..=last + 3);
@@ -203,8 +194,8 @@ fn full_disks_reject_publishers_until_there_is_space_again() {
         resumption = resumption.max(began.elapsed());
         expect_messages(&cluster, "S", last + 7);
     }
-    check_time("an acknowledgement after space was freed", resumption, Duration::from_secs(5));
-    check_time("the error on full disks", rejection, Duration::from_millis(100));
+    assert_in_time("an acknowledgement after space was freed", resumption, Duration::from_secs(5));
+    assert_in_time("the error on full disks", rejection, Duration::from_millis(100));
 }
 
 #[test]
@@ -344,7 +335,7 @@ fn a_server_that_is_restored_from_an_old_image_is_in_doubt_and_heals() {
     fs::remove_dir_all(&directory).unwrap();
     copy(&image, &directory);
     cluster.restart(0).unwrap();
-    crate::links::wait_for_log(cluster.server(0), "another server remembers a later state");
+    crate::cluster::links::wait_for_log(cluster.server(0), "another server remembers a later state");
     store(cluster.server(0), "S", 10..=12);
     expect_messages(&cluster, "S", 12);
 }

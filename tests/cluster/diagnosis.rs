@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Cluster, Implementation};
 
-use crate::commands::until;
+use crate::cluster::commands::until;
 
 fn has_finding(report: &Value, rule: &str, text: &str) -> bool {
     let mut findings = report["findings"].as_array().into_iter().flatten();

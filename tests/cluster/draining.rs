@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, retry};
 
-use crate::application::{Application, move_leader};
-use crate::commands::until;
-use crate::life::wait_readyz;
+use crate::cluster::application::{Application, move_leader};
+use crate::cluster::commands::until;
+use crate::cluster::life::wait_readyz;
 
 const STREAMS: [&str; 3] = ["A", "B", "C"];
 
@@ -31,7 +31,7 @@ fn a_drained_server_has_no_leaders_and_clients_until_it_is_undrained() {
     assert!(cluster.client(2).is_err() && admin.flush().is_ok() && cluster.client_as(2, "sys").is_ok());
     assert_eq!(cluster.server(2).monitor("/readyz").unwrap().status, 503);
     assert_eq!(Application::connect(&cluster, 0).store("A", "1"), 1);
-    let doctor = crate::commands::command(&cluster, "sys", "doctor --interval 100ms").output().unwrap();
+    let doctor = crate::cluster::commands::command(&cluster, "sys", "doctor --interval 100ms").output().unwrap();
     assert!(String::from_utf8_lossy(&doctor.stdout).contains("server undrain N3"), "{doctor:?}");
 
     run("server drain N2 -f", 0);

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, retry};
 
-use crate::commands::{command, until};
+use crate::cluster::commands::{command, until};
 
 #[test]
 fn a_dry_run_checks_the_placement_and_changes_nothing() {

@@ -7,7 +7,7 @@ use std::thread;
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, retry};
 
-use crate::application::{Application, move_leader, text};
+use crate::cluster::application::{Application, move_leader, text};
 
 /// The stream `name` with the subjects `name.>` and these fields, and what is done with it before and after the disturbance.
 struct Feature {

@@ -6,7 +6,7 @@ use rustix::process::Signal;
 use serde_json::json;
 use support::{Cluster, Implementation, MountedImage, retry};
 
-use crate::conditions::{create, expect_messages, store};
+use crate::cluster::conditions::{create, expect_messages, store};
 
 const HANGS: &str = "has not responded for more than 2s";
 

@@ -1,6 +1,4 @@
 //! Replicas on disk: damage to every kind of file, encryption, and what a clean stop leaves.
-//!
-//! `DAMAGE_ROUNDS` sets the size of a longer run.
 
 use std::fs;
 use std::ops::{ControlFlow, RangeInclusive};
@@ -19,15 +17,11 @@ use store_inspect::verify::{Depth, verify_stream};
 use store_inspect::{InspectError, change};
 use support::{Client, Cluster, Implementation, Launch, Random, damage_file, retry};
 
-use crate::application::{Application, move_leader};
-use crate::commands::until;
+use crate::cluster::application::{Application, move_leader};
+use crate::cluster::commands::until;
 
 /// With this limit, blocks have 32,000 bytes.
 const SMALL_STREAM_BYTES: u64 = 127_000;
-
-pub fn setting(name: &str, usual: u64) -> u64 {
-    std::env::var(name).map_or(usual, |text| text.parse().expect("a number"))
-}
 
 fn key(server: usize) -> String {
     format!("the key of server {server}")
@@ -115,8 +109,8 @@ fn damage_at_random(is_encrypted: bool) {
     let (mut cluster, mut slowest) = (start(is_encrypted), Duration::ZERO);
     create_small_stream(&cluster, if is_encrypted { "s2" } else { "none" });
     publish(&cluster, 1..=60);
-    for round in 0..setting("DAMAGE_ROUNDS", 2) {
-        let random = &mut Random::new(setting("DAMAGE_SEED", 1) << 32 | round << 1 | u64::from(is_encrypted));
+    for round in 0..test_size::size(2, 30, 200) {
+        let random = &mut Random::new(test_size::seed() << 32 | round << 1 | u64::from(is_encrypted));
         let (server, last) = (random.below(3) as usize, 60 + round * 20);
         publish(&cluster, last + 1..=last + 10);
         if random.chance(2, 3) { cluster.stop(server) } else { cluster.kill(server) }.unwrap();
@@ -175,7 +169,7 @@ fn a_record_that_is_damaged_on_every_replica_is_reported_by_its_sequence() {
         fs::write(block, bytes).unwrap();
     }
     // An offline repair would give up the record that only this server lacks.
-    let (_, plan) = crate::life::store_command(&["repair", "plan"], &store_dir(&cluster, 0), &[]);
+    let (_, plan) = crate::cluster::life::store_command(&["repair", "plan"], &store_dir(&cluster, 0), &[]);
     assert!(plan.contains("repairs this replica from the others") && !plan.contains("rewrites"), "{plan}");
     (0..3).for_each(|server| cluster.restart(server).unwrap());
     for server in 0..3 {
@@ -225,11 +219,11 @@ fn no_file_of_a_server_with_a_key_has_a_message_in_plain_text() {
     });
     for (key_file, expected) in key_files.iter().zip(["opens", "locked"]) {
         let (_, text) =
-            crate::life::store_command(&["key", "check"], &store_dir(&cluster, 1), &["--key-file", key_file]);
+            crate::cluster::life::store_command(&["key", "check"], &store_dir(&cluster, 1), &["--key-file", key_file]);
         assert!(text.lines().any(|line| line.contains("Raft log") && line.contains(expected)), "{text}");
     }
     let arguments = ["--key-file", &key_files[0], "--new-key-file", &key_files[1], "--yes", "--server-stopped"];
-    let (status, text) = crate::life::store_command(&["key", "rotate"], &store_dir(&cluster, 1), &arguments);
+    let (status, text) = crate::cluster::life::store_command(&["key", "rotate"], &store_dir(&cluster, 1), &arguments);
     assert!(status != 0 && text.contains("start the server once with key and prev_key"), "{text}");
     let config = fs::read_to_string(cluster.server(0).config_path()).unwrap();
     let set_keys =

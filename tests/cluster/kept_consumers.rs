@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 use support::{Cluster, Implementation};
 
-use crate::application::{Application, text};
-use crate::life::wait_readyz;
+use crate::cluster::application::{Application, text};
+use crate::cluster::life::wait_readyz;
 
 const STREAMS: [(&str, &str, u64); 3] = [("MEM1", "memory", 1), ("MEM3", "memory", 3), ("FILE1", "file", 1)];
 

@@ -7,9 +7,9 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Launch, Proxy, ReservedPort, Server, retry};
 
-use crate::commands::command;
-use crate::conditions::store;
-use crate::links::wait_for_log;
+use crate::cluster::commands::command;
+use crate::cluster::conditions::store;
+use crate::cluster::links::wait_for_log;
 
 const ACCOUNTS: &str = "accounts {
   APP { jetstream: enabled, users: [{user: app, password: app}] }
@@ -317,7 +317,7 @@ fn a_leader_that_loses_its_hub_hands_over_with_jetstream_cluster_migrate() {
         launch = launch.config_of(index, remotes);
     }
     let edge = launch.start().unwrap();
-    let leader = crate::conditions::create(&edge, "S");
+    let leader = crate::cluster::conditions::create(&edge, "S");
     hubs[leader].kill().unwrap();
     wait_for_log(edge.server(leader), "a leafnode remote has lost its hub");
     let is_other = |name: &str| name != Cluster::name(leader);

@@ -8,8 +8,8 @@ use store_backup::BackupWriter;
 use store_format::checksum::Hasher;
 use support::{Cluster, Implementation, retry};
 
-use crate::application::{Application, text};
-use crate::life::{store_command, wait_deleted, wait_held, wait_readyz};
+use crate::cluster::application::{Application, text};
+use crate::cluster::life::{store_command, wait_deleted, wait_held, wait_readyz};
 
 fn own_file(cluster: &Cluster, index: usize, name: &str) -> PathBuf {
     cluster.server(index).folder().join("store/nats-rs").join(support::with_keys(name))
@@ -53,7 +53,7 @@ fn stop_all(cluster: &mut Cluster) {
 #[cfg(debug_assertions)]
 #[test]
 fn meta_upgrade_raises_the_level_when_all_servers_support_it() {
-    use crate::commands::{command, until};
+    use crate::cluster::commands::{command, until};
 
     let claim = |index, launch: support::Launch| launch.environment("NATS_RS_TEST_LEVEL", ["2", "2", "1"][index]);
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(claim).start().unwrap();
@@ -279,7 +279,7 @@ fn no_scaling_backup_or_move_drops_a_damaged_consumer() {
     assert_refused(&cluster, "STREAM.UPDATE.S", &config, 10069);
     assert_refused(&cluster, "STREAM.SNAPSHOT.S", &json!({"deliver_subject": "backup"}), 10064);
     cluster.api("STREAM.PEER.REMOVE.S", &json!({"peer": Cluster::name(home)})).unwrap();
-    crate::life::wait_deleted(&cluster, home, "S");
+    crate::cluster::life::wait_deleted(&cluster, home, "S");
     assert_eq!(cluster.wait_current("S").unwrap()["state"]["messages"], 1);
     assert_refused(&cluster, "CONSUMER.INFO.S.C", &Value::Null, 10195);
     cluster.api("CONSUMER.DELETE.S.C", &Value::Null).unwrap();

@@ -6,8 +6,8 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Launch, Peer, Proxy, ReservedPort, Server, TestAuthority, retry};
 
-use crate::conditions::{create, expect_messages, store};
-use crate::load::Finish;
+use crate::cluster::conditions::{create, expect_messages, store};
+use crate::cluster::load::Finish;
 
 const JETSTREAM: &str = "jetstream { store_dir: \"@DIR@/store\" }";
 
@@ -226,13 +226,13 @@ fn bad_frames_and_frames_without_a_login_close_only_their_connection() {
 #[test]
 fn a_follower_that_reads_nothing_does_not_hold_up_its_leader_and_catches_up() {
     // Appends are dropped once 16 MiB wait, beyond what the sockets hold.
-    let count = std::env::var("CLUSTER_STALL_MIB").map_or(2, |mib| mib.parse::<u64>().unwrap()) * 2;
+    let count = test_size::size(4, 96, 96);
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     let leader = create(&cluster, "S");
     let follower = cluster.other_than(leader);
     cluster.pause(follower).unwrap();
     for seq in 1..=count {
-        crate::conditions::store_one(cluster.server(leader), "S", seq, 512 << 10);
+        crate::cluster::conditions::store_one(cluster.server(leader), "S", seq, 512 << 10);
     }
     cluster.resume(follower).unwrap();
     expect_messages(&cluster, "S", count);

@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, Passage, retry};
 
-use crate::application::{Application, move_leader, text};
+use crate::cluster::application::{Application, move_leader, text};
 
 const PUBLISHERS: usize = 2;
 

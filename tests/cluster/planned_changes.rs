@@ -7,9 +7,9 @@ use std::thread;
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Launch, ReservedPort, retry};
 
-use crate::application::{Application, move_leader, text};
-use crate::life::wait_readyz;
-use crate::load::Finish;
+use crate::cluster::application::{Application, move_leader, text};
+use crate::cluster::life::wait_readyz;
+use crate::cluster::load::Finish;
 
 /// Only the last message of so many has a reply subject.
 const BURST: u64 = 4;
@@ -132,7 +132,7 @@ fn a_clean_stop_and_the_removal_of_the_leader_fail_no_publisher() {
         (0..=added).for_each(|index| wait_readyz(cluster, index));
         let leader = cluster.stream_leader("S").unwrap();
         cluster.api("STREAM.PEER.EVACUATE.S", &json!({"peer": Cluster::name(leader)})).unwrap();
-        crate::life::wait_deleted(cluster, leader, "S");
+        crate::cluster::life::wait_deleted(cluster, leader, "S");
     });
 }
 

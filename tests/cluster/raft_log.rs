@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use support::{Cluster, Implementation, MountedImage, retry};
 use tempfile::TempDir;
 
-use crate::conditions::{create, expect_messages, store, store_one};
+use crate::cluster::conditions::{create, expect_messages, store, store_one};
 
 /// Waits until the contents of the log's files meet a condition on all servers.
 fn wait_for_logs(cluster: &Cluster, what: &str, is_met: impl Fn(&[u8]) -> bool) {

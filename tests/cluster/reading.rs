@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry};
 
-use crate::requests::{ask, error_code, store, succeed};
+use crate::cluster::requests::{ask, error_code, store, succeed};
 
 /// Waits until a direct get returns this payload.
 fn await_direct(client: &mut Client, stream: &str, subject: &str, payload: &str) {

@@ -12,9 +12,9 @@ use data_encoding::BASE64;
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry};
 
-use crate::application::{Application, move_leader, text};
-use crate::life::{wait_held, wait_readyz};
-use crate::load::Finish;
+use crate::cluster::application::{Application, move_leader, text};
+use crate::cluster::life::{wait_held, wait_readyz};
+use crate::cluster::load::Finish;
 
 /// FNV-1a of 64 bits, by which the fixtures identify messages.
 fn digest(text: &str) -> u64 {

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry};
 
-use crate::application::move_leader;
-use crate::requests::{ask, error_code, store, subscribe_everywhere};
+use crate::cluster::application::move_leader;
+use crate::cluster::requests::{ask, error_code, store, subscribe_everywhere};
 
 /// Waits for an advisory, given by its subject after `$JS.EVENT.ADVISORY.`, that `is_wanted` accepts.
 fn advisory(client: &mut Client, subject: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Launch, retry};
 
-use crate::commands::until;
+use crate::cluster::commands::until;
 
 /// Starts three servers with the stream `S`, and its consumer `c`, which has delivered all messages.
 fn start(messages: usize) -> Cluster {

@@ -6,8 +6,8 @@ use std::time::Duration;
 use rustix::process::Signal;
 use support::Random;
 
-use crate::client::Client;
-use crate::{Punctuality, Site, rounds};
+use crate::delivery::client::Client;
+use crate::delivery::{Punctuality, Site, rounds};
 
 /// Subjects in groups; a receiver wants whole groups, so that some subjects have a single one and others have many.
 const GROUPS: [[&str; 3]; 4] = [["a.1", "a.2", "a.3"], ["b.1", "b.2", "b.3"], ["c.1", "c.2", "c.3"], ["d", "e", "f"]];
@@ -92,6 +92,7 @@ fn every_message_of_a_burst_arrives_although_its_receivers_are_silent() {
         .map(|audience| (0..=random.below(4)).map(|_| Receiver::new(&site, audience, &mut random)).collect())
         .collect();
     audiences.iter_mut().flatten().for_each(|receiver| receiver.client.wait_for_silence());
+    site.stop_timers();
     let mut guest = Client::connect(&site, false, "");
     let mut punctuality = Punctuality::default();
     for round in 0..rounds(100) {

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use support::{Message, Peer, Result};
 
-use crate::{PATIENCE, Site};
+use crate::delivery::{PATIENCE, Site};
 
 /// A client that sends only what it is told to.
 pub(crate) struct Client {

@@ -6,8 +6,8 @@ use std::thread;
 use rustix::process::Signal;
 use support::Random;
 
-use crate::client::Client;
-use crate::{Site, rounds};
+use crate::delivery::client::Client;
+use crate::delivery::{Site, rounds};
 
 /// Clients that are closed in one round.
 const CLIENTS: u64 = 24;
@@ -50,7 +50,7 @@ fn a_client_that_is_closed_gets_what_was_sent_before() {
         read(clients, b"-ERR 'Unknown Protocol Operation'\r\n");
         site.server.signal(Signal::TERM).expect("it runs");
         read(others, b"");
-        site.server.wait_exit(crate::PATIENCE).expect("it stops");
+        site.server.wait_exit(crate::delivery::PATIENCE).expect("it stops");
     }
 }
 
@@ -59,7 +59,7 @@ fn a_client_that_is_closed_gets_what_was_sent_before() {
 fn the_last_messages_of_a_client_arrive_although_a_write_to_it_fails() -> support::Result<()> {
     let site = Site::start("");
     let mut observer = support::Client::connect(site.server.address(), "")?;
-    observer.set_patience(crate::PATIENCE);
+    observer.set_patience(crate::delivery::PATIENCE);
     let last = observer.subscribe("last")?;
     let mut clients = Vec::new();
     for _ in 0..CLIENTS {

@@ -1,7 +1,7 @@
 //! A push consumer serves a returning subscriber at once, however long it had none.
 
-use crate::client::Client;
-use crate::{Punctuality, Site, rounds};
+use crate::delivery::client::Client;
+use crate::delivery::{Punctuality, Site, rounds};
 
 /// Consumers of the stream, each with a client of its own.
 const CONSUMERS: usize = 12;
@@ -22,6 +22,7 @@ fn a_receiver_that_returns_is_served_at_once() {
     }
     // That takes seconds, without a subscriber.
     clients.iter_mut().for_each(Client::wait_for_silence);
+    site.stop_timers();
     let mut punctuality = Punctuality::default();
     for round in 0..rounds(4) {
         let payload = round.to_string();

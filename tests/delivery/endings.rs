@@ -4,8 +4,8 @@ use std::thread;
 
 use support::Random;
 
-use crate::client::Client;
-use crate::{Over, Site, rounds};
+use crate::delivery::client::Client;
+use crate::delivery::{Over, Site, rounds};
 
 /// Clients that publish at the same time.
 const PUBLISHERS: u64 = 4;

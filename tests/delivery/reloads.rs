@@ -4,8 +4,8 @@ use std::thread;
 
 use support::Random;
 
-use crate::client::Client;
-use crate::{Over, Site, rounds};
+use crate::delivery::client::Client;
+use crate::delivery::{Over, Site, rounds};
 
 /// `OUT` exports a stream and a service to `IN`. The words in brackets are exchanged with each reload.
 const CONFIG: &str = r#"

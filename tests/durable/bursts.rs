@@ -1,21 +1,17 @@
 //! Short bursts from several connections on a busy machine: no message may remain unprocessed in an inbox.
-//!
-//! Each operation is awaited, for 2 s at most where nothing is synced; how many there are can be raised by `BURST_ROUNDS`.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use std::{env, hint, thread};
+use std::{hint, thread};
 
 use serde_json::json;
 use support::{Implementation, Launch, Peer, Random, Server};
 
-use crate::client::Client;
+use crate::durable::client::Client;
 
 /// Connections; the network threads share them.
 const CONNECTIONS: u64 = 6;
-/// Operations of each connection in a quick run.
-const ROUNDS: u64 = 1000;
-/// How long one of them may take, and how long if it waits for the disk.
+/// How long an operation may take in a long run, and how long if it waits for the disk.
 const PATIENCE: Duration = Duration::from_secs(2);
 const PATIENCE_SYNCED: Duration = Duration::from_secs(15);
 /// Keys, few enough for compaction and several writers of one key.
@@ -95,7 +91,8 @@ fn ask_around(server: &Server, patience: Duration, is_done: &AtomicBool) {
     }
 }
 
-fn run(jetstream: &str, share: u64, patience: Duration) {
+fn run(jetstream: &str, share: u64, limit: Duration) {
+    let patience = if test_size::is_long() { limit } else { Duration::from_secs(30) };
     let config = format!("jetstream {{ store_dir: \"@DIR@/js\", {jetstream} }}");
     let server = Launch::new(Implementation::NatsRs).config(config).start().expect("the server starts");
     let mut client = Client::connect(&server);
@@ -104,7 +101,7 @@ fn run(jetstream: &str, share: u64, patience: Duration) {
     client.api("STREAM.CREATE.WORK", &json!({"name": "WORK", "subjects": ["work"], "retention": "workqueue"}));
     let config = json!({ "durable_name": "C", "ack_policy": "explicit" });
     client.api("CONSUMER.DURABLE.CREATE.WORK.C", &json!({ "stream_name": "WORK", "config": config }));
-    let rounds: u64 = env::var("BURST_ROUNDS").ok().and_then(|text| text.parse().ok()).unwrap_or(ROUNDS) / share;
+    let rounds: u64 = test_size::size(1000, 10_000, 100_000) / share;
     let (is_done, server) = (AtomicBool::new(false), &server);
     thread::scope(|scope| {
         for _ in 0..BUSY {

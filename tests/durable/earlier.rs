@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use support::Implementation;
 
-use crate::client::Client;
-use crate::fixture::Fixture;
-use crate::{consumer_facts, facts, start};
+use crate::durable::client::Client;
+use crate::durable::fixture::Fixture;
+use crate::durable::{consumer_facts, facts, start};
 
 /// FNV-1a of 64 bits, which the fixtures tell messages by.
 fn digest(text: &str) -> u64 {

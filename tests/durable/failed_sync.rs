@@ -6,8 +6,8 @@ use std::process::Command;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server};
 
-use crate::client::Client;
-use crate::faults::{connect, publish};
+use crate::durable::client::Client;
+use crate::durable::faults::{connect, publish};
 
 /// Syncs fail with an input/output error while the file exists that `FAILING_SYNCS` names, for files whose path contains what
 /// it holds: others are synced in the background at any time.

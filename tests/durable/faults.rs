@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, MountedImage, Peer, Server, wait_until};
 
-use crate::client::Client;
+use crate::durable::client::Client;
 
 const PATIENCE: Duration = Duration::from_secs(5);
 /// What a message has for a body.

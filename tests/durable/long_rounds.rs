@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::json;
 use support::{Client, Implementation, Server};
 
-use crate::start;
+use crate::durable::start;
 
 /// Returns the nanoseconds for which the workers have run, and those of all threads.
 fn cpu_nanos(server: &Server) -> [u64; 2] {

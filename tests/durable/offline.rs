@@ -12,8 +12,8 @@ use store_format::checksum::Hasher;
 use store_format::meta::sum_text;
 use support::{Implementation, wait_until};
 
-use crate::client::Client;
-use crate::start;
+use crate::durable::client::Client;
+use crate::durable::start;
 
 /// Makes an asset ask for more than any server offers; `name` keys its checksum.
 fn raise_level(folder: &Path, name: &str) {

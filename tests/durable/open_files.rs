@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Peer};
 
-use crate::client::Client;
-use crate::faults::connect;
+use crate::durable::client::Client;
+use crate::durable::faults::connect;
 
 const OPEN_FILES_MAX: u32 = 200;
 const STREAMS: usize = 250;

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server, wait_until};
 
-use crate::client::Client;
+use crate::durable::client::Client;
 
 /// More than the stream keeps, so that its first block is no longer whole.
 const MESSAGES: u64 = 5000;

@@ -6,8 +6,8 @@ use clock::Clock;
 use serde_json::{Value, json};
 use support::{Implementation, Server, wait_until};
 
-use crate::client::Client;
-use crate::start;
+use crate::durable::client::Client;
+use crate::durable::start;
 
 /// How long something may take to come.
 const PATIENCE: Duration = Duration::from_secs(15);

@@ -8,7 +8,7 @@ use rustix::process::Signal;
 use serde_json::json;
 use support::{Implementation, Launch, Server, wait_until};
 
-use crate::client::Client;
+use crate::durable::client::Client;
 
 const PATIENCE: Duration = Duration::from_secs(20);
 

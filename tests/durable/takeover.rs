@@ -11,8 +11,8 @@ use serde_json::{Value, json};
 use support::{Error, Implementation, Server, wait_until};
 use tempfile::TempDir;
 
-use crate::client::Client;
-use crate::start;
+use crate::durable::client::Client;
+use crate::durable::start;
 
 /// How long something may take to come.
 const PATIENCE: Duration = Duration::from_secs(15);

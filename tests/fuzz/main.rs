@@ -1,7 +1,6 @@
 //! Fuzzing on stable Rust: the corpus is replayed, and then mutated for a short while with a fixed seed.
 //!
-//! `NATS_RS_FUZZ_ROUNDS=1000000` goes on for longer, `NATS_RS_FUZZ_SEED=7` goes another way, and `NATS_RS_FUZZ_TARGET=client` runs one target.
-//! Guided by coverage, and for as long as one likes: `RUSTC_BOOTSTRAP=1 cargo fuzz run --fuzz-dir . -s none client` in `tests/fuzz` (see docs/internals/testing.md).
+//! `TEST_SEED=7` makes other mutations, and `TEST_ONLY=client` runs one target. `guided/` hands the targets to `cargo fuzz`.
 
 mod mutate;
 mod targets;
@@ -12,20 +11,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use mutate::{Mutator, from_environment};
+use mutate::Mutator;
 use targets::{TARGETS, Target};
-
-/// Mutations of each target unless the environment says otherwise.
-const ROUNDS: u64 = 20_000;
-
-/// What mutating one target may take unless the environment asks for more rounds: slow targets do fewer.
-const PATIENCE: Duration = Duration::from_secs(4);
 
 /// One input that takes longer has found a way to keep the server busy.
 const INPUT_TIME_MAX: Duration = Duration::from_secs(5);
 
 fn corpus_folder(target: &Target) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/corpus").join(target.name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target.name)
 }
 
 /// The inputs that are kept for a target, in the order of their names.
@@ -56,8 +49,9 @@ fn judge(target: &Target, input: &[u8], origin: &str) {
 }
 
 fn chosen() -> Vec<&'static Target> {
-    let only = std::env::var("NATS_RS_FUZZ_TARGET").ok();
-    TARGETS.iter().filter(|target| only.as_ref().is_none_or(|only| only == target.name)).collect()
+    let chosen: Vec<_> = TARGETS.iter().filter(|target| test_size::is_chosen(target.name)).collect();
+    assert!(!chosen.is_empty(), "TEST_ONLY names no target");
+    chosen
 }
 
 #[test]
@@ -73,16 +67,11 @@ fn everything_in_the_corpus_is_judged() {
 
 #[test]
 fn mutations_of_the_corpus_find_nothing() {
-    let rounds = from_environment("NATS_RS_FUZZ_ROUNDS");
-    let seed = from_environment("NATS_RS_FUZZ_SEED").unwrap_or(1);
+    let seed = test_size::seed();
     for target in chosen() {
         let seeds: Vec<Vec<u8>> = corpus(target).into_iter().map(|(_, input)| input).collect();
         let mut mutator = Mutator::new(seed, seeds, target.words);
-        let start = Instant::now();
-        for round in 0..rounds.unwrap_or(ROUNDS) {
-            if rounds.is_none() && start.elapsed() > PATIENCE {
-                break;
-            }
+        for round in 0..test_size::size(3000, 100_000, 1_000_000) {
             judge(target, mutator.next(), &format!("mutation {round} of seed {seed}"));
         }
     }
@@ -90,14 +79,14 @@ fn mutations_of_the_corpus_find_nothing() {
 
 #[test]
 fn every_target_can_be_run_by_cargo_fuzz() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("guided");
     let manifest = fs::read_to_string(folder.join("Cargo.toml")).expect("the manifest is there");
     let names: BTreeSet<&str> = TARGETS.iter().map(|target| target.name).collect();
     let listed: BTreeSet<&str> =
         manifest.lines().filter_map(|line| line.strip_prefix("name = ")).map(|name| name.trim_matches('"')).collect();
-    assert_eq!(listed.into_iter().filter(|name| *name != "fuzz").collect::<BTreeSet<_>>(), names);
+    assert_eq!(listed.into_iter().filter(|name| *name != "guided").collect::<BTreeSet<_>>(), names);
     for name in names {
-        let path = folder.join(format!("fuzz_targets/{name}.rs"));
+        let path = folder.join(format!("{name}.rs"));
         let source = fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         assert!(source.contains(&format!("targets::run(\"{name}\"")), "{} runs another target", path.display());
     }

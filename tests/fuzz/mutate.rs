@@ -1,6 +1,6 @@
 //! New inputs from old ones, repeatably.
 //!
-//! Crates with private decoders include this file in their unit tests, so it depends only on `serde_json`.
+//! Crates with private decoders include this file in their unit tests, so it depends only on `serde_json` and `test_size`.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
@@ -30,7 +30,7 @@ const NOTABLE_JSON: [&str; 14] = [
     "{}",
 ];
 
-/// Passes valid inputs to `judge`, and then at least `rounds` mutations of them.
+/// Passes valid inputs to `judge`, and then mutations of them: `rounds` in a sample.
 ///
 /// `judge` panics if it finds a fault, and returns whether the decoder has accepted the input. The decoder must accept all seeds
 /// and some mutations, but not all: otherwise the test would not reach the code that it is for.
@@ -43,8 +43,8 @@ pub(crate) fn fuzz(seeds: Vec<Vec<u8>>, words: &'static [&'static str], rounds: 
         assert!(is_accepted(seed), "a seed is rejected: {}", seed.escape_ascii());
     }
     let documents: Vec<Value> = seeds.iter().filter_map(|seed| serde_json::from_slice(seed).ok()).collect();
-    let mut mutator = Mutator::new(from_environment("NATS_RS_FUZZ_SEED").unwrap_or(1), seeds, words);
-    let (rounds, mut accepted) = (from_environment("NATS_RS_FUZZ_ROUNDS").unwrap_or(0).max(rounds), 0);
+    let mut mutator = Mutator::new(test_size::seed(), seeds, words);
+    let (rounds, mut accepted) = (rounds * test_size::size(1, 20, 200), 0);
     for round in 0..rounds {
         // Few changes of bytes leave valid JSON, so every second round changes a value instead.
         let input = match mutator.pick(&documents).filter(|_| round & 1 == 0) {
@@ -54,11 +54,6 @@ pub(crate) fn fuzz(seeds: Vec<Vec<u8>>, words: &'static [&'static str], rounds: 
         accepted += u64::from(is_accepted(&input));
     }
     assert!((1..rounds).contains(&accepted), "{accepted} of {rounds} mutations were accepted");
-}
-
-/// Reads a number from an environment variable.
-pub(crate) fn from_environment(name: &str) -> Option<u64> {
-    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number, not {text:?}")))
 }
 
 /// Makes inputs out of a corpus and words.

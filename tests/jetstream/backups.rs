@@ -5,10 +5,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Implementation, Result, Server};
 
-use crate::normal;
-use crate::player::Client;
-use crate::script::Sent;
-use crate::start;
+use crate::jetstream::normal;
+use crate::jetstream::player::Client;
+use crate::jetstream::script::Sent;
+use crate::jetstream::start;
 
 const PATIENCE: Duration = Duration::from_secs(10);
 

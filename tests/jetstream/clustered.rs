@@ -1,10 +1,10 @@
 //! Conversations with a cluster of three of our servers and with one of three nats-servers.
 
-use std::{env, thread};
+use std::thread;
 
 use support::{Cluster, Implementation};
 
-use crate::{CONFIG, allowed, assert_equal, compare, conversations};
+use crate::jetstream::{CONFIG, allowed, assert_equal, compare, conversations};
 
 /// Three servers with the accounts and limits of the single one.
 pub(crate) fn start(implementation: Implementation) -> Cluster {
@@ -14,10 +14,9 @@ pub(crate) fn start(implementation: Implementation) -> Cluster {
     launch.jetstream(format!("domain:{}", jetstream.expect("and a domain"))).start().expect("the cluster starts")
 }
 
-/// `JETSTREAM_CLUSTERED=corpus` plays the conversations of single servers instead.
+/// `TEST_ONLY` may also name conversations of single servers. Their differences include those of timing.
 #[test]
 fn a_cluster_responds_as_one_of_nats_servers_does() {
-    let corpus = env::var("JETSTREAM_CLUSTERED").unwrap_or_else(|_| "clustered".to_owned());
     let allowed = allowed();
     let sides = [Implementation::NatsRs, Implementation::NatsServer];
     let clusters = thread::scope(|scope| {
@@ -25,6 +24,9 @@ fn a_cluster_responds_as_one_of_nats_servers_does() {
     });
     let followers =
         || clusters.each_ref().map(|it| it.server(it.other_than(it.meta_leader().expect("there is a meta leader"))));
-    let all = conversations(&format!("jetstream/{corpus}"));
+    let mut all = conversations("jetstream/clustered");
+    if test_size::only().is_some() {
+        all.extend(conversations("jetstream/corpus"));
+    }
     assert_equal(all.iter().map(|conversation| compare(followers(), conversation, &allowed)).collect());
 }

@@ -7,10 +7,10 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Implementation, Random, Result, Server};
 
-use crate::backups::ask;
-use crate::player::Client;
-use crate::script::Sent;
-use crate::start;
+use crate::jetstream::backups::ask;
+use crate::jetstream::player::Client;
+use crate::jetstream::script::Sent;
+use crate::jetstream::start;
 
 fn files_of(server: &Server, stream: &str) -> PathBuf {
     server.folder().join("store/jetstream/A/streams").join(stream)

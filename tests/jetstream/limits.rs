@@ -6,7 +6,7 @@ use store::StoredMessage;
 use store_backup::BackupWriter;
 use support::{Client, Cluster, Implementation, Result, retry};
 
-use crate::start_with;
+use crate::jetstream::start_with;
 
 const ACCOUNTS: &str = "accounts {
   T { jetstream { max_file: 1MB, max_mem: 1MB, max_consumers: 2 }, users: [{user: t, password: t}] }

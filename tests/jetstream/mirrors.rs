@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, Result, retry};
 
-use crate::start;
+use crate::jetstream::start;
 
 fn succeed(client: &mut Client, request: &str, body: &Value) -> Result<()> {
     let response = client.api(request, body)?;

@@ -5,11 +5,11 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Implementation, Result, Server, wait_until};
 
-use crate::backups::{ask, fill};
-use crate::normal;
-use crate::player::Client;
-use crate::script::Sent;
-use crate::{allowed, start};
+use crate::jetstream::backups::{ask, fill};
+use crate::jetstream::normal;
+use crate::jetstream::player::Client;
+use crate::jetstream::script::Sent;
+use crate::jetstream::{allowed, start};
 
 /// What is asked over HTTP.
 const PATHS: [&str; 24] = [

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use support::{Implementation, Message, Peer, Result, Server};
 
-use crate::start;
+use crate::jetstream::start;
 
 /// Rounds of a few messages and one request of each kind. Without the rule, a request misses its messages in most rounds.
 const ROUNDS: u64 = 20;

@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use support::{Peer, Result, Server};
 
-use crate::normal;
-use crate::script::{Conversation, Sent, Step};
+use crate::jetstream::normal;
+use crate::jetstream::script::{Conversation, Sent, Step};
 
 /// How long an answer may take, and how long silence has to last to count as none.
 const PATIENCE: Duration = Duration::from_secs(20);

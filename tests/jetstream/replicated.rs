@@ -2,14 +2,14 @@
 //!
 //! The client is connected to one server, so most of its streams are led by another.
 
-use std::{env, thread};
+use std::thread;
 
 use serde_json::Value;
 use support::{Cluster, Implementation, retry};
 
-use crate::player::Player;
-use crate::script::{Conversation, Step};
-use crate::{clustered, conversations, normal, said, start};
+use crate::jetstream::player::Player;
+use crate::jetstream::script::{Conversation, Step};
+use crate::jetstream::{clustered, conversations, normal, said, start};
 
 /// The files whose conversations are about what a stream does. The others are about accounts, names and single servers.
 const FILES: [&str; 10] =
@@ -78,10 +78,10 @@ fn strip(value: &mut Value) {
     }
 }
 
-/// Plays the short direct gets; with `JETSTREAM_REPLICATED=1`, all of [`FILES`].
+/// Plays the short direct gets; in a long run, all of [`FILES`].
 #[test]
 fn replicated_streams_respond_as_single_ones_do() {
-    let is_long = env::var("JETSTREAM_REPLICATED").is_ok();
+    let is_long = test_size::is_long();
     let files = if is_long { &FILES[..] } else { &["direct"] };
     let read = || {
         let mut all = conversations("jetstream/corpus");

@@ -1,7 +1,6 @@
 //! Three servers, of which one or all are killed or lose their power, while the load continues.
 //!
-//! `CLUSTER_KILLS` and `CLUSTER_POWER_CUTS` set the counts; such a run also requires equal replicas within 10 s.
-//! `CLUSTER_SERVER=go` checks the test itself with nats-server.
+//! `TEST_SERVERS=go` checks the test itself with nats-server.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,17 +9,17 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::{Cluster, ClusterLaunch, Implementation, MountedImage, Random, Server};
 
-use crate::load::Load;
-use crate::said::Said;
-use crate::{BURSTS_MAX, count};
+use crate::killed::BURSTS_MAX;
+use crate::killed::load::Load;
+use crate::killed::said::Said;
 
-/// How long replicas may differ: in a long run, and in a quick one, which shares the machine with other tests.
-pub(crate) const EQUAL_WITHIN: [Duration; 2] = [Duration::from_secs(10), Duration::from_secs(120)];
+/// How long a test waits for equal replicas.
+const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Prepares servers with more options in their `jetstream` block.
 pub(crate) fn launch(size: usize, options: &str) -> ClusterLaunch {
-    match std::env::var("CLUSTER_SERVER").as_deref() {
-        Ok("go") => {
+    match support::chosen_servers().as_deref() {
+        Some("go") => {
             Cluster::launch(Implementation::NatsServer, size).jetstream(format!("sync_interval: always\n{options}"))
         }
         _ => Cluster::launch(Implementation::NatsRs, size).jetstream(options),
@@ -54,22 +53,23 @@ fn stored_state(server: &Server) -> BTreeMap<String, Value> {
 }
 
 /// Waits until all servers have the four streams and the consumer in the same state, and returns how long that took.
-pub(crate) fn await_equal_replicas(servers: &[Server], patience: Duration) -> Duration {
+pub(crate) fn await_equal_replicas(servers: &[Server]) -> Duration {
     let start = Instant::now();
     loop {
         let states: Vec<_> = servers.iter().map(stored_state).collect();
         if states.iter().all(|state| state.len() == 5 && *state == states[0]) {
-            return start.elapsed();
+            let took = start.elapsed();
+            test_size::assert_in_time("equal replicas", took, Duration::from_secs(10));
+            return took;
         }
-        assert!(start.elapsed() < patience, "the replicas differ after {patience:?}: {states:?}");
+        assert!(start.elapsed() < PATIENCE, "the replicas differ after {PATIENCE:?}: {states:?}");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
 /// Ends one server, or every third time all of them. `cut` is called for each before it starts again.
-fn run(cluster: &mut Cluster, variable: &str, quick: u64, mut cut: impl FnMut(usize)) -> support::Result<()> {
-    let patience = EQUAL_WITHIN[usize::from(std::env::var_os(variable).is_none())];
-    let (ends, mut said) = (count(variable, quick), Said::of_cluster(3));
+fn run(cluster: &mut Cluster, ends: u64, mut cut: impl FnMut(usize)) -> support::Result<()> {
+    let mut said = Said::of_cluster(3);
     let (mut random, mut slowest) = (Random::new(ends), Duration::ZERO);
     Load::connect(cluster.server(0), &mut said)?.create_streams()?;
     for end in 0..ends {
@@ -97,7 +97,7 @@ fn run(cluster: &mut Cluster, variable: &str, quick: u64, mut cut: impl FnMut(us
         load.await_leaders()?;
         load.work(1 + random.below(BURSTS_MAX / 4), &mut random)?;
         load.repeat_unacknowledged()?;
-        slowest = slowest.max(await_equal_replicas(cluster.servers(), patience));
+        slowest = slowest.max(await_equal_replicas(cluster.servers()));
         // The replica on the client's server responds to direct gets.
         let checked = said.log_checked;
         for server in cluster.servers() {
@@ -107,14 +107,14 @@ fn run(cluster: &mut Cluster, variable: &str, quick: u64, mut cut: impl FnMut(us
     }
     Load::connect(cluster.server(0), &mut said)?.finish()?;
     said.check_log_is_complete();
-    println!("{variable}={ends}: {said}; replicas were equal after at most {slowest:.2?}");
+    println!("{ends} ends: {said}; replicas were equal after at most {slowest:.2?}");
     Ok(())
 }
 
 #[test]
 fn three_killed_servers_have_what_they_acknowledged() {
     let mut cluster = launch(3, "").start().expect("the cluster starts");
-    run(&mut cluster, "CLUSTER_KILLS", 3, |_| {}).expect("the servers respond");
+    run(&mut cluster, test_size::size(3, 40, 200), |_| {}).expect("the servers respond");
 }
 
 #[test]
@@ -123,5 +123,5 @@ fn three_servers_that_lose_their_power_have_what_they_acknowledged() {
     let Some((launch, mut disks)) = launch_on_images(3, folder.path(), 512 << 20) else { return };
     let mut cluster = launch.start().expect("the cluster starts");
     let cut = |server: usize| disks[server].cut_power().expect("it was mounted before");
-    run(&mut cluster, "CLUSTER_POWER_CUTS", 2, cut).expect("the servers respond");
+    run(&mut cluster, test_size::size(2, 30, 200), cut).expect("the servers respond");
 }

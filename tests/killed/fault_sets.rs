@@ -2,7 +2,7 @@
 //! acknowledged message once, at its sequence and in the order of the acknowledgements, and no message that was never sent.
 //! Further sets add hanging disks, wrong clocks, and workers that wait silently.
 //!
-//! `FAULT_RUNS` makes so many runs of 60 s (`FAULT_SECONDS`), four at once. They take the sets in turn, from `FAULT_FIRST_RUN` on.
+//! The runs take the sets in turn, four at once. The number of a run is its seed.
 //!
 //! Source: <https://jepsen.io/analyses/nats-2.12.1>.
 
@@ -13,12 +13,11 @@ use std::time::{Duration, Instant};
 
 use support::{FaultSwitches, Random, Result};
 
-use crate::cluster::{EQUAL_WITHIN, await_equal_replicas, launch, launch_on_images};
-use crate::count;
-use crate::faults::{Fault, Faults, SERVERS};
-use crate::load::Load;
-use crate::said::Said;
-use crate::silent_workers::SilentWorkers;
+use crate::killed::cluster::{await_equal_replicas, launch, launch_on_images};
+use crate::killed::faults::{Fault, Faults, SERVERS};
+use crate::killed::load::Load;
+use crate::killed::said::Said;
+use crate::killed::silent_workers::SilentWorkers;
 
 const SETS: [&[Fault]; 14] = [
     &[Fault::Partition, Fault::Pause, Fault::Kill],
@@ -53,19 +52,17 @@ const BURST_INTERVAL: Duration = Duration::from_millis(400);
 
 #[test]
 fn five_servers_keep_what_they_acknowledged_under_the_fault_sets_of_jepsen() {
-    let is_long = std::env::var_os("FAULT_RUNS").is_some();
-    let duration = Duration::from_secs(count("FAULT_SECONDS", if is_long { 60 } else { 3 }));
-    let (first, runs) = (count("FAULT_FIRST_RUN", 0), count("FAULT_RUNS", 1));
-    let next = AtomicU64::new(first);
+    let duration = Duration::from_secs(test_size::size(3, 60, 60));
+    let runs = test_size::seeds(1, SETS.len() as u64, 20 * SETS.len() as u64);
+    let next = AtomicU64::new(runs.start);
     let take_runs = || {
         let numbers = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         let fails = |number: &u64| {
-            let patience = EQUAL_WITHIN[usize::from(!is_long)];
-            let run = move |number| run(number, duration, patience).expect("the servers respond");
+            let run = move |number| run(number, duration).expect("the servers respond");
             let (builder, number) = (thread::Builder::new().name(format!("run {number}")), *number);
             builder.spawn(move || run(number)).expect("a thread").join().is_err()
         };
-        numbers.take_while(|number| *number < first + runs).filter(fails).collect::<Vec<_>>()
+        numbers.take_while(|number| runs.contains(number)).filter(fails).collect::<Vec<_>>()
     };
     let failed: Vec<u64> = thread::scope(|scope| {
         let threads: Vec<_> = (0..RUNS_AT_ONCE).map(|_| scope.spawn(take_runs)).collect();
@@ -83,7 +80,7 @@ impl Drop for Finish<'_> {
     }
 }
 
-fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
+fn run(number: u64, duration: Duration) -> Result<()> {
     let set = SETS[number as usize % SETS.len()];
     let mut random = Random::new((number + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -132,7 +129,7 @@ fn run(number: u64, duration: Duration, patience: Duration) -> Result<()> {
     load.await_leaders()?;
     load.repeat_unacknowledged()?;
     load.finish()?;
-    await_equal_replicas(cluster.servers(), patience);
+    await_equal_replicas(cluster.servers());
     for server in cluster.servers() {
         // The replica on the client's server responds to direct gets.
         said.log_checked = 0;

@@ -10,7 +10,7 @@ use support::{
     Cluster, FaultSwitches, Hang, Implementation, MountedImage, Passage, Random, Result, damage_file, retry,
 };
 
-use crate::load::{STREAMS, stream_config};
+use crate::killed::load::{STREAMS, stream_config};
 
 pub(crate) const SERVERS: usize = 5;
 /// How long a request of the operator waits. Other faults may keep it from arriving.

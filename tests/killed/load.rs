@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::{Error, Message, Peer, Random, Result, Server};
 
-use crate::said::Said;
+use crate::killed::said::Said;
 
 /// The streams that the client uses.
 pub(crate) const STREAMS: [&str; 4] = ["LOG", "KV", "HISTORY", "WORK"];

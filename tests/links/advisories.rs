@@ -5,14 +5,14 @@ use std::io::Write;
 use serde_json::{Value, json};
 use support::Peer;
 
-use crate::client::{delivered, exchange_as, sync};
-use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
-use crate::delivery::NOTHING;
-use crate::imports::SHARING;
-use crate::leafnodes::restricted;
-use crate::network::{OURS, column, count, eventually, run};
-use crate::scripted::{Script, accept, converse, line_with, listen, merge, open};
-use crate::wire::login;
+use crate::links::client::{delivered, exchange_as, sync};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
+use crate::links::delivery::NOTHING;
+use crate::links::imports::SHARING;
+use crate::links::leafnodes::restricted;
+use crate::links::network::{OURS, column, count, eventually, run};
+use crate::links::scripted::{Script, accept, converse, line_with, listen, merge, open};
+use crate::links::wire::login;
 
 const OPERATIONS: [&str; 7] = ["%CONNECT;", "%INFO;", "%+ t.>;", "%- t.>;", "%MSG t.in 1;x;", "PING;", "PONG;"];
 

@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::{Message, login, with_keys};
 
-use crate::network::{Node, count, eventually, patience};
-use crate::scripted::merge;
+use crate::links::network::{Node, PATIENCE, count, eventually};
+use crate::links::scripted::merge;
 
 /// A payload with this prefix only shows that a path works. Tests do not see such messages.
 const PROBE: &str = "probe ";
@@ -68,7 +68,7 @@ impl Client {
             merge(&mut options, &login(user, "pw"));
         }
         let mut socket = TcpStream::connect(address).expect("the server listens");
-        socket.set_nodelay(true).and(socket.set_write_timeout(Some(patience()))).expect("the socket is open");
+        socket.set_nodelay(true).and(socket.set_write_timeout(Some(PATIENCE))).expect("the socket is open");
         socket.write_all(format!("CONNECT {options}\r\nPING\r\n").as_bytes()).expect("the socket is open");
         let reader = BufReader::new(socket.try_clone().expect("the socket is open"));
         let shared = Arc::new(Shared { socket: socket.into(), received: Mutex::default(), changed: Condvar::new() });
@@ -78,7 +78,7 @@ impl Client {
             shared.received().is_closed = true;
             shared.changed.notify_all();
         });
-        match client.within(patience(), |received| (received.pongs > 0).then_some(())) {
+        match client.within(PATIENCE, |received| (received.pongs > 0).then_some(())) {
             Some(()) => Ok(client),
             None => Err(client.errors()),
         }
@@ -173,7 +173,7 @@ impl Client {
     #[track_caller]
     pub fn reach(&self, receiver: &Self, subject: &str) {
         let (probe, start) = (format!("{PROBE}{}", unique()), Instant::now());
-        while start.elapsed() < patience() && !receiver.shared.received().is_closed {
+        while start.elapsed() < PATIENCE && !receiver.shared.received().is_closed {
             self.publish(subject, &probe);
             let pause = start.elapsed().clamp(Duration::from_millis(2), Duration::from_millis(50));
             if receiver.within(pause, |received| received.probes.take(probe.as_bytes())).is_some() {
@@ -185,7 +185,7 @@ impl Client {
 
     #[track_caller]
     fn wait<T>(&self, what: &str, look: impl FnMut(&mut Received) -> Option<T>) -> T {
-        let Some(found) = self.within(patience(), look) else {
+        let Some(found) = self.within(PATIENCE, look) else {
             panic!("a client of {} receives no {what}; errors: {:?}", self.server, self.errors())
         };
         found

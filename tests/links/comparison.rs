@@ -8,7 +8,7 @@ use std::{fs, thread};
 use serde_json::Value;
 use support::matches_pattern;
 
-use crate::network::{Network, run};
+use crate::links::network::{Network, run};
 
 /// Keys whose values differ from run to run. Only their presence is compared.
 const MASKED: &str = "server_id remote_id id cid rid gwid client_id now time ts start last_activity uptime idle port \

@@ -3,10 +3,10 @@
 use serde_json::json;
 use support::{Implementation, Launch, Proxy};
 
-use crate::client::exchange_as;
-use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
-use crate::network::{MIXES, Node, OURS, count, eventually, run};
-use crate::scripted::{Script, accept, converse, listen, merge, open};
+use crate::links::client::exchange_as;
+use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, remotes, spoke};
+use crate::links::network::{MIXES, Node, OURS, count, eventually, run};
+use crate::links::scripted::{Script, accept, converse, listen, merge, open};
 
 /// Counts the warnings and errors that contain `cause`, ignoring case.
 fn complaints(node: &Node, cause: &str) -> usize {

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
-use crate::client::{
+use crate::links::client::{
     delivered, exchange, exchange_as, is_no_responders, publication, request_many, shares, sync, sync_all, text,
 };
-use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
-use crate::network::{MIXES, Network, OLD_MIXES, OURS, count, eventually, in_mixes, run};
-use crate::scripted::{Script, converse, line_with};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
+use crate::links::network::{MIXES, Network, OLD_MIXES, OURS, count, eventually, in_mixes, run};
+use crate::links::scripted::{Script, converse, line_with};
 
 pub const NOTHING: [&str; 0] = [];
 

@@ -2,12 +2,12 @@
 
 use serde_json::{Value, json};
 
-use crate::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
-use crate::config::{ACCOUNTS, Kind, hub, remote, spoke};
-use crate::delivery::NOTHING;
-use crate::network::{MIXES, Network, Node, OURS, count, eventually, in_mixes, run, wide_mixes};
-use crate::replicated::{api, await_health, lead, pair, subjects};
-use crate::scripted::{Script, converse};
+use crate::links::client::{Client, delivered, is_no_responders, json_of, sync, sync_all, text};
+use crate::links::config::{ACCOUNTS, Kind, hub, remote, spoke};
+use crate::links::delivery::NOTHING;
+use crate::links::network::{MIXES, Network, Node, OURS, eventually, in_mixes, run, wide_mixes};
+use crate::links::replicated::{api, await_health, lead, pair, subjects};
+use crate::links::scripted::{Script, converse};
 
 /// JetStream for the account ONE.
 pub fn jetstream(domain: &str) -> String {
@@ -233,10 +233,10 @@ fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
         h.await_leafnodes(1);
         // nats-server waits until its first request has timed out.
         if l.is_ours() {
-            // So would ours, for 40 s, if it did not notice the connection. Only a full run checks the time.
+            // So would ours, for 40 s, if it did not notice the connection.
             let start = std::time::Instant::now();
             await_followers(&on_l, "L", 3, "H.3");
-            assert!(start.elapsed().as_secs() < count(usize::MAX, 30) as u64, "the mirror has waited for a timeout");
+            test_size::assert_in_time("the mirror", start.elapsed(), std::time::Duration::from_secs(30));
         }
     });
 }

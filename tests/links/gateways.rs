@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
-use crate::client::{Client, exchange_as, publication, request_many, shares, sync, text};
-use crate::config::{ACCOUNTS, Kind, cluster, gateway};
-use crate::network::{MIXES, OURS, count, eventually, in_mixes, run, wide_mixes};
+use crate::links::client::{Client, exchange_as, publication, request_many, shares, sync, text};
+use crate::links::config::{ACCOUNTS, Kind, cluster, gateway};
+use crate::links::network::{MIXES, OURS, count, eventually, in_mixes, run, wide_mixes};
 
 #[test]
 fn gossip_connects_three_clusters_and_queue_groups_prefer_their_own() {

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
-use crate::client::{Client, delivered, json_of, request_many, sync, sync_all, text};
-use crate::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
-use crate::delivery::NOTHING;
-use crate::network::{MIXES, count, eventually, in_mixes, run, wide_mixes};
+use crate::links::client::{Client, delivered, json_of, request_many, sync, sync_all, text};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
+use crate::links::delivery::NOTHING;
+use crate::links::network::{MIXES, count, eventually, in_mixes, run, wide_mixes};
 
 /// ONE exports, TWO imports.
 pub const SHARING: &str = r#"

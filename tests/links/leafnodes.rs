@@ -5,11 +5,11 @@ use nkeys::KeyPair;
 use serde_json::{Value, json};
 use support::Random;
 
-use crate::client::{Client, delivered, exchange, exchange_as, shares, sync};
-use crate::config::{ACCOUNTS, Kind, cluster, hub, remote, remotes, spoke};
-use crate::delivery::NOTHING;
-use crate::network::{MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, run, wide_mixes};
-use crate::routes::{AUTO, compression};
+use crate::links::client::{Client, delivered, exchange, exchange_as, shares, sync};
+use crate::links::config::{ACCOUNTS, Kind, cluster, hub, remote, remotes, spoke};
+use crate::links::delivery::NOTHING;
+use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, run, wide_mixes};
+use crate::links::routes::{AUTO, compression};
 
 /// The account ONE with the user `one`, and the user `leaf` who has these permissions.
 pub fn restricted(permissions: &str) -> String {

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 
 use support::{Proxy, Random};
 
-use crate::client::{Client, sync_all, text, unique};
-use crate::config::{ACCOUNTS, cluster, gateway, hub, remote, spoke};
-use crate::leafnodes::{FILTERS, SUBJECTS, matches};
-use crate::network::{Network, Node, ROUTES_PER_PEER, eventually, run, setting};
+use crate::links::client::{Client, sync_all, text, unique};
+use crate::links::config::{ACCOUNTS, cluster, gateway, hub, remote, spoke};
+use crate::links::leafnodes::{FILTERS, SUBJECTS, matches};
+use crate::links::network::{Network, Node, ROUTES_PER_PEER, eventually, run};
 
 const CLUSTERS: [(&str, &[&str]); 2] = [("GA", &["A1", "A2", "A3"]), ("GB", &["B1", "B2"])];
 const LEAFNODES: [(&str, &str); 2] = [("LA", "A2"), ("LB", "B1")];
@@ -32,10 +32,10 @@ struct Mesh<'a> {
 
 #[test]
 fn each_message_arrives_once_after_connections_break_and_heal() {
-    let duration = Duration::from_secs(setting("MESH_SECONDS").unwrap_or(3));
+    let duration = Duration::from_secs(test_size::size(3, 60, 300));
     // 2.10 is a leafnode: as a gateway, it can lose queue groups after a reconnect, also among nats-servers alone.
     let mixes = ["ours", "ours,go,2.12.8,ours,go,ours,2.10.26", "go,ours"];
-    run(&mixes, &[setting("MESH_SEED").unwrap_or(1)], |network, seed| {
+    run(&mixes, &[test_size::seed()], |network, seed| {
         let mut mesh = Mesh::start(network, seed);
         let start = Instant::now();
         while start.elapsed() < duration {

@@ -2,10 +2,10 @@
 
 use serde_json::Value;
 
-use crate::client::{Client, json_of, sync};
-use crate::comparison::{Observations, compare};
-use crate::config::{ACCOUNTS, KINDS, Kind, gateway, hub, remote, spoke};
-use crate::network::{MIXES, Network, Node, OURS, eventually, items, run};
+use crate::links::client::{Client, json_of, sync};
+use crate::links::comparison::{Observations, compare};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, gateway, hub, remote, spoke};
+use crate::links::network::{MIXES, Network, Node, OURS, eventually, items, run};
 
 /// Keys whose values include the traffic and the subscriptions of the system account.
 const TOTALS: &str = "in_msgs out_msgs in_bytes out_bytes msgs bytes subscriptions num_subs subscriptions_list \

@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
-use std::{env, fs, thread};
+use std::{fs, thread};
 
 use rustix::process::Signal;
 use serde_json::Value;
 use support::{Implementation, Launch, Proxy, ReservedPort, Server, operator_config, released_server};
 
-use crate::client::Client;
-use crate::config::{ACCOUNTS, Kind, cluster};
+use crate::links::client::Client;
+use crate::links::config::{ACCOUNTS, Kind, cluster};
 
 /// The programs of a mix take turns in the order in which a scenario starts its servers.
 pub const MIXES: &[&str] = &["ours", "ours,go", "go,ours"];
@@ -37,7 +37,7 @@ pub fn in_mixes(scenario: impl Fn(&Network) + Sync) {
 /// Of more than three cases, a normal run tries only the first one with our servers alone, since the two mixes have ours
 /// in both roles.
 pub fn run<C: Copy + Debug + Sync>(mixes: &[&str], cases: &[C], scenario: impl Fn(&Network, C) + Sync) {
-    let chosen = env::var("LINKS_MIX").ok();
+    let chosen = support::chosen_servers();
     let mixes = chosen.as_deref().map_or(mixes.to_vec(), |mix| vec![mix]);
     let cases_of = |mix: &str| {
         let is_covered = mix == "ours" && mixes == MIXES && cases.len() > 3;
@@ -51,19 +51,13 @@ pub fn run<C: Copy + Debug + Sync>(mixes: &[&str], cases: &[C], scenario: impl F
     });
 }
 
-/// Reads a number from the environment.
-pub fn setting(name: &str) -> Option<u64> {
-    env::var(name).ok().map(|text| text.parse().expect("the variable is a number"))
-}
-
 /// Chooses between the count of a normal run and that of a long one.
 pub fn count(normal: usize, full: usize) -> usize {
-    if env::var_os("LINKS_FULL").is_some() { full } else { normal }
+    if test_size::is_long() { full } else { normal }
 }
 
-pub fn patience() -> Duration {
-    Duration::from_secs(setting("LINKS_PATIENCE").unwrap_or(60))
-}
+/// How long a test waits for a condition.
+pub const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Waits until `look` returns `expected`. The pauses grow, so that waiting tests leave the CPU to the servers.
 #[track_caller]
@@ -74,7 +68,7 @@ pub fn eventually<T: Debug + PartialEq<E>, E: Debug>(what: &str, expected: E, mu
         if seen == expected {
             return;
         }
-        assert!(start.elapsed() < patience(), "{what}: expected {expected:?}, but it is still {seen:?}");
+        assert!(start.elapsed() < PATIENCE, "{what}: expected {expected:?}, but it is still {seen:?}");
         thread::sleep((start.elapsed() / 3).clamp(Duration::from_millis(2), Duration::from_millis(80)));
     }
 }
@@ -134,7 +128,7 @@ impl Network {
         let port = |kind| self.address(&format!("{name}.{kind}")).port();
         let launch = launch.config(self.config(name, blocks)).reserved_ports(port("client"), port("http"));
         let launch = self.fill(name, flags).split_whitespace().fold(launch, Launch::argument);
-        let server = launch.ready_patience(patience()).start().unwrap_or_else(|error| panic!("{name}: {error}"));
+        let server = launch.ready_patience(PATIENCE).start().unwrap_or_else(|error| panic!("{name}: {error}"));
         Node { network: self, name: name.into(), program, server }
     }
 
@@ -323,7 +317,7 @@ impl Drop for Node<'_> {
         if thread::panicking() {
             let log = self.server.log();
             let lines: Vec<&str> = log.lines().collect();
-            let tail = lines[lines.len().saturating_sub(setting("LINKS_LOG").unwrap_or(15) as usize)..].join("\n");
+            let tail = lines[lines.len().saturating_sub(30)..].join("\n");
             let thread = thread::current();
             eprintln!("-- {} ({}) in {}\n{tail}", self.name, self.program, thread.name().unwrap_or_default());
         } else if self.is_ours()

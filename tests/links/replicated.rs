@@ -2,13 +2,13 @@
 
 use serde_json::{Value, json};
 
-use crate::client::{Client, delivered, json_of, sync, sync_all, text};
-use crate::config::{ACCOUNTS, Kind, cluster, gateway, hub};
-use crate::delivery::NOTHING;
-use crate::domains::jetstream;
-use crate::network::{Network, Node, OURS, ROUTES_PER_PEER, eventually, run};
-use crate::scripted::{Script, converse, line_with};
-use crate::tls::{Identity, authority};
+use crate::links::client::{Client, delivered, json_of, sync, sync_all, text};
+use crate::links::config::{ACCOUNTS, Kind, cluster, gateway, hub};
+use crate::links::delivery::NOTHING;
+use crate::links::domains::jetstream;
+use crate::links::network::{Network, Node, OURS, ROUTES_PER_PEER, eventually, run};
+use crate::links::scripted::{Script, converse, line_with};
+use crate::links::tls::{Identity, authority};
 
 /// Starts a JetStream cluster of two servers, and waits for its meta leader.
 pub fn pair<'a>(network: &'a Network, name: &str, servers: [&str; 2], blocks: &[&str]) -> [Node<'a>; 2] {

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use futures_util::StreamExt;
 use rustix::process::Signal;
 
-use crate::client::{Client, delivered, exchange, exchange_as, publication, shares, sync, sync_all, text};
-use crate::config::{ACCOUNTS, Kind, cluster};
-use crate::delivery::NOTHING;
-use crate::network::{
-    MIXES, Network, Node, OLD_MIXES, OURS, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, patience, run,
+use crate::links::client::{Client, delivered, exchange, exchange_as, publication, shares, sync, sync_all, text};
+use crate::links::config::{ACCOUNTS, Kind, cluster};
+use crate::links::delivery::NOTHING;
+use crate::links::network::{
+    MIXES, Network, Node, OLD_MIXES, OURS, PATIENCE, ROUTES_PER_PEER, column, count, eventually, in_mixes, items, run,
 };
-use crate::scripted::{Script, converse};
+use crate::links::scripted::{Script, converse};
 
 /// Waits until all servers have all routes, and have kept the same ones while messages passed between them.
 ///
@@ -419,7 +419,7 @@ fn an_official_client_survives_the_replacement_of_every_server() {
     run(&["ours", "go,go,go,ours,ours,ours", "ours,ours,ours,go,go,go"], &[()], |network, ()| {
         let mut nodes = Vec::from(network.cluster("C", ["A", "B", "C"], &[]));
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let options = async_nats::ConnectOptions::new().connection_timeout(patience());
+        let options = async_nats::ConnectOptions::new().connection_timeout(PATIENCE);
         let official = runtime.block_on(options.connect(nodes[0].server.address().to_string())).unwrap();
         let mut requests = runtime.block_on(official.subscribe("there")).unwrap();
         runtime.spawn(async move {

@@ -3,9 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use crate::client::exchange_as;
-use crate::network::{Network, Node, ROUTES_PER_PEER, in_mixes};
-use crate::routes::await_mesh;
+use crate::links::client::exchange_as;
+use crate::links::network::{Network, Node, ROUTES_PER_PEER, in_mixes};
+use crate::links::routes::await_mesh;
 
 fn start<'a>(network: &'a Network, name: &str) -> Node<'a> {
     let text =

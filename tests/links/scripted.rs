@@ -5,9 +5,9 @@ use std::net::TcpListener;
 use serde_json::{Value, json};
 use support::{Error, Peer, Stream};
 
-use crate::client::unique;
-use crate::config::Kind;
-use crate::network::{Network, eventually, patience};
+use crate::links::client::unique;
+use crate::links::config::Kind;
+use crate::links::network::{Network, PATIENCE, eventually};
 
 /// What a scripted peer says about itself. It fits [`Kind::accepting`]; a route has no pool.
 pub struct Script {
@@ -96,7 +96,7 @@ pub fn open(network: &Network, kind: Kind) -> (Peer, Value) {
         opened.is_some()
     });
     let mut peer = opened.unwrap();
-    peer.set_patience(patience());
+    peer.set_patience(PATIENCE);
     let info = peer.info().unwrap();
     (peer, info)
 }
@@ -104,7 +104,7 @@ pub fn open(network: &Network, kind: Kind) -> (Peer, Value) {
 /// Listens in place of the server `name`.
 pub fn listen(network: &Network, name: &str, kind: Kind) -> TcpListener {
     let listener = TcpListener::bind(network.address(&format!("{name}.{}", kind.port()))).unwrap();
-    socket2::SockRef::from(&listener).set_read_timeout(Some(patience())).unwrap();
+    socket2::SockRef::from(&listener).set_read_timeout(Some(PATIENCE)).unwrap();
     listener
 }
 
@@ -112,7 +112,7 @@ pub fn listen(network: &Network, name: &str, kind: Kind) -> TcpListener {
 pub fn accept(listener: &TcpListener) -> Peer {
     let (socket, address) = listener.accept().expect("the server connects");
     let mut peer = Peer::over(Stream::Plain(socket), address);
-    peer.set_patience(patience());
+    peer.set_patience(PATIENCE);
     peer
 }
 

@@ -3,9 +3,9 @@
 use rustix::process::Signal;
 use serde_json::Value;
 
-use crate::client::{Client, json_of, sync, sync_all};
-use crate::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
-use crate::network::{MIXES, eventually, in_mixes, run, wide_mixes};
+use crate::links::client::{Client, json_of, sync, sync_all};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, hub, remote, spoke};
+use crate::links::network::{MIXES, eventually, in_mixes, run, wide_mixes};
 
 /// Sends a request and returns the names of the first `count` servers that respond, sorted.
 #[track_caller]

@@ -11,9 +11,9 @@ use store::StoredMessage;
 use store_backup::BackupWriter;
 use support::{Client, Peer, Stream, hostile_variants as variants, read_strictly, retry};
 
-use crate::client::{delivered, sync};
-use crate::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
-use crate::network::{Network, Node, eventually, patience, run};
+use crate::links::client::{delivered, sync};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, gateway, hub, remote, spoke};
+use crate::links::network::{Network, Node, PATIENCE, eventually, run};
 
 const WITH_JETSTREAM: &str = "
     accounts {
@@ -33,7 +33,7 @@ struct Watcher {
 
 impl Watcher {
     fn new(mut peer: Peer, user: &'static str) -> Self {
-        peer.set_patience(patience());
+        peer.set_patience(PATIENCE);
         peer.handshake(&format!(r#"{{"verbose":false,"headers":true,"user":"{user}","pass":"pw"}}"#)).unwrap();
         peer.send("SUB > 1\r\nSUB out 1b\r\nPING\r\n").unwrap();
         peer.read_until(b"PONG\r\n").unwrap();
@@ -54,7 +54,7 @@ struct MqttWatcher(Peer);
 impl MqttWatcher {
     fn new(address: SocketAddr) -> Self {
         let mut watcher = Self(Peer::open(address).unwrap());
-        watcher.0.set_patience(patience());
+        watcher.0.set_patience(PATIENCE);
         let connect = [mqtt_text("MQTT"), vec![4, 0xc2, 0, 0], ["watcher", "one", "pw"].map(mqtt_text).concat()];
         watcher.0.send(mqtt_packet(0x10, &connect.concat())).unwrap();
         assert_eq!(watcher.read(), (0x20, vec![0, 0]));
@@ -218,7 +218,7 @@ impl Tenant {
         let will = [vec![0], field("will"), mqtt_text("gone")].concat();
         let connect = [&mqtt_text("MQTT")[..], &flags, &field("id"), &will, &mqtt_text("one"), &mqtt_text("pw")];
         let mut peer = Peer::open(self.mqtt).unwrap();
-        peer.set_patience(patience());
+        peer.set_patience(PATIENCE);
         peer.send([&mqtt_packet(0x10, &connect.concat()), packets, &[0xe0, 1, 4]].concat()).unwrap();
         peer.read_to_close().unwrap_or_default()
     }

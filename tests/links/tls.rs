@@ -7,10 +7,10 @@ use sha2::{Digest, Sha256};
 use support::{Certificate, TestAuthority};
 use tempfile::TempDir;
 
-use crate::client::{exchange, exchange_as};
-use crate::config::{ACCOUNTS, KINDS, Kind, cluster, hub, remote, spoke};
-use crate::network::{MIXES, OURS, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mixes};
-use crate::routes::await_mesh;
+use crate::links::client::{exchange, exchange_as};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, cluster, hub, remote, spoke};
+use crate::links::network::{MIXES, OURS, ROUTES_PER_PEER, eventually, in_mixes, run, wide_mixes};
+use crate::links::routes::await_mesh;
 
 /// The certificate, key and trusted authority of one server.
 pub struct Identity {

@@ -8,11 +8,11 @@ use std::{io, thread};
 use serde_json::{Value, json};
 use support::{Peer, Stream, matches_pattern};
 
-use crate::client::{exchange_as, sync};
-use crate::comparison::{Observations, compare};
-use crate::config::{ACCOUNTS, hub, spoke};
-use crate::network::{MIXES, Network, Node, OURS, eventually, in_mixes, items, patience, run};
-use crate::tls::{Identity, authority};
+use crate::links::client::{exchange_as, sync};
+use crate::links::comparison::{Observations, compare};
+use crate::links::config::{ACCOUNTS, hub, spoke};
+use crate::links::network::{MIXES, Network, Node, OURS, PATIENCE, eventually, in_mixes, items, run};
+use crate::links::tls::{Identity, authority};
 
 fn websocket(more: &str) -> String {
     let plain = if more.contains("tls") { "" } else { "no_tls: true" };
@@ -74,7 +74,7 @@ fn compressed_messages_stay_below_the_max_payload_of_nats_server() {
         let (from, to, payload) = (ours.client("one"), theirs.client("one"), "x".repeat(4096));
         let sid = to.subscribe("large");
         sync(&to, &from);
-        from.send(&crate::client::publication("large", &payload).repeat(50));
+        from.send(&crate::links::client::publication("large", &payload).repeat(50));
         (0..50).for_each(|_| assert!(to.next(&sid).payload == payload.as_bytes()));
     });
 }
@@ -169,7 +169,7 @@ fn info(network: &Network, server: &str) -> Value {
     let address = network.address(&format!("{server}.ws"));
     let mut peer =
         Peer::over(Stream::connect(address).and_then(|stream| stream.into_websocket("/", "")).unwrap(), address);
-    peer.set_patience(patience());
+    peer.set_patience(PATIENCE);
     peer.info().unwrap()
 }
 
@@ -182,7 +182,7 @@ fn names(network: &Network, urls: &Value) -> Vec<String> {
 #[test]
 fn clients_learn_the_websocket_ports_of_the_cluster() {
     compare(MIXES, &[()], |network, ()| {
-        let route = |servers: &[&str]| crate::config::cluster("C", servers, "connect_retries: 60");
+        let route = |servers: &[&str]| crate::links::config::cluster("C", servers, "connect_retries: 60");
         let a = network.start("A", &[&route(&[]), &websocket("")]);
         let mut b = network.start("B", &[&route(&["A"]), &websocket("advertise: \"<proxy.ws>\"")]);
         let c = network.start("C", &[&route(&["A"])]);
@@ -206,7 +206,7 @@ fn clients_learn_the_websocket_ports_of_the_cluster() {
         }
         let address = network.address("A.ws");
         let mut peer = Peer::over(Stream::connect(address).unwrap().into_websocket("/", "").unwrap(), address);
-        peer.set_patience(patience());
+        peer.set_patience(PATIENCE);
         peer.handshake("{\"protocol\":1,\"verbose\":false}").unwrap();
         b.kill();
         eventually("a new INFO", ["A.ws"], || {

@@ -2,11 +2,11 @@
 
 use support::Peer;
 
-use crate::client::{Client, text};
-use crate::comparison::{Observations, compare};
-use crate::config::{ACCOUNTS, KINDS, Kind, remote, spoke};
-use crate::network::{OURS, eventually};
-use crate::scripted::{Script, accept, converse, line_with, listen, open};
+use crate::links::client::{Client, text};
+use crate::links::comparison::{Observations, compare};
+use crate::links::config::{ACCOUNTS, KINDS, Kind, remote, spoke};
+use crate::links::network::{OURS, eventually};
+use crate::links::scripted::{Script, accept, converse, line_with, listen, open};
 
 /// The settings of a port that requires the login of [`Script`].
 pub fn login(kind: Kind) -> &'static str {

@@ -2,7 +2,7 @@
 
 use support::Result;
 
-use crate::sides::{Side, Sides};
+use crate::monitoring::sides::{Side, Sides};
 
 const CONFIG: &str = r#"
 http: "127.0.0.1:@HTTP_PORT@"

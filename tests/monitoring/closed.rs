@@ -2,7 +2,7 @@
 
 use support::Result;
 
-use crate::sides::{ACCOUNTS, Side, Sides};
+use crate::monitoring::sides::{ACCOUNTS, Side, Sides};
 
 const USER_A: &str = r#"{"user":"a","pass":"pa","name":"n","lang":"raw","version":"1"}"#;
 

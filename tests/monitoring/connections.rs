@@ -2,7 +2,7 @@
 
 use support::Result;
 
-use crate::sides::{ACCOUNTS, Side, Sides};
+use crate::monitoring::sides::{ACCOUNTS, Side, Sides};
 
 /// Four clients that differ in everything that connections are ordered by.
 fn scene(side: &mut Side) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use support::{Implementation, Launch, Peer, Result};
 
-use crate::sides::{ACCOUNTS, Side, Sides};
+use crate::monitoring::sides::{ACCOUNTS, Side, Sides};
 
 /// Endpoints that other programs ask.
 const PATHS: [&str; 14] = [

@@ -2,8 +2,8 @@
 
 use support::{Implementation, Result};
 
-use crate::comparison::comparable;
-use crate::sides::{Side, Sides};
+use crate::monitoring::comparison::comparable;
+use crate::monitoring::sides::{Side, Sides};
 
 const CONFIG: &str = r#"
 http: "127.0.0.1:@HTTP_PORT@"

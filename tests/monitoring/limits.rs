@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use support::{Implementation, Launch, Peer, Server};
 
-use crate::sides::ACCOUNTS;
+use crate::monitoring::sides::ACCOUNTS;
 
 fn started() -> (Server, SocketAddr) {
     let server = Launch::new(Implementation::NatsRs).config(ACCOUNTS).start().expect("started");
@@ -38,7 +38,8 @@ fn a_slow_head_is_cut_off() {
         assert!(!answer.starts_with(b"HTTP/1.1 200"), "{}", String::from_utf8_lossy(&answer));
     }
     let waited = start.elapsed();
-    assert!(waited > Duration::from_secs(2) && waited < Duration::from_secs(9), "{waited:?}");
+    assert!(waited > Duration::from_secs(2), "{waited:?}");
+    test_size::assert_in_time("closing slow connections", waited, Duration::from_secs(9));
     assert_eq!(server.monitor("/livez").expect("answered").status, 200);
 }
 
@@ -69,7 +70,8 @@ fn many_silent_connections_do_not_keep_requests_out_for_long() {
     let silent: Vec<Peer> = (0..1500).filter_map(|_| Peer::open(address).ok()).collect();
     let start = Instant::now();
     let answer = server.monitor("/livez").expect("answered within the patience");
-    assert!(answer.status == 200 && start.elapsed() < Duration::from_secs(12), "{:?}", start.elapsed());
+    assert_eq!(answer.status, 200);
+    test_size::assert_in_time("the response", start.elapsed(), Duration::from_secs(12));
     silent.into_iter().for_each(Peer::reset);
     let mut client = server.open().expect("clients are not concerned");
     client.info().expect("INFO");

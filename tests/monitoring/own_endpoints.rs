@@ -2,7 +2,7 @@
 
 use support::{Implementation, Launch, Server};
 
-use crate::sides::ACCOUNTS;
+use crate::monitoring::sides::ACCOUNTS;
 
 fn started() -> Server {
     Launch::new(Implementation::NatsRs).config(ACCOUNTS).start().expect("started")

@@ -4,7 +4,7 @@ use std::net::Ipv4Addr;
 
 use support::{Implementation, Launch, TestAuthority, http_get, http_get_tls};
 
-use crate::comparison::{comparable, differences, meant};
+use crate::monitoring::comparison::{comparable, differences, meant};
 
 const CONFIG: &str = r#"
 https: "127.0.0.1:@HTTP_PORT@"

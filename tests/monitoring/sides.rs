@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::Value;
 use support::{HttpResponse, Implementation, Launch, Peer, Result, Server, wait_until};
 
-use crate::comparison::{comparable, differences, meant};
+use crate::monitoring::comparison::{comparable, differences, meant};
 
 /// How long anything may take.
 const PATIENCE: Duration = Duration::from_secs(20);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use rustix::process::Signal;
 use support::{Implementation, Result, wait_until};
 
-use crate::sides::{Side, Sides};
+use crate::monitoring::sides::{Side, Sides};
 
 const PATIENCE: Duration = Duration::from_secs(20);
 

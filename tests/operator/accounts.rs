@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use support::ReservedPort;
 
-use crate::client::{ACCEPTED, Client, REJECTED, outcome};
-use crate::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::{FULL, OURS, cluster, eventually, on_both, other, start};
+use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
+use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
+use crate::operator::{FULL, OURS, cluster, eventually, on_both, other, start};
 
 #[test]
 fn updates_reach_connected_clients() {

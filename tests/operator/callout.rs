@@ -4,9 +4,9 @@ use nkeys::{KeyPair, XKey};
 use serde_json::{Value, json};
 use support::{Certificate, ReservedPort, Result, TestAuthority};
 
-use crate::client::{ACCEPTED, Client, REJECTED};
-use crate::tokens::{Operator, account_keys, claims_of, merged, now, sign, user};
-use crate::{OURS, cluster, eventually, on_both, other, start};
+use crate::operator::client::{ACCEPTED, Client, REJECTED};
+use crate::operator::tokens::{Operator, account_keys, claims_of, merged, now, sign, user};
+use crate::operator::{OURS, cluster, eventually, on_both, other, start};
 
 struct Service {
     client: Client,
@@ -192,7 +192,7 @@ fn a_late_response_helps_no_later_client() {
     let server = start(OURS, &config(&issuer, 1, "")).unwrap();
     let begin = |user: &str| Client::begin(&server, None, json!({"user": user, "pass": "p"}));
     // On a busy machine, the service may itself be too slow for the timeout.
-    let mut service = support::wait_until("the service", crate::PATIENCE, || {
+    let mut service = support::wait_until("the service", crate::operator::PATIENCE, || {
         Ok(begin("AUTH").ok().and_then(|mut client| (client.line().ok()? == ACCEPTED).then_some(client)))
     })
     .unwrap();
@@ -204,10 +204,10 @@ fn a_late_response_helps_no_later_client() {
         }
         if client.line().is_ok_and(|line| line == REJECTED) { service.0.read_message().map(Some) } else { Ok(None) }
     };
-    let first = support::wait_until("a timeout", crate::PATIENCE, || rejected(None)).unwrap();
+    let first = support::wait_until("a timeout", crate::operator::PATIENCE, || rejected(None)).unwrap();
     let request = claims_of(std::str::from_utf8(&first.payload).unwrap());
     let late = (first.reply, response(&request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))));
-    support::wait_until("a second timeout", crate::PATIENCE, || rejected(Some(late.clone()))).unwrap();
+    support::wait_until("a second timeout", crate::operator::PATIENCE, || rejected(Some(late.clone()))).unwrap();
     let report = server.monitor("/accountz?acc=APP").unwrap().json().unwrap();
     assert_eq!(report["account_detail"]["client_connections"], 0);
 }
@@ -224,7 +224,7 @@ fn the_service_sees_the_certificate_of_a_client() {
         let server = start(implementation, &(config(&issuer, 60, "") + &tls))?;
         let begin = |certificate: &Certificate, options: Value| {
             let mut peer = server.open()?;
-            peer.set_patience(crate::PATIENCE);
+            peer.set_patience(crate::operator::PATIENCE);
             peer.info()?;
             peer.start_tls(&authority.client(Some(certificate))?, "localhost")?;
             peer.send(format!("CONNECT {}\r\nPING\r\n", merged(json!({"verbose": false}), &options)))?;

@@ -4,8 +4,8 @@ use nkeys::KeyPair;
 use serde_json::{Value, json};
 use support::{Message, Peer, Result, Server};
 
-use crate::PATIENCE;
-use crate::tokens::{User, base64, claims_of, merged, user};
+use crate::operator::PATIENCE;
+use crate::operator::tokens::{User, base64, claims_of, merged, user};
 
 pub const ACCEPTED: &str = "PONG";
 pub const REJECTED: &str = "-ERR 'Authorization Violation'";

@@ -8,9 +8,9 @@ use nkeys::KeyPair;
 use serde_json::{Value, json};
 use support::{Implementation, Result};
 
-use crate::client::{Client, REJECTED, outcome};
-use crate::tokens::{User, claims_of};
-use crate::{OURS, Running, eventually, on_both, start};
+use crate::operator::client::{Client, REJECTED, outcome};
+use crate::operator::tokens::{User, claims_of};
+use crate::operator::{OURS, Running, eventually, on_both, start};
 
 /// A home directory, and a shell that finds the program.
 pub struct Shell {
@@ -241,7 +241,7 @@ fn keys_are_replaced_and_accounts_move() -> Result<()> {
     shell.fails("operator expirations --within 3d", "1 of");
     shell.auth("user rm bob B --revoke --force");
     shell.auth("operator validate");
-    let server = shell.serve(crate::THEIRS, &shell.auth("operator config --memory"))?;
+    let server = shell.serve(crate::operator::THEIRS, &shell.auth("operator config --memory"))?;
     assert_eq!(outcome(&server, &shell.credentials("bob.creds"))?, REJECTED);
     ["ann.creds", "carl.creds", "short.creds"]
         .iter()

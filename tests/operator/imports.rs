@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use support::{Implementation, Result};
 
-use crate::client::Client;
-use crate::tokens::{Operator, account_keys, merged};
-use crate::{OURS, Running, eventually, on_both, start};
+use crate::operator::client::Client;
+use crate::operator::tokens::{Operator, account_keys, merged};
+use crate::operator::{OURS, Running, eventually, on_both, start};
 
 /// A server, a client of an account with the stream `S`, and one of an account without JetStream that has these imports.
 fn importing(implementation: Implementation, imports: &[Value]) -> Result<(Running, Client, Client)> {

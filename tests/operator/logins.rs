@@ -4,9 +4,9 @@ use nkeys::KeyPair;
 use serde_json::json;
 use support::{Peer, ReservedPort, Stream};
 
-use crate::client::{ACCEPTED, Client, REJECTED, outcome};
-use crate::tokens::{Operator, User, account_keys, base64, merged, now, sign, user};
-use crate::{PATIENCE, eventually, on_both, other, start};
+use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
+use crate::operator::tokens::{Operator, User, account_keys, base64, merged, now, sign, user};
+use crate::operator::{PATIENCE, eventually, on_both, other, start};
 
 #[test]
 fn valid_and_invalid_claims() {

@@ -11,9 +11,9 @@ use nkeys::KeyPair;
 use serde_json::json;
 use support::ReservedPort;
 
-use crate::client::{ACCEPTED, Client, REJECTED, outcome};
-use crate::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
+use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
+use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
+use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
 
 #[test]
 fn claims_services_and_the_takeover_of_a_directory() {
@@ -167,7 +167,7 @@ fn accounts_that_are_first_used_at_once_are_fetched_once() {
 }
 
 fn first_uses_without_a_timeout() -> support::Result<bool> {
-    let count = std::env::var("FIRST_USES").map_or(100, |count| count.parse().expect("a number"));
+    let count = test_size::size(100, 2000, 10_000);
     support::raise_open_files_limit()?;
     let (operator, [shared]) = (Operator::new(), account_keys());
     let keys: Vec<_> = (0..count).map(|_| KeyPair::new_account()).collect();

@@ -3,11 +3,11 @@
 use serde_json::{Value, json};
 use support::{ReservedPort, Result};
 
-use crate::client::{Client, REJECTED, outcome};
-use crate::commands::Shell;
-use crate::role_subjects::subjects_of;
-use crate::tokens::{Operator, account_keys, merged, user};
-use crate::{OURS, Running, THEIRS, eventually, start};
+use crate::operator::client::{Client, REJECTED, outcome};
+use crate::operator::commands::Shell;
+use crate::operator::role_subjects::subjects_of;
+use crate::operator::tokens::{Operator, account_keys, merged, user};
+use crate::operator::{OURS, Running, THEIRS, eventually, start};
 
 /// The domain has the name of a stream, so the long form of every acknowledgement begins like the short form of that one.
 const JETSTREAM: &str = "jetstream { store_dir: \"@DIR@/js\", domain: S }\nfeature_flags { js_ack_fc_v2: true }";

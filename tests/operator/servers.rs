@@ -4,9 +4,9 @@ use nkeys::KeyPair;
 use serde_json::{Value, json};
 use support::{Cluster, ReservedPort, Result, retry};
 
-use crate::client::Client;
-use crate::tokens::{Operator, account_keys, user};
-use crate::{FULL, OURS, Running, eventually, start};
+use crate::operator::client::Client;
+use crate::operator::tokens::{Operator, account_keys, user};
+use crate::operator::{FULL, OURS, Running, eventually, start};
 
 /// Two clusters of two servers. `more` returns the rest of a server's configuration.
 fn supercluster(more: impl Fn(usize) -> String) -> Result<(Vec<Running>, Vec<ReservedPort>)> {

@@ -6,10 +6,10 @@ use std::path::Path;
 use nkeys::KeyPair;
 use serde_json::{Value, json};
 
-use crate::client::{ACCEPTED, Client, REJECTED, outcome};
-use crate::commands::Shell;
-use crate::on_both;
-use crate::tokens::User;
+use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
+use crate::operator::commands::Shell;
+use crate::operator::on_both;
+use crate::operator::tokens::User;
 
 const BACKUP: &str = include_str!("../fixtures/operator/backup.json");
 

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 use support::{ReservedPort, Result, Server, hostile_variants, read_strictly};
 
-use crate::client::{ACCEPTED, Client};
-use crate::tokens::{Operator, account_keys, user};
-use crate::{OURS, cluster, eventually, start};
+use crate::operator::client::{ACCEPTED, Client};
+use crate::operator::tokens::{Operator, account_keys, user};
+use crate::operator::{OURS, cluster, eventually, start};
 
 const TRACED: &str = "NATS/1.0\r\ntraceparent: 00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01\r\n\r\n";
 

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use support::{Result, Server};
 pub use support::{base64url as base64, sign_jwt as sign};
 
-use crate::client::Client;
+use crate::operator::client::Client;
 
 pub fn now() -> i64 {
     SystemTime::UNIX_EPOCH.elapsed().expect("a later time").as_secs() as i64

@@ -6,10 +6,10 @@ use std::time::{Duration, Instant};
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, retry};
 
-use crate::application::{Application, DEAD_LETTER, ORDER_BY, SECOND, header, number};
-use crate::servers::Servers;
-use crate::workers::{Mode, Workers};
-use crate::{is_long, kills, size};
+use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, SECOND, header, number};
+use crate::queues::servers::Servers;
+use crate::queues::workers::{Mode, Workers};
+use crate::queues::{is_long, kills, size};
 
 /// All messages of a work queue die: the even ones by `+TERM`, the others by NAKs. The leaders of both streams are killed in turn.
 fn die(servers: &mut Servers, stream: &str, replicas: usize, metadata: &Value) {
@@ -154,7 +154,7 @@ fn outlast_failing_targets(mut servers: Servers) {
         assert!(app.dead_letters(stream).into_keys().eq(1..=count), "{stream}");
         assert!(app.consumer(stream)["nats_rs"]["last_error"].is_null());
     }
-    assert!(time <= Duration::from_secs(35), "copying resumed after {time:?}");
+    test_size::assert_in_time("the first copy after the outage", time, Duration::from_secs(35));
 }
 
 #[test]

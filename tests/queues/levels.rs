@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, Launch, retry};
 
-use crate::application::{Application, DEAD_LETTER, ORDER_BY, code, delivery};
-use crate::servers::Servers;
-use crate::state::copy_stream;
+use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, code, delivery};
+use crate::queues::servers::Servers;
+use crate::queues::state::copy_stream;
 
 /// The third server is a debug build that claims level 1. `tests/upgrade` runs the released build instead, with `NATS_RS_RELEASED`.
 #[test]

@@ -6,10 +6,10 @@ use std::time::Instant;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Random, ReservedPort};
 
-use crate::application::{Application, ORDER_BY, SECOND, delivery};
-use crate::servers::Servers;
-use crate::workers::{Mode, PUSHED, Workers};
-use crate::{is_long, kills, size};
+use crate::queues::application::{Application, ORDER_BY, SECOND, delivery};
+use crate::queues::servers::Servers;
+use crate::queues::workers::{Mode, PUSHED, Workers};
+use crate::queues::{is_long, kills, size};
 
 /// Of the deliveries, 5 % get a NAK and 1 % time out.
 fn unreliable(_: u64, random: &mut Random) -> Option<&'static str> {
@@ -22,7 +22,7 @@ fn unreliable(_: u64, random: &mut Random) -> Option<&'static str> {
 
 /// Publishers and workers run while the leader is killed. With a token as the key, each key has three subjects.
 fn work(servers: &mut Servers, app: &Application, retention: &str, order_by: &str, mode: Mode) {
-    let (stream, start, mut random) = (format!("{retention}_{order_by}"), Instant::now(), crate::random());
+    let (stream, start, mut random) = (format!("{retention}_{order_by}"), Instant::now(), crate::queues::random());
     let (keys, each) = (size(10, 1000), size(6, 100));
     let kinds = if order_by == "subject" { 1 } else { 3 };
     let mut subjects: Vec<_> = (0..keys * each).map(|at| format!("{stream}.k{}.{}", at / each, at % kinds)).collect();

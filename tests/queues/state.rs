@@ -8,8 +8,8 @@ use async_nats::Message;
 use serde_json::{Value, json};
 use support::{Client, Implementation, Launch, Server, retry};
 
-use crate::application::{Application, DEAD_LETTER, ORDER_BY, SECOND, delivery, header};
-use crate::servers::Servers;
+use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, SECOND, delivery, header};
+use crate::queues::servers::Servers;
 
 /// Both have dead letters, and the first also has order by key.
 const STREAMS: [&str; 2] = ["ORDERED", "PLAIN"];

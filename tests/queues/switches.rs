@@ -4,8 +4,8 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::application::{Application, DEAD_LETTER, ORDER_BY, code};
-use crate::servers::Servers;
+use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, code};
+use crate::queues::servers::Servers;
 
 const ACTIVE: &str = "_nats.rs.active";
 

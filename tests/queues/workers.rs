@@ -18,8 +18,10 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use crate::application::{ATTEMPT_PATIENCE, ATTEMPT_PAUSE, Application, SECOND, connect, delivery, number, store};
-use crate::servers::Servers;
+use crate::queues::application::{
+    ATTEMPT_PATIENCE, ATTEMPT_PAUSE, Application, SECOND, connect, delivery, number, store,
+};
+use crate::queues::servers::Servers;
 
 const CONNECTIONS: usize = 4;
 const PUBLISHERS: usize = 16;
@@ -126,7 +128,7 @@ struct Worker {
 impl Workers {
     /// Starts the workers of the consumer `C`. Nothing is allowed yet.
     pub(crate) fn start(app: &Application, stream: &str, mode: Mode, judge: Judge) -> Self {
-        let (record, allowed, mut random) = (Arc::default(), watch::Sender::new(0), crate::random());
+        let (record, allowed, mut random) = (Arc::default(), watch::Sender::new(0), crate::queues::random());
         let clients: Vec<_> = (0..CONNECTIONS).map(|at| app.runtime.block_on(connect(&app.addresses, at))).collect();
         let start = |client: &Client| {
             let (client, record) = (client.clone(), Arc::clone(&record));
@@ -136,7 +138,7 @@ impl Workers {
                 Mode::Push => app.runtime.spawn(worker.listen()),
             }
         };
-        let workers = clients.iter().cycle().take(crate::size(8, 32) as usize).map(start).collect();
+        let workers = clients.iter().cycle().take(crate::queues::size(8, 32) as usize).map(start).collect();
         Self { record, allowed, workers, publishers: Vec::new() }
     }
 

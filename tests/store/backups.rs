@@ -13,8 +13,8 @@ use store_backup::{BackupWriter, write_files_backup};
 use store_inspect::backup::{archive_state, raise_floor};
 use store_inspect::picture::Totals;
 
-use crate::handing_over::compare;
-use crate::server_side::Reference;
+use crate::store::handing_over::compare;
+use crate::store::server_side::Reference;
 
 const STREAM: &str = "PACKED";
 /// As clients send them: servers take chunks of any size.

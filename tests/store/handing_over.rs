@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use store::{FileStore, Filter, NewMessage, Purge, Removal, StoreConfig, StoreKeys, StoreLocation, StreamStore};
 use store_format::cipher::{Cipher, ServerKey};
 
-use crate::server_side::Reference;
+use crate::store::server_side::Reference;
 
 const STREAM: &str = "HANDED";
 const KEY: &str = "a key for tests";

@@ -1,10 +1,8 @@
 //! A process that appends under load is killed, or loses its power, again and again; nothing that it said to be stored
 //! may be missing.
 //!
-//! Ten kills and three power cuts in `cargo test`; for more, as root:
-//! `STORE_KILLS=200 STORE_POWER_CUTS=200 cargo test --release -p tests --test store killed -- --nocapture`. A power cut
-//! is a copy of a mounted image, taken after the kill: what the kernel still holds is not in it. Who may not
-//! mount leaves power cuts to the simulated disk of the store's own tests.
+//! A power cut is a copy of a mounted image, taken after the kill: what the kernel still holds is not in it. Without the right to
+//! mount, power cuts are left to the simulated disk of the store's own tests.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
@@ -16,11 +14,6 @@ use clock::Rng;
 use disk::RealDisk;
 use store::{FileStore, StoreConfig, StoreLocation, StreamStore};
 use support::MountedImage;
-
-/// Kills in a quick run.
-const KILLS: u64 = 10;
-/// Power cuts in a quick run.
-const POWER_CUTS: u64 = 3;
 
 /// What the writer has said so far.
 #[derive(Default)]
@@ -87,10 +80,6 @@ fn check(dir: &Path, said: &Said, what: &str) {
     assert!(lost.seqs.is_empty() && lost.bytes == 0, "{what}: {lost:?}");
 }
 
-fn count(variable: &str, quick: u64) -> u64 {
-    std::env::var(variable).ok().and_then(|text| text.parse().ok()).unwrap_or(quick)
-}
-
 #[test]
 fn a_writer_that_loses_its_power_has_stored_what_it_said() {
     let folder = tempfile::tempdir().expect("a temporary folder");
@@ -98,7 +87,7 @@ fn a_writer_that_loses_its_power_has_stored_what_it_said() {
         return;
     };
     let (mut said, mut rng) = (Said::default(), Rng::seeded(6));
-    let cuts = count("STORE_POWER_CUTS", POWER_CUTS);
+    let cuts = test_size::size(3, 30, 200);
     let dir = disk.place().join("KILLED");
     for cut in 0..cuts {
         run_and_kill(&dir, 1 + rng.below(2000), &mut said);
@@ -110,7 +99,7 @@ fn a_writer_that_loses_its_power_has_stored_what_it_said() {
 
 #[test]
 fn a_writer_that_is_killed_has_stored_what_it_said() {
-    let kills = count("STORE_KILLS", KILLS);
+    let kills = test_size::size(10, 50, 200);
     let folder = tempfile::tempdir().expect("a temporary folder");
     let dir = folder.path().join("KILLED");
     let (mut said, mut rng) = (Said::default(), Rng::seeded(5));

@@ -11,7 +11,7 @@ use store_format::schedule::ScheduleEntry;
 use store_format::sources::SourceEntry;
 use support::wait_until;
 
-use crate::server_side::Reference;
+use crate::store::server_side::Reference;
 
 fn open(reference: &Reference, stream: &str) -> FileStore {
     let dir = reference.server.folder().join("js/jetstream/$G/streams").join(stream);

@@ -1,15 +1,17 @@
 //! [`FaultSwitches`]: faults of system calls, which a test switches on and off in running servers.
 
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 use tempfile::TempDir;
 
-use crate::ClusterLaunch;
+use crate::{ClusterLaunch, Launch};
 
 /// A library that the servers preload. A fault lasts while its file exists in the directory `FAULTS`.
 const FAULTS: &str = r#"
 #include <errno.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,11 +45,18 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
     int result = (int)syscall(SYS_clock_gettime, clock, time);
     if (clock == CLOCK_REALTIME && is_on("clock")) time->tv_sec -= 3600;
     if (clock == CLOCK_REALTIME && is_on("ahead")) time->tv_sec += 1800;
+    if ((clock == CLOCK_REALTIME || clock == CLOCK_MONOTONIC) && is_on("stopped")) {
+        /* The next full second, so that the clock does not go back for a thread that has just read it. */
+        static _Atomic time_t stopped_at[2];
+        time_t unset = 0;
+        atomic_compare_exchange_strong(&stopped_at[clock], &unset, time->tv_sec + 1);
+        *time = (struct timespec){stopped_at[clock], 0};
+    }
     return result;
 }
 "#;
 
-/// The switches of all servers of a cluster.
+/// The switches of one server, or of all servers of a cluster.
 pub struct FaultSwitches(TempDir);
 
 impl FaultSwitches {
@@ -56,21 +65,32 @@ impl FaultSwitches {
     /// # Panics
     /// The C compiler fails, or the temporary folder cannot be written.
     pub fn install(launch: ClusterLaunch) -> (Self, ClusterLaunch) {
+        let switches = Self::build();
+        let root = switches.0.path().to_owned();
+        (switches, launch.adjust(move |index, launch| preload(&root, index, launch)))
+    }
+
+    /// Does the same for a single server, whose index is 0.
+    ///
+    /// # Panics
+    /// As [`FaultSwitches::install`].
+    pub fn install_in(launch: Launch) -> (Self, Launch) {
+        let switches = Self::build();
+        let launch = preload(switches.0.path(), 0, launch);
+        (switches, launch)
+    }
+
+    fn build() -> Self {
         let folder = TempDir::new().expect("a temporary folder");
-        let (root, source, library) = (folder.path().to_owned(), folder.path().join("f.c"), folder.path().join("f.so"));
+        let (source, library) = (folder.path().join("f.c"), folder.path().join("f.so"));
         fs::write(&source, FAULTS).expect("the folder can be written");
         let built = Command::new("cc").args(["-shared", "-fPIC", "-o"]).args([&library, &source]).status();
         assert!(built.is_ok_and(|status| status.success()), "cc builds the library");
-        let launch = launch.adjust(move |index, launch| {
-            let faults = root.join(index.to_string());
-            fs::create_dir_all(&faults).expect("the folder can be written");
-            launch.environment("LD_PRELOAD", &library).environment("FAULTS", faults)
-        });
-        (Self(folder), launch)
+        Self(folder)
     }
 
     /// Switches a fault of a server. `fail` and `slow` affect the syncs of the Raft log. With `clock`, its time is an hour behind,
-    /// and with `ahead` half an hour ahead.
+    /// and with `ahead` half an hour ahead. With `stopped`, its clocks stand still, so none of its timers fires.
     ///
     /// # Panics
     /// A fault is switched off that is not on.
@@ -78,4 +98,10 @@ impl FaultSwitches {
         let path = self.0.path().join(index.to_string()).join(fault);
         if is_on { fs::write(path, "") } else { fs::remove_file(path) }.expect("the fault can be switched");
     }
+}
+
+fn preload(root: &Path, index: usize, launch: Launch) -> Launch {
+    let faults = root.join(index.to_string());
+    fs::create_dir_all(&faults).expect("the folder can be written");
+    launch.environment("LD_PRELOAD", root.join("f.so")).environment("FAULTS", faults)
 }

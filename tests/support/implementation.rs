@@ -79,6 +79,19 @@ impl fmt::Display for Implementation {
     }
 }
 
+/// Returns the servers that `TEST_SERVERS` names in place of the usual ones. With `go`, a test checks itself on nats-server.
+pub fn chosen_servers() -> Option<String> {
+    env::var("TEST_SERVERS").ok().filter(|servers| !servers.is_empty())
+}
+
+/// Returns our program, for a test that runs it as a tool.
+///
+/// # Panics
+/// If it has not been built.
+pub fn nats_rs() -> PathBuf {
+    Implementation::NatsRs.program().unwrap_or_else(|error| panic!("{error}"))
+}
+
 /// Finds another release of nats-server, such as 2.10.26, for the tests of the tools.
 ///
 /// `tests/run` installs them into `tests/.venv/releases`; the environment variable `NATS_SERVER_RELEASES` names another folder.

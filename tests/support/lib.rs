@@ -63,7 +63,7 @@ pub use error::{Error, Result};
 pub use fault_switches::FaultSwitches;
 pub use hostile_text::{hostile_variants, read_strictly};
 pub use http::{HttpResponse, http_get, http_get_tls};
-pub use implementation::{Implementation, released_server};
+pub use implementation::{Implementation, chosen_servers, nats_rs, released_server};
 pub use jwt::{base64url, sign_jwt};
 pub use launch::Launch;
 pub use message::Message;

@@ -5,8 +5,8 @@ use std::time::Duration;
 use serde_json::Value;
 use support::{Result, Server};
 
-use crate::client::Client;
-use crate::{assert_same, both};
+use crate::system::client::Client;
+use crate::system::{assert_same, both};
 
 /// What a script on one server brought about: subject and event.
 type Told = Vec<(String, Value)>;
@@ -85,7 +85,7 @@ fn the_heartbeat_comes_soon_and_when_asked_for() -> Result<()> {
             system.publish("$SYS.REQ.SERVER.PING.STATSZ", "")?;
             take(&mut told, &mut system, "$SYS.SERVER.<ID>.STATSZ")?;
         }
-        assert!(asked.elapsed() < Duration::from_secs(5));
+        test_size::assert_in_time("three heartbeats", asked.elapsed(), Duration::from_secs(5));
         Ok(told)
     })
 }

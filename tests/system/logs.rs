@@ -3,7 +3,7 @@
 use serde_json::Value;
 use support::{Implementation, Launch, Result, Server};
 
-use crate::both_with;
+use crate::system::both_with;
 
 /// One conversation: a subscription, two messages, a user who is refused.
 fn talk(server: &Server) -> Result<()> {

@@ -2,8 +2,8 @@
 
 use support::Result;
 
-use crate::client::{Client, Incoming};
-use crate::{assert_same, both};
+use crate::system::client::{Client, Incoming};
+use crate::system::{assert_same, both};
 
 /// Subject, body: answered alike by both, or by neither.
 const REQUESTS: [(&str, &str); 58] = [

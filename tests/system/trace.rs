@@ -3,8 +3,8 @@
 use serde_json::Value;
 use support::{Result, Server};
 
-use crate::client::{Client, Incoming};
-use crate::{assert_same, both_with};
+use crate::system::client::{Client, Incoming};
+use crate::system::{assert_same, both_with};
 
 const CONFIG: &str = r#"
 server_name: probe

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use rustls::ClientConfig;
 use support::{Frame, Peer, Received, Result, Stream, inflate, upgrade_request};
 
-use crate::{PATIENCE, Running};
+use crate::websocket::{PATIENCE, Running};
 
 pub const CONNECT: &str = "CONNECT {\"verbose\":false}\r\n";
 pub const ACCEPTED: &str = "PONG";

@@ -2,8 +2,8 @@
 
 use support::{Frame, OFFERS_DEFLATE, Random, Result, deflate};
 
-use crate::client::{CONNECT, Socket, binary};
-use crate::{Running, on_both};
+use crate::websocket::client::{CONNECT, Socket, binary};
+use crate::websocket::{Running, on_both};
 
 const ECHO: &[u8] = b"SUB a 1\r\nPUB a 2\r\nhi\r\n";
 

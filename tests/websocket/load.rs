@@ -7,9 +7,9 @@ use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use support::{Frame, OFFERS_DEFLATE, Peer, Random, Result, deflate, upgrade_request};
 
-use crate::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
-use crate::logins::Certificates;
-use crate::{OURS, PATIENCE, Running, eventually};
+use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
+use crate::websocket::logins::Certificates;
+use crate::websocket::{OURS, PATIENCE, Running, eventually};
 
 const MIB: usize = 1024 * 1024;
 /// Much less than any of these loads would take if the server kept it.
@@ -109,7 +109,7 @@ fn an_endless_message_ends_at_64_kib_only_before_the_login() -> Result<()> {
 #[test]
 fn a_compressed_message_of_a_client_may_exceed_max_payload() {
     let message = deflate(&[b"PUB a 1\r\nx\r\n".repeat(500), b"PING\r\n".to_vec()].concat());
-    crate::on_both(|implementation| {
+    crate::websocket::on_both(|implementation| {
         let server = Running::start(implementation, COMPRESSING, "max_payload: 1024")?;
         let bytes = [binary(CONNECT), Frame::masked(0xc2, &message), Frame::masked(0x88, b"")].concat();
         let got = outcome(&mut Socket::open(&server, OFFERS_DEFLATE)?, &bytes)?;

@@ -7,8 +7,8 @@ use sha2::{Digest, Sha256};
 use support::{Certificate, Result, TestAuthority};
 use tempfile::TempDir;
 
-use crate::client::{ACCEPTED, REJECTED, Socket, flush, line, log_in, stream};
-use crate::{Running, on_both};
+use crate::websocket::client::{ACCEPTED, REJECTED, Socket, flush, line, log_in, stream};
+use crate::websocket::{Running, on_both};
 
 /// An authority, and the files of a server that it has signed.
 pub struct Certificates {

@@ -7,9 +7,9 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Frame, Implementation, Result};
 
-use crate::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
-use crate::logins::Certificates;
-use crate::{OURS, Running, THEIRS, eventually, on_both};
+use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
+use crate::websocket::logins::Certificates;
+use crate::websocket::{OURS, Running, THEIRS, eventually, on_both};
 
 /// What a server says about its WebSocket port and a client on it.
 fn reports(implementation: Implementation, block: &str, rest: &str, tls: Option<&Certificates>) -> Result<Value> {
@@ -106,7 +106,7 @@ fn clients_learn_of_lame_duck_mode_and_of_the_end() -> Result<()> {
     eventually("a closed port", || Ok(support::Peer::open(server.address()).is_err()))?;
     server.server.signal(Signal::INT)?;
     assert_eq!(socket.transcript()?, "close 1001 Server Shutdown");
-    server.server.wait_exit(crate::PATIENCE).map(drop)
+    server.server.wait_exit(crate::websocket::PATIENCE).map(drop)
 }
 
 #[test]

@@ -2,9 +2,9 @@
 
 use support::{OFFERS_DEFLATE, Peer, Result, upgrade_request};
 
-use crate::client::{CONNECT, Socket, binary};
-use crate::logins::Certificates;
-use crate::{OURS, PATIENCE, Running, on_both};
+use crate::websocket::client::{CONNECT, Socket, binary};
+use crate::websocket::logins::Certificates;
+use crate::websocket::{OURS, PATIENCE, Running, on_both};
 
 const USUAL: &str = "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\
                      Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n";

@@ -98,10 +98,9 @@ pub(crate) fn time_after(truth: &Value) -> Timestamp {
     Timestamp::from_nanos(times.max().unwrap_or(0) + 1)
 }
 
-/// How many seeds a test of crashes runs: more than usual by the factor in `STORE_SEEDS`.
+/// How many seeds a test of crashes runs, of which a sample has `usual`.
 pub(crate) fn seeds(usual: u64) -> u64 {
-    let factor = std::env::var("STORE_SEEDS").ok().and_then(|text| text.parse::<u64>().ok());
-    usual * factor.unwrap_or(1)
+    usual * test_size::size(1, 20, 100)
 }
 
 /// What a test of crashes has run.

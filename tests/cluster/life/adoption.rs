@@ -10,10 +10,7 @@ use sha2::{Digest, Sha256};
 use support::{Cluster, Implementation, retry};
 
 use super::leaving::assert_exits;
-use super::{
-    ack_floor, adopt, config, consume, has_all_variants, publish, publish_one, store, undo, variants, wait_held,
-    wait_readyz,
-};
+use super::{ack_floor, adopt, config, consume, publish, publish_one, store, undo, variants, wait_held, wait_readyz};
 
 /// Returns three stopped servers with the names and stores of a fixture, and what nats-server reported of its streams.
 fn unpack(fixture: &str, jetstream: &str) -> (Cluster, Value) {
@@ -138,7 +135,7 @@ fn stopped_one_by_one() -> Cluster {
 #[test]
 fn what_happened_while_nats_servers_stopped_one_by_one_is_kept() {
     // The leaders, the servers of the single consumers and the IDs that break ties differ from run to run.
-    (0..if has_all_variants() { 20 } else { 1 }).for_each(|_| keeps_the_newest_state());
+    (0..if test_size::is_long() { 20 } else { 1 }).for_each(|_| keeps_the_newest_state());
 }
 
 fn keeps_the_newest_state() {

@@ -11,8 +11,8 @@ use support::{Cluster, ClusterLaunch, Implementation, ReservedPort, released_ser
 use super::adoption::add_consumer;
 use super::mqtt::Device;
 use super::{
-    ack_floor, assert_holds, config, consume, has_all_variants, publish, store, store_command, stream_dir, variants,
-    wait_held, wait_readyz,
+    ack_floor, assert_holds, config, consume, publish, store, store_command, stream_dir, variants, wait_held,
+    wait_readyz,
 };
 
 const ORDERS: [[usize; 3]; 6] = [[0, 1, 2], [0, 2, 1], [1, 0, 2], [1, 2, 0], [2, 0, 1], [2, 1, 0]];
@@ -228,7 +228,7 @@ fn there_and_back(variant: Variant) {
     old.kill(0).unwrap();
     let (status, refusal) = undo(&store(&old, 0));
     assert!(status == 8 && refusal.contains("has used the store since"), "{refusal}");
-    if has_all_variants() {
+    if test_size::is_long() {
         endure(old, variant);
     }
 }
@@ -239,7 +239,7 @@ fn a_cluster_goes_from_nats_server_to_nats_rs_and_back_with_all_changes() {
     thread::scope(|scope| {
         for version in variants(&["2.15", "2.12.8", "2.10.26"], 1) {
             scope.spawn(move || {
-                for number in 0..if has_all_variants() { 8 } else { 1 } {
+                for number in 0..if test_size::is_long() { 8 } else { 1 } {
                     let variant = Variant::new(version, number);
                     eprintln!("{variant:?}");
                     there_and_back(variant);

@@ -25,13 +25,9 @@ use support::{Client, Cluster, Implementation, retry};
 /// How long one attempt to publish waits. Messages in flight get no response when their leader changes.
 const ATTEMPT_PATIENCE: Duration = Duration::from_secs(2);
 
-/// Returns the first `usual` variants of a test, or all of them with `LIFE_VARIANTS=all`.
+/// Returns the first `usual` variants of a test, or all of them in a long run.
 fn variants<T>(all: &[T], usual: usize) -> &[T] {
-    if has_all_variants() { all } else { &all[..usual] }
-}
-
-fn has_all_variants() -> bool {
-    std::env::var("LIFE_VARIANTS").is_ok_and(|value| value == "all")
+    if test_size::is_long() { all } else { &all[..usual] }
 }
 
 fn three() -> Cluster {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use support::{Client, Cluster, Implementation, retry};
 
 use super::{assert_holds, config, publish, publish_one, stream_dir, wait_deleted, wait_held};
-use crate::requests::{ask, error_code};
+use crate::cluster::requests::{ask, error_code};
 
 /// Starts servers with these tags.
 fn start(implementation: Implementation, jetstream: &str, tags: &[&str]) -> Cluster {

@@ -11,7 +11,7 @@ use super::{
     ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, solo_on, store, store_command,
     stream_dir, tagged, variants, wait_held, wait_readyz,
 };
-use crate::commands::until;
+use crate::cluster::commands::until;
 
 /// Three servers that were stopped, with `R3` and its consumer on all and `SOLO` on the first.
 fn stopped(more: &[Value]) -> Cluster {

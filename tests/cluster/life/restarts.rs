@@ -82,7 +82,6 @@ fn a_stream_that_is_deleted_and_created_again_at_once_starts_empty_on_every_serv
     (0..3).for_each(|index| wait_deleted(&cluster, index, "S"));
 }
 
-/// With `PAUSE_MAX_MS`, it also checks the longest time without an acknowledgement.
 #[test]
 fn a_rolling_restart_by_readyz_loses_nothing_and_hands_leaderships_over() {
     let mut cluster = three();
@@ -112,9 +111,7 @@ fn a_rolling_restart_by_readyz_loses_nothing_and_hands_leaderships_over() {
     assert!(cluster.servers().iter().any(|server| server.log().contains("leaderships to other servers")));
     assert_holds(&cluster, "S", last);
     (0..3).for_each(|index| wait_held(&cluster, index, "S", last));
-    if let Ok(limit) = std::env::var("PAUSE_MAX_MS") {
-        assert!(longest.as_millis() <= limit.parse().unwrap(), "no acknowledgement for {longest:?}");
-    }
+    test_size::assert_in_time("the longest wait for an acknowledgement", longest, Duration::from_secs(1));
 }
 
 /// Publishes the numbers after `last`, and returns the longest time that one of them took.

@@ -7,7 +7,7 @@ use super::{
     ack_floor, assert_holds, config, consume, publish, restart_clustered, solo_on, tagged, wait_deleted, wait_held,
     wait_readyz,
 };
-use crate::commands::{command, until};
+use crate::cluster::commands::{command, until};
 
 /// Runs a command once, and returns its exit status with all that it has printed.
 fn run(cluster: &Cluster, line: &str) -> (i32, String) {

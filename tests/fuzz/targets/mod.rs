@@ -1,6 +1,6 @@
 //! What is fuzzed: every decoder of bytes that come from outside, each as a plain function that panics when it finds a fault.
 //!
-//! The functions know no fuzzer. `tests/fuzz/main.rs` replays the corpus and mutates it on stable Rust; `tests/fuzz/fuzz_targets/` hands
+//! The functions know no fuzzer. `tests/fuzz/main.rs` replays the corpus and mutates it on stable Rust; `tests/fuzz/guided/` hands
 //! them to `cargo fuzz`.
 
 mod blocks;

@@ -11,7 +11,7 @@ use support::{Client, Cluster, Random, Result};
 
 use super::NAMES;
 use super::ledger::{LIFE_SEQUENCES, Ledger};
-use crate::faults::SERVERS;
+use crate::killed::faults::SERVERS;
 
 /// How long a client waits for a response before it connects again.
 const PATIENCE: Duration = Duration::from_secs(3);

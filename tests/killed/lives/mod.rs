@@ -2,7 +2,7 @@
 //! servers at once, while clients publish and faults happen.
 //!
 //! A run has rounds. After each the faults end, and `audit` compares the clients' confirmations with the responses, the reports and
-//! the disks of all servers. `LIVES_SECONDS` sets the duration, `LIVES_SEED` the random numbers.
+//! the disks of all servers.
 
 mod audit;
 mod ledger;
@@ -15,10 +15,9 @@ use std::time::{Duration, Instant};
 
 use support::{Implementation, Launch, Random, Result};
 
-use crate::cluster::launch_on_images;
-use crate::count;
-use crate::fault_sets::Finish;
-use crate::faults::{Fault, Faults, SERVERS};
+use crate::killed::cluster::launch_on_images;
+use crate::killed::fault_sets::Finish;
+use crate::killed::faults::{Fault, Faults, SERVERS};
 use ledger::Ledger;
 use manager::{Manager, Scene};
 
@@ -36,8 +35,8 @@ const SETS: [&[Fault]; 6] = [
 
 #[test]
 fn streams_that_come_and_go_under_the_same_names_keep_what_they_confirmed() -> Result<()> {
-    let end = Instant::now() + Duration::from_secs(count("LIVES_SECONDS", 6));
-    let mut random = Random::new(count("LIVES_SEED", 1).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    let end = Instant::now() + Duration::from_secs(test_size::size(6, 180, 1800));
+    let mut random = Random::new(test_size::seed().wrapping_mul(0x9e37_79b9_7f4a_7c15));
     let folder = tempfile::tempdir().expect("a temporary folder");
     let Some((launch, mut disks)) = launch_on_images(SERVERS, folder.path(), 256 << 20) else { return Ok(()) };
     let stores: Vec<_> = disks.iter().map(|disk| disk.place().join("js")).collect();

@@ -327,8 +327,7 @@ fn a_group_that_outlives_a_rescue_keeps_its_replicas() {
 
 #[test]
 fn random_requests_and_faults_end_with_all_streams_in_place() {
-    let seeds = std::env::var("META_SEEDS").map_or(6, |text| text.parse().expect("a number"));
-    for seed in 0..seeds {
+    for seed in test_size::seeds(6, 300, 1000) {
         let mut network = Network::running(5, seed);
         network.record_loss = 20;
         for _ in 0..60 {

@@ -269,11 +269,11 @@ fn the_meta_leader_steps_down_as_placement_says() {
     assert!(!network.create(config("S", 3)).unwrap().is_changed);
 }
 
-/// `META_STREAMS` sets the size. The times show whether a creation gets slower as the metadata grows.
+/// The times show whether a creation gets slower as the metadata grows.
 #[test]
 #[expect(clippy::disallowed_methods, clippy::print_stdout, reason = "it prints real times")]
 fn a_large_metadata_is_built_in_steps_and_read_again() {
-    let count: usize = std::env::var("META_STREAMS").map_or(250, |text| text.parse().expect("a number"));
+    let count: usize = test_size::size(250, 10_000, 50_000);
     let mut network = Network::running(1, 11);
     for step in 0..5 {
         let start = std::time::Instant::now();

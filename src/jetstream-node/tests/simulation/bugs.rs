@@ -49,9 +49,8 @@ const BUGS: [(Bug, u64, &[&str]); 35] = [
 
 #[test]
 fn every_known_bug_is_found() {
-    let only = std::env::var("CLUSTER_BUG").ok();
-    let is_chosen = |(bug, ..): &&(Bug, u64, &[&str])| only.as_ref().is_none_or(|only| *only == format!("{bug:?}"));
-    let bugs: Vec<_> = BUGS.iter().filter(is_chosen).collect();
+    let bugs: Vec<_> = BUGS.iter().filter(|(bug, ..)| test_size::is_chosen(&format!("{bug:?}"))).collect();
+    assert!(!bugs.is_empty(), "TEST_ONLY names no known bug");
     let found = side_by_side(0..bugs.len() as u64, |place| {
         let (bug, recorded, symptoms) = *bugs[place as usize];
         let fails_with = |seed| {

@@ -1,7 +1,7 @@
 //! Whole servers, made of the real cores, in one thread and from one seed: see "Simulation" in docs/internals/testing.md.
 //!
-//! `CLUSTER_SEEDS=10000` runs more seeds, from `CLUSTER_FIRST_SEED` on. `CLUSTER_SEED=7` runs only that one, with its log.
-//! `CLUSTER_TRIALS=10000` runs more of the seeds that have a [`Trial`], and `CLUSTER_LEAFNODE_SEEDS=1000` more with leafnodes.
+//! With `TEST_SEED=7`, `every_seed_keeps_the_invariants` runs only that seed, with its log. It may also be the seed of a
+//! [`Trial`], or one with leafnodes.
 
 mod api;
 mod backups;
@@ -132,10 +132,6 @@ const LEAFNODE_PATHS: [&str; 9] = [
     "streams moved to the hub",
 ];
 
-fn variable(name: &str) -> Option<u64> {
-    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number, not {text:?}")))
-}
-
 /// Returns the violation, if there is one.
 fn attempt(seed: u64, is_verbose: bool) -> Result<Outcome, String> {
     catch_unwind(|| run(seed, is_verbose)).map_err(|panic| match panic.downcast::<String>() {
@@ -158,12 +154,12 @@ fn side_by_side<T: Send>(numbers: Range<u64>, each: impl Fn(u64) -> T + Sync) ->
 
 #[test]
 fn every_seed_keeps_the_invariants() {
-    let (only, first) = (variable("CLUSTER_SEED"), variable("CLUSTER_FIRST_SEED").unwrap_or(0));
-    let seeds = only.map_or(first..first + variable("CLUSTER_SEEDS").unwrap_or(SAMPLE), |seed| seed..seed + 1);
-    if only.is_some() {
+    let seeds = test_size::seeds(SAMPLE, 3000, 10_000);
+    let is_verbose = seeds.end - seeds.start == 1;
+    if is_verbose {
         tracing_subscriber::fmt().without_time().with_ansi(false).with_writer(std::io::stderr).init();
     }
-    let counts = run_all(seeds.clone(), only.is_some());
+    let counts = run_all(seeds.clone(), is_verbose);
     let upgrades = counts.get("finished upgrades").copied().unwrap_or(0);
     assert!(seeds.end - seeds.start < 1000 || upgrades >= (seeds.end - seeds.start) / 5, "few upgrades finish");
     let times_min = if seeds.end - seeds.start >= SEEDS { 10 } else { 2 };
@@ -174,9 +170,8 @@ fn every_seed_keeps_the_invariants() {
 
 #[test]
 fn every_trial_keeps_the_invariants() {
-    let first = FIRST_TRIAL_SEED + variable("CLUSTER_FIRST_SEED").unwrap_or(0);
-    let count = variable("CLUSTER_TRIALS").unwrap_or(TRIALS);
-    let counts = run_all(first..first + count, false);
+    let count = test_size::size(TRIALS, 1400, 10_000);
+    let counts = run_all(FIRST_TRIAL_SEED..FIRST_TRIAL_SEED + count, false);
     for path in TRIAL_PATHS.iter().filter(|_| count >= 1000) {
         assert!(counts.get(path).is_some_and(|times| *times >= count / TRIALS / 4), "the trials hardly reach: {path}");
     }
@@ -184,9 +179,8 @@ fn every_trial_keeps_the_invariants() {
 
 #[test]
 fn every_seed_with_leafnodes_keeps_the_invariants() {
-    let first = FIRST_LEAFNODE_SEED + variable("CLUSTER_FIRST_SEED").unwrap_or(0);
-    let count = variable("CLUSTER_LEAFNODE_SEEDS").unwrap_or(LEAFNODE_SEEDS);
-    let counts = run_all(first..first + count, false);
+    let count = test_size::size(LEAFNODE_SEEDS, 180, 1000);
+    let counts = run_all(FIRST_LEAFNODE_SEED..FIRST_LEAFNODE_SEED + count, false);
     for path in LEAFNODE_PATHS.iter().filter(|_| count >= 100) {
         assert!(counts.get(path).is_some_and(|times| *times >= count / 20), "the leafnodes hardly reach: {path}");
     }
@@ -214,7 +208,7 @@ fn run_all(seeds: Range<u64>, is_verbose: bool) -> BTreeMap<&'static str, u64> {
                 outcome.counts.into_iter().for_each(|(name, count)| *counts.entry(name).or_insert(0) += count);
                 failovers.extend(outcome.failover.map(|micros| micros / world::MS));
             }
-            Err(violation) => failures.push(format!("CLUSTER_SEED={seed}: {violation:.400}")),
+            Err(violation) => failures.push(format!("TEST_SEED={seed}: {violation:.400}")),
         }
     }
     failovers.sort_unstable();

@@ -1,6 +1,4 @@
 //! Replicas of one stream over a log that the tests commit as they like.
-//!
-//! `REPLICA_SEEDS` multiplies the number of runs.
 
 mod catch_up;
 mod clients;
@@ -20,5 +18,5 @@ mod trio;
 
 /// How many seeds a test runs.
 fn seeds(usual: u64) -> u64 {
-    usual * std::env::var("REPLICA_SEEDS").ok().and_then(|text| text.parse().ok()).unwrap_or(1)
+    usual * test_size::size(1, 20, 100)
 }

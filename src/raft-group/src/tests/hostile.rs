@@ -28,7 +28,7 @@ pub(super) fn idle_world(seed: u64) -> World {
 
 #[test]
 fn no_message_causes_a_panic() {
-    for seed in 0..super::variable("RAFT_SEEDS").map_or(150, |seeds| seeds / 4) {
+    for seed in test_size::seeds(150, 1000, 2500) {
         let mut world = idle_world(seed);
         let slot = world.any_server();
         let members = world.servers[slot].group().unwrap().membership().members.clone();

@@ -1,6 +1,6 @@
 //! A simulation of whole clusters, and tests of the parts that it reaches too rarely.
 //!
-//! `RAFT_SEEDS=10000` runs more seeds, from `RAFT_FIRST_SEED` on. `RAFT_SEED=7` runs only that one, with its log.
+//! `TEST_SEED=7` runs only that seed, with its log.
 
 mod faults;
 mod formats;
@@ -21,10 +21,6 @@ use crate::bugs::Bug;
 
 const SEEDS: u64 = 200;
 
-fn variable(name: &str) -> Option<u64> {
-    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number, not {text:?}")))
-}
-
 /// Returns the violation, if there is one.
 fn attempt(seed: u64, is_verbose: bool) -> Result<Outcome, String> {
     catch_unwind(|| run(seed, is_verbose)).map_err(|panic| match panic.downcast::<String>() {
@@ -35,18 +31,17 @@ fn attempt(seed: u64, is_verbose: bool) -> Result<Outcome, String> {
 
 #[test]
 fn every_seed_keeps_the_invariants() {
-    let only = variable("RAFT_SEED");
-    let first = variable("RAFT_FIRST_SEED").unwrap_or(0);
-    let seeds = only.map_or(first..first + variable("RAFT_SEEDS").unwrap_or(SEEDS), |seed| seed..seed + 1);
+    let seeds = test_size::seeds(SEEDS, 4000, 10_000);
+    let is_verbose = seeds.end - seeds.start == 1;
     let (mut counts, mut failures, mut failovers) = (BTreeMap::new(), Vec::new(), Vec::new());
     for seed in seeds.clone() {
-        match attempt(seed, only.is_some()) {
+        match attempt(seed, is_verbose) {
             Ok(outcome) => {
                 assert!(seed % 50 != 0 || run(seed, false) == outcome, "two runs of seed {seed} differ");
                 outcome.counts.into_iter().for_each(|(name, count)| *counts.entry(name).or_insert(0) += count);
                 failovers.extend(outcome.failover);
             }
-            Err(violation) => failures.push(format!("RAFT_SEED={seed}: {violation}")),
+            Err(violation) => failures.push(format!("TEST_SEED={seed}: {violation}")),
         }
     }
     failovers.sort_unstable();

@@ -196,7 +196,7 @@ fn a_frame_that_is_too_large_is_rejected_by_its_head() {
 #[test]
 fn mutated_items_are_rejected_or_survive_a_round_trip() {
     let (mut dice, mut accepted) = (Dice::new(2), 0);
-    let rounds = super::variable("NATS_RS_FUZZ_ROUNDS").unwrap_or(30_000);
+    let rounds = test_size::size(30_000, 1_000_000, 10_000_000);
     for _ in 0..rounds {
         let mut content = encoded(&[dice.item(), dice.item()]).split_off(8);
         for _ in 0..=dice.rng.below(3) {

@@ -1,6 +1,6 @@
 //! A process with three servers is killed at full load. Its logs must hold every vote and acknowledgement that it sent.
 //!
-//! `RAFT_KILLS=200` kills it more often. The child is this test itself, and reports on its standard error.
+//! The child is this test itself, and reports on its standard error.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Write};
@@ -106,7 +106,7 @@ fn a_killed_process_loses_no_vote_and_no_entry() {
     if let Some(root) = std::env::var_os("RAFT_KILLED_IN") {
         run_child(Path::new(&root));
     }
-    let kills = std::env::var("RAFT_KILLS").map_or(8, |text| text.parse().expect("RAFT_KILLS is a number"));
+    let kills = test_size::size(8, 50, 200);
     let (root, mut rng) = (tempfile::tempdir().unwrap(), Rng::seeded(kills));
     let (mut counts, mut acknowledged) = (BTreeMap::new(), BTreeMap::new());
     for _ in 0..kills {

@@ -1,4 +1,4 @@
-//! Seeded simulations of clusters, gateways and leafnodes. `PEERING_SEEDS` sets the number of seeds.
+//! Seeded simulations of clusters, gateways and leafnodes.
 
 mod network;
 
@@ -10,7 +10,7 @@ use network::{BALANCER, Network};
 const HEALING: Duration = Duration::from_secs(5);
 
 fn seeds() -> std::ops::Range<u64> {
-    0..std::env::var("PEERING_SEEDS").ok().and_then(|count| count.parse().ok()).unwrap_or(10)
+    test_size::seeds(10, 300, 1000)
 }
 
 /// Three servers in cluster A, two in B, one in C; a leafnode cluster of two on A, and a single leafnode on B.

@@ -355,9 +355,9 @@ fn check_mutilated(root: &StoreRoot, keys: &KeyRing, what: &str) {
     assert_eq!(files(root), before, "{what}");
 }
 
-/// `STORE_MUTILATIONS` sets how many stores of each of four kinds are mutilated; 2,500 make 10,000.
+/// How many stores of each of four kinds are mutilated.
 fn rounds() -> u64 {
-    std::env::var("STORE_MUTILATIONS").ok().and_then(|text| text.parse().ok()).unwrap_or(30)
+    test_size::size(30, 600, 2500)
 }
 
 #[test]

@@ -1,6 +1,4 @@
 //! Random operations, clock jumps and restarts: what is not acknowledged comes again, what is stays away.
-//!
-//! `CONSUMER_SEEDS` sets how many runs there are.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -252,8 +250,7 @@ fn the_same_holds_on_leaders_that_fail_over() {
 
 #[test]
 fn every_message_is_delivered_until_it_is_acknowledged_and_not_after() {
-    let seeds = std::env::var("CONSUMER_SEEDS").ok().and_then(|seeds| seeds.parse().ok()).unwrap_or(SEEDS);
-    for seed in 0..seeds {
+    for seed in test_size::seeds(SEEDS, 20 * SEEDS, 100 * SEEDS) {
         let result = std::panic::catch_unwind(|| {
             let mut model = Model::new(seed);
             for _ in 0..STEPS {

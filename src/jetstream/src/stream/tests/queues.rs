@@ -1,6 +1,6 @@
 //! Random operations on a consumer with order by key and dead letters, against an oracle that records every message.
 //!
-//! The stream is standalone, and loses power, or a leader, and loses its uncommitted round. `QUEUE_SEEDS=10000` runs more seeds.
+//! The stream is standalone, and loses power, or a leader, and loses its uncommitted round.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::panic::catch_unwind;
@@ -619,8 +619,8 @@ fn attempt(seed: u64, wrong: Wrong) -> Option<String> {
 
 #[test]
 fn keys_keep_their_order_and_no_message_is_lost() {
-    let seeds = std::env::var("QUEUE_SEEDS").map_or(40, |text| text.parse().expect("QUEUE_SEEDS is a number"));
-    let failed: Vec<_> = (0..seeds).filter_map(|seed| Some((seed, attempt(seed, Wrong::Nothing)?))).take(5).collect();
+    let seeds = test_size::seeds(40, 3000, 10_000);
+    let failed: Vec<_> = seeds.filter_map(|seed| Some((seed, attempt(seed, Wrong::Nothing)?))).take(5).collect();
     assert!(failed.is_empty(), "{failed:#?}");
 }
 

@@ -1,0 +1,23 @@
+//! The tests that start servers or tools as processes. They are one program, because each program takes seconds to link.
+//!
+//! `docs/internals/testing.md` describes the suites.
+
+mod advisories;
+mod black_box;
+mod cluster;
+mod delivery;
+mod durable;
+mod hostile;
+mod jetstream;
+mod killed;
+mod links;
+mod memory;
+mod monitoring;
+mod operator;
+mod queues;
+mod starting;
+mod store;
+mod system;
+mod tls;
+mod tools;
+mod websocket;

@@ -1,0 +1,60 @@
+//! `nats-rs migrate` between real servers under load. The scripts have the clients and the checks.
+
+use std::process::Command;
+
+const DIRECTIONS: [(&str, &str); 4] = [("go", "ours"), ("ours", "go"), ("ours", "ours"), ("go", "go")];
+
+fn run_script(name: &str, arguments: &str) {
+    let script = format!("{}/tools/migration/{name}.py", env!("CARGO_MANIFEST_DIR"));
+    let mut command = Command::new(crate::tools::run::python());
+    command.args(["-B", &script]).arg(support::nats_rs()).args(arguments.split(' '));
+    let output = command.output().expect("Python");
+    let (printed, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success(), "{name} {arguments}\n{printed}\n{errors}");
+    eprintln!("{name} {arguments}: {}", printed.lines().last().unwrap_or_default());
+}
+
+#[test]
+fn an_account_moves_and_returns() {
+    let run = |arguments: &str| run_script("there_and_back", arguments);
+    run("go ours commit operator");
+    if test_size::is_long() {
+        for (source, target) in DIRECTIONS {
+            run(&format!("{source} {target} kills mqtt"));
+            run(&format!("{source}*3 {target}*3 kills leaders mqtt"));
+        }
+        for sides in ["2.12.8 ours", "2.10.26 ours", "go*3 ours", "go ours*3", "go*3 ours*3 operator"] {
+            run(&format!("{sides} commit"));
+        }
+        run("2.10.26 ours commit mqtt");
+    }
+}
+
+#[test]
+fn accounts_that_share_a_stream_move_one_after_the_other() {
+    for (source, target) in &DIRECTIONS[..if test_size::is_long() { DIRECTIONS.len() } else { 1 }] {
+        run_script("shared_streams", &format!("{source} {target}"));
+    }
+}
+
+#[test]
+fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
+    run_script("small_target", "go ours");
+}
+
+#[test]
+fn switches_move_with_all_that_waits_and_a_target_without_them_is_refused() {
+    for sides in ["ours ours", "ours go", "ours*3 ours*3"] {
+        run_script("switches", sides);
+    }
+}
+
+#[test]
+fn a_stored_subject_with_white_space_is_named_and_not_sent() {
+    run_script("hostile_subject", "go ours");
+}
+
+#[test]
+fn the_bench_finds_every_acknowledged_message() {
+    run_script("bench", "cutover --gigabytes 0.001 --keys 200 --streams 4 --accounts 2 --rate 100");
+}

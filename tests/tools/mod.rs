@@ -1,0 +1,21 @@
+//! The command-line tools and the dashboard, against servers of both kinds.
+
+mod buckets;
+mod changes;
+mod cli;
+mod dialogs;
+mod domains;
+mod files;
+mod jetstream;
+mod migration;
+mod network;
+mod official;
+mod releases;
+mod run;
+mod server;
+mod service;
+mod streams;
+mod switches;
+mod terminal;
+mod top;
+mod top_sources;

@@ -1,0 +1,149 @@
+//! `stream redrive` deletes a copy only if its message is back and has replaced no unfinished one; and the warnings around it.
+
+use std::io::Write;
+use std::net::TcpStream;
+
+use serde_json::{Value, json};
+use support::Client;
+
+use super::assert_has;
+use crate::tools::run::jetstream::JetStream;
+
+/// A server with the stream D for all dead letters.
+struct Queues {
+    js: JetStream,
+    client: Client,
+    copies: u64,
+}
+
+impl Queues {
+    fn start() -> Self {
+        let js = JetStream::start_ours();
+        let client = Client::connect_with(js.server.address(), r#","user":"a","pass":"a""#).expect("it connects");
+        let mut queues = Self { js, client, copies: 0 };
+        queues.add("D", json!({"subjects": ["$DLQ.>"]}));
+        queues
+    }
+
+    /// Creates a stream, by default on the subjects that begin with its name.
+    fn add(&mut self, name: &str, mut config: Value) {
+        config["name"] = json!(name);
+        if config["subjects"].is_null() {
+            config["subjects"] = json!([format!("{name}.>")]);
+        }
+        let created = self.client.api(&format!("STREAM.CREATE.{name}"), &config).expect("it responds");
+        assert!(created["error"].is_null(), "{created}");
+    }
+
+    /// Stores dead letters of the consumer C, each with the last token of its subject, its header lines and its size.
+    fn copies(&mut self, stream: &str, letters: &[(&str, &[u8], usize)]) {
+        let mut bytes = b"CONNECT {\"headers\":true,\"verbose\":false,\"user\":\"a\",\"pass\":\"a\"}\r\n".to_vec();
+        for (seq, (token, lines, size)) in (1..).zip(letters) {
+            let mut block = format!("NATS/1.0\r\nNats-Dead-Subject: {stream}.{token}\r\n").into_bytes();
+            block.extend(lines.iter().chain(b"\r\n"));
+            bytes.extend(format!("HPUB $DLQ.{stream}.C.{seq}-1 {} {}\r\n", block.len(), block.len() + size).bytes());
+            bytes.extend(block.into_iter().chain("x".repeat(*size).bytes()).chain(*b"\r\n"));
+        }
+        let mut socket = TcpStream::connect(self.js.server.address()).expect("it connects");
+        socket.write_all(&bytes).expect("it is sent");
+        self.copies += letters.len() as u64;
+        self.js.wait_for("STREAM.INFO.D", "/state/last_seq", &json!(self.copies));
+    }
+
+    /// Redrives, and checks the exit status, the text, and the messages in the stream and among its dead letters.
+    #[track_caller]
+    fn redrive(&mut self, stream: &str, flags: &str, (status, text): (i32, &str), counts: [u64; 2]) {
+        let run = self.js.line(&format!("stream redrive {stream} C --yes{flags}"));
+        assert!(run.status == status && run.stderr.contains(text), "{run:?}");
+        let back = self.client.api(&format!("STREAM.INFO.{stream}"), &Value::Null).expect("it responds");
+        let filter = json!({"subjects_filter": format!("$DLQ.{stream}.>")});
+        let left = self.client.api("STREAM.INFO.D", &filter).expect("it responds");
+        let left = left["state"]["subjects"].as_object().map_or(0, |subjects| subjects.len() as u64);
+        assert_eq!([back["state"]["messages"].as_u64().expect("a number"), left], counts, "{run:?}");
+    }
+}
+
+const THREE: [(&str, &[u8], usize); 3] = [("a", b"", 100), ("a", b"", 100), ("b", b"", 100)];
+
+#[test]
+fn no_unfinished_message_is_discarded() {
+    let mut queues = Queues::start();
+    let limits = [
+        ("M", json!({"max_msgs": 2}), "at its max_msgs,"),
+        ("B", json!({"max_bytes": 500}), "at its max_bytes"),
+        ("P", json!({"max_msgs_per_subject": 1, "discard": "new"}), "at its max_msgs_per_subject"),
+        ("N", json!({"max_msgs": 2, "discard": "new"}), "maximum messages exceeded"),
+    ];
+    for (name, mut config, text) in limits {
+        config["retention"] = json!("workqueue");
+        queues.add(name, config);
+        queues.copies(name, &THREE);
+        if name == "M" {
+            queues.redrive(name, " --dry-run", (9, text), [0, 3]);
+        }
+        queues.redrive(name, "", (9, text), [2, 1]);
+    }
+    queues.redrive("B", " --to M.a", (8, "the stream M is at its max_msgs"), [2, 1]);
+
+    queues.add("L", json!({"max_msgs": 2}));
+    queues.copies("L", &THREE);
+    queues.redrive("L", "", (0, "note: the stream L is at its max_msgs"), [2, 0]);
+
+    queues.add("I", json!({"retention": "interest"}));
+    queues.js.ok("consumer add I C --filter I.b");
+    queues.copies("I", &THREE);
+    queues.redrive("I", "", (9, "no consumer of the interest stream I wants I.a"), [1, 2]);
+}
+
+#[test]
+fn a_message_returns_unchanged_or_stays_and_does_not_stop_the_others() {
+    let mut queues = Queues::start();
+    queues.add("S", json!({"max_msg_size": 200, "republish": {"src": "S.>", "dest": "A.>"}}));
+    queues.add("A", json!({}));
+    queues.copies("S", &[("a", b"", 201), ("a", b"K: caf\xe9\r\n", 1), ("a", b"", 200), ("a", b"K: v\r\n", 1)]);
+    queues.redrive("S", "", (9, "is not UTF-8"), [2, 2]);
+    queues.js.wait_for("STREAM.INFO.A", "/state/messages", &json!(2));
+
+    queues.add("T", json!({"subject_transform": {"src": "T.>", "dest": "T.v1.>"}}));
+    queues.copies("T", &[("v1.a", b"", 1)]);
+    queues.redrive("T", "", (8, "would transform its subject"), [0, 1]);
+    queues.redrive("T", " --to T.a", (0, ""), [1, 0]);
+
+    for (name, config, text) in
+        [("KV_B", json!({}), "is a bucket"), ("N", json!({"allow_msg_counter": true}), "has counters")]
+    {
+        queues.add(name, config);
+        queues.copies(name, &[("a", b"", 1)]);
+        queues.redrive(name, "", (8, text), [0, 1]);
+        queues.redrive(name, " --to A.a", (0, ""), [0, 0]);
+    }
+}
+
+#[test]
+fn waiting_dead_letters_and_unsuitable_targets_are_named() {
+    let js = JetStream::start_ours();
+    js.ok("stream add S --subjects s");
+    js.ok("consumer add S C --dead-letter term");
+    js.publish("s", "x", "1");
+    js.ok("consumer next S C --term");
+    js.wait_for("CONSUMER.INFO.S.C", "/nats_rs/dying", &json!(1));
+    for verb in ["reset", "rm"] {
+        assert_has(&js.ok(&format!("consumer {verb} S C --dry-run")).stderr, &["gives up 1 waiting dead letter"]);
+    }
+    for line in ["stream redrive S C --yes", "stream redrive S --yes"] {
+        assert_has(&js.line(line).stderr, &["from another account or domain"]);
+    }
+    js.ok("stream add D --subjects $DLQ.> --persist-mode async --max-msg-size 9 --deny-delete --allow-counter");
+    let faults = ["persist_mode async", "max_msg_size", "deny_delete", "allow_msg_counter"];
+    assert_has(&js.ok("consumer add S E --dead-letter term").stderr, &faults);
+}
+
+#[test]
+fn a_mistyped_switch_that_nats_server_has_stored_is_reported() {
+    let js = JetStream::start();
+    js.ok("stream add S --subjects s");
+    let mut client = Client::connect_with(js.server.address(), r#","user":"a","pass":"a""#).expect("it connects");
+    let config = json!({"durable_name": "C", "ack_policy": "explicit", "metadata": {"nats-rs.orderby": "2"}});
+    client.api("CONSUMER.CREATE.S.C", &json!({"stream_name": "S", "config": config})).expect("it responds");
+    assert_has(&js.line("doctor --interval 1ms").stdout, &["WARNING", "unknown metadata key nats-rs.orderby"]);
+}
