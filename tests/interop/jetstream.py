@@ -35,7 +35,7 @@ JETSTREAM = {
             "direct": ["ORDERS", "1", "orders.new"],
         },
     ),
-    "duplicates": (ON, {"within the window": [[1, False], [1, True], [2, False], [1, True]], "after it": [3, False]}),
+    "duplicates": (ON, {"within the window": [[1, False], [1, True], [2, False], [1, True]], "after it": [2, False]}),
     "expectations": (
         ON,
         [
@@ -306,8 +306,8 @@ JETSTREAM = {
         },
     ),
     "watching_an_empty_bucket": (ON, [["a", "1", "PUT"]]),
-    "keys_that_expire": (ON, [["1", 1], "none", 0]),
-    "single_keys_that_expire": (ON, [["1", 1], 3, ["2", 2], "MaxAge"]),
+    "keys_that_expire": (ON, [True, "none", 0]),
+    "single_keys_that_expire": (ON, [True, 3, ["2", 1], "MaxAge"]),
     "limits_of_buckets": (ON, [10054, 1, 2, 3, 4, 10077]),
     "what_a_bucket_is": (
         ON,

@@ -6,7 +6,9 @@ import socket
 import threading
 
 from jetstream import JETSTREAM, ON
-from server import Server, free_port, wait_until
+from server import ScenarioServer
+from support.server import HOST
+from support.wait import wait_until
 
 # These expect what only a single server responds.
 OF_SINGLE_SERVERS = ["making_and_changing_streams", "streams_that_are_refused"]
@@ -48,14 +50,14 @@ def until_closed(copy, source, target):
 
 
 class ReplicatedServer:
-    """What `Server` is for the scenarios. Clients reach the first server; a restart is one of all three."""
+    """What `ScenarioServer` is for the scenarios. Clients reach the first server; a restart is one of all three."""
 
-    def __init__(self, command, config, certificates):
-        ports = [free_port() for _ in range(3)]
-        routes = ", ".join(f'"nats://127.0.0.1:{port}"' for port in ports)
-        blocks = [f'cluster {{ name: C, listen: "127.0.0.1:{port}", routes: [{routes}], no_advertise: true }}' for port in ports]
-        self.servers = [Server(command, f"{config}\nserver_name: S{at + 1}\n{block}", certificates) for at, block in enumerate(blocks)]
-        self.listener = socket.create_server(("127.0.0.1", 0))
+    def __init__(self, workspace, side, config):
+        blocks = workspace.cluster_blocks(options="no_advertise: true")
+        self.servers = [ScenarioServer(workspace, side, block + config, f"S{number}") for number, block in enumerate(blocks, 1)]
+        self.listener = workspace.enter_context(socket.create_server((HOST, 0)))
+        # This ends the thread that accepts.
+        workspace.callback(self.listener.shutdown, socket.SHUT_RDWR)
         self.port = self.listener.getsockname()[1]
         self.is_open = False
         threading.Thread(target=self.accept, daemon=True).start()
@@ -67,7 +69,7 @@ class ReplicatedServer:
                 if not self.is_open:
                     client.close()
                     continue
-                server = socket.create_connection(("127.0.0.1", self.servers[0].port))
+                server = socket.create_connection((HOST, self.servers[0].port))
                 for end in (client, server):
                     end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 for arguments in [(pass_requests, client, server), (pass_all, server, client)]:
@@ -76,9 +78,8 @@ class ReplicatedServer:
     def is_healthy(self):
         try:
             healthy = all(server.monitor("/healthz")["status"] == "ok" for server in self.servers)
-            metas = [server.monitor("/jsz")["meta_cluster"] for server in self.servers]
-            return healthy and any(sum(peer["current"] for peer in meta.get("replicas") or []) == 2 for meta in metas)
-        except (OSError, KeyError):
+            return healthy and any(server.leads_all_peers() for server in self.servers)
+        except OSError:
             return False
 
     def start(self):
@@ -87,22 +88,14 @@ class ReplicatedServer:
         wait_until("the cluster is healthy", self.is_healthy)
         self.is_open = True
 
-    def close(self):
-        with contextlib.suppress(OSError):
-            self.listener.shutdown(socket.SHUT_RDWR)
-        self.listener.close()
-        for server in self.servers:
-            server.close()
-
     def do(self, request):
         if request["do"] not in ("stop", "start", "restart"):
             return self.servers[0].do(request)
         self.is_open = False
         for server in self.servers:
             if request.get("clean"):
-                server.process.terminate()
-                server.process.wait()
-            server.stop()
+                server.stop()
+            server.kill()
         if request["do"] != "stop":
             self.start()
         return None

@@ -1,21 +1,26 @@
 """Uses each role with the official clients for Python and Node, from a configuration file and from JWTs.
 
-    NATS_RS_BIN=… NODE=… tests/interop/roles.py [PROGRAM]...
+    NATS_RS_BIN=… tests/interop/roles.py [PROGRAM]...
 
 A client does the usual work of each role, and fails on any permission violation. Each PROGRAM is one more client; like
 transport_node/roles.mjs, it gets the URL and the directory of the credentials, which is empty for passwords.
 """
 
 import asyncio
-import os
+import pathlib
 import subprocess
 import sys
 import tempfile
 
-import nats
-from run import HERE, node_packages, program
-from server import PATIENCE_SECONDS, Server
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 
+import nats  # noqa: E402
+from support.programs import OURS, node_environment, program  # noqa: E402
+from support.server import HOST, JETSTREAM, Server, Workspace  # noqa: E402
+from support.wait import PATIENCE_SECONDS  # noqa: E402
+
+NODE_SOURCES = pathlib.Path(__file__).resolve().with_name("transport_node")
 # By the name of the user.
 ROLES = {
     "consume": "consume.ORDERS.billing",
@@ -107,7 +112,9 @@ async def as_user(url, credentials, user, work):
         errors.append(error)
 
     login = {"user_credentials": f"{credentials}/{user}.creds"} if credentials else {"user": user, "password": "p"}
-    connection = await nats.connect(url, inbox_prefix=f"_INBOX_{user}", error_cb=record, allow_reconnect=False, **login)
+    connection = await nats.connect(
+        url, inbox_prefix=f"_INBOX_{user}", error_cb=record, allow_reconnect=False, connect_timeout=PATIENCE_SECONDS, **login
+    )
     try:
         await work(connection.jetstream(timeout=PATIENCE_SECONDS))
         await connection.flush()
@@ -121,7 +128,7 @@ def with_passwords():
         f'{{user: {user}, password: p, permissions {{publish: "$ROLE.{role}", subscribe: "_INBOX_{user}.>"}}}}\n'
         for user, role in ROLES.items()
     )
-    return f"authorization {{ users: [{users}{{user: admin, password: p}}] }}"
+    return f"authorization {{ timeout: 50, users: [{users}{{user: admin, password: p}}] }}"
 
 
 def with_jwts(tool, home):
@@ -138,32 +145,30 @@ def with_jwts(tool, home):
 
 
 def main():
-    tool = program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`")
-    node = [program("NODE", "./tests/run finds or installs it"), str(HERE / "transport_node" / "roles.mjs")]
-    environment = {**os.environ, "NODE_PACKAGES": node_packages()}
+    node = [program("NODE"), NODE_SOURCES / "roles.mjs"]
+    environment = node_environment(NODE_SOURCES)
     programs = [node, *([path] for path in sys.argv[1:])]
     with tempfile.TemporaryDirectory() as home:
-        jwts = with_jwts(tool, home)
+        jwts = with_jwts(program("NATS_RS_BIN"), home)
         # The ordered consumers of nats-py cannot read the long form of acknowledgements, with or without roles.
         for credentials, config, has_python, commands in [
             ("", with_passwords(), True, programs),
             (home, jwts, True, []),
             (home, jwts + "\nfeature_flags { js_ack_fc_v2: true }", False, programs),
         ]:
-            server = Server([tool, "serve"], f'jetstream {{ store_dir: "$STORE" }}\n{config}', home)
-            try:
+            with Workspace() as workspace:
+                server = Server(workspace, OURS)
+                server.configure(f"{JETSTREAM}\n{config}")
                 server.start()
-                url = f"nats://127.0.0.1:{server.port}"
+                url = f"nats://{HOST}:{server.nats_port}"
                 if has_python:
                     for user, work in [("admin", prepare), *WORK.items()]:
                         asyncio.run(as_user(url, credentials, user, work))
                 for command in commands:
                     asyncio.run(as_user(url, credentials, "admin", prepare))
-                    subprocess.run([*command, url, credentials], env=environment, check=True, timeout=120)
-                violations = [line for line in server.log_file.read_text().splitlines() if "Violation" in line]
+                    subprocess.run([*command, url, credentials], env=environment, check=True, timeout=PATIENCE_SECONDS)
+                violations = [line for line in server.log().splitlines() if "Violation" in line]
                 assert not violations, violations
-            finally:
-                server.close()
     print(f"tests/interop: {len(ROLES)} roles serve {len(sys.argv) + 1} clients, from a file and from JWTs")
 
 

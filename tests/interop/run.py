@@ -1,6 +1,8 @@
 """Runs the scenarios of the official clients on nats-server and on ours: the same outcome is expected from each client on each server.
 
-    NATS_RS_BIN=… NATS_SERVER=… tests/interop/run.py [--client NAME]... [--replicated] [SCENARIO]...
+    NATS_RS_BIN=… ASYNC_NATS_RUNNER=… tests/interop/run.py [--client NAME]... [--replicated] [SCENARIO]...
+
+NATS_SERVER, NODE and NPM name other programs than those of tests/.venv and the PATH.
 
 What is expected stands in scenarios.py and websocket.py, what each client does in its own folder. Where `clients.SCENARIO` stands in docs/differences.md,
 nats-server must come to something else. A client is one process (the runner), which is told line by line, as
@@ -10,7 +12,6 @@ fails too.
 
 import argparse
 import concurrent.futures
-import functools
 import json
 import os
 import pathlib
@@ -23,30 +24,31 @@ import tempfile
 import threading
 import time
 
-import nkeys
-import replicated
-import trustme
-import websocket
-from scenarios import EXCEPTIONS, LANGUAGES, SCENARIOS
-from server import Server
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+
+import nkeys  # noqa: E402
+import replicated  # noqa: E402
+import trustme  # noqa: E402
+import websocket  # noqa: E402
+from scenarios import EXCEPTIONS, LANGUAGES, SCENARIOS  # noqa: E402
+from server import ScenarioServer  # noqa: E402
+from support.programs import GO, OURS, ROOT, node_environment, program, server_command  # noqa: E402
+from support.server import HOST, Workspace  # noqa: E402
+from support.size import is_long  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
 # How long a runner may be silent; a scenario ends itself before.
 SILENCE_MAX_SECONDS = 90
 ALL_SCENARIOS = {**SCENARIOS, **websocket.BROWSER}
 ALL_CLIENTS = [*LANGUAGES, *websocket.CLIENTS]
-# Several runners need the Node packages.
-INSTALLING = threading.Lock()
 
 
 class Runner:
     """The process in which a client's scenarios run."""
 
-    def __init__(self, command, environment):
-        self.process = subprocess.Popen(
-            command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=dict(os.environ, **environment)
-        )
+    def __init__(self, command, environment=None):
+        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment)
         self.lines = queue.Queue()
         threading.Thread(target=self.read, daemon=True).start()
         self.scenarios = set(self.next()["scenarios"])
@@ -103,55 +105,33 @@ def make_seed():
     return nkeys.encode_seed(os.urandom(32), nkeys.PREFIX_BYTE_USER).decode()
 
 
-def program(variable, hint):
-    path = os.environ.get(variable)
-    if not path or not os.access(path, os.X_OK):
-        sys.exit(f"tests/interop: {variable} names no program: {hint}")
-    return path
-
-
-def node_packages():
-    """Installs the Node client, in the versions of package-lock.json, into target/; gives the folder."""
-    folder = ROOT / "target" / "interop-node"
-    folder.mkdir(parents=True, exist_ok=True)
-    lock, installed = HERE / "transport_node" / "package-lock.json", folder / "installed.json"
-    if not installed.exists() or installed.read_bytes() != lock.read_bytes():
-        shutil.copy(HERE / "transport_node" / "package.json", folder)
-        shutil.copy(lock, folder)
-        npm = program("NPM", "./tests/run finds or installs it")
-        command = [npm, "ci", "--no-audit", "--no-fund", "--ignore-scripts", "--loglevel", "error"]
-        if subprocess.run(command, cwd=folder).returncode != 0:
-            sys.exit("tests/interop: the Node client could not be installed: npm needs a package registry")
-        shutil.copy(lock, installed)
-    return str(folder)
-
-
 def runner(client):
     """Starts a client's process."""
     if client == "nats-py":
-        return Runner([sys.executable, str(HERE / "nats_py" / "runner.py")], {})
+        return Runner([sys.executable, "-B", str(HERE / "nats_py" / "runner.py")])
     if client == "async-nats":
-        return Runner([program("ASYNC_NATS_RUNNER", "build it with `cargo build -p tests --bin async_nats_scenarios`")], {})
-    node = program("NODE", "./tests/run finds or installs it")
-    with INSTALLING:
-        environment = {"NODE_PACKAGES": node_packages()}
+        return Runner([program("ASYNC_NATS_RUNNER")])
+    environment = node_environment(HERE / "transport_node") | {"NODE": program("NODE")}
     if client == "chromium":
         chromium = shutil.which("chromium") or sys.exit("tests/interop: chromium is not on the PATH (Debian: apt-get install chromium)")
         return Runner([sys.executable, str(HERE / "browser" / "runner.py"), chromium], environment)
-    return Runner([node, str(HERE / "transport_node" / "runner.mjs")], environment)
+    return Runner([program("NODE"), str(HERE / "transport_node" / "runner.mjs")], environment)
 
 
-def outcome_of(client, scenario, side, folder, over_websocket):
-    seed, config = make_seed(), (websocket.block(scenario) if over_websocket else "") + ALL_SCENARIOS[scenario][0]
-    server = side(config.replace("$NKEY", nkeys.from_seed(seed.encode()).public_key.decode()), folder)
+def outcome_of(client, scenario, side, server_class, folder, over_websocket):
+    seed = make_seed()
     request = {"certificates": str(folder), "seed": seed, "stranger_seed": make_seed()}
-    try:
-        server.start()
+    request |= {"is_long": is_long(), "is_ours": side == OURS}
+    config = ALL_SCENARIOS[scenario][0]
+    with Workspace() as workspace:
         if over_websocket:
-            request["websocket"] = f"ws://127.0.0.1:{server.websocket_port}"
+            port = workspace.reserve_port()
+            config = websocket.block(scenario, port) + config
+            request["websocket"] = f"ws://{HOST}:{port}"
+        config = config.replace("$NKEY", nkeys.from_seed(seed.encode()).public_key.decode())
+        server = server_class(workspace, side, config.replace("$CERTIFICATES", str(folder)))
+        server.start()
         return client.run(scenario, server, request)
-    finally:
-        server.close()
 
 
 def expectation(client, scenario):
@@ -161,7 +141,7 @@ def expectation(client, scenario):
 
 def meant_differences():
     """The scenarios in which nats-server differs from what is expected of ours, as docs/differences.md lists them."""
-    ids = re.findall(r"^\| `clients\.([^`]+)` \|", (HERE.parents[1] / "docs/differences.md").read_text(), re.MULTILINE)
+    ids = re.findall(r"^\| `clients\.([^`]+)` \|", (ROOT / "docs/differences.md").read_text(), re.MULTILINE)
     for scenario in ids:
         if scenario not in SCENARIOS:
             sys.exit(f"tests/interop: differences.md names clients.{scenario}, which is no scenario")
@@ -169,31 +149,31 @@ def meant_differences():
 
 
 def run_client(name, scenarios, servers, folder, differences):
-    """Runs a client's scenarios on both servers; gives how many failed."""
+    """Runs a client's scenarios on both servers; returns whether each has passed."""
     client, repeated = websocket.CLIENTS.get(name, (name, []))
     process = runner(client)
     needed = set(repeated) or set(SCENARIOS) - {scenario for client, scenario in EXCEPTIONS if client == name}
     lacks, has = sorted(needed - process.scenarios), [] if repeated else sorted(process.scenarios - needed)
     if lacks or has:
         raise SystemExit(f"tests/interop: {name} lacks the scenarios {lacks}, and has {has}, which it isn't asked for")
-    failed = 0
+    results = []
     for scenario in [scenario for scenario in scenarios if scenario in needed]:
         begin, expected = time.monotonic(), expectation(name, scenario)
 
         def wrong_outcomes(sides):
-            got = {side: outcome_of(process, scenario, servers[side], folder, bool(repeated)) for side in sides}
-            may_differ = {side: side == "nats-server" and scenario in differences for side in sides}
+            got = {side: outcome_of(process, scenario, side, servers[side], folder, bool(repeated)) for side in sides}
+            may_differ = {side: side == GO and scenario in differences for side in sides}
             return {side: outcome for side, outcome in got.items() if (outcome == expected) == may_differ[side]}
 
         wrong = wrong_outcomes(servers)
         # Some key-value scenarios depend on the order of nats-server's goroutines. A failure of nats-rs always stands.
-        if list(wrong) == ["nats-server"] and not wrong_outcomes(wrong):
+        if list(wrong) == [GO] and not wrong_outcomes(wrong):
             print(f"      {name}: {scenario} passed on nats-server when it ran again; at first: {wrong}", flush=True)
             wrong = {}
-        failed += bool(wrong)
+        results.append(not wrong)
         report(name, scenario, expected, wrong, time.monotonic() - begin)
     process.close()
-    return failed
+    return results
 
 
 def report(client, scenario, expected, wrong, seconds):
@@ -218,14 +198,12 @@ def arguments():
 
 def main():
     asked = arguments()
-    ours = [program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`"), "serve"]
-    servers = {
-        "nats-server": functools.partial(Server, [program("NATS_SERVER", "./tests/run installs it")]),
-        "nats-rs": functools.partial(Server, ours),
-    }
+    servers = {GO: ScenarioServer, OURS: ScenarioServer}
     if asked.replicated:
-        servers = {"nats-rs": functools.partial(replicated.ReplicatedServer, ours)}
+        servers = {OURS: replicated.ReplicatedServer}
         asked.client, asked.scenarios = asked.client or list(LANGUAGES), asked.scenarios or replicated.SCENARIOS
+    for side in servers:
+        server_command(side)
     clients, differences = asked.client or ALL_CLIENTS, meant_differences()
     with tempfile.TemporaryDirectory() as folder, concurrent.futures.ThreadPoolExecutor(len(LANGUAGES)) as pool:
         make_certificates(pathlib.Path(folder))
@@ -233,9 +211,10 @@ def main():
             pool.submit(run_client, client, asked.scenarios or list(ALL_SCENARIOS), servers, pathlib.Path(folder), differences)
             for client in clients
         ]
-        failed = sum(done.result() for done in work)
-    print(f"{', '.join(clients)}: {failed} failed" if failed else f"{', '.join(clients)}: all passed on {' and '.join(servers)}")
-    sys.exit(failed > 0)
+        results = [is_passed for done in work for is_passed in done.result()]
+    print(f"{', '.join(clients)} on {' and '.join(servers)}")
+    print(f"clients: {results.count(True)} passed, {results.count(False)} failed")
+    sys.exit(not all(results))
 
 
 if __name__ == "__main__":

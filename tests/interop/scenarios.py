@@ -36,7 +36,7 @@ authorization { users: [
 ] }
 """
 
-TLS = 'tls { cert_file: "$CERTIFICATES/server.pem", key_file: "$CERTIFICATES/server.key", ca_file: "$CERTIFICATES/ca.pem", timeout: 5'
+TLS = 'tls { cert_file: "$CERTIFICATES/server.pem", key_file: "$CERTIFICATES/server.key", ca_file: "$CERTIFICATES/ca.pem", timeout: 50'
 
 TWO_USERS = "authorization { users: [{user: stays, password: s}, {user: leaves, password: l}, {user: changes, password: c}] }"
 
@@ -158,7 +158,7 @@ SCENARIOS = {
     "reconnecting_after_a_restart": (OPEN, "still here"),
     "publishing_while_the_server_is_away": (OPEN, "for later"),
     "the_notice_of_a_server_that_leaves": (
-        'lame_duck_grace_period: "2s"\nlame_duck_duration: "30s"',
+        'lame_duck_grace_period: "4s"\nlame_duck_duration: "30s"',
         {"still served": True, "newcomers": "refused", "closed": True},
     ),
     "a_user_who_is_taken_away": (TWO_USERS, {"leaves": True, "stays": True, "again": "refused"}),

@@ -43,7 +43,7 @@ CLIENTS = {
 }
 
 
-def block(scenario):
+def block(scenario, port):
     """The websocket block of a scenario's server."""
-    common = 'listen: "127.0.0.1:$WEBSOCKET_PORT", compression: true, handshake_timeout: "20s", authorization { timeout: 20 }'
+    common = f'listen: "127.0.0.1:{port}", compression: true, handshake_timeout: "20s", authorization {{ timeout: 20 }}'
     return f"websocket {{ {common}, {BLOCKS.get(scenario, PLAIN)} }}\n"

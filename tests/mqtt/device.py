@@ -5,10 +5,13 @@ import socket
 
 import packets
 from packets import CONNACK, DISCONNECT, PINGREQ, PINGRESP, PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, SUBACK, UNSUBACK
-from waiting import same
 
 # The payload of a message that marks the end of what a test has published.
 END = b"<end>"
+
+
+def same(got, expected, context=""):
+    assert got == expected, f"{context}\n     got {got!r:.1500}\nexpected {expected!r:.1500}"
 
 
 class Closed(Exception):

@@ -2,6 +2,8 @@
 
 import dataclasses
 
+from support.client import as_bytes
+
 CONNECT, CONNACK, PUBLISH, PUBACK, PUBREC, PUBREL, PUBCOMP = range(1, 8)
 SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK, PINGREQ, PINGRESP, DISCONNECT, AUTH = range(8, 16)
 
@@ -60,10 +62,6 @@ class Packet:
     @property
     def code(self):
         return self.codes[0] if self.codes else 0
-
-
-def as_bytes(value):
-    return value.encode() if isinstance(value, str) else value
 
 
 def number(value, size=2):

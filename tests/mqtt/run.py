@@ -1,7 +1,8 @@
 """Runs the MQTT tests in cases/, side by side: those for MQTT 3.1.1 on nats-server and on nats-rs, those for MQTT 5 on nats-rs.
 
-    NATS_RS_BIN=… NATS_SERVER=… NODE=… NPM=… tests/mqtt/run.py [--side SERVER] [--cluster] [--operator] [--jobs COUNT] [PART_OF_A_NAME]...
+    NATS_RS_BIN=… tests/mqtt/run.py [--side SERVER] [--cluster] [--operator] [--jobs COUNT] [PART_OF_A_NAME]...
 
+NATS_SERVER, NODE and NPM name other programs than those of tests/.venv and the PATH.
 A test that fails on nats-server is a fault of the test, and fails the run too.
 """
 
@@ -15,13 +16,12 @@ import time
 import traceback
 
 sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 
-from broker import GO, OURS, command  # noqa: E402
 from operator_mode import NotApplicable  # noqa: E402
 from scene import CASES, Scene  # noqa: E402
+from support.programs import GO, OURS, server_command  # noqa: E402
 from three_servers import NeedsOneServer  # noqa: E402
-
-LOG_LINES = 12
 
 
 def run(case, asked):
@@ -30,16 +30,14 @@ def run(case, asked):
     with Scene(case.side, asked.cluster, asked.operator) as scene:
         try:
             case.function(scene, *case.arguments)
-            for broker in scene.brokers:
+            for broker in scene.servers:
                 assert "panic" not in broker.log(), "the server logs a panic"
         except NeedsOneServer:
             return None
         except NotApplicable as reason:
             return reason
         except Exception:
-            report = "\n" + traceback.format_exc(limit=-6)
-            for broker in scene.brokers:
-                report += "".join(f"  {broker.name}: {line:.300}\n" for line in broker.log().splitlines()[-LOG_LINES:])
+            report = "\n" + traceback.format_exc(limit=-6) + scene.last_log_lines()
     if report or asked.verbose:
         outcome = "FAIL" if report else "ok  "
         print(f"{outcome}  {case.side}: {case.name} ({time.monotonic() - begin:.1f} s){report}\n", end="", flush=True)
@@ -70,7 +68,7 @@ def main():
     if not cases:
         parser.error("there is no such test")
     for side in {case.side for case in cases}:
-        command(side)
+        server_command(side)
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     with concurrent.futures.ThreadPoolExecutor(asked.jobs) as pool:
@@ -82,7 +80,8 @@ def main():
     for case, reason in left_out:
         print(f"NOT APPLICABLE {case.side}: {case.name}: {reason}")
     others = f", {outcomes.count(None)} need one server" * asked.cluster + f", {len(left_out)} not applicable" * asked.operator
-    print(f"MQTT tests{' in operator mode' * asked.operator}: {counts}; {failed} failed{others}")
+    print(f"MQTT tests{' in operator mode' * asked.operator}: {counts}{others}")
+    print(f"mqtt: {outcomes.count(True) + len(failures) - failed} passed, {failed} failed")
     sys.exit(failed > 0)
 
 

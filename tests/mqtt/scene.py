@@ -1,13 +1,11 @@
 """The list of tests, and what one run of a test owns."""
 
-import contextlib
 import dataclasses
-import pathlib
-import socket
-import tempfile
 
-from broker import GO, HOST, OURS, Broker
+from broker import Broker
 from operator_mode import Operator
+from support.programs import GO, OURS
+from support.server import Workspace
 from three_servers import NeedsOneServer, ThreeServers
 
 
@@ -48,22 +46,15 @@ def ours_with(*values):
     return register([OURS], [value if isinstance(value, tuple) else (value,) for value in values])
 
 
-class Scene(contextlib.ExitStack):
-    """The directory, ports, servers and connections of a test. They end with it."""
+class Scene(Workspace):
+    """The workspace of a test, which starts the kind of server that the run has chosen."""
 
     def __init__(self, side, is_clustered=False, has_operator=False):
         super().__init__()
         self.is_clustered = is_clustered
-        self.side, self.is_ours, self.brokers = side, side == OURS, []
-        self.directory = pathlib.Path(self.enter_context(tempfile.TemporaryDirectory(prefix="mqtt-")))
+        self.side = side
+        self.is_ours = side == OURS
         self.operator = Operator(self.directory) if has_operator else None
-
-    def reserve_port(self):
-        """Returns a port that the system gives to nobody else, but on which servers can listen."""
-        holder = self.enter_context(socket.socket())
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        holder.bind((HOST, 0))
-        return holder.getsockname()[1]
 
     def prepare(self, config="", side=None, **parts):
         """Returns a server that has not started."""
@@ -72,9 +63,7 @@ class Scene(contextlib.ExitStack):
         return self.add(config, side, **parts)
 
     def add(self, config, side=None, **parts):
-        broker = Broker(self, f"S{len(self.brokers) + 1}", side or self.side)
-        self.brokers.append(broker)
-        self.callback(broker.kill)
+        broker = Broker(self, side or self.side, f"S{len(self.servers) + 1}")
         broker.configure(config=config, **parts)
         return broker
 

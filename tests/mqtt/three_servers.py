@@ -2,28 +2,23 @@
 
 import itertools
 
-from broker import HOST, Broker
-from waiting import wait_until
+from broker import Broker
+from support.wait import wait_until
 
 
 class NeedsOneServer(Exception):
     """The test looks at a single process, or links servers itself."""
 
 
-def cluster_blocks(scene):
-    ports = [scene.reserve_port() for _ in range(3)]
-    routes = ", ".join(f'"nats://{HOST}:{port}"' for port in ports)
-    block = 'cluster {{ name: C, listen: "{}:{}", routes: [{}], authorization {{ timeout: 50 }} }}\n'
-    return [block.format(HOST, port, routes) for port in ports]
-
-
 class ThreeServers(Broker):
     def __init__(self, scene, config, **parts):
         text = config + "".join(parts.values())
-        is_single = scene.brokers or "jetstream" in parts or "side" in parts
+        is_single = scene.servers or "jetstream" in parts or "side" in parts
         if is_single or any(word in text for word in ["cluster", "leafnodes", "websocket", "tls"]):
             raise NeedsOneServer
-        self.scene, self.side, self.blocks = scene, scene.side, cluster_blocks(scene)
+        self.workspace = scene
+        self.side = scene.side
+        self.blocks = scene.cluster_blocks()
         self.servers = [scene.add(block + config, **parts) for block in self.blocks]
         self.turns = itertools.cycle(self.servers)
         self.start()
@@ -32,13 +27,9 @@ class ThreeServers(Broker):
         raise NeedsOneServer
 
     def start(self):
-        def has_all_peers(server):
-            peers = server.monitor("/jsz").get("meta_cluster", {}).get("replicas") or []
-            return sum(peer.get("current", False) for peer in peers) == 2
-
         for server in self.servers:
             server.start()
-        wait_until("the meta group has all servers", lambda: any(map(has_all_peers, self.servers)))
+        wait_until("the meta group has all servers", lambda: any(server.leads_all_peers() for server in self.servers))
 
     def kill(self):
         for server in self.servers:

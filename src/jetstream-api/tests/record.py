@@ -9,13 +9,15 @@ The server is started on a free port with a store of its own and stopped at the 
 
 import asyncio
 import json
-import os
 import pathlib
-import shutil
-import subprocess
-import tempfile
+import sys
 
-import nats
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tests"))
+
+import nats  # noqa: E402
+from support.programs import GO  # noqa: E402
+from support.server import HOST, JETSTREAM, Server, Workspace  # noqa: E402
 
 GOLDEN = pathlib.Path(__file__).parent / "golden" / "requests.jsonl"
 SECOND = 1_000_000_000
@@ -383,21 +385,13 @@ async def work_queues(to):
 
 
 async def main():
-    store = tempfile.mkdtemp(prefix="jetstream-api-")
-    binary = os.environ.get("NATS_SERVER", "nats-server")
-    arguments = [binary, "-js", "-sd", store, "-a", "127.0.0.1", "-p", "-1", "--ports_file_dir", store]
-    server = subprocess.Popen(arguments, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        ports = pathlib.Path(store)
-        while not (found := list(ports.glob("*.ports"))):
-            await asyncio.sleep(0.02)
-        client = await nats.connect(json.loads(found[0].read_text())["nats"][0])
+    with Workspace() as workspace:
+        server = Server(workspace, GO)
+        server.configure(JETSTREAM)
+        server.start()
+        client = await nats.connect(f"nats://{HOST}:{server.nats_port}")
         lines = await record(client)
         await client.close()
-    finally:
-        server.terminate()
-        server.wait()
-        shutil.rmtree(store, ignore_errors=True)
     text = "".join(json.dumps(line, ensure_ascii=False, separators=(",", ":")) + "\n" for line in lines)
     GOLDEN.parent.mkdir(exist_ok=True)
     GOLDEN.write_text(text.replace("x" * (128 * 1024), "{128KiB}").replace("d" * 4097, "{4097}"))

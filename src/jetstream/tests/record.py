@@ -7,12 +7,17 @@ subject. Times are replaced by `T`. Run it again when a scenario is added; the f
 """
 
 import json
+import os
+import pathlib
 import re
-import socket
-import subprocess
 import sys
-import tempfile
 import time
+
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[3] / "tests"))
+
+from support.programs import GO  # noqa: E402
+from support.server import JETSTREAM, Server, Workspace  # noqa: E402
 
 QUIET = 0.12
 
@@ -189,47 +194,16 @@ def scenarios():
     ]
 
 
-class Connection:
-    def __init__(self, port):
-        self.socket = socket.create_connection(("127.0.0.1", port))
-        self.buffer = b""
-        self.send(b'CONNECT {"verbose":false,"headers":true,"no_responders":true}\r\nSUB _R.> 1\r\nPING\r\n')
-        while b"PONG" not in self.buffer:
-            self.buffer += self.socket.recv(65536)
-        self.buffer = b""
-
-    def send(self, text):
-        self.socket.sendall(text)
-
-    def publish(self, subject, reply, headers, payload):
-        headers, payload = headers.encode(), payload.encode()
-        if headers:
-            line = f"HPUB {subject} {reply} {len(headers)} {len(headers) + len(payload)}\r\n"
-        else:
-            line = f"PUB {subject} {reply} {len(payload)}\r\n"
-        self.send(line.encode() + headers + payload + b"\r\n")
-
-    def answers(self):
-        """Everything that comes until it is quiet: subject, headers, payload."""
-        end = time.monotonic() + QUIET
-        self.socket.settimeout(0.02)
-        while time.monotonic() < end:
-            try:
-                self.buffer += self.socket.recv(65536)
-                end = time.monotonic() + QUIET
-            except TimeoutError:
-                pass
-        found = []
-        while self.buffer:
-            line, self.buffer = self.buffer.split(b"\r\n", 1)
-            words = line.decode().split()
-            if words[0] not in ("MSG", "HMSG"):
-                continue
-            total = int(words[-1])
-            head = int(words[-2]) if words[0] == "HMSG" else 0
-            body, self.buffer = self.buffer[:total], self.buffer[total + 2 :]
-            found.append([words[1], body[:head].decode(), body[head:].decode()])
-        return found
+def answers(connection):
+    """Returns all messages that arrive until none has for `QUIET` seconds."""
+    found = []
+    while True:
+        time.sleep(QUIET)
+        connection.flush()
+        if not connection.early:
+            return found
+        found += connection.early
+        connection.early.clear()
 
 
 def mask(text):
@@ -237,43 +211,30 @@ def mask(text):
 
 
 def main():
-    folder = tempfile.mkdtemp()
-    listener = socket.socket()
-    listener.bind(("127.0.0.1", 0))
-    port = listener.getsockname()[1]
-    listener.close()
-    server = subprocess.Popen([sys.argv[1], "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", folder], stderr=subprocess.DEVNULL)
-    try:
-        for _ in range(100):
-            try:
-                socket.create_connection(("127.0.0.1", port)).close()
-                break
-            except OSError:
-                time.sleep(0.05)
-        time.sleep(0.5)
-        connection = Connection(port)
+    os.environ["NATS_SERVER"] = sys.argv[1]
+    with Workspace() as workspace:
+        server = Server(workspace, GO)
+        server.configure(JETSTREAM)
+        server.start()
+        connection = server.nats().subscribe("_R.>")
         recorded = []
         for number, (name, changes, steps) in enumerate(scenarios()):
             stream = f"S{number}"
             config = {"name": stream, "subjects": ["s.>"], "storage": "memory", **changes}
-            connection.publish(f"$JS.API.STREAM.CREATE.{stream}", "_R.create", "", json.dumps(config))
-            created = json.loads(connection.answers()[0][2])
+            created = connection.api(f"STREAM.CREATE.{stream}", config)
             if "error" in created:
                 sys.exit(f"{name}: {created['error']}")
             done = [run(connection, stream, place, step) for place, step in enumerate(steps)]
             recorded.append({"name": name, "config": created["config"], "steps": done})
-            connection.publish(f"$JS.API.STREAM.DELETE.{stream}", "_R.delete", "", "")
-            connection.answers()
+            connection.api(f"STREAM.DELETE.{stream}")
+            answers(connection)
         print(json.dumps(recorded, indent=1))
-    finally:
-        server.terminate()
-        server.wait()
 
 
 def run(connection, stream, place, step):
     if "purge" in step:
-        connection.publish(f"$JS.API.STREAM.PURGE.{stream}", "_R.purge", "", json.dumps(step["purge"]))
-        connection.answers()
+        connection.request(f"$JS.API.STREAM.PURGE.{stream}", json.dumps(step["purge"]))
+        answers(connection)
         return step
     step = dict(step)
     step["headers"] = step["headers"].replace("$STREAM", stream)
@@ -282,8 +243,8 @@ def run(connection, stream, place, step):
         key = step.pop("get")
         step["kind"] = "get"
         step["subject"] = f"$JS.API.DIRECT.GET.{stream}" + (f".{key}" if key else "")
-    connection.publish(step["subject"], step["reply"], step["headers"], step["payload"])
-    step["answers"] = [[to, mask(headers), mask(payload)] for to, headers, payload in connection.answers()]
+    connection.publish(step["subject"], step["payload"], step["reply"], step["headers"].encode())
+    step["answers"] = [[it.subject, mask(it.header_block.decode()), mask(it.payload.decode())] for it in answers(connection)]
     return step
 
 

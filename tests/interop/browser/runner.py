@@ -40,7 +40,9 @@ FLAGS = [
 
 def bundled_client():
     modules = pathlib.Path(os.environ["NODE_PACKAGES"], "node_modules")
-    command = [os.environ["NODE"], modules / "esbuild-wasm/bin/esbuild", "--bundle", "--format=esm", "--log-level=error"]
+    # Optimising the WebAssembly of esbuild would take four times as long as its work.
+    node = [os.environ["NODE"], "--liftoff-only"]
+    command = [*node, modules / "esbuild-wasm/bin/esbuild", "--bundle", "--format=esm", "--log-level=error"]
     source = (HERE / "client.mjs").read_bytes()
     return subprocess.run(command, cwd=modules.parent, input=source, stdout=subprocess.PIPE, check=True).stdout
 

@@ -3,12 +3,12 @@
 import json
 import ssl
 
-from waiting import settled
+from waiting import PATIENCE, settled
 
 
 async def who(client):
     """The name and the account by which the server knows a client."""
-    answer = json.loads((await client.request("$SYS.REQ.USER.INFO", b"", timeout=5)).data)["data"]
+    answer = json.loads((await client.request("$SYS.REQ.USER.INFO", b"", timeout=PATIENCE)).data)["data"]
     return [answer["user"], answer["account"]]
 
 
@@ -16,7 +16,7 @@ async def works(client):
     """Whether a message comes back."""
     subscription = await client.subscribe("works")
     await client.publish("works", b"yes")
-    return (await subscription.next_msg(timeout=5)).data.decode()
+    return (await subscription.next_msg(timeout=PATIENCE)).data.decode()
 
 
 def tls(server, certificate=None, trusted="ca"):
@@ -126,20 +126,3 @@ async def the_second_address_of_a_list(server):
 async def verbose_and_pedantic(server):
     client = await server.connect(verbose=True, pedantic=True)
     return await works(client)
-
-
-SCENARIOS = [
-    users_and_passwords,
-    tokens,
-    nkeys,
-    nobody_in_particular,
-    tls_with_an_authority,
-    tls_with_a_client_certificate,
-    tls_names_the_user,
-    tls_before_anything_else,
-    information_of_the_server,
-    advertised_addresses,
-    how_the_server_lists_a_client,
-    the_second_address_of_a_list,
-    verbose_and_pedantic,
-]

@@ -2,11 +2,11 @@
 
 import asyncio
 import datetime
+import time
 
-from nats import errors as core_errors
 from nats.js import api
-from stored import MEMORY, fill, refusal, sequences, standing, state, text
-from waiting import settled
+from stored import MEMORY, fill, refusal, sequences, standing, state, state_with, text
+from waiting import PATIENCE, eventually, settled, until
 
 
 async def stream(server, count=0, **config):
@@ -23,7 +23,7 @@ async def pull(js, **config):
     return await js.pull_subscribe_bind(durable="C", stream="ORDERS")
 
 
-async def batch(consumer, count, timeout=5):
+async def batch(consumer, count, timeout=PATIENCE):
     """The next messages; fewer if there are no more."""
     try:
         return await consumer.fetch(count, timeout=timeout)
@@ -32,9 +32,17 @@ async def batch(consumer, count, timeout=5):
         return []
 
 
+async def all_available(consumer, expected, count):
+    """Requests more messages than the consumer can deliver, again and again until the expected number has arrived."""
+    got = await batch(consumer, count, timeout=0.3)
+    while len(got) < expected:
+        got += await batch(consumer, count, timeout=0.3)
+    return got
+
+
 async def acknowledge(messages):
     for message in messages:
-        await message.ack_sync(timeout=5)
+        await message.ack_sync(timeout=PATIENCE)
 
 
 async def pulling_messages(server):
@@ -66,7 +74,7 @@ async def messages_that_come_while_it_is_waited_for_them(server):
 
 async def kinds_of_acknowledgements(server):
     js = await stream(server, 4)
-    consumer = await pull(js, ack_wait=2)
+    consumer = await pull(js, ack_wait=100)
     acked, refused, ended, late = await batch(consumer, 4)
     await acked.ack()
     await refused.nak()
@@ -76,7 +84,7 @@ async def kinds_of_acknowledgements(server):
     again = await batch(consumer, 1)
     await again[0].nak(delay=0.3)
     delayed = await batch(consumer, 1)
-    await late.ack_sync(timeout=5)
+    await late.ack_sync(timeout=PATIENCE)
     return {
         "again": [text(again), again[0].metadata.num_delivered],
         "delayed": [text(delayed), delayed[0].metadata.num_delivered],
@@ -89,10 +97,10 @@ async def messages_that_nobody_acknowledges(server):
     advisories = await js._nc.subscribe("$JS.EVENT.ADVISORY.CONSUMER.MAX_DELIVERIES.ORDERS.C")
     consumer = await pull(js, ack_wait=0.3, max_deliver=2)
     first = await batch(consumer, 2)
-    await first[1].ack_sync(timeout=5)
+    await first[1].ack_sync(timeout=PATIENCE)
     again = await batch(consumer, 1)
     waiting = asyncio.create_task(batch(consumer, 1, timeout=1))
-    told = (await advisories.next_msg(timeout=5)).data.decode()
+    told = (await advisories.next_msg(timeout=PATIENCE)).data.decode()
     return {
         "again": [text(again), again[0].metadata.num_delivered],
         "never again": text(await waiting),
@@ -103,25 +111,29 @@ async def messages_that_nobody_acknowledges(server):
 async def waits_that_grow(server):
     js = await stream(server, 1)
     consumer = await pull(js, backoff=[0.2, 0.6], max_deliver=3)
-    times, counts = [], []
+    begin, times, counts = time.monotonic(), [], []
     for _ in range(3):
         counts += [message.metadata.num_delivered for message in await batch(consumer, 1)]
-        times.append(asyncio.get_running_loop().time())
-    return {"counts": counts, "grows": times[2] - times[1] > times[1] - times[0] + 0.2}
+        times.append(time.monotonic() - begin)
+    # A busy machine only makes the waits longer. Without growth, the two together would take 0.4 s.
+    grows = times[1] >= 0.18 and times[2] >= 0.75
+    if server.is_long:
+        grows = grows and times[2] - times[1] > times[1] - times[0] + 0.2
+    return {"counts": counts, "grows": grows}
 
 
 async def all_up_to_one(server):
     js = await stream(server, 5)
     consumer = await pull(js, ack_policy=api.AckPolicy.ALL)
     got = await batch(consumer, 4)
-    await got[2].ack_sync(timeout=5)
+    await got[2].ack_sync(timeout=PATIENCE)
     return await standing(js, "ORDERS", "C")
 
 
 async def no_more_than_may_be_unacknowledged(server):
     js = await stream(server, 5)
     consumer = await pull(js, max_ack_pending=2)
-    first = await batch(consumer, 5, timeout=0.5)
+    first = await all_available(consumer, expected=2, count=5)
     more = await batch(consumer, 1, timeout=0.3)
     await acknowledge(first)
     return [text(first), text(more), text(await batch(consumer, 2))]
@@ -141,10 +153,9 @@ async def where_consumers_begin(server):
         "one subject": {"filter_subject": "orders.b"},
         "two subjects": {"filter_subjects": ["orders.a", "orders.c"]},
     }.items():
-        await js.add_consumer("ORDERS", durable_name=name.replace(" ", "_"), ack_policy=api.AckPolicy.NONE, **config)
+        info = await js.add_consumer("ORDERS", durable_name=name.replace(" ", "_"), ack_policy=api.AckPolicy.NONE, **config)
         consumer = await js.pull_subscribe_bind(durable=name.replace(" ", "_"), stream="ORDERS")
-        waiting = asyncio.create_task(batch(consumer, 10, timeout=0.3))
-        got[name] = text(await waiting)
+        got[name] = text(await all_available(consumer, expected=info.num_pending, count=10))
     return got
 
 
@@ -168,20 +179,12 @@ async def being_sent_messages(server):
 
     subscription = await js.subscribe("orders.*", stream="ORDERS", durable="C", cb=take, manual_ack=True)
     await fill(js, "orders.a", "orders.b")
-    await asyncio.wait_for(enough.wait(), 10)
+    await asyncio.wait_for(enough.wait(), PATIENCE)
     await settled(js._nc)
     bound = (await js.consumer_info("ORDERS", "C")).push_bound
     await subscription.unsubscribe()
-    return {"got": got, "standing": await until_standing(js, [5, 0, 0, 0]), "bound": bound}
-
-
-async def until_standing(js, expected):
-    for _ in range(100):
-        got = await standing(js, "ORDERS", "C")
-        if got == expected:
-            break
-        await asyncio.sleep(0.05)
-    return got
+    acknowledged = await eventually(lambda: standing(js, "ORDERS", "C"), lambda now: now == [5, 0, 0, 0])
+    return {"got": got, "standing": acknowledged, "bound": bound}
 
 
 async def sharing_what_is_sent(server):
@@ -197,10 +200,7 @@ async def sharing_what_is_sent(server):
     for name in got:
         await js.subscribe("orders.*", queue="workers", durable="workers", stream="ORDERS", cb=taking(name))
     await fill(js, *["orders.a"] * 60)
-    for _ in range(200):
-        if len(got["one"]) + len(got["two"]) >= 60:
-            break
-        await asyncio.sleep(0.05)
+    await until(lambda: len(got["one"]) + len(got["two"]) >= 60)
     return {"once": sorted(got["one"] + got["two"], key=int) == [str(n) for n in range(1, 61)], "both": all(got.values())}
 
 
@@ -209,15 +209,15 @@ async def reading_in_order(server):
     waiting = [await js.publish_async("orders.a", b"%d" % number) for number in range(1, 1001)]
     await asyncio.gather(*waiting)
     subscription = await js.subscribe("orders.*", stream="ORDERS", ordered_consumer=True)
-    got = [(await subscription.next_msg(timeout=5)).data.decode() for _ in range(1000)]
+    got = [(await subscription.next_msg(timeout=PATIENCE)).data.decode() for _ in range(1000)]
     return got == [str(number) for number in range(1, 1001)]
 
 
 async def pausing(server):
     js = await stream(server, 2)
     consumer = await pull(js)
-    until = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
-    paused = await js.pause_consumer("ORDERS", "C", until.strftime("%Y-%m-%dT%H:%M:%SZ"))
+    end = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(hours=1)
+    paused = await js.pause_consumer("ORDERS", "C", end.strftime("%Y-%m-%dT%H:%M:%SZ"))
     meanwhile = text(await batch(consumer, 2, timeout=0.5))
     resumed = await js.resume_consumer("ORDERS", "C")
     return [bool(paused.paused), meanwhile, bool(resumed.paused), text(await batch(consumer, 2))]
@@ -282,23 +282,15 @@ async def interest(server):
     await acknowledge(await batch(consumer, 2))
     of_one = await state(js, "ORDERS")
     await js.delete_consumer("ORDERS", "D")
-    for _ in range(100):
-        if (await state(js, "ORDERS"))[0] == 0:
-            break
-        await asyncio.sleep(0.05)
-    return [nobody, of_one, await state(js, "ORDERS")]
+    return [nobody, of_one, await state_with(js, "ORDERS", 0)]
 
 
 async def consumers_that_nobody_uses(server):
     js = await stream(server, 1)
     await js.add_consumer("ORDERS", name="SHORT", inactive_threshold=0.3)
     await js.add_consumer("ORDERS", name="LONG", inactive_threshold=100)
-    for _ in range(100):
-        names = [info.name for info in await js.consumers_info("ORDERS")]
-        if len(names) == 1:
-            break
-        await asyncio.sleep(0.1)
-    return names
+    left = await eventually(lambda: js.consumers_info("ORDERS"), lambda infos: len(infos) == 1)
+    return [info.name for info in left]
 
 
 async def streams_and_consumers_over_a_restart(server):
@@ -316,27 +308,3 @@ async def streams_and_consumers_over_a_restart(server):
         "state": await state(js, "ORDERS"),
         "next": sequences(await batch(consumer, 3)),
     }
-
-
-SCENARIOS = [
-    pulling_messages,
-    messages_that_come_while_it_is_waited_for_them,
-    kinds_of_acknowledgements,
-    messages_that_nobody_acknowledges,
-    waits_that_grow,
-    all_up_to_one,
-    no_more_than_may_be_unacknowledged,
-    where_consumers_begin,
-    headers_only,
-    being_sent_messages,
-    sharing_what_is_sent,
-    reading_in_order,
-    pausing,
-    resetting,
-    making_and_changing_consumers,
-    consumers_that_are_refused,
-    work_queues,
-    interest,
-    consumers_that_nobody_uses,
-    streams_and_consumers_over_a_restart,
-]

@@ -1,6 +1,6 @@
 """Publishing and subscribing."""
 
-from waiting import rest, settled, texts
+from waiting import PATIENCE, rest, settled, texts
 
 
 async def publish_and_subscribe(server):
@@ -8,7 +8,7 @@ async def publish_and_subscribe(server):
     subscription = await client.subscribe("greet.*")
     for name in ("joe", "sue"):
         await client.publish(f"greet.{name}", b"hello")
-    got = [await subscription.next_msg(timeout=5) for _ in range(2)]
+    got = [await subscription.next_msg(timeout=PATIENCE) for _ in range(2)]
     return [[message.subject, message.data.decode()] for message in got]
 
 
@@ -25,7 +25,7 @@ async def headers(server):
     client = await server.connect()
     subscription = await client.subscribe("with")
     await client.publish("with", b"x", headers={"Lang": "en", "lower-case": "a: b", "Empty": ""})
-    got = (await subscription.next_msg(timeout=5)).headers
+    got = (await subscription.next_msg(timeout=PATIENCE)).headers
     return {name: got.get(name) for name in ("Lang", "lower-case", "Empty")}
 
 
@@ -35,7 +35,7 @@ async def binary_and_empty_payloads(server):
     every = bytes(range(256)) * 4
     await client.publish("bytes", every)
     await client.publish("bytes")
-    first, second = [(await subscription.next_msg(timeout=5)).data for _ in range(2)]
+    first, second = [(await subscription.next_msg(timeout=PATIENCE)).data for _ in range(2)]
     return {"every byte": first == every, "empty": len(second)}
 
 
@@ -43,18 +43,19 @@ async def subjects_beyond_ascii(server):
     client = await server.connect()
     subscription = await client.subscribe("grüße.*")
     await client.publish("grüße.welt", b"x")
-    return (await subscription.next_msg(timeout=5)).subject
+    return (await subscription.next_msg(timeout=PATIENCE)).subject
 
 
 async def many_messages_in_order(server):
+    count = 10_000 if server.is_long else 2000
     publisher, receiver = await server.connect(), await server.connect()
     subscription = await receiver.subscribe("number", pending_msgs_limit=-1)
     await settled(receiver)
-    for number in range(10_000):
+    for number in range(count):
         await publisher.publish("number", b"%d" % number)
     await settled(publisher)
-    got = await texts(subscription, 10_000)
-    return got == [str(number) for number in range(10_000)]
+    got = await texts(subscription, count)
+    return got == [str(number) for number in range(count)]
 
 
 async def large_payloads(server):
@@ -63,7 +64,7 @@ async def large_payloads(server):
     payloads = [bytes([letter]) * 1024 * 1024 for letter in b"abc"]
     for payload in payloads:
         await client.publish("large", payload)
-    return [(await subscription.next_msg(timeout=10)).data == payload for payload in payloads]
+    return [(await subscription.next_msg(timeout=PATIENCE)).data == payload for payload in payloads]
 
 
 async def many_subscriptions(server):
@@ -165,24 +166,4 @@ async def mapped_subjects(server):
     client = await server.connect()
     subscription = await client.subscribe("mapped.*")
     await client.publish("map.one", b"1")
-    return (await subscription.next_msg(timeout=5)).subject
-
-
-SCENARIOS = [
-    publish_and_subscribe,
-    wildcards,
-    headers,
-    binary_and_empty_payloads,
-    subjects_beyond_ascii,
-    many_messages_in_order,
-    large_payloads,
-    many_subscriptions,
-    a_queue_group_gets_each_message_once,
-    no_echo,
-    unsubscribing_after_some,
-    unsubscribing_at_once,
-    draining_a_subscription,
-    draining_a_connection,
-    flushing_and_round_trips,
-    mapped_subjects,
-]
+    return (await subscription.next_msg(timeout=PATIENCE)).subject

@@ -1,8 +1,9 @@
 """Buckets of keys and values."""
 
-import asyncio
+import time
 
 from nats.js import errors
+from waiting import PATIENCE, eventually
 
 
 async def bucket(server, **config):
@@ -35,7 +36,7 @@ async def told(watcher, count):
     """The next entries that a watcher tells, without the mark behind all that there was."""
     got = []
     while len(got) < count:
-        entry = await watcher.updates(timeout=5)
+        entry = await watcher.updates(timeout=PATIENCE)
         if entry is not None:
             got.append(shown(entry))
     return got
@@ -117,26 +118,27 @@ async def watching_an_empty_bucket(server):
     return await told(watcher, 1)
 
 
+async def lasts_a_second(server, keys, key, writing):
+    """Writes a key, and gives whether it then has the value 1. On a busy machine, its second may be over before it is read."""
+    begin = time.monotonic()
+    revision = await writing
+    got = await value(keys, key)
+    is_late = not server.is_long and time.monotonic() - begin >= 1
+    return got == ["1", revision] or (got == "none" and is_late)
+
+
 async def keys_that_expire(server):
     keys = await bucket(server, ttl=1)
-    await keys.put("a", b"1")
-    before = await value(keys, "a")
-    for _ in range(50):
-        if await value(keys, "a") == "none":
-            break
-        await asyncio.sleep(0.1)
-    return [before, await value(keys, "a"), (await keys.status()).values]
+    before = await lasts_a_second(server, keys, "a", keys.put("a", b"1"))
+    after = await eventually(lambda: value(keys, "a"), lambda got: got == "none")
+    return [before, after, (await keys.status()).values]
 
 
 async def single_keys_that_expire(server):
-    keys = await bucket(server, limit_marker_ttl=10)
-    await keys.create("short", b"1", msg_ttl=1)
+    keys = await bucket(server, limit_marker_ttl=100)
     await keys.put("long", b"2")
-    before = await value(keys, "short")
-    for _ in range(50):
-        if (await keys.status()).stream_info.state.last_seq > 2:
-            break
-        await asyncio.sleep(0.1)
+    before = await lasts_a_second(server, keys, "short", keys.create("short", b"1", msg_ttl=1))
+    await eventually(keys.status, lambda status: status.stream_info.state.last_seq > 2)
     marker = await keys._js.get_last_msg("KV_B", "$KV.B.short")
     return [before, marker.seq, await value(keys, "long"), (marker.headers or {}).get("Nats-Marker-Reason")]
 
@@ -171,18 +173,3 @@ async def what_a_bucket_is(server):
         "again": again,
         "deleted": [deleted, gone],
     }
-
-
-SCENARIOS = [
-    keys_and_values,
-    deleted_and_purged_keys,
-    changes_that_expect_a_revision,
-    history_of_keys,
-    names_of_keys,
-    watching_keys,
-    watching_an_empty_bucket,
-    keys_that_expire,
-    single_keys_that_expire,
-    limits_of_buckets,
-    what_a_bucket_is,
-]

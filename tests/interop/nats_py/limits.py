@@ -1,9 +1,7 @@
 """What the server refuses."""
 
-import asyncio
-
 from nats import errors
-from waiting import Heard, rest, settled, texts, until
+from waiting import PATIENCE, Called, Heard, eventually, rest, settled, texts, until
 
 
 async def too_large_messages(server):
@@ -16,7 +14,7 @@ async def too_large_messages(server):
         outcome = "refused"
     subscription = await client.subscribe("large")
     await client.publish("large", b"y" * limit)
-    return [limit, outcome, len((await subscription.next_msg(timeout=5)).data)]
+    return [limit, outcome, len((await subscription.next_msg(timeout=PATIENCE)).data)]
 
 
 async def publishing_without_permission(server):
@@ -57,11 +55,8 @@ async def too_many_connections(server):
     clients = [await server.connect() for _ in range(2)]
     third = await server.refusal()
     await clients[0].close()
-    for _ in range(500):
-        if await server.refusal() == "let in":
-            return [third, "let in once there is room"]
-        await asyncio.sleep(0.01)
-    return [third, "refused for ever"]
+    later = await eventually(server.refusal, lambda outcome: outcome == "let in")
+    return [third, "let in once there is room" if later == "let in" else "refused for ever"]
 
 
 async def too_many_subscriptions(server):
@@ -73,33 +68,15 @@ async def too_many_subscriptions(server):
 
 
 async def a_consumer_that_is_too_slow(server):
-    gone, back = asyncio.Event(), asyncio.Event()
-
-    async def lost():
-        gone.set()
-
-    async def found():
-        back.set()
-
-    client = await server.connect(allow_reconnect=True, reconnect_time_wait=0.1, disconnected_cb=lost, reconnected_cb=found)
+    gone, back = Called(), Called()
+    client = await server.connect(allow_reconnect=True, reconnect_time_wait=0.1, disconnected_cb=gone.note, reconnected_cb=back.note)
     await client.subscribe("flood", cb=ignore_message)
     await settled(client)
     slow = server.do("flood", subject="flood")
-    await asyncio.wait_for(gone.wait(), 20)
-    await asyncio.wait_for(back.wait(), 20)
+    await gone.wait()
+    await back.wait()
     return {"slow consumers": slow > 0, "back": client.is_connected}
 
 
 async def ignore_message(_message):
     pass
-
-
-SCENARIOS = [
-    too_large_messages,
-    publishing_without_permission,
-    subscribing_without_permission,
-    queue_groups_without_permission,
-    too_many_connections,
-    too_many_subscriptions,
-    a_consumer_that_is_too_slow,
-]

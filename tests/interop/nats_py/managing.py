@@ -1,9 +1,8 @@
 """Streams: making, changing and looking at them, and the messages in them."""
 
-import asyncio
-
 from nats.js import api, errors
-from stored import MEMORY, fill, missing, refusal, state
+from stored import MEMORY, fill, missing, refusal, state, state_with
+from waiting import PATIENCE
 
 
 async def making_and_changing_streams(server):
@@ -105,13 +104,7 @@ async def mirrors_and_sources(server):
     await js.add_stream(name="MIRROR", mirror=api.StreamSource(name="ONE"))
     await js.add_stream(name="ALL", sources=[api.StreamSource(name="ONE", filter_subject="one.a"), api.StreamSource(name="TWO")])
     await fill(js, "one.a", "two.b")
-    states = {}
-    for name, count in (("MIRROR", 3), ("ALL", 4)):
-        for _ in range(100):
-            states[name] = await state(js, name)
-            if states[name][0] == count:
-                break
-            await asyncio.sleep(0.1)
+    states = {"MIRROR": await state_with(js, "MIRROR", 3), "ALL": await state_with(js, "ALL", 4)}
     source = (await js.get_last_msg("ALL", "two.b")).headers["Nats-Stream-Source"].split(" ")
     return {
         **states,
@@ -165,7 +158,7 @@ async def an_account_without_jetstream(server):
 
 async def domains(server):
     client = await server.connect()
-    js, elsewhere = client.jetstream(domain="hub"), client.jetstream(domain="none", timeout=1)
+    js, elsewhere = client.jetstream(domain="hub", timeout=PATIENCE), client.jetstream(domain="none", timeout=PATIENCE)
     await js.add_stream(name="ORDERS", subjects=["orders.*"])
     ack = await js.publish("orders.a", b"")
     try:
@@ -174,19 +167,3 @@ async def domains(server):
     except errors.ServiceUnavailableError:
         other = "nobody"
     return [ack.domain, (await js.account_info()).domain, await state(client.jetstream(), "ORDERS"), other]
-
-
-SCENARIOS = [
-    making_and_changing_streams,
-    streams_that_are_refused,
-    purging,
-    deleting_messages,
-    looking_at_messages,
-    sealed_streams,
-    mirrors_and_sources,
-    pages_of_streams,
-    what_an_account_uses,
-    limits_of_an_account,
-    an_account_without_jetstream,
-    domains,
-]

@@ -5,6 +5,7 @@ import hashlib
 
 from nats.js import api, errors
 from stored import state
+from waiting import PATIENCE
 
 
 async def store(server, **config):
@@ -69,10 +70,10 @@ async def watching_objects(server):
     _, objects = await store(server)
     await objects.put("a", b"1")
     watcher = await objects.watch()
-    begin = [await watcher.updates(timeout=5) for _ in range(2)]
+    begin = [await watcher.updates(timeout=PATIENCE) for _ in range(2)]
     await objects.put("b", b"2")
     await objects.delete("a")
-    later = [await watcher.updates(timeout=5) for _ in range(2)]
+    later = [await watcher.updates(timeout=PATIENCE) for _ in range(2)]
     return {
         "begin": begin[0].name,
         "later": [[info.name, bool(info.deleted)] for info in later],
@@ -109,14 +110,3 @@ async def what_an_object_store_is(server):
     except errors.NotFoundError:
         gone = True
     return [status.description, status.stream_info.config.subjects, status.sealed, status.size > 5, deleted, gone]
-
-
-SCENARIOS = [
-    putting_and_getting_objects,
-    small_chunks,
-    replacing_and_deleting_objects,
-    watching_objects,
-    describing_objects,
-    sealed_object_stores,
-    what_an_object_store_is,
-]

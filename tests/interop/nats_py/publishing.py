@@ -4,8 +4,8 @@ import asyncio
 import re
 
 from nats.js import api, errors
-from stored import fill, missing, refusal, state
-from waiting import rest, settled
+from stored import fill, missing, state, state_with
+from waiting import PATIENCE, eventually, rest, settled
 
 
 async def acks(js, *messages):
@@ -58,14 +58,19 @@ async def stored_headers_and_payloads(server):
 
 async def duplicates(server):
     js = await server.jetstream()
-    await js.add_stream(name="ORDERS", subjects=["orders.*"], duplicate_window=1)
-    got = []
-    for number in ("1", "1", "2", "1"):
-        ack = await js.publish("orders.new", b"", headers={"Nats-Msg-Id": number})
-        got.append([ack.seq, bool(ack.duplicate)])
+    await js.add_stream(name="LONG", subjects=["long"], duplicate_window=100)
+    await js.add_stream(name="SHORT", subjects=["short"], duplicate_window=1)
+
+    async def publish(subject, message_id):
+        ack = await js.publish(subject, b"", headers={"Nats-Msg-Id": message_id})
+        return [ack.seq, bool(ack.duplicate)]
+
+    within = [await publish("long", message_id) for message_id in ("1", "1", "2", "1")]
+    await publish("short", "1")
     await asyncio.sleep(1.5)
-    ack = await js.publish("orders.new", b"", headers={"Nats-Msg-Id": "1"})
-    return {"within the window": got, "after it": [ack.seq, bool(ack.duplicate)]}
+    # On a busy machine, the server may forget the ID later.
+    after = await eventually(lambda: publish("short", "1"), lambda ack: server.is_long or not ack[1])
+    return {"within the window": within, "after it": after}
 
 
 async def expectations(server):
@@ -97,23 +102,13 @@ async def limits_that_drop_old_messages(server):
     await fill(js, *["count.a"] * 5, *["subject.a"] * 4, "subject.b", "age.a", "age.a")
     for _ in range(20):
         await js.publish("bytes.a", b"x" * 100)
-    aged = await until_empty(js, "AGE")
+    aged = await state_with(js, "AGE", 0)
     return {
         "count": await state(js, "COUNT"),
         "subject": await state(js, "SUBJECT"),
         "bytes": (await js.stream_info("BYTES")).state.bytes <= 1000,
         "age": aged,
     }
-
-
-async def until_empty(js, stream):
-    """Waits until a stream has no messages left; gives its state."""
-    for _ in range(100):
-        got = await state(js, stream)
-        if got[0] == 0:
-            break
-        await asyncio.sleep(0.1)
-    return got
 
 
 async def limits_that_refuse_new_messages(server):
@@ -145,11 +140,7 @@ async def messages_with_a_time_to_live(server):
     await js.publish("orders.short", b"", msg_ttl=1)
     await js.publish("orders.long", b"", msg_ttl=100)
     refused = await acks(js, ("none.a", b"", {"Nats-TTL": "1"}), ("orders.a", b"", {"Nats-TTL": "soon"}))
-    for _ in range(50):
-        if (await state(js, "ORDERS"))[0] == 1:
-            break
-        await asyncio.sleep(0.1)
-    return {"state": await state(js, "ORDERS"), "gone": await missing(js.get_msg("ORDERS", 1)), "refused": refused}
+    return {"state": await state_with(js, "ORDERS", 1), "gone": await missing(js.get_msg("ORDERS", 1)), "refused": refused}
 
 
 async def rollups(server):
@@ -196,7 +187,7 @@ async def streams_that_publish_again(server):
         name="ORDERS", subjects=["orders.*"], republish=api.RePublish(src="orders.*", dest="again.{{wildcard(1)}}")
     )
     await fill(js, "orders.a", "orders.b", "orders.a")
-    got = [await heard.next_msg(timeout=5) for _ in range(3)]
+    got = [await heard.next_msg(timeout=PATIENCE) for _ in range(3)]
     keys = ("Nats-Stream", "Nats-Subject", "Nats-Sequence", "Nats-Last-Sequence")
     return [[message.subject, message.data.decode(), *[message.headers[key] for key in keys]] for message in got]
 
@@ -216,22 +207,4 @@ async def streams_without_acknowledgements(server):
     answers = await js._nc.subscribe("answers")
     await js._nc.publish("orders.a", b"x", reply="answers")
     await settled(js._nc)
-    return {"answers": await rest(answers), "state": await state(js, "ORDERS")}
-
-
-SCENARIOS = [
-    publishing_into_a_stream,
-    publishing_many_at_once,
-    stored_headers_and_payloads,
-    duplicates,
-    expectations,
-    limits_that_drop_old_messages,
-    limits_that_refuse_new_messages,
-    messages_with_a_time_to_live,
-    rollups,
-    counters,
-    batches_that_are_stored_together,
-    streams_that_publish_again,
-    streams_that_rename_subjects,
-    streams_without_acknowledgements,
-]
+    return {"answers": await rest(answers), "state": await state_with(js, "ORDERS", 1)}

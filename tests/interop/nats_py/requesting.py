@@ -4,7 +4,7 @@ import asyncio
 import json
 
 from nats import errors, micro
-from waiting import rest, settled
+from waiting import PATIENCE, rest, settled
 
 
 async def answering(client, subject, **options):
@@ -30,20 +30,20 @@ async def request_outcome(client, subject, **options):
 async def requests_and_replies(server):
     service, client = await server.connect(), await server.connect()
     await answering(service, "ask", queue="workers")
-    return [(await client.request("ask", b"%d" % number, timeout=5)).data.decode() for number in range(5)]
+    return [(await client.request("ask", b"%d" % number, timeout=PATIENCE)).data.decode() for number in range(5)]
 
 
 async def requests_at_the_same_time(server):
     service, client = await server.connect(), await server.connect()
     await answering(service, "ask")
-    answers = await asyncio.gather(*[client.request("ask", b"%d" % number, timeout=10) for number in range(200)])
+    answers = await asyncio.gather(*[client.request("ask", b"%d" % number, timeout=PATIENCE) for number in range(200)])
     return [answer.data.decode() for answer in answers] == [f"re: {number}" for number in range(200)]
 
 
 async def requests_with_an_inbox_of_their_own(server):
     service, client = await server.connect(), await server.connect()
     await answering(service, "ask")
-    return (await client.request("ask", b"x", timeout=5, old_style=True)).data.decode()
+    return (await client.request("ask", b"x", timeout=PATIENCE, old_style=True)).data.decode()
 
 
 async def headers_of_requests_and_replies(server):
@@ -53,12 +53,12 @@ async def headers_of_requests_and_replies(server):
         await client.publish(message.reply, b"", headers={"Answer": message.headers["Question"] + "!"})
 
     await client.subscribe("ask", cb=answer)
-    return (await client.request("ask", b"", timeout=5, headers={"Question": "why"})).headers["Answer"]
+    return (await client.request("ask", b"", timeout=PATIENCE, headers={"Question": "why"})).headers["Answer"]
 
 
 async def no_responders(server):
     client = await server.connect()
-    return await request_outcome(client, "nobody.here", timeout=5)
+    return await request_outcome(client, "nobody.here", timeout=PATIENCE)
 
 
 async def a_responder_that_is_silent(server):
@@ -69,7 +69,7 @@ async def a_responder_that_is_silent(server):
 
 async def no_jetstream(server):
     client = await server.connect()
-    return await request_outcome(client, "$JS.API.INFO", timeout=5)
+    return await request_outcome(client, "$JS.API.INFO", timeout=PATIENCE)
 
 
 async def inboxes_with_a_prefix(server):
@@ -81,7 +81,7 @@ async def inboxes_with_a_prefix(server):
         await message.respond(b"yes")
 
     await client.subscribe("ask", cb=answer)
-    answer = await client.request("ask", b"", timeout=5)
+    answer = await client.request("ask", b"", timeout=PATIENCE)
     return [answer.data.decode(), replies[0].startswith("_MINE.")]
 
 
@@ -97,9 +97,9 @@ async def services(server):
 
     await service.add_endpoint(name="add", handler=add)
     await settled(client)
-    good, bad = await user.request("add", b"2+3", timeout=5), await user.request("add", b"2", timeout=5)
+    good, bad = await user.request("add", b"2+3", timeout=PATIENCE), await user.request("add", b"2", timeout=PATIENCE)
     ping, info, stats = [
-        json.loads((await user.request(f"$SRV.{verb}.calculator", b"", timeout=5)).data) for verb in ("PING", "INFO", "STATS")
+        json.loads((await user.request(f"$SRV.{verb}.calculator", b"", timeout=PATIENCE)).data) for verb in ("PING", "INFO", "STATS")
     ]
     endpoint = stats["endpoints"][0]
     await service.stop()
@@ -109,7 +109,7 @@ async def services(server):
         "ping": [ping["name"], ping["version"]],
         "endpoints": [endpoint["subject"] for endpoint in info["endpoints"]],
         "counts": [endpoint["num_requests"], endpoint["num_errors"]],
-        "after": await request_outcome(user, "add", timeout=5),
+        "after": await request_outcome(user, "add", timeout=PATIENCE),
     }
 
 
@@ -117,12 +117,12 @@ async def services_of_other_accounts(server):
     exporter = await server.connect(user="a", password="a")
     importer = await server.connect(user="b", password="b")
     await answering(exporter, "service.*")
-    answer = await request_outcome(importer, "ask", timeout=5)
-    private = await request_outcome(importer, "service.private", timeout=5)
+    answer = await request_outcome(importer, "ask", timeout=PATIENCE)
+    private = await request_outcome(importer, "service.private", timeout=PATIENCE)
     events = await importer.subscribe("from_a.events.>")
     await settled(importer)
     await exporter.publish("events.started", b"now")
-    event = await events.next_msg(timeout=5)
+    event = await events.next_msg(timeout=PATIENCE)
     return {"answer": answer, "not imported": private, "event": [event.subject, event.data.decode()]}
 
 
@@ -134,19 +134,4 @@ async def answers_that_only_a_request_permits(server):
     await settled(client)
     await service.publish("elsewhere", b"x")
     await settled(service)
-    return {"answer": await request_outcome(client, "ask", timeout=5), "elsewhere": await rest(listening)}
-
-
-SCENARIOS = [
-    requests_and_replies,
-    requests_at_the_same_time,
-    requests_with_an_inbox_of_their_own,
-    headers_of_requests_and_replies,
-    no_responders,
-    a_responder_that_is_silent,
-    no_jetstream,
-    inboxes_with_a_prefix,
-    services,
-    services_of_other_accounts,
-    answers_that_only_a_request_permits,
-]
+    return {"answer": await request_outcome(client, "ask", timeout=PATIENCE), "elsewhere": await rest(listening)}

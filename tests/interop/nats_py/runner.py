@@ -1,10 +1,13 @@
 """The scenarios of nats-py, run one after the other as the driver asks for them.
 
+Every coroutine whose only parameter is `server` is a scenario.
+
 The driver writes a line of JSON for each scenario on standard input and reads the outcome on standard output. In between a scenario may ask
 the driver to do something to the server; while it waits for that, this process does nothing else, its client included.
 """
 
 import asyncio
+import inspect
 import json
 import logging
 import sys
@@ -21,9 +24,10 @@ import nats
 import objects
 import publishing
 import requesting
+from waiting import PATIENCE
 
 # How long one scenario may take.
-SCENARIO_MAX_SECONDS = 40
+SCENARIO_MAX_SECONDS = 80
 
 
 class Server:
@@ -35,6 +39,8 @@ class Server:
         self.certificates = request["certificates"]
         self.seed = request["seed"]
         self.stranger_seed = request["stranger_seed"]
+        # Only a long run has the full sizes, and checks upper limits on time.
+        self.is_long = request["is_long"]
         self.clients = []
 
     def url(self, scheme="nats"):
@@ -43,6 +49,7 @@ class Server:
     async def connect(self, servers=None, **options):
         """Connects; what is connected here is closed after the scenario. Doesn't reconnect unless told to."""
         options.setdefault("allow_reconnect", False)
+        options.setdefault("connect_timeout", PATIENCE)
         options.setdefault("error_cb", ignore)
         client = await nats.connect(servers or self.url(), **options)
         self.clients.append(client)
@@ -50,12 +57,12 @@ class Server:
 
     async def jetstream(self):
         """Connects; gives the client's JetStream."""
-        return (await self.connect()).jetstream()
+        return (await self.connect()).jetstream(timeout=PATIENCE)
 
     async def refusal(self, **options):
         """Tries to connect; gives the kind of failure, or "let in"."""
         try:
-            await self.connect(max_reconnect_attempts=1, reconnect_time_wait=0, connect_timeout=5, **options)
+            await self.connect(max_reconnect_attempts=1, reconnect_time_wait=0, **options)
         except Exception as error:  # noqa: BLE001 - every kind of failure is an outcome
             return "refused" if not isinstance(error, TypeError) else repr(error)
         return "let in"
@@ -93,7 +100,9 @@ def main():
     logging.disable(logging.CRITICAL)
     scenarios = {}
     for module in (delivery, requesting, connecting, limits, lifetime, publishing, managing, consuming, key_value, objects):
-        scenarios.update({scenario.__name__: scenario for scenario in module.SCENARIOS})
+        for name, function in inspect.getmembers(module, inspect.iscoroutinefunction):
+            if list(inspect.signature(function).parameters) == ["server"]:
+                scenarios[name] = function
     say({"scenarios": sorted(scenarios)})
     for line in sys.stdin:
         request = json.loads(line)

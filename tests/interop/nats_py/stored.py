@@ -1,6 +1,7 @@
 """Streams and what they answer, in the words that the outcomes use."""
 
 from nats.js import api, errors
+from waiting import eventually
 
 FILE, MEMORY = api.StorageType.FILE, api.StorageType.MEMORY
 
@@ -41,6 +42,11 @@ async def state(js, stream):
     """How many messages a stream has, from which sequence to which."""
     of = (await js.stream_info(stream)).state
     return [of.messages, of.first_seq, of.last_seq]
+
+
+async def state_with(js, stream, count):
+    """The state of a stream, once it has this number of messages."""
+    return await eventually(lambda: state(js, stream), lambda got: got[0] == count)
 
 
 async def standing(js, stream, consumer):

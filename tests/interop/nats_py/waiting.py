@@ -1,8 +1,12 @@
 """Waiting for messages, errors and the server."""
 
 import asyncio
+import time
 
 from nats import errors
+
+# A deadline against hanging, in seconds. A scenario that passes never waits for this long.
+PATIENCE = 20
 
 
 async def settled(client):
@@ -10,13 +14,13 @@ async def settled(client):
 
     nats-py writes the PING of a flush ahead of what it still holds, so that only a second one comes after all of it.
     """
-    await client.flush()
-    await client.flush()
+    await client.flush(PATIENCE)
+    await client.flush(PATIENCE)
 
 
 async def texts(subscription, count):
     """The next payloads, as text."""
-    return [(await subscription.next_msg(timeout=10)).data.decode() for _ in range(count)]
+    return [(await subscription.next_msg(timeout=PATIENCE)).data.decode() for _ in range(count)]
 
 
 async def rest(subscription):
@@ -29,13 +33,34 @@ async def rest(subscription):
             return got
 
 
+async def eventually(look, is_expected=bool):
+    """Awaits `look()` until its result is the expected one or the deadline has passed; gives the last result."""
+    end = time.monotonic() + PATIENCE
+    while not is_expected(got := await look()) and time.monotonic() < end:
+        await asyncio.sleep(0.05)
+    return got
+
+
 async def until(condition):
-    """Waits until a condition holds, at most five seconds; gives whether it does."""
-    for _ in range(500):
-        if condition():
-            return True
-        await asyncio.sleep(0.01)
-    return False
+    """Waits until a condition holds or the deadline has passed; gives whether it holds."""
+
+    async def look():
+        return condition()
+
+    return bool(await eventually(look))
+
+
+class Called:
+    """A callback of the client, for which a scenario can wait."""
+
+    def __init__(self):
+        self.event = asyncio.Event()
+
+    async def note(self):
+        self.event.set()
+
+    async def wait(self):
+        await asyncio.wait_for(self.event.wait(), PATIENCE)
 
 
 class Heard:

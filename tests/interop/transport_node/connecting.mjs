@@ -1,11 +1,11 @@
 // Who is let in, over what, and what the server says of itself. Every exported function is a scenario.
 
 import { nats } from "./client.mjs";
-import { Inbox } from "./waiting.mjs";
+import { Inbox, PATIENCE_MS } from "./waiting.mjs";
 
 // The name and the account by which the server knows a client.
 async function who(client) {
-  const { data } = (await client.request("$SYS.REQ.USER.INFO", "", { timeout: 5000 })).json();
+  const { data } = (await client.request("$SYS.REQ.USER.INFO", "", { timeout: PATIENCE_MS })).json();
   return [data.user, data.account];
 }
 

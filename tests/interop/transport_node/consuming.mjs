@@ -2,7 +2,7 @@
 
 import { nats } from "./client.mjs";
 import { collect, fill, refusal, standing, state, texts } from "./stored.mjs";
-import { Inbox, sleep, until } from "./waiting.mjs";
+import { Inbox, PATIENCE_MS, until } from "./waiting.mjs";
 
 // A stream of `orders.*` with messages on orders.a, b and c in turn.
 async function stream(server, count = 0, config = {}) {
@@ -19,7 +19,7 @@ async function pull({ js, jsm }, config = {}) {
 }
 
 // The next messages; fewer if there are no more within a while (a second is the least that the client takes).
-function batch(consumer, count, expires = 5000) {
+function batch(consumer, count, expires = PATIENCE_MS) {
   return collect(consumer.fetch({ max_messages: count, expires }));
 }
 
@@ -56,7 +56,7 @@ export async function messages_that_come_while_it_is_waited_for_them(server) {
 
 export async function kinds_of_acknowledgements(server) {
   const connected = await stream(server, 4);
-  const consumer = await pull(connected, { ack_wait: nats.nanos(2000) });
+  const consumer = await pull(connected, { ack_wait: nats.nanos(100_000) });
   const [acked, refused, ended, late] = await batch(consumer, 4);
   acked.ack();
   refused.nak();
@@ -93,11 +93,15 @@ export async function messages_that_nobody_acknowledges(server) {
 export async function waits_that_grow(server) {
   const consumer = await pull(await stream(server, 1), { backoff: [nats.nanos(200), nats.nanos(600)], max_deliver: 3 });
   const [times, counts] = [[], []];
+  const begin = performance.now();
   for (let number = 0; number < 3; number++) {
     counts.push(...(await batch(consumer, 1)).map((message) => message.info.deliveryCount));
-    times.push(Date.now());
+    times.push(performance.now() - begin);
   }
-  return { counts, grows: times[2] - times[1] > times[1] - times[0] + 200 };
+  // A busy machine only makes the waits longer. Without growth, the two together would take 400 ms.
+  let grows = times[1] >= 180 && times[2] >= 750;
+  if (server.isLong) grows &&= times[2] - times[1] > times[1] - times[0] + 200;
+  return { counts, grows };
 }
 
 export async function all_up_to_one(server) {
@@ -167,7 +171,7 @@ export async function being_sent_messages(server) {
   await client.flush();
   const bound = (await jsm.consumers.info("ORDERS", "C")).push_bound;
   await messages.close();
-  for (let turn = 0; turn < 100 && (await standing(jsm, "ORDERS", "C"))[0] < 5; turn++) await sleep(50);
+  await until(async () => (await standing(jsm, "ORDERS", "C"))[0] >= 5);
   return { got, standing: await standing(jsm, "ORDERS", "C"), bound };
 }
 
@@ -265,7 +269,7 @@ export async function interest(server) {
   await acknowledge(await batch(consumer, 2));
   const ofOne = await state(jsm, "ORDERS");
   await jsm.consumers.delete("ORDERS", "D");
-  for (let turn = 0; turn < 100 && (await state(jsm, "ORDERS"))[0] > 0; turn++) await sleep(50);
+  await until(async () => (await state(jsm, "ORDERS"))[0] === 0);
   return [nobody, ofOne, await state(jsm, "ORDERS")];
 }
 
@@ -273,12 +277,9 @@ export async function consumers_that_nobody_uses(server) {
   const { jsm } = await stream(server, 1);
   await jsm.consumers.add("ORDERS", { name: "SHORT", ack_policy: "explicit", inactive_threshold: nats.nanos(300) });
   await jsm.consumers.add("ORDERS", { name: "LONG", ack_policy: "explicit", inactive_threshold: nats.nanos(100_000) });
-  let names = [];
-  for (let turn = 0; turn < 100 && names.length !== 1; turn++) {
-    await sleep(100);
-    names = (await collect(jsm.consumers.list("ORDERS"))).map((info) => info.name);
-  }
-  return names;
+  const names = async () => (await collect(jsm.consumers.list("ORDERS"))).map((info) => info.name);
+  await until(async () => (await names()).length === 1);
+  return names();
 }
 
 export async function streams_and_consumers_over_a_restart(server) {

@@ -67,12 +67,13 @@ export async function subjects_beyond_ascii(server) {
 }
 
 export async function many_messages_in_order(server) {
+  const count = server.isLong ? 10_000 : 2000;
   const [publisher, receiver] = [await server.connect(), await server.connect()];
   const inbox = new Inbox(receiver, "number");
   await receiver.flush();
-  for (const number of numbers(10_000)) publisher.publish("number", number);
+  for (const number of numbers(count)) publisher.publish("number", number);
   await publisher.flush();
-  return equal(await inbox.texts(10_000), numbers(10_000));
+  return equal(await inbox.texts(count), numbers(count));
 }
 
 export async function large_payloads(server) {

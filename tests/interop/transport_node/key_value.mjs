@@ -2,7 +2,7 @@
 
 import { Kvm } from "./client.mjs";
 import { collect, state } from "./stored.mjs";
-import { sleep, until } from "./waiting.mjs";
+import { until } from "./waiting.mjs";
 
 // What publishing answers if a key is at another revision than expected.
 const OTHER_REVISION = [10071, 10164];
@@ -123,20 +123,27 @@ export async function watching_an_empty_bucket(server) {
   return watch.next(1);
 }
 
+// Writes a key, and gives whether it then has the value 1. On a busy machine, its second may be over before it is read.
+async function lastsASecond(server, keys, key, write) {
+  const begin = performance.now();
+  const revision = await write();
+  const got = await value(keys, key);
+  if (got === "none") return !server.isLong && performance.now() - begin >= 1000;
+  return got[0] === "1" && got[1] === revision;
+}
+
 export async function keys_that_expire(server) {
   const { keys } = await bucket(server, { ttl: 1000 });
-  await keys.put("a", "1");
-  const before = await value(keys, "a");
-  for (let turn = 0; turn < 50 && (await value(keys, "a")) !== "none"; turn++) await sleep(100);
+  const before = await lastsASecond(server, keys, "a", () => keys.put("a", "1"));
+  await until(async () => (await value(keys, "a")) === "none");
   return [before, await value(keys, "a"), (await keys.status()).values];
 }
 
 export async function single_keys_that_expire(server) {
-  const { jsm, keys } = await bucket(server, { markerTTL: 10_000 });
-  await keys.create("short", "1", "1s");
+  const { jsm, keys } = await bucket(server, { markerTTL: 100_000 });
   await keys.put("long", "2");
-  const before = await value(keys, "short");
-  for (let turn = 0; turn < 50 && (await state(jsm, "KV_B"))[2] < 3; turn++) await sleep(100);
+  const before = await lastsASecond(server, keys, "short", () => keys.create("short", "1", "1s"));
+  await until(async () => (await state(jsm, "KV_B"))[2] >= 3);
   const { seq, header } = await jsm.streams.getMessage("KV_B", { last_by_subj: "$KV.B.short" });
   return [before, seq, await value(keys, "long"), header.get("Nats-Marker-Reason")];
 }

@@ -1,6 +1,6 @@
 // What happens to clients when the server restarts, leaves or is told something new. Every exported function is a scenario.
 
-import { Inbox, until, Watch } from "./waiting.mjs";
+import { Inbox, sleep, until, Watch } from "./waiting.mjs";
 
 const FAITHFUL = { reconnect: true, reconnectTimeWait: 100, maxReconnectAttempts: -1 };
 
@@ -52,7 +52,9 @@ export async function a_payload_limit_that_is_lowered(server) {
   const client = await server.connect();
   const before = client.info.max_payload;
   server.do("reload", { config: "max_payload: 1kb" });
-  await until(() => client.info.max_payload !== before, 1000);
+  // nats-server never sends the new limit, so waiting for it there would last until the deadline.
+  if (server.isOurs) await until(() => client.info.max_payload !== before);
+  else await sleep(1000);
   return [before, client.info.max_payload];
 }
 

@@ -1,6 +1,6 @@
 // What the server refuses. Every exported function is a scenario.
 
-import { Inbox, sleep, until, Watch } from "./waiting.mjs";
+import { Inbox, until, Watch } from "./waiting.mjs";
 
 const LIMITED = { user: "limited", pass: "l" };
 
@@ -54,11 +54,8 @@ export async function too_many_connections(server) {
   const clients = [await server.connect(), await server.connect()];
   const third = await server.refusal();
   await clients[0].close();
-  for (let tries = 0; tries < 500; tries++) {
-    if ((await server.refusal()) === "let in") return [third, "let in once there is room"];
-    await sleep(10);
-  }
-  return [third, "refused for ever"];
+  const isLetIn = await until(async () => (await server.refusal()) === "let in");
+  return [third, isLetIn ? "let in once there is room" : "refused for ever"];
 }
 
 export async function too_many_subscriptions(server) {

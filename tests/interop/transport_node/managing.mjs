@@ -2,7 +2,7 @@
 
 import { nats, streams } from "./client.mjs";
 import { collect, fill, refusal, state } from "./stored.mjs";
-import { sleep } from "./waiting.mjs";
+import { PATIENCE_MS, until } from "./waiting.mjs";
 
 async function names(jsm) {
   return (await collect(jsm.streams.list())).map((info) => info.config.name).sort();
@@ -125,7 +125,7 @@ export async function mirrors_and_sources(server) {
   await fill(js, "one.a", "two.b");
   const states = {};
   for (const [name, count] of [["MIRROR", 3], ["ALL", 4]]) {
-    for (let turn = 0; turn < 100 && (await state(jsm, name))[0] < count; turn++) await sleep(100);
+    await until(async () => (await state(jsm, name))[0] >= count);
     states[name] = await state(jsm, name);
   }
   const mirrored = [];
@@ -187,7 +187,7 @@ export async function domains(server) {
   const ack = await jsm.jetstream().publish("orders.a", "");
   let other = "there";
   try {
-    await streams.jetstreamManager(client, { domain: "none", timeout: 1000 });
+    await streams.jetstreamManager(client, { domain: "none", timeout: PATIENCE_MS });
   } catch {
     other = "nobody";
   }

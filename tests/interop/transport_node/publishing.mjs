@@ -2,7 +2,7 @@
 
 import { nats } from "./client.mjs";
 import { fill, state } from "./stored.mjs";
-import { Inbox, sleep } from "./waiting.mjs";
+import { Inbox, sleep, until } from "./waiting.mjs";
 
 const text = new TextDecoder();
 
@@ -71,15 +71,23 @@ export async function stored_headers_and_payloads(server) {
 
 export async function duplicates(server) {
   const { js, jsm } = await server.jetstream();
-  await jsm.streams.add({ name: "ORDERS", subjects: ["orders.*"], duplicate_window: nats.nanos(1000) });
-  const publish = async (msgID) => {
-    const ack = await js.publish("orders.new", "", { msgID });
+  await jsm.streams.add({ name: "LONG", subjects: ["long"], duplicate_window: nats.nanos(100_000) });
+  await jsm.streams.add({ name: "SHORT", subjects: ["short"], duplicate_window: nats.nanos(1000) });
+  const publish = async (subject, msgID) => {
+    const ack = await js.publish(subject, "", { msgID });
     return [ack.seq, Boolean(ack.duplicate)];
   };
-  const got = [];
-  for (const id of ["1", "1", "2", "1"]) got.push(await publish(id));
+  const within = [];
+  for (const id of ["1", "1", "2", "1"]) within.push(await publish("long", id));
+  await publish("short", "1");
   await sleep(1500);
-  return { "within the window": got, "after it": await publish("1") };
+  // On a busy machine, the server may forget the ID later.
+  let after;
+  await until(async () => {
+    after = await publish("short", "1");
+    return server.isLong || !after[1];
+  });
+  return { "within the window": within, "after it": after };
 }
 
 export async function expectations(server) {
@@ -110,7 +118,7 @@ export async function limits_that_drop_old_messages(server) {
   await jsm.streams.add({ name: "AGE", subjects: ["age.*"], max_age: nats.nanos(500) });
   await fill(js, ...Array(5).fill("count.a"), ...Array(4).fill("subject.a"), "subject.b", "age.a", "age.a");
   for (let number = 0; number < 20; number++) await js.publish("bytes.a", "x".repeat(100));
-  for (let turn = 0; turn < 100 && (await state(jsm, "AGE"))[0] > 0; turn++) await sleep(100);
+  await until(async () => (await state(jsm, "AGE"))[0] === 0);
   return {
     count: await state(jsm, "COUNT"),
     subject: await state(jsm, "SUBJECT"),
@@ -147,7 +155,7 @@ export async function messages_with_a_time_to_live(server) {
   await js.publish("orders.short", "", { ttl: "1s" });
   await js.publish("orders.long", "", { ttl: "100s" });
   const refused = await acks(js, ["none.a", "", { ttl: "1s" }], ["orders.a", "", { ttl: "soon" }]);
-  for (let turn = 0; turn < 50 && (await state(jsm, "ORDERS"))[0] > 1; turn++) await sleep(100);
+  await until(async () => (await state(jsm, "ORDERS"))[0] <= 1);
   return { state: await state(jsm, "ORDERS"), gone: (await jsm.streams.getMessage("ORDERS", { seq: 1 })) === null, refused };
 }
 
@@ -211,5 +219,6 @@ export async function streams_without_acknowledgements(server) {
   const answers = new Inbox(client, "answers");
   client.publish("orders.a", "x", { reply: "answers" });
   await client.flush();
+  await until(async () => (await state(jsm, "ORDERS"))[0] > 0);
   return { answers: await answers.rest(), state: await state(jsm, "ORDERS") };
 }

@@ -1,7 +1,7 @@
 // Requests and answers, and services. Every exported function is a scenario.
 
 import { nats, ServiceError, Svcm } from "./client.mjs";
-import { Inbox } from "./waiting.mjs";
+import { Inbox, PATIENCE_MS } from "./waiting.mjs";
 
 // Subscribes with an answer "re: " and the payload.
 async function answering(client, subject, options = {}) {
@@ -25,7 +25,7 @@ export async function requests_and_replies(server) {
   const [service, client] = [await server.connect(), await server.connect()];
   await answering(service, "ask", { queue: "workers" });
   const got = [];
-  for (const number of [0, 1, 2, 3, 4]) got.push((await client.request("ask", String(number), { timeout: 5000 })).string());
+  for (const number of [0, 1, 2, 3, 4]) got.push((await client.request("ask", String(number), { timeout: PATIENCE_MS })).string());
   return got;
 }
 
@@ -33,14 +33,14 @@ export async function requests_at_the_same_time(server) {
   const [service, client] = [await server.connect(), await server.connect()];
   await answering(service, "ask");
   const numbers = Array.from({ length: 200 }, (_, number) => String(number));
-  const answers = await Promise.all(numbers.map((number) => client.request("ask", number, { timeout: 10_000 })));
+  const answers = await Promise.all(numbers.map((number) => client.request("ask", number, { timeout: PATIENCE_MS })));
   return answers.every((answer, index) => answer.string() === `re: ${numbers[index]}`);
 }
 
 export async function requests_with_an_inbox_of_their_own(server) {
   const [service, client] = [await server.connect(), await server.connect()];
   await answering(service, "ask");
-  return requestOutcome(client, "ask", { timeout: 5000, noMux: true });
+  return requestOutcome(client, "ask", { timeout: PATIENCE_MS, noMux: true });
 }
 
 export async function headers_of_requests_and_replies(server) {
@@ -54,11 +54,11 @@ export async function headers_of_requests_and_replies(server) {
   });
   const question = nats.headers();
   question.set("Question", "why");
-  return (await client.request("ask", "", { timeout: 5000, headers: question })).headers.get("Answer");
+  return (await client.request("ask", "", { timeout: PATIENCE_MS, headers: question })).headers.get("Answer");
 }
 
 export async function no_responders(server) {
-  return requestOutcome(await server.connect(), "nobody.here", { timeout: 5000 });
+  return requestOutcome(await server.connect(), "nobody.here", { timeout: PATIENCE_MS });
 }
 
 export async function a_responder_that_is_silent(server) {
@@ -68,7 +68,7 @@ export async function a_responder_that_is_silent(server) {
 }
 
 export async function no_jetstream(server) {
-  return requestOutcome(await server.connect(), "$JS.API.INFO", { timeout: 5000 });
+  return requestOutcome(await server.connect(), "$JS.API.INFO", { timeout: PATIENCE_MS });
 }
 
 export async function inboxes_with_a_prefix(server) {
@@ -80,7 +80,7 @@ export async function inboxes_with_a_prefix(server) {
       message.respond("yes");
     },
   });
-  const answer = await requestOutcome(client, "ask", { timeout: 5000 });
+  const answer = await requestOutcome(client, "ask", { timeout: PATIENCE_MS });
   return [answer, replies[0].startsWith("_MINE.")];
 }
 
@@ -93,10 +93,10 @@ export async function services(server) {
     message.respond(String(numbers.reduce((sum, number) => sum + Number(number), 0)));
   });
   await client.flush();
-  const good = await user.request("add", "2+3", { timeout: 5000 });
-  const bad = await user.request("add", "2", { timeout: 5000 });
+  const good = await user.request("add", "2+3", { timeout: PATIENCE_MS });
+  const bad = await user.request("add", "2", { timeout: PATIENCE_MS });
   const asked = [];
-  for (const verb of ["PING", "INFO", "STATS"]) asked.push((await user.request(`$SRV.${verb}.calculator`, "", { timeout: 5000 })).json());
+  for (const verb of ["PING", "INFO", "STATS"]) asked.push((await user.request(`$SRV.${verb}.calculator`, "", { timeout: PATIENCE_MS })).json());
   const [ping, info, stats] = asked;
   await service.stop();
   return {
@@ -105,7 +105,7 @@ export async function services(server) {
     ping: [ping.name, ping.version],
     endpoints: info.endpoints.map((endpoint) => endpoint.subject),
     counts: [stats.endpoints[0].num_requests, stats.endpoints[0].num_errors],
-    after: await requestOutcome(user, "add", { timeout: 5000 }),
+    after: await requestOutcome(user, "add", { timeout: PATIENCE_MS }),
   };
 }
 
@@ -113,8 +113,8 @@ export async function services_of_other_accounts(server) {
   const exporter = await server.connect({ user: "a", pass: "a" });
   const importer = await server.connect({ user: "b", pass: "b" });
   await answering(exporter, "service.*");
-  const answer = await requestOutcome(importer, "ask", { timeout: 5000 });
-  const hidden = await requestOutcome(importer, "service.private", { timeout: 5000 });
+  const answer = await requestOutcome(importer, "ask", { timeout: PATIENCE_MS });
+  const hidden = await requestOutcome(importer, "service.private", { timeout: PATIENCE_MS });
   const events = new Inbox(importer, "from_a.events.>");
   await importer.flush();
   exporter.publish("events.started", "now");
@@ -129,5 +129,5 @@ export async function answers_that_only_a_request_permits(server) {
   await client.flush();
   service.publish("elsewhere", "x");
   await service.flush();
-  return { answer: await requestOutcome(client, "ask", { timeout: 5000 }), elsewhere: await listening.rest() };
+  return { answer: await requestOutcome(client, "ask", { timeout: PATIENCE_MS }), elsewhere: await listening.rest() };
 }

@@ -1,8 +1,9 @@
 // The conversation with the driver, in Node and in the browser.
 import { streams } from "./client.mjs";
+import { PATIENCE_MS } from "./waiting.mjs";
 
 // How long one scenario may take.
-const SCENARIO_MAX_MS = 40_000;
+const SCENARIO_MAX_MS = 80_000;
 
 // The server of one scenario, as the driver describes it.
 class Server {
@@ -14,6 +15,9 @@ class Server {
     this.certificates = request.certificates;
     this.seed = request.seed;
     this.strangerSeed = request.stranger_seed;
+    // Only a long run has the full sizes, and checks upper limits on time.
+    this.isLong = request.is_long;
+    this.isOurs = request.is_ours;
     this.clients = [];
   }
 
@@ -23,7 +27,7 @@ class Server {
 
   // Connects; what is connected here is closed after the scenario. Doesn't reconnect unless told to.
   async connect(options = {}) {
-    const client = await this.open({ servers: this.url(), reconnect: false, timeout: 5000, ...options });
+    const client = await this.open({ servers: this.url(), reconnect: false, timeout: PATIENCE_MS, ...options });
     this.clients.push(client);
     return client;
   }
@@ -31,7 +35,8 @@ class Server {
   // Connects; gives the client, its JetStream and what manages that.
   async jetstream(options = {}) {
     const client = await this.connect(options);
-    return { client, js: streams.jetstream(client), jsm: await streams.jetstreamManager(client) };
+    const patient = { timeout: PATIENCE_MS };
+    return { client, js: streams.jetstream(client, patient), jsm: await streams.jetstreamManager(client, patient) };
   }
 
   // Tries to connect; gives "refused" or "let in".

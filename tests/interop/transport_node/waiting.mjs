@@ -1,17 +1,21 @@
 // Waiting for messages, errors and states.
 
+// A deadline against hanging. A scenario that passes never waits for this long.
+export const PATIENCE_MS = 20_000;
+
 const text = new TextDecoder();
 
 export function sleep(milliseconds) {
   return new Promise((done) => setTimeout(done, milliseconds));
 }
 
-// Waits until a condition holds, for a while that is more than enough; gives whether it does.
-export async function until(condition, milliseconds = 20_000) {
-  const end = Date.now() + milliseconds;
-  while (!condition()) {
-    if (Date.now() > end) return false;
-    await sleep(10);
+// Waits until a condition holds or the deadline has passed; gives whether it holds. The condition may be asynchronous.
+export async function until(condition) {
+  const begin = Date.now();
+  while (!(await condition())) {
+    const waited = Date.now() - begin;
+    if (waited > PATIENCE_MS) return false;
+    await sleep(Math.min(10 + waited / 5, 100));
   }
   return true;
 }

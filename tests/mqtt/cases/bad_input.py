@@ -4,10 +4,11 @@ import fcntl
 import os
 
 import packets
-from device import END, Closed
+from device import END, Closed, same
 from packets import CONNECT, PUBLISH, SUBSCRIBE, Will, packet, text
 from scene import both, both_with, ours
-from waiting import same, wait_until
+from support.server import memory_bytes
+from support.wait import wait_until
 
 INJECTIONS = ["a\tb", "a\rb", "a\nb", "a\r\nPUB forged 0\r\n\r\n", "a\x7fb"]
 
@@ -198,7 +199,7 @@ def announced_lengths_are_not_allocated(scene, login):
     count = 1000 if login == "before" else 300
     # Memory that is allocated but not written is only part of the second figure.
     limits = {
-        kind: broker.memory_bytes(kind) + count * each for kind, each in [("VmRSS", 150_000), ("VmData", 400_000)]
+        kind: memory_bytes(broker.process, kind) + count * each for kind, each in [("VmRSS", 150_000), ("VmData", 400_000)]
     }
     for number in range(count):
         device = broker.open() if login == "before" else broker.connect()
@@ -210,4 +211,4 @@ def announced_lengths_are_not_allocated(scene, login):
     wait_until("all are accepted", lambda: broker.monitor("/varz")["total_connections"] > count)
     broker.connect().ping()
     for kind, limit in limits.items():
-        assert broker.memory_bytes(kind) < limit, kind
+        assert memory_bytes(broker.process, kind) < limit, kind

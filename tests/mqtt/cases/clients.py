@@ -1,26 +1,24 @@
 """Real clients: paho-mqtt, mosquitto_pub and mosquitto_sub, and the package "mqtt" for Node.js."""
 
 import json
-import os
 import pathlib
 import queue
 import shutil
 import subprocess
-import threading
 
 import paho.mqtt.client as paho
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
 from paho.mqtt.subscribeoptions import SubscribeOptions
 
-from broker import HOST, program
 from credentials import Authority
+from device import same
 from scene import both, both_with, ours, ours_with
-from waiting import PATIENCE_SECONDS, same, wait_until
+from support.programs import node_environment, program
+from support.server import HOST
+from support.wait import PATIENCE_SECONDS, wait_until
 
 NODE_SOURCES = pathlib.Path(__file__).resolve().parent.parent / "node"
-NODE_PACKAGES = NODE_SOURCES.parents[2] / "target" / "mqtt-node"
-NODE_INSTALLATION = threading.Lock()
 
 
 class Paho:
@@ -149,23 +147,9 @@ def mosquitto_logs_in_with_a_certificate(scene):
     same(listener.receive().payload, b"x")
 
 
-def install_node_packages():
-    """Installs the versions of package-lock.json into target/."""
-    lock, installed = NODE_SOURCES / "package-lock.json", NODE_PACKAGES / "installed.json"
-    with NODE_INSTALLATION:
-        if not installed.exists() or installed.read_bytes() != lock.read_bytes():
-            NODE_PACKAGES.mkdir(parents=True, exist_ok=True)
-            for source in [lock, NODE_SOURCES / "package.json"]:
-                shutil.copy(source, NODE_PACKAGES)
-            options = ["--no-audit", "--no-fund", "--ignore-scripts", "--silent"]
-            subprocess.run([program("NPM"), "ci", *options], cwd=NODE_PACKAGES, check=True)
-            shutil.copy(lock, installed)
-
-
 def exchange_with_node(url, level):
-    install_node_packages()
     command = [program("NODE"), NODE_SOURCES / "client.mjs", url, str(level)]
-    received = json.loads(output_of(command, env={**os.environ, "NODE_PACKAGES": str(NODE_PACKAGES)}))
+    received = json.loads(output_of(command, env=node_environment(NODE_SOURCES)))
     unit = "°C" if level == 5 else None
     same(received, [["node/0", "live", 0, unit], ["node/1", "stored", 1, unit], ["node/2", "stored", 2, unit]])
 

@@ -3,15 +3,15 @@
 import signal
 
 import packets
-from device import END, Closed
+from device import END, Closed, same
 from packets import PUBACK, PUBLISH, PUBREC, PUBREL, Will
 from scene import ours
-from three_servers import cluster_blocks
-from waiting import same, wait_until
+from support.size import size
+from support.wait import wait_until
 
 
 def start_cluster(scene, config="", logins=({},)):
-    brokers = [scene.start(block + config) for block in cluster_blocks(scene)]
+    brokers = [scene.start(block + config) for block in scene.cluster_blocks()]
 
     def accepts(broker, login):
         try:
@@ -33,12 +33,12 @@ def leader_and_others(brokers, stream):
 @ours
 def a_client_moves_between_servers(scene):
     brokers = start_cluster(scene)
-    for number, options in enumerate([{}, {"level": 5, "session_expiry": 60, "clean": False}] * 6):
+    for number, options in enumerate([{}, {"level": 5, "session_expiry": 60, "clean": False}] * size(3, 6, 6)):
         first = brokers[number % 3].connect(f"quick{number}", **options).subscribe("t", 1)
         first.send(packets.packet(packets.DISCONNECT))
         brokers[(number + 1) % 3].connect(f"quick{number}", **options).ping()
 
-    count, will = 12, lambda number: Will(f"status/{number}", b"offline", qos=1, retain=True)
+    count, will = size(6, 12, 12), lambda number: Will(f"status/{number}", b"offline", qos=1, retain=True)
     for number in range(count):
         old = brokers[number % 3].connect(f"device{number}", level=5, will=will(number))
         new = brokers[(number + 1) % 3].connect(f"device{number}", level=5, will=will(number))

@@ -4,10 +4,10 @@ import itertools
 import random
 
 import packets
-from device import END
+from device import END, same
 from packets import PUBACK, PUBLISH
 from scene import both, both_with, ours
-from waiting import same, wait_until
+from support.wait import wait_until
 
 
 def matches(topic_filter, topic):

@@ -1,14 +1,14 @@
 """QoS 2, with the connection broken or the server killed at each packet of the handshake."""
 
-import os
 import random
 import selectors
 
 import packets
-from device import END
+from device import END, same
 from packets import PUBCOMP, PUBLISH, PUBREC, PUBREL
 from scene import both, both_with, ours, ours_with
-from waiting import PATIENCE_SECONDS, same, wait_until
+from support.size import size
+from support.wait import PATIENCE_SECONDS, wait_until
 
 PUBLISHER_STEPS = ["half of PUBLISH", "PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
 SUBSCRIBER_STEPS = ["PUBLISH", "PUBREC", "PUBREL", "PUBCOMP"]
@@ -139,7 +139,7 @@ class Sender:
         return self.open[packet.id]
 
 
-@ours_with(*range(int(os.environ.get("MQTT_SEEDS", "1"))))
+@ours_with(*range(size(1, 10, 50)))
 def many_messages_arrive_once_despite_random_breaks_and_kills(scene, seed):
     generator, broker, count = random.Random(seed), scene.start(mqtt='ack_wait: "1h"'), 120
     sender, receiver = Sender(count, window=8), Receiver()

@@ -2,10 +2,10 @@
 
 import base64
 
-from broker import HOST
-from device import END
+from device import END, same
 from scene import both, both_with
-from waiting import same, wait_until
+from support.server import HOST
+from support.wait import wait_until
 
 SUBJECTS = {
     "a/b": "a.b",
@@ -115,11 +115,11 @@ def an_imported_stream_reaches_mqtt_clients(scene):
 def messages_cross_a_leafnode(scene):
     port = scene.reserve_port()
     hub = scene.start(
-        f'leafnodes {{ listen: "{HOST}:{port}" }}', jetstream='jetstream { store_dir: "@DIR@", domain: hub }'
+        f'leafnodes {{ listen: "{HOST}:{port}" }}', jetstream='jetstream { store_dir: "$STORE", domain: hub }'
     )
     leaf = scene.start(
         f'leafnodes {{ remotes: [{{ url: "nats://{HOST}:{port}" }}] }}',
-        jetstream='jetstream { store_dir: "@DIR@", domain: leaf }',
+        jetstream='jetstream { store_dir: "$STORE", domain: leaf }',
     )
     device, client = leaf.connect().subscribe("down/+"), hub.nats().subscribe("up.*")
     for broker, subject in [(hub, "down.*"), (leaf, "up.*")]:

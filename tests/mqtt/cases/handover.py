@@ -4,11 +4,11 @@ import base64
 import json
 
 import packets
-from broker import GO, OURS
-from device import END
+from device import END, same
 from packets import PUBCOMP, PUBLISH, PUBREC, PUBREL
 from scene import ours, ours_with
-from waiting import same, wait_until
+from support.programs import GO, OURS
+from support.wait import wait_until
 
 STREAMS = ["$MQTT_sess", "$MQTT_msgs", "$MQTT_rmsgs", "$MQTT_qos2in", "$MQTT_out"]
 ORDERS = [(GO, OURS), (OURS, GO), (GO, GO)]

@@ -3,13 +3,13 @@
 import signal
 
 import packets
-from broker import HOST
 from cases.cluster import leader_of, start_cluster
-from device import END
+from device import END, same
 from operator_mode import LIMITS, STORAGE
 from packets import PUBACK, Will
 from scene import ours, ours_with
-from waiting import same, wait_until
+from support.server import HOST
+from support.wait import wait_until
 
 NO_LOCAL = 4
 
@@ -180,7 +180,7 @@ def copies_that_are_lost_with_a_leader_are_stored_once_and_in_order(scene):
 
 def hub_and_leaf(scene, accounts, account):
     """Returns two servers with a JetStream each. The leafnode is bound to an account of the hub."""
-    port, jetstream = scene.reserve_port(), 'jetstream {{ store_dir: "@DIR@", domain: {} }}'.format
+    port, jetstream = scene.reserve_port(), 'jetstream {{ store_dir: "$STORE", domain: {} }}'.format
     listener = f'leafnodes {{ listen: "{HOST}:{port}", authorization {{ timeout: 50 }} }}'
     hub = scene.start(accounts.config + listener, jetstream=jetstream("hub"))
     return hub, scene.start(accounts.remote(account, port), jetstream=jetstream("leaf"))

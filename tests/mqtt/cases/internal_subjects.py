@@ -2,11 +2,11 @@
 
 import json
 
-from broker import HOST
-from device import END
+from device import END, same
 from packets import Will
 from scene import ours, ours_with
-from waiting import same, wait_until
+from support.server import HOST
+from support.wait import wait_until
 
 DENIED = {"publish": {"deny": ["secret.>"]}, "subscribe": {"deny": ["secret.>"]}}
 LIMITED = {"user": "limited", "pass": "p"}
@@ -70,7 +70,7 @@ def hub_and_leaf(scene, rule, **parts):
     port, by_user = scene.reserve_port(), rule == "user"
     hub = scene.start(
         f'{USERS}\nleafnodes {{ listen: "{HOST}:{port}", authorization {{ timeout: 50 }} }}',
-        jetstream='jetstream { store_dir: "@DIR@", domain: hub }',
+        jetstream='jetstream { store_dir: "$STORE", domain: hub }',
         mqtt="max_ack_pending: 2",
     )
     rules = "" if by_user else ', deny_exports: "secret.>", deny_imports: "secret.>"'
@@ -91,7 +91,7 @@ def await_interest(publishing, subscribing):
 
 @ours_with("user", "remote")
 def denied_topics_do_not_cross_a_leafnode_connection(scene, rule):
-    hub, leaf = hub_and_leaf(scene, rule, jetstream='jetstream { store_dir: "@DIR@", domain: leaf }')
+    hub, leaf = hub_and_leaf(scene, rule, jetstream='jetstream { store_dir: "$STORE", domain: leaf }')
     listener = leaf.nats().subscribe("$MQTT.>")
     await_interest(hub, leaf)
     device = publish_secrets(hub)
@@ -136,7 +136,7 @@ def with_allow_lists(scene, publish, **parts):
     hub = scene.start(
         USERS.replace(json.dumps(DENIED), json.dumps(rules))
         + f'\nleafnodes {{ listen: "{HOST}:{port}", authorization {{ timeout: 50 }} }}',
-        jetstream='jetstream { store_dir: "@DIR@", domain: hub }',
+        jetstream='jetstream { store_dir: "$STORE", domain: hub }',
     )
     hub.connect()
     leaf = scene.start(f'leafnodes {{ remotes: [{{ url: "nats://limited:p@{HOST}:{port}" }}] }}', **parts)
@@ -149,7 +149,7 @@ def allow_lists_decide_by_the_topic(scene, storage):
     if storage == "js_domain":
         hub, leaf = with_allow_lists(scene, ["$JS.hub.API.>", "$JS.ACK.>"], jetstream="", mqtt="js_domain: hub")
     else:
-        hub, leaf = with_allow_lists(scene, [], jetstream='jetstream { store_dir: "@DIR@", domain: leaf }')
+        hub, leaf = with_allow_lists(scene, [], jetstream='jetstream { store_dir: "$STORE", domain: leaf }')
     subscribers = {hub: hub.connect().subscribe("+/up", 2), leaf: leaf.connect().subscribe("+/down", 2)}
     for source, target, level in [(leaf, hub, "up"), (hub, leaf, "down")]:
         await_interest(source, target)
@@ -189,13 +189,13 @@ def an_account_without_jetstream_uses_that_of_the_hub(scene, way):
     port, is_mapped = scene.reserve_port(), way == "mappings"
     hub = scene.start(
         f'leafnodes {{ listen: "{HOST}:{port}", authorization {{ timeout: 50 }} }}',
-        jetstream=f'jetstream {{ store_dir: "@DIR@", {"domain: hub" if is_mapped else ""} }}',
+        jetstream=f'jetstream {{ store_dir: "$STORE", {"domain: hub" if is_mapped else ""} }}',
     )
     mappings = 'mappings { "$JS.API.>": "$JS.hub.API.>", "$MQTT.sess.leaf.>": "$MQTT.sess.hub.>" }'
     leaf = scene.start(
         f'leafnodes {{ remotes: [{{ url: "nats://{HOST}:{port}" }}] }}\naccounts {{ OWN {{ jetstream: enabled }} }}\n'
         + (mappings if is_mapped else 'default_js_domain { "$G": "" }'),
-        jetstream='jetstream { store_dir: "@DIR@", domain: leaf }',
+        jetstream='jetstream { store_dir: "$STORE", domain: leaf }',
     )
     hub.connect("c", clean=False).subscribe("t", 1).disconnect()
     hub.connect().publish("t", b"missed", 1)

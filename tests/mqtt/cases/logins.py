@@ -5,9 +5,8 @@ import ssl
 import time
 
 from credentials import Authority, Key, pin
-from device import Closed
+from device import Closed, same
 from scene import both, ours
-from waiting import same
 
 NOT_AUTHORIZED = 5
 

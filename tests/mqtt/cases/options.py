@@ -4,12 +4,12 @@ import json
 import time
 
 import packets
-from broker import HOST
 from credentials import Authority
-from device import END, Closed
+from device import END, Closed, same
 from packets import PUBLISH, Will
 from scene import both, both_with, ours_with
-from waiting import same, wait_until
+from support.server import HOST
+from support.wait import wait_until
 
 
 def consumer_of(admin, topic):
@@ -141,7 +141,7 @@ def js_api_timeout_ends_a_login_that_jetstream_does_not_answer(scene):
 def js_domain_keeps_the_state_on_another_server(scene):
     port = scene.reserve_port()
     hub = scene.start(
-        f'leafnodes {{ listen: "{HOST}:{port}" }}', jetstream='jetstream { store_dir: "@DIR@", domain: hub }'
+        f'leafnodes {{ listen: "{HOST}:{port}" }}', jetstream='jetstream { store_dir: "$STORE", domain: hub }'
     )
     remote = f'leafnodes {{ remotes: [{{ url: "nats://{HOST}:{port}" }}] }}'
     leaf = scene.start(remote, mqtt="js_domain: hub", jetstream="")

@@ -1,10 +1,9 @@
 """What the users of other brokers expect, and nats-server refuses."""
 
 import packets
-from device import END
+from device import END, same
 from packets import PUBCOMP, PUBREC, PUBREL
 from scene import ours, ours_with
-from waiting import same
 
 
 @ours_with(0, 1, 2)

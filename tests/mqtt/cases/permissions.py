@@ -4,10 +4,10 @@ import itertools
 import json
 import random
 
-from device import END
+from device import END, same
 from packets import Will
 from scene import both, both_with, ours, ours_with
-from waiting import same, wait_until
+from support.wait import wait_until
 
 LIMITED = {"user": "limited", "password": "p"}
 TOPICS = ["/".join(levels) for depth in (1, 2, 3) for levels in itertools.product("ab", repeat=depth)]

@@ -2,9 +2,9 @@
 
 import packets
 from cases.delivery import matches
-from device import END
+from device import END, same
 from scene import both, both_with, ours, ours_with
-from waiting import same, wait_until
+from support.wait import wait_until
 
 
 def summary(messages):

@@ -6,10 +6,10 @@ import json
 import time
 
 import packets
-from device import END, Closed
+from device import END, Closed, same
 from packets import PUBLISH, Will
 from scene import both, both_with, ours, ours_with
-from waiting import same, wait_until
+from support.wait import wait_until
 
 # Both have the session hash XfOTwjvp.
 COLLIDING_IDS = "n1ImDbm9", "fOEithbn"

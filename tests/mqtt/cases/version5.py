@@ -3,10 +3,10 @@
 import time
 
 import packets
-from device import END
+from device import END, same
 from packets import DISCONNECT, NO_LOCAL, PUBLISH, RETAIN_AS_PUBLISHED, RETAINED_IF_NEW, RETAINED_NEVER, Will
 from scene import ours, ours_with
-from waiting import same, wait_until
+from support.wait import wait_until
 
 MALFORMED, PROTOCOL_ERROR, NOT_AUTHORIZED = 0x81, 0x82, 0x87
 QUOTA_EXCEEDED = 0x97

@@ -1,13 +1,12 @@
 """MQTT over WebSocket."""
 
 import packets
-from broker import HOST
 from cases.clients import exchange_with_node, exchange_with_paho
 from cases.logins import users
 from credentials import Authority
-from device import Device
+from device import Device, same
 from scene import both, both_with, ours_with
-from waiting import same
+from support.server import HOST
 
 UPGRADE = (
     b"GET /mqtt HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"

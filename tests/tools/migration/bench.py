@@ -8,14 +8,21 @@ The sizes are those of all accounts together. One stream of each account is a bu
 
 import argparse
 import asyncio
+import contextlib
 import json
 import os
 import random
-import socket
+import signal
 import subprocess
+import sys
 import time
 
-from sides import PATIENCE, PROGRAM, Passwords, Side, Tool, run, until
+sys.dont_write_bytecode = True
+
+from sides import PROGRAM, Passwords, Side, Tool, run, until  # noqa: E402
+from support.client import NatsClient  # noqa: E402
+from support.programs import OURS  # noqa: E402
+from support.server import memory_bytes  # noqa: E402
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("program")
@@ -54,15 +61,14 @@ async def create(side, stream, **config):
 def fill(url, stream, count, size):
     """Only the last message of each batch is acknowledged. Those of the bucket each have a key of their own."""
     rest, batch = f" {size}\r\n{'x' * size}\r\n".encode(), min(4000, 4_000_000 // size)
-    with socket.create_connection((url.hostname, url.port), PATIENCE) as server, server.makefile("rb") as lines:
-        login = json.dumps({"verbose": False, "user": url.username, "pass": url.password})
-        server.sendall(f"CONNECT {login}\r\nSUB filled 1\r\n".encode())
+    login = {"user": url.username, "pass": url.password}
+    with contextlib.closing(NatsClient(url.hostname, url.port, **login)) as client:
+        client.subscribe("filled")
         for start in range(0, count, batch):
             numbers = range(start, min(start + batch, count))
             heads = [b"PUB KV.%d" % key for key in numbers] if stream == "KV" else [f"PUB {stream}".encode()] * len(numbers)
-            server.sendall(rest.join(heads))
-            server.sendall(b" filled" + rest + b"PONG\r\n")
-            ack = json.loads(next(line for line in lines if line.startswith(b"{")))
+            client.transport.sendall(rest.join(heads) + b" filled" + rest)
+            ack = json.loads(client.receive().payload)
             assert ack["seq"] == numbers.stop, ack
 
 
@@ -129,32 +135,27 @@ class Publisher:
             await until(f"one message in {stream} for each acknowledgement", is_complete)
 
 
-def peak_mib(process):
-    with open(f"/proc/{process.pid}/status") as status:
-        return next(int(line.split()[1]) for line in status if line.startswith("VmHWM")) // 1024
-
-
-async def cutover(folder):
+async def cutover(workspace):
     accounts = [f"A{number}" for number in range(ARGS.accounts)]
     access = Passwords(**dict.fromkeys(accounts, ""))
-    source = Side(f"go*{ARGS.replicas}", "old", folder, access)
+    source = Side(f"go*{ARGS.replicas}", "old", workspace, access)
     olds = [await source.of(account).connect() for account in accounts]
     for old in olds:
         await populate(old)
     await begin("a plain publisher on the target, and the copy")
-    target = Side(f"ours*{ARGS.replicas}", "new", folder, access)
+    target = Side(f"ours*{ARGS.replicas}", "new", workspace, access)
     news = [await target.of(account).connect() for account in accounts]
     messages = MESSAGES * len(STREAMS) * ARGS.accounts
     plain = await plain_rate(news[0], messages // 5)
     copying, memory, pauses = 0, [], []
     for account, old, new in zip(accounts, olds, news):
-        tool, publisher, began = Tool(folder, account), Publisher(old), time.monotonic()
+        tool, publisher, began = Tool(workspace, account), Publisher(old), time.monotonic()
         publishing = asyncio.create_task(publisher.publish())
         following = await tool.run_until("The target is current", "start", "--from", old.url, "--to", new.url, "--leaf", new.leaf)
         copying += time.monotonic() - began
         await begin(f"the cutover of {account}")
         await publisher.wait_for_acks()
-        memory.append(peak_mib(following))
+        memory.append(memory_bytes(following, "VmHWM"))
         publisher.pause = 0
         forwarding = await tool.run_until("Forwarding", "cutover", "--max-pause", "100s")
         await publisher.wait_for_acks()
@@ -162,24 +163,26 @@ async def cutover(folder):
         await publishing
         await publisher.check(new)
         pauses.append(publisher.pause)
-        memory.append(peak_mib(forwarding))
+        memory.append(memory_bytes(forwarding, "VmHWM"))
         await tool.run("finish")
     print(f"pause: {max(pauses):.2f} s at most, {sorted(pauses)[len(pauses) // 2]:.2f} s in the median; "
           f"copy: {copying:.1f} s, {messages / copying:.0f} messages a second; plain publisher: {plain:.0f}; "
-          f"memory of the command: {max(memory)} MiB")
+          f"memory of the command: {max(memory) >> 20} MiB")
 
 
-async def take_over(folder):
-    side = await Side("go*3", "n", folder).connect()
+async def take_over(workspace):
+    side = await Side("go*3", "n", workspace).connect()
     await populate(side)
-    for server in side.servers.values():
-        server.kill() if ARGS.killed else server.terminate()
-    for server in side.servers.values():
-        await asyncio.to_thread(server.wait)
+    for server in side.servers:
+        server.process.send_signal(signal.SIGKILL if ARGS.killed else signal.SIGTERM)
+    for server in side.servers:
+        await asyncio.to_thread(server.process.wait)
     await begin("the take-over")
-    side.program, began, times = [PROGRAM, "serve", "--adopt"], time.monotonic(), {}
-    for index in side.servers:
-        side.start(index)
+    began, times = time.monotonic(), {}
+    for server in side.servers:
+        server.side = OURS
+        server.spawn("--adopt")
+    processes = [server.process for server in side.servers]
 
     async def note(response):
         if response.data and "error" not in (ack := json.loads(response.data)):
@@ -188,15 +191,15 @@ async def take_over(folder):
     inbox, expected = side.client.new_inbox(), {"KV": KEYS + 1} | dict.fromkeys(STREAMS, MESSAGES + 1)
     await side.client.subscribe(inbox, cb=note)
     while waiting := expected.keys() - times.keys():
-        assert time.monotonic() - began < 900 and all(it.poll() is None for it in side.servers.values()), waiting
+        assert time.monotonic() - began < 900 and all(it.poll() is None for it in processes), waiting
         for stream in waiting if side.client.is_connected else ():
             await side.client.publish(stream, b"", inbox, {"Nats-Msg-Id": "first"})
         await asyncio.sleep(0.1)
     assert {stream: seq for stream, (_, seq) in times.items()} == expected, times
     seconds = sorted(after for after, _ in times.values())
     print(f"acknowledgements: the first stream after {seconds[0]:.1f} s, half after {seconds[len(seconds) // 2]:.1f} s, "
-          f"all after {seconds[-1]:.1f} s; CPU time of the servers: {sum(map(cpu_seconds, side.servers.values())):.1f} s; "
-          f"they wrote {sum(map(written_bytes, side.servers.values())) / 1e6:.0f} MB")
+          f"all after {seconds[-1]:.1f} s; CPU time of the servers: {sum(map(cpu_seconds, processes)):.1f} s; "
+          f"they wrote {sum(map(written_bytes, processes)) / 1e6:.0f} MB")
 
 
 def written_bytes(process):

@@ -8,7 +8,9 @@ import json
 import sys
 import time
 
-from sides import PATIENCE, Side, Tool, run
+sys.dont_write_bytecode = True
+
+from sides import PATIENCE, Side, Tool, run  # noqa: E402
 
 SUBJECT = b"w 0\r\n\r\nLMSG LEAK 0\r\n\r\nLMSG x"
 
@@ -37,8 +39,8 @@ def backup(state):
     return b"\xff\x06\x00\x00S2sTwO" + head + archive
 
 
-async def main(folder):
-    old, new, tool = Side(sys.argv[2], "old", folder), Side(sys.argv[3], "new", folder), Tool(folder)
+async def main(workspace):
+    old, new, tool = Side(sys.argv[2], "old", workspace), Side(sys.argv[3], "new", workspace), Tool(workspace)
     await asyncio.gather(old.connect(), new.connect())
     state = {"messages": 1, "first_seq": 1, "last_seq": 1, "bytes": 100}
     config = {"name": "W", "subjects": ["w"], "retention": "workqueue", "storage": "file"}

@@ -7,7 +7,9 @@ import asyncio
 import itertools
 import sys
 
-from sides import PATIENCE, Passwords, Side, Tool, run, until
+sys.dont_write_bytecode = True
+
+from sides import PATIENCE, Passwords, Side, Tool, run, until  # noqa: E402
 
 ACCESS = Passwords(
     A='exports: [{service: orders}, {service: "$JS.API.CONSUMER.>"}, {service: "$JS.FC.>"}, {stream: "to.b.>"}]',
@@ -15,8 +17,8 @@ ACCESS = Passwords(
          {service: {account: A, subject: "$JS.API.CONSUMER.>"}, to: "a.CONSUMER.>"}, {stream: {account: A, subject: "to.b.>"}}]''')
 
 
-async def main(folder):
-    sides = Side(sys.argv[2], "old", folder, ACCESS), Side(sys.argv[3], "new", folder, ACCESS)
+async def main(workspace):
+    sides = Side(sys.argv[2], "old", workspace, ACCESS), Side(sys.argv[3], "new", workspace, ACCESS)
     old, new = [{account: await side.of(account).connect() for account in "AB"} for side in sides]
     origin, seqs = {"name": "ORDERS", "external": {"api": "a", "deliver": "to.b"}}, itertools.count(1)
     await old["A"].api("STREAM.CREATE.ORDERS", {"name": "ORDERS", "subjects": ["orders"]})
@@ -40,7 +42,7 @@ async def main(folder):
     await publish(old)
     await compare(old)
     for account in "AB":
-        tool, target = Tool(folder, account), new[account]
+        tool, target = Tool(workspace, account), new[account]
         await tool.run_until("The target is current", "start", "--from", old[account].url, "--to", target.url, "--leaf", target.leaf)
         await tool.run_until("Forwarding", "cutover", "--max-pause", f"{PATIENCE}s")
         await publish(old)

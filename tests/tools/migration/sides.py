@@ -4,19 +4,25 @@ import asyncio
 import copy
 import json
 import os
-import socket
+import pathlib
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 
-import nats
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
 
-PATIENCE = 120
+import nats  # noqa: E402
+from support.programs import GO, OURS  # noqa: E402
+from support.server import HOST, Server, Workspace  # noqa: E402
+from support.wait import PATIENCE_SECONDS as PATIENCE  # noqa: E402
+
 SECOND = 1_000_000_000
 PROGRAM = sys.argv[1]
-reserved, processes = [], []
+SIDES = {"ours": OURS, "go": GO}
+os.environ.setdefault("NATS_RS_BIN", PROGRAM)
+# The commands that have been started.
+processes = []
 
 
 class Passwords:
@@ -36,7 +42,9 @@ class Passwords:
 class Operator:
     """Operator mode with TLS. The account has limits, and its streams need max_bytes."""
 
-    def __init__(self, folder):
+    def __init__(self, workspace):
+        folder = str(workspace.directory)
+
         def auth(words):
             environment = {"HOME": folder, "XDG_DATA_HOME": folder, "XDG_CONFIG_HOME": folder}
             return subprocess.check_output([os.path.abspath(PROGRAM), "auth", *words.split()], cwd=folder, env=environment, text=True)
@@ -47,22 +55,13 @@ class Operator:
         auth("user add client A --bearer")
         self.config, jwt = auth("operator config --memory"), auth("user info client A --raw").strip().encode()
         server = os.path.abspath(os.path.join(os.path.dirname(__file__), "../cli/certificates/server"))
-        self.tls = f'tls {{ cert_file: "{server}.pem", key_file: "{server}-key.pem" }}'
+        self.tls = f'tls {{ cert_file: "{server}.pem", key_file: "{server}-key.pem", timeout: 50 }}'
         self.flags = ["--creds", os.path.join(folder, "tool.creds"), "--tlsca", f"{server}.pem"]
         self.options = {"tls": ssl.create_default_context(cafile=f"{server}.pem"), "user_jwt_cb": lambda: jwt,
                         "signature_cb": lambda _: b""}
 
     def login(self, _):
         return ""
-
-
-def reserve_port():
-    """A bound socket that does not listen keeps other tests off the port, and lets the server have it."""
-    holder = socket.socket()
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    holder.bind(("127.0.0.1", 0))
-    reserved.append(holder)
-    return holder.getsockname()[1]
 
 
 async def until(what, condition):
@@ -76,47 +75,36 @@ async def until(what, condition):
 class Side:
     """A server or a cluster, with a client."""
 
-    def __init__(self, description, name, folder, access=Passwords(A=""), jetstream=""):
-        self.access, self.jetstream = access, jetstream
+    def __init__(self, description, name, workspace, access=Passwords(A=""), jetstream=""):
         kind, _, size = description.partition("*")
-        releases = os.environ.get("NATS_SERVER_RELEASES", os.path.join(sys.prefix, "releases"))
-        programs = {"ours": [os.environ.get("NATS_RS_BIN", PROGRAM), "serve"],
-                    "go": [os.environ.get("NATS_SERVER", os.path.join(sys.prefix, "bin", "nats-server"))]}
-        self.program = programs.get(kind, [os.path.join(releases, kind, "bin", "nats-server")])
-        self.release = (2, 15) if kind in programs else tuple(map(int, kind.split(".")[:2]))
-        self.name, self.size, self.folder, self.servers = name, int(size or 1), folder, {}
-        self.ports = [{use: reserve_port() for use in ("client", "leaf", "route", "mqtt")} for _ in range(self.size)]
-        self.url, self.leaf = self.urls(access.login("A"), "client"), self.urls("", "leaf")
-        for index in range(self.size):
-            self.start(index)
+        self.name = name
+        self.access = access
+        self.size = int(size or 1)
+        self.release = (2, 15) if kind in SIDES else tuple(map(int, kind.split(".")[:2]))
+        self.servers = [Server(workspace, SIDES.get(kind, kind), f"{name}{index}") for index in range(self.size)]
+        self.mqtt_ports = [workspace.reserve_port() for _ in self.servers]
+        leaf_ports = [workspace.reserve_port() for _ in self.servers]
+        clusters = workspace.cluster_blocks(self.size, name) if self.size > 1 else [""]
+        for server, mqtt_port, leaf_port, cluster in zip(self.servers, self.mqtt_ports, leaf_ports, clusters):
+            server.configure(f"""
+                leafnodes {{ listen: "{HOST}:{leaf_port}", {access.tls} }}
+                mqtt {{ listen: "{HOST}:{mqtt_port}" }}
+                jetstream {{ store_dir: "$STORE", {jetstream} }}
+                {access.tls}
+                {access.config}
+                {cluster}""")
+            server.spawn()
+        self.url = self.urls("A")
+        self.leaf = ",".join(f"nats://{HOST}:{port}" for port in leaf_ports)
 
     def of(self, account):
         """The same servers for another account."""
         side = copy.copy(self)
-        side.url = self.urls(self.access.login(account), "client")
+        side.url = self.urls(account)
         return side
 
-    def urls(self, login, use):
-        return ",".join(f"nats://{login}127.0.0.1:{ports[use]}" for ports in self.ports)
-
-    def start(self, index):
-        ports, path = self.ports[index], os.path.join(self.folder, f"{self.name}{index}")
-        text = f"""server_name: {self.name}{index}
-            listen: "127.0.0.1:{ports["client"]}"
-            leafnodes {{ listen: "127.0.0.1:{ports["leaf"]}", {self.access.tls} }}
-            mqtt {{ listen: "127.0.0.1:{ports["mqtt"]}" }}
-            jetstream {{ store_dir: "{path}", {self.jetstream} }}
-            {self.access.tls}
-            {self.access.config}
-            """
-        if self.size > 1:
-            routes = json.dumps(self.urls("", "route").split(","))
-            text += f'cluster {{ name: {self.name}, listen: "127.0.0.1:{ports["route"]}", routes: {routes} }}\n'
-        with open(f"{path}.conf", "w") as config, open(f"{path}.log", "a") as log:
-            config.write(text)
-            config.flush()
-            self.servers[index] = subprocess.Popen([*self.program, "-c", config.name], stdout=log, stderr=log)
-        processes.append(self.servers[index])
+    def urls(self, account):
+        return ",".join(f"nats://{self.access.login(account)}{HOST}:{server.nats_port}" for server in self.servers)
 
     async def connect(self):
         async def ignore(_):
@@ -170,15 +158,14 @@ class Side:
 
             index = int((await until("a leader", leader))[-1])
             self.servers[index].kill()
-            self.servers[index].wait()
-            self.start(index)
+            self.servers[index].spawn()
 
 
 class Tool:
     """Runs the commands of one migration."""
 
-    def __init__(self, folder, account="A", flags=()):
-        self.flags = ["--state", os.path.join(folder, account), "--yes", "--timeout", "20s", "--no-context", *flags]
+    def __init__(self, workspace, account="A", flags=()):
+        self.flags = ["--state", workspace.directory / account, "--yes", "--timeout", "20s", "--no-context", *flags]
 
     async def spawn(self, *words):
         process = await asyncio.create_subprocess_exec(PROGRAM, "migrate", *words, *self.flags, stdout=subprocess.PIPE,
@@ -203,21 +190,18 @@ class Tool:
 
 
 async def run(main):
-    """Calls `main` with a temporary directory, and ends all processes afterwards."""
-    with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
+    """Calls `main` with a workspace, and ends all processes afterwards."""
+    with Workspace() as workspace:
         try:
-            await main(folder)
+            await main(workspace)
         except BaseException:
-            for name in sorted(name for name in os.listdir(folder) if name.endswith(".log")):
-                with open(os.path.join(folder, name)) as log:
-                    print(f"--- {name}\n{''.join(log.readlines()[-8:])}", end="")
+            print(workspace.last_log_lines(), end="")
             raise
         finally:
             for process in processes:
                 if process.returncode is None:
                     process.kill()
-            for process in processes:
-                await process.wait() if isinstance(process, asyncio.subprocess.Process) else process.wait()
+                await process.wait()
             # A client that reconnects can swallow a cancellation, and `asyncio.run` would wait for it for good.
             while tasks := asyncio.all_tasks() - {asyncio.current_task()}:
                 for task in tasks:

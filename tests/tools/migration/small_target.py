@@ -6,15 +6,17 @@
 import asyncio
 import sys
 
-from sides import PATIENCE, Side, Tool, run
+sys.dont_write_bytecode = True
+
+from sides import PATIENCE, Side, Tool, run  # noqa: E402
 
 NAMES = ("A", "B")
 
 
-async def main(folder):
-    old, new = Side(sys.argv[2], "old", folder), Side(sys.argv[3], "new", folder, jetstream="max_file_store: 15MB")
+async def main(workspace):
+    old, new = Side(sys.argv[2], "old", workspace), Side(sys.argv[3], "new", workspace, jetstream="max_file_store: 15MB")
     await asyncio.gather(old.connect(), new.connect())
-    tool, cutover = Tool(folder), ("cutover", "--max-pause", f"{PATIENCE}s")
+    tool, cutover = Tool(workspace), ("cutover", "--max-pause", f"{PATIENCE}s")
 
     async def declare(verb, max_bytes):
         for name in NAMES:

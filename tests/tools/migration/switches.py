@@ -6,13 +6,15 @@
 import asyncio
 import sys
 
-from sides import PATIENCE, Side, Tool, run
+sys.dont_write_bytecode = True
+
+from sides import PATIENCE, Side, Tool, run  # noqa: E402
 
 
-async def main(folder):
-    old, new = Side(sys.argv[2], "old", folder), Side(sys.argv[3], "new", folder)
+async def main(workspace):
+    old, new = Side(sys.argv[2], "old", workspace), Side(sys.argv[3], "new", workspace)
     await asyncio.gather(old.connect(), new.connect())
-    tool, sides = Tool(folder), ("--from", old.url, "--to", new.url, "--leaf", new.leaf)
+    tool, sides = Tool(workspace), ("--from", old.url, "--to", new.url, "--leaf", new.leaf)
 
     async def pull(side, stream):
         # A delivery has the subject of its message, so only an inbox of its own receives it.
@@ -31,7 +33,7 @@ async def main(folder):
         info = await old.api(f"CONSUMER.INFO.{stream}.C")
         assert (info["num_ack_pending"], info["delivered"]["stream_seq"], info["num_pending"]) == (0, 3, 1), info
 
-    planner = Tool(folder)
+    planner = Tool(workspace)
     planner.flags = ["--no-context"]
     plan = " ".join((await planner.run("plan", *sides, status=0 if sys.argv[3].startswith("ours") else 8)).split())
     if not sys.argv[3].startswith("ours"):

@@ -18,7 +18,9 @@ import itertools
 import json
 import sys
 
-from sides import PATIENCE, SECOND, Operator, Passwords, Side, Tool, run, until
+sys.dont_write_bytecode = True
+
+from sides import PATIENCE, SECOND, Operator, Passwords, Side, Tool, run, until  # noqa: E402
 
 STEPS = ["Waiting until", "Creating the consumers", "Pausing the consumers", "Fencing", "Reading the final", "Comparing",
          "Checking the fence", "Committed", "Forwarding"]
@@ -204,7 +206,7 @@ async def mqtt(side, name, packet, wanted):
         return len(value).to_bytes(2, "big") + value
 
     async def attempt():
-        reader, writer = await asyncio.open_connection("127.0.0.1", side.ports[0]["mqtt"])
+        reader, writer = await asyncio.open_connection("127.0.0.1", side.mqtt_ports[0])
         login = text(b"MQTT") + b"\x04\xc0\x00\x00" + text(name) + text(b"A") + text(b"A")
         writer.write(bytes([0x10, len(login)]) + login)
         received = await reader.read(4)
@@ -231,9 +233,10 @@ async def move(tool, sides, *words):
     return await tool.run_until("Forwarding", *words)
 
 
-async def main(folder):
-    access = Operator(folder) if "operator" in OPTIONS else Passwords(A="")
-    old, new, tool = Side(SOURCE, "old", folder, access), Side(TARGET, "new", folder, access), Tool(folder, flags=access.flags)
+async def main(workspace):
+    access = Operator(workspace) if "operator" in OPTIONS else Passwords(A="")
+    old, new = Side(SOURCE, "old", workspace, access), Side(TARGET, "new", workspace, access)
+    tool = Tool(workspace, flags=access.flags)
     await asyncio.gather(old.connect(), new.connect())
     load, quiet = await populate(old, min(old.release, new.release))
     if "mqtt" in OPTIONS:

@@ -2,36 +2,52 @@
 
 import dataclasses
 import json
+import socket
 
-from packets import as_bytes
+from support.wait import PATIENCE_SECONDS
 
 
 @dataclasses.dataclass
 class Message:
     subject: str
     reply: str
-    headers: list
+    header_block: bytes
     payload: bytes
 
-    def header(self, name):
+    @property
+    def headers(self) -> list[tuple[str, str]]:
+        lines = self.header_block.decode().split("\r\n")[1:]
+        return [(name, value.strip()) for name, _, value in (line.partition(":") for line in lines if line)]
+
+    def header(self, name: str) -> str | None:
         return dict(self.headers).get(name)
 
 
-def parse_headers(block):
-    lines = block.decode().split("\r\n")[1:]
-    return [(name, value.strip()) for name, _, value in (line.partition(":") for line in lines if line)]
+def as_bytes(value: str | bytes) -> bytes:
+    return value.encode() if isinstance(value, str) else value
+
+
+def open_socket(host: str, port: int) -> socket.socket:
+    connection = socket.create_connection((host, port), PATIENCE_SECONDS)
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return connection
 
 
 class NatsClient:
     """One connection with the subscription IDs "inbox", for responses, and 1, 2, … for the test."""
 
-    def __init__(self, transport, **login):
-        self.transport, self.file = transport, transport.makefile("rb")
+    def __init__(self, host: str, port: int, **login):
+        self.transport = open_socket(host, port)
+        self.file = self.transport.makefile("rb")
         self.early, self.subscriptions = [], 0
-        self.inbox = f"_INBOX.{json.loads(self.file.readline()[5:])['client_id']}.{transport.getsockname()[1]}"
+        self.inbox = f"_INBOX.{json.loads(self.file.readline()[5:])['client_id']}.{self.transport.getsockname()[1]}"
         options = json.dumps({"verbose": False, "headers": True, "no_responders": True, **login})
-        transport.sendall(f"CONNECT {options}\r\nSUB {self.inbox} inbox\r\n".encode())
+        self.transport.sendall(f"CONNECT {options}\r\nSUB {self.inbox} inbox\r\n".encode())
         self.flush()
+
+    def close(self):
+        self.file.close()
+        self.transport.close()
 
     def read(self):
         """Returns the subscription ID and the message, or "PONG" and nothing."""
@@ -46,7 +62,7 @@ class NatsClient:
         header_size = int(rest.pop()) if operation == "HMSG" else 0
         body = self.file.read(size + 2)
         assert body.endswith(b"\r\n") and len(rest) <= 1, line + body
-        return sid, Message(subject, "".join(rest), parse_headers(body[:header_size]), body[header_size:size])
+        return sid, Message(subject, "".join(rest), body[:header_size], body[header_size:size])
 
     def wait_for(self, wanted):
         while (received := self.read())[0] != wanted:
@@ -68,8 +84,11 @@ class NatsClient:
         """Waits until all servers know the subscriptions. One server knows them at once."""
 
     def publish(self, subject, payload=b"", reply="", headers=()):
-        block = "".join(f"{name}: {value}\r\n" for name, value in headers)
-        block = f"NATS/1.0\r\n{block}\r\n".encode() if headers else b""
+        """Publishes a message. `headers` are pairs of name and value, or the bytes of a whole block."""
+        block = headers or b""
+        if not isinstance(block, bytes):
+            lines = "".join(f"{name}: {value}\r\n" for name, value in headers)
+            block = f"NATS/1.0\r\n{lines}\r\n".encode()
         body = block + as_bytes(payload)
         line = f"HPUB {subject} {reply} {len(block)} {len(body)}" if headers else f"PUB {subject} {reply} {len(body)}"
         self.transport.sendall(as_bytes(line) + b"\r\n" + body + b"\r\n")
