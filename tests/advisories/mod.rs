@@ -27,7 +27,6 @@
 mod accounts;
 mod answers;
 mod before_login;
-mod client;
 mod deliveries;
 mod identity;
 mod injection;
@@ -35,7 +34,8 @@ mod requests;
 mod secrets;
 mod settings;
 
-use support::{Implementation, Launch, Peer, Server};
+use serde_json::{Value, json};
+use support::{Client, Implementation, Launch, Peer, Server};
 
 /// Starts our server.
 fn start(config: &str) -> Server {
@@ -59,6 +59,25 @@ fn log_in(server: &Server, connect: &str) -> support::Result<Peer> {
     let mut peer = server.open()?;
     peer.handshake(connect)?;
     Ok(peer)
+}
+
+/// Connects as `user`, with the password `p`.
+fn connect(server: &Server, user: &str) -> Client {
+    Client::connect_with(server.address(), &format!(r#","user":"{user}","pass":"p""#)).expect("logged in")
+}
+
+fn create_stream(client: &mut Client, config: &Value) {
+    client.expect_api(&format!("STREAM.CREATE.{}", config["name"].as_str().expect("a name")), config);
+}
+
+fn create_consumer(client: &mut Client, stream: &str, config: &Value) {
+    let request = format!("CONSUMER.CREATE.{stream}.{}", config["name"].as_str().expect("a name"));
+    client.expect_api(&request, &json!({"stream_name": stream, "config": config}));
+}
+
+/// How many messages a stream has.
+fn messages_of(client: &mut Client, stream: &str) -> Value {
+    client.expect_api(&format!("STREAM.INFO.{stream}"), &json!({}))["state"]["messages"].take()
 }
 
 /// The server answers, knows nobody any more who has left, and has had no fault.

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use rustix::process::Signal;
-use support::Random;
+use support::{Random, publication};
 
 use crate::delivery::client::Client;
 use crate::delivery::{Punctuality, Site, rounds};
@@ -39,13 +39,8 @@ fn burst(audience: u64, random: &mut Random) -> Burst {
 }
 
 fn publish(burst: &Burst) -> Vec<u8> {
-    let mut bytes = Vec::new();
-    for (subject, payload) in burst {
-        bytes.extend_from_slice(format!("PUB {subject} {}\r\n", payload.len()).as_bytes());
-        bytes.extend_from_slice(payload);
-        bytes.extend_from_slice(b"\r\n");
-    }
-    bytes
+    let messages: Vec<_> = burst.iter().map(|(subject, payload)| publication(subject, "", b"", payload)).collect();
+    messages.concat()
 }
 
 /// A client and the groups that it subscribes to.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use support::{Message, Peer, Result};
+use support::{Message, Operation, Peer, Result, publication};
 
 use crate::delivery::{PATIENCE, Site};
 
@@ -31,9 +31,9 @@ impl Client {
             peer.start_tls(&site.tls, "localhost").expect("TLS");
         }
         let login = if user.is_empty() { String::new() } else { format!(",\"user\":\"{user}\",\"pass\":\"{user}\"") };
-        peer.send(format!("CONNECT {{\"verbose\":false,\"headers\":true,\"protocol\":1{login}}}\r\n")).expect("open");
+        peer.begin_login(&format!(r#"{{"verbose":false,"headers":true,"protocol":1{login}}}"#)).expect("open");
         let mut client = Self { peer, was_pinged: false };
-        client.settle();
+        client.wait_for_pong();
         client
     }
 
@@ -52,15 +52,18 @@ impl Client {
 
     /// Asks the API of JetStream, which answers to `answers`; the client has subscribed to that.
     pub(crate) fn request(&mut self, subject: &str, body: &str) {
-        self.send(format!("PUB {subject} answers {}\r\n{body}\r\n", body.len()));
-        let answer = self.next().expect("an answer");
-        let answer = String::from_utf8_lossy(&answer.payload);
-        assert!(!answer.contains("\"error\""), "{subject}: {answer}");
+        self.send(publication(subject, "answers", b"", body.as_bytes()));
+        let response = self.next().expect("a response").json();
+        assert!(response["error"].is_null(), "{subject}: {response}");
     }
 
     /// Waits for the answer to a PING; what came before it is dropped.
     pub(crate) fn settle(&mut self) {
         self.send("PING\r\n");
+        self.wait_for_pong();
+    }
+
+    fn wait_for_pong(&mut self) {
         let before = self.peer.read_until(b"PONG\r\n").expect("an answer");
         self.was_pinged |= String::from_utf8_lossy(&before).contains("PING\r\n");
     }
@@ -76,8 +79,8 @@ impl Client {
     /// Counts the messages of a subscription that come before the answer to a PING.
     pub(crate) fn count_until_pong(&mut self, sid: &str) -> u64 {
         let before = self.peer.read_until(b"PONG\r\n").expect("an answer");
-        let before = String::from_utf8_lossy(&before);
-        before.lines().filter(|line| line.starts_with("MSG ") && line.split(' ').nth(2) == Some(sid)).count() as u64
+        let messages = std::iter::successors(Message::parse(&before), |(_, rest)| Message::parse(rest));
+        messages.filter(|(message, _)| message.sid == sid).count() as u64
     }
 
     /// Everything up to the end of the connection.
@@ -85,20 +88,11 @@ impl Client {
         self.peer.read_to_close().expect("the server closes the connection")
     }
 
-    /// Waits for the next message; headers are left out. PINGs stay unanswered.
+    /// Waits for the next message. PINGs stay unanswered.
     pub(crate) fn next(&mut self) -> Result<Message> {
         loop {
-            let line = self.peer.read_line()?;
-            let words: Vec<&str> = line.split(' ').collect();
-            let [verb, subject, sid, .., size] = words[..] else { continue };
-            if ["MSG", "HMSG"].contains(&verb) {
-                let mut payload = self.peer.read_exactly(size.parse::<usize>().expect("a size") + 2)?;
-                payload.truncate(payload.len() - 2);
-                if verb == "HMSG" {
-                    let length: usize = words[words.len() - 2].parse().expect("the size of the headers");
-                    payload.drain(..length);
-                }
-                return Ok(Message { sid: sid.to_owned(), subject: subject.to_owned(), payload, ..Message::default() });
+            if let Operation::Message(message) = self.peer.read_operation(PATIENCE)? {
+                return Ok(message);
             }
         }
     }

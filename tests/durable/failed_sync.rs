@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use support::{Implementation, Launch, Server};
 
 use crate::durable::client::Client;
-use crate::durable::faults::{connect, publish};
+use crate::durable::faults::publish;
 
 /// Syncs fail with an input/output error while the file exists that `FAILING_SYNCS` names, for files whose path contains what
 /// it holds: others are synced in the background at any time.
@@ -70,22 +70,21 @@ fn a_failed_sync_is_told_and_never_tried_again() {
     for name in ["S", "T"] {
         client.api(&format!("STREAM.CREATE.{name}"), &json!({ "name": name, "subjects": [format!("{name}.>")] }));
     }
-    let mut peer = connect(&server);
-    assert_eq!(publish(&mut peer, "S.a", 5)["seq"], 1);
+    assert_eq!(publish(&mut client, "S.a", 5)["seq"], 1);
     assert_eq!(health(&server).0, 200);
 
     // In one step, so that no sync finds half of it.
     let prepared = folder.path().join("prepared");
     std::fs::write(&prepared, "/streams/S/").expect("the folder can be written");
     std::fs::rename(&prepared, &mark).expect("the folder can be written");
-    let refused = publish(&mut peer, "S.a", 5);
+    let refused = publish(&mut client, "S.a", 5);
     assert_eq!(refused["error"]["err_code"], 10077, "the publisher is told: {refused}");
 
     std::fs::remove_file(&mark).expect("it is there");
     // What the device has forgotten would count as synced if it were tried again.
-    let refused = publish(&mut peer, "S.a", 5);
+    let refused = publish(&mut client, "S.a", 5);
     assert_eq!(refused["error"]["err_code"], 10077, "the stream takes nothing more: {refused}");
-    assert_eq!(publish(&mut peer, "T.a", 5)["seq"], 1, "others go on");
+    assert_eq!(publish(&mut client, "T.a", 5)["seq"], 1, "others go on");
     let (status, report) = health(&server);
     assert_eq!(status, 503, "{report}");
     assert!(report.to_string().contains("'$G > S'"), "{report}");
@@ -96,6 +95,6 @@ fn a_failed_sync_is_told_and_never_tried_again() {
     let mut client = Client::connect(&server);
     client.api("STREAM.MSG.GET.S", &json!({ "seq": 1 }));
     let last = client.api("STREAM.INFO.S", &json!({}))["state"]["last_seq"].as_u64().expect("a number");
-    let ack = publish(&mut connect(&server), "S.a", 5);
+    let ack = publish(&mut client, "S.a", 5);
     assert_eq!(ack["seq"], last + 1, "after a start it goes on: {ack}");
 }

@@ -2,28 +2,25 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
+use serde_json::json;
 use support::{Implementation, Launch, Peer};
 
 use crate::durable::client::Client;
-use crate::durable::faults::connect;
 
 const OPEN_FILES_MAX: u32 = 200;
 const STREAMS: usize = 250;
 const CLIENTS: usize = 220;
 
 /// Publishes a message to every stream at once, and awaits all acknowledgements.
-fn publish_to_all(peer: &mut Peer, seq: u64) {
-    let messages: String = (0..STREAMS).map(|stream| format!("PUB s.{stream} _INBOX.p 1\r\nx\r\n")).collect();
-    peer.send(messages).expect("the connection is open");
+fn publish_to_all(Client(client): &mut Client, seq: u64) {
+    let reply = client.new_reply();
+    let messages: String = (0..STREAMS).map(|stream| format!("PUB s.{stream} {reply} 1\r\nx\r\n")).collect();
+    client.send(messages).expect("the connection is open");
     let mut acknowledged = BTreeSet::new();
     while acknowledged.len() < STREAMS {
-        let line = peer.read_line().expect("an acknowledgement comes");
-        if line.starts_with('{') {
-            let ack: Value = serde_json::from_str(&line).expect("JSON");
-            assert_eq!(ack["seq"], seq, "{ack}");
-            acknowledged.insert(ack["stream"].to_string());
-        }
+        let ack = client.response(&reply).expect("an acknowledgement comes").json();
+        assert_eq!(ack["seq"], seq, "{ack}");
+        acknowledged.insert(ack["stream"].to_string());
     }
 }
 
@@ -37,15 +34,14 @@ fn neither_streams_nor_clients_use_up_the_open_files() {
         let name = format!("S{stream}");
         client.api(&format!("STREAM.CREATE.{name}"), &json!({ "name": name, "subjects": [format!("s.{stream}")] }));
     }
-    let mut peer = connect(&server);
-    publish_to_all(&mut peer, 1);
+    publish_to_all(&mut client, 1);
     // Those for whom there is no room are turned away, as many as come.
     let clients: Vec<Peer> = (0..CLIENTS).filter_map(|_| server.connect().ok()).collect();
     assert!(clients.len() > 50 && clients.len() < CLIENTS, "{}", clients.len());
-    publish_to_all(&mut peer, 2);
+    publish_to_all(&mut client, 2);
     client.api("STREAM.CREATE.LAST", &json!({ "name": "LAST", "subjects": ["last"] }));
     drop(clients);
     server.kill().expect("it runs");
     server.restart().expect("it starts again");
-    publish_to_all(&mut connect(&server), 3);
+    publish_to_all(&mut Client::connect(&server), 3);
 }

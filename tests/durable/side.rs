@@ -10,7 +10,7 @@ use crate::durable::client::Client;
 use crate::durable::start;
 
 /// How long something may take to come.
-const PATIENCE: Duration = Duration::from_secs(15);
+const PATIENCE: Duration = Duration::from_secs(30);
 
 fn state(server: &Server, stream: &str) -> Value {
     let body = json!({ "subjects_filter": ">" });

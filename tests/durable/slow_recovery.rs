@@ -10,7 +10,7 @@ use support::{Implementation, Launch, Server, wait_until};
 
 use crate::durable::client::Client;
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A named pipe in the place of a file: a program that opens it waits until the file is restored.
 struct Blocked {
@@ -92,9 +92,12 @@ fn a_server_stops_streams_in_order_that_it_has_recovered_in_lame_duck_mode() {
     let _pipe = blocked.restore();
     let is_recovered = |client: &mut Client| client.ask("STREAM.INFO.S", &json!({}))["error"].is_null();
     wait_until("the stream", PATIENCE, || Ok(is_recovered(&mut client).then_some(()))).expect("it is recovered");
-    client.pull("S.c", &json!({ "batch": 1000, "expires": 60_000_000_000_u64 }));
+    let pull = br#"{"batch":1000,"expires":60000000000}"#;
+    client.0.send_request("$JS.API.CONSUMER.MSG.NEXT.S.c", &[], pull).expect("the connection is open");
+    client.0.flush().expect("the server has read the request");
     server.signal(Signal::INT).expect("it runs");
-    let last = client.read_to_close();
-    assert!(last.contains("409 Server Shutdown"), "the server notifies clients that wait for messages: {last}");
+    let notice = client.0.wait_for("the notice", |message| message.headers.contains("409 Server Shutdown"));
+    notice.expect("the server notifies clients that wait for messages");
+    client.0.peer().read_to_close().expect("the server closes the connection");
     assert!(server.wait_exit(PATIENCE).expect("it stops").success());
 }

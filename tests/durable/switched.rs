@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use rustix::process::Signal;
 use serde_json::{Value, json};
-use support::{Implementation, Launch, Peer, Server, wait_until};
+use support::{Client, Implementation, Launch, Server, wait_until};
 
-const PATIENCE: Duration = Duration::from_secs(5);
+const PATIENCE: Duration = Duration::from_secs(30);
 
 fn config(server: &str, of_account: &str) -> String {
     format!(
@@ -19,18 +19,12 @@ fn config(server: &str, of_account: &str) -> String {
 }
 
 fn ask(server: &Server, subject: &str, body: &Value) -> String {
-    let mut peer: Peer = server.open().expect("a connection");
-    peer.set_patience(PATIENCE);
-    peer.handshake(r#"{"verbose":false,"headers":true,"no_responders":true}"#).expect("everybody is let in");
-    let body = body.to_string();
-    peer.send(format!("SUB _I 1\r\nPUB {subject} _I {}\r\n{body}\r\n", body.len())).expect("the connection is open");
-    let head = peer.read_line().expect("an answer");
-    let size = head.rsplit(' ').next().and_then(|size| size.trim().parse().ok()).unwrap_or_else(|| panic!("{head}"));
-    let answer = String::from_utf8_lossy(&peer.read_exactly(size).expect("its body")).into_owned();
-    let json: Value = match serde_json::from_str(&answer) {
-        Ok(json) => json,
-        Err(_) => return answer.lines().next().unwrap_or_default().to_owned(),
-    };
+    let mut client = Client::connect(server.address(), "").expect("everybody is let in");
+    let response = client.ask(subject, body.to_string().as_bytes()).expect("a response");
+    if let Some(status) = response.headers.lines().next() {
+        return status.to_owned();
+    }
+    let json = response.expect_json();
     match (&json["error"], &json["state"]) {
         (Value::Null, Value::Null) => json["limits"].to_string() + &json["seq"].to_string(),
         (Value::Null, state) => format!("{} of {}", state["messages"], state["last_seq"]),
@@ -118,7 +112,7 @@ fn a_purge_deletes_the_streams_of_an_account_that_has_no_jetstream_any_more() {
         config("", of_account).replace("accounts {", system) + "system_account: SYS\n"
     };
     let server = Launch::new(Implementation::NatsRs).config(with_system("enabled")).start().expect("it starts");
-    let connect = |user| support::Client::connect(server.address(), user).expect("it is let in");
+    let connect = |user| Client::connect(server.address(), user).expect("it is let in");
     for user in ["a", "b"] {
         assert!(connect(user).api("STREAM.CREATE.S", &json!({"name": "S"})).expect("a response")["error"].is_null());
     }

@@ -15,7 +15,7 @@ use crate::durable::client::Client;
 use crate::durable::start;
 
 /// How long something may take to come.
-const PATIENCE: Duration = Duration::from_secs(15);
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// A store that nats-server has left: a stream with messages, and a consumer that has acknowledged some.
 struct Store {

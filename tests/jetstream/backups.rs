@@ -58,7 +58,7 @@ fn snapshot(client: &mut Client) -> Result<(Value, Vec<Vec<u8>>)> {
 }
 
 fn snapshot_in(client: &mut Client, chunk_size: usize) -> Result<(Value, Vec<Vec<u8>>)> {
-    client.listen("backup", 90)?;
+    client.connection.subscribe("backup")?;
     let body = json!({ "deliver_subject": "backup", "chunk_size": chunk_size });
     let answer = ask(client, "STREAM.SNAPSHOT.S", &body)?;
     assert!(answer["error"].is_null(), "{answer}");
@@ -71,7 +71,7 @@ fn snapshot_in(client: &mut Client, chunk_size: usize) -> Result<(Value, Vec<Vec
         }
         pieces.push(piece.payload);
         if !piece.reply.is_empty() {
-            client.send_bytes(&piece.reply, "", b"")?;
+            client.connection.publish(&piece.reply, "", &[], b"")?;
         }
     }
 }
@@ -88,13 +88,13 @@ fn upload(client: &mut Client, answer: &Value, pieces: &[Vec<u8>]) -> Result<Str
     let started = ask(client, "STREAM.RESTORE.S", &body)?;
     let subject = started["deliver_subject"].as_str().unwrap_or_else(|| panic!("{started}")).to_owned();
     for piece in pieces {
-        let reply = client.new_reply();
-        client.send_bytes(&subject, &reply, piece)?;
+        let reply = client.connection.new_reply();
+        client.connection.publish(&subject, &reply, &[], piece)?;
         let ack = client.answer(&reply, PATIENCE)?.expect("a piece is acknowledged");
         assert!(ack.payload.is_empty(), "{}", String::from_utf8_lossy(&ack.payload));
     }
-    let reply = client.new_reply();
-    client.send_bytes(&subject, &reply, b"")?;
+    let reply = client.connection.new_reply();
+    client.connection.publish(&subject, &reply, &[], b"")?;
     Ok(reply)
 }
 
@@ -183,7 +183,7 @@ fn others_create_streams_while_a_large_backup_is_restored() {
     let mut client = Client::connect(&server, "a").expect("a connection");
     ask(&mut client, "STREAM.CREATE.S", &json!({ "name": "S", "subjects": ["s.>"] })).expect("a stream");
     for number in 1..=30_000 {
-        client.send_bytes(&format!("s.{number}"), "", &[b'x'; 500]).expect("sent");
+        client.connection.publish(&format!("s.{number}"), "", &[], &[b'x'; 500]).expect("sent");
         // The server drops messages if too many wait.
         if number % 5_000 == 0 {
             ask(&mut client, "STREAM.INFO.S", &Value::Null).expect("an answer");

@@ -2,69 +2,58 @@
 //! and precedes the messages that the request causes.
 
 use std::ops::RangeInclusive;
-use std::time::Duration;
 
 use serde_json::{Value, json};
-use support::{Implementation, Message, Peer, Result, Server};
+use support::{Client, Implementation, Message, Result, Server};
 
 use crate::jetstream::start;
 
 /// Rounds of a few messages and one request of each kind. Without the rule, a request misses its messages in most rounds.
 const ROUNDS: u64 = 20;
 
-/// Where responses arrive.
-const INBOX: &str = "_INBOX.order";
-
 /// Messages that wait for a push consumer.
 const WAITING: u64 = 3_000;
 
-fn connect(server: &Server) -> Result<Peer> {
-    let mut peer = server.open()?;
-    peer.set_patience(Duration::from_secs(5));
-    peer.handshake(r#"{"user":"a","pass":"a","verbose":false,"pedantic":false,"headers":true,"no_responders":true}"#)?;
-    Ok(peer)
+fn connect(server: &Server) -> Result<Client> {
+    Client::connect(server.address(), "a")
 }
 
-/// Sends a request to the API, whose response arrives at [`INBOX`]; returns the first message that arrives.
-fn request(peer: &mut Peer, subject: &str, body: &Value) -> Result<Message> {
+/// Sends a request to the API, and returns the first message that arrives for any subscription.
+fn request(client: &mut Client, subject: &str, body: &Value) -> Result<Message> {
     let body = if body.is_null() { String::new() } else { body.to_string() };
-    peer.send(format!("PUB $JS.API.{subject} {INBOX} {}\r\n{body}\r\n", body.len()))?;
-    peer.read_message()
+    client.send_request(&format!("$JS.API.{subject}"), &[], body.as_bytes())?;
+    client.next_message()
 }
 
 /// Sends a request to the API; the first message that arrives must be a response without an error.
-fn ask(peer: &mut Peer, subject: &str, body: &Value) -> Result<Value> {
-    let response = request(peer, subject, body)?;
-    let read = serde_json::from_slice(&response.payload);
-    let read: Value = read.unwrap_or_else(|error| panic!("{subject}: {error}: {response:?}"));
+fn ask(client: &mut Client, subject: &str, body: &Value) -> Result<Value> {
+    let read = request(client, subject, body)?.expect_json();
     assert!(read["error"].is_null(), "{subject}: {read}");
     Ok(read)
 }
 
 /// Publishes numbered messages without reply subjects; returns when the server has read them.
-fn publish(peer: &mut Peer, numbers: RangeInclusive<u64>) -> Result<()> {
+fn publish(client: &mut Client, numbers: RangeInclusive<u64>) -> Result<()> {
     let lines = numbers.map(|number| format!("PUB s.{number} {}\r\n{number}\r\n", number.to_string().len()));
-    peer.send(lines.collect::<String>())?;
-    peer.ping().map(|_| ())
+    client.send(lines.collect::<String>())
 }
 
 /// Creates the stream S, and a pull consumer `all`.
-fn create(peer: &mut Peer, storage: &str) -> Result<()> {
+fn create(client: &mut Client, storage: &str) -> Result<()> {
     let stream = json!({ "name": "S", "subjects": ["s.>"], "storage": storage, "allow_direct": true });
-    ask(peer, "STREAM.CREATE.S", &stream)?;
-    create_consumer(peer, &json!({ "name": "all", "durable_name": "all", "ack_policy": "none" })).map(|_| ())
+    ask(client, "STREAM.CREATE.S", &stream)?;
+    create_consumer(client, &json!({ "name": "all", "durable_name": "all", "ack_policy": "none" })).map(|_| ())
 }
 
-fn create_consumer(peer: &mut Peer, config: &Value) -> Result<Value> {
+fn create_consumer(client: &mut Client, config: &Value) -> Result<Value> {
     let name = config["name"].as_str().expect("a name");
-    ask(peer, &format!("CONSUMER.CREATE.S.{name}"), &json!({ "stream_name": "S", "config": config }))
+    ask(client, &format!("CONSUMER.CREATE.S.{name}"), &json!({ "stream_name": "S", "config": config }))
 }
 
 #[test]
 fn responses_include_the_messages_before_the_request() -> Result<()> {
     let server = start(Implementation::NatsRs);
     let (mut publisher, mut other) = (connect(&server)?, connect(&server)?);
-    other.send(format!("SUB {INBOX} 1\r\n"))?;
     create(&mut other, "file")?;
     let requests = [
         ("STREAM.INFO.S", "/state/messages"),
@@ -99,7 +88,6 @@ fn responses_include_the_messages_before_the_request() -> Result<()> {
 fn direct_gets_and_pull_requests_find_the_messages_before_them() -> Result<()> {
     let server = start(Implementation::NatsRs);
     let (mut publisher, mut other) = (connect(&server)?, connect(&server)?);
-    other.send(format!("SUB {INBOX} 1\r\n"))?;
     create(&mut other, "file")?;
     for last in (1..=ROUNDS * 5).map(|round| round * 2) {
         publish(&mut publisher, last - 1..=last)?;
@@ -112,11 +100,11 @@ fn direct_gets_and_pull_requests_find_the_messages_before_them() -> Result<()> {
         };
         let mut response = request(&mut other, &subject, &body)?;
         for _ in 1..responses {
-            response = other.read_message()?;
+            response = other.next_message()?;
         }
         assert_eq!(response.payload, last.to_string().as_bytes(), "{subject}: {response:?}");
         if responses == 2 {
-            assert!(other.read_message()?.payload.is_empty(), "the end of the batch");
+            assert!(other.next_message()?.payload.is_empty(), "the end of the batch");
         }
     }
     Ok(())
@@ -126,13 +114,13 @@ fn direct_gets_and_pull_requests_find_the_messages_before_them() -> Result<()> {
 fn a_consumer_sends_its_messages_after_the_response() -> Result<()> {
     let server = start(Implementation::NatsRs);
     let mut client = connect(&server)?;
-    client.send(format!("SUB {INBOX} 1\r\nSUB deliver 2\r\n"))?;
+    client.subscribe("deliver")?;
     create(&mut client, "memory")?;
     publish(&mut client, 1..=WAITING)?;
     let mut config = json!({ "name": "P", "durable_name": "P", "ack_policy": "none", "deliver_subject": "deliver" });
-    let expect_all = |client: &mut Peer, change: &str| -> Result<()> {
+    let expect_all = |client: &mut Client, change: &str| -> Result<()> {
         for number in 1..=WAITING {
-            let message = client.read_message()?;
+            let message = client.next_message()?;
             assert_eq!(message.payload, number.to_string().as_bytes(), "after {change}: {message:?}");
         }
         Ok(())

@@ -1,16 +1,17 @@
 //! Plays a conversation on one server, and writes down what it says.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use support::{Peer, Result, Server};
+use support::{Message, Result, Server};
 
 use crate::jetstream::normal;
 use crate::jetstream::script::{Conversation, Sent, Step};
 
 /// How long an answer may take, and how long silence has to last to count as none.
-const PATIENCE: Duration = Duration::from_secs(20);
+const PATIENCE: Duration = Duration::from_secs(30);
 const SILENCE: Duration = Duration::from_millis(600);
 
 /// The time between two looks at a state that has not been reached yet.
@@ -19,142 +20,62 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(50);
 /// The users whose accounts have JetStream.
 const USERS: [&str; 5] = ["a", "l", "r", "x", "i"];
 
-/// A message that came in.
-#[derive(Debug)]
-pub(crate) struct Incoming {
-    sid: String,
-    subject: String,
-    pub(crate) reply: String,
-    pub(crate) headers: String,
-    pub(crate) payload: Vec<u8>,
+/// Makes the inboxes of all clients different.
+static CLIENTS: AtomicU64 = AtomicU64::new(0);
+
+/// A client that separates responses from the messages of a conversation's subscriptions.
+pub(crate) struct Client {
+    pub(crate) connection: support::Client,
+    /// What came for subscriptions while an answer was awaited.
+    heard: VecDeque<Message>,
 }
 
-/// A connected client.
-pub(crate) struct Client {
-    peer: Peer,
-    inbox: String,
-    requests: u32,
-    /// What came for subscriptions while an answer was awaited.
-    heard: VecDeque<Incoming>,
-    /// What came before a PONG.
-    unread: VecDeque<Incoming>,
+fn is_response(message: &Message) -> bool {
+    message.sid == support::Client::INBOX_SID
 }
 
 impl Client {
     /// `user` may have a `/` and a number behind it, which tells clients of the same user apart.
     pub(crate) fn connect(server: &Server, user: &str) -> Result<Self> {
         let user = user.split('/').next().unwrap_or_default();
-        let mut peer = server.open()?;
-        peer.set_patience(PATIENCE);
-        // Clients of one account hear each other's answers unless these have names of their own.
-        let inbox = format!("_I.{}", peer.info()?["client_id"]);
-        peer.send(format!(
-            "CONNECT {{\"user\":\"{user}\",\"pass\":\"{user}\",\"name\":\"probe\",\"lang\":\"raw\",\"version\":\"1\",\
-             \"verbose\":false,\"pedantic\":false,\"headers\":true,\"no_responders\":true,\"protocol\":1}}\r\n\
-             SUB {inbox}.> 1\r\nPING\r\n"
-        ))?;
-        peer.read_until(b"PONG\r\n")?;
-        Ok(Self { peer, inbox, requests: 0, heard: VecDeque::new(), unread: VecDeque::new() })
+        let login = format!(
+            r#","user":"{user}","pass":"{user}","name":"probe","lang":"raw","version":"1","pedantic":false,"protocol":1"#
+        );
+        let inbox = format!("_I.{}.>", CLIENTS.fetch_add(1, Ordering::Relaxed));
+        let connection = support::Client::connect_with_inbox(server.address(), &login, &inbox)?;
+        Ok(Self { connection, heard: VecDeque::new() })
     }
 
     fn send(&mut self, message: &Sent, reply: &str) -> Result<()> {
         let Sent { subject, body, headers } = message;
-        if headers.is_empty() {
-            return self.peer.send(format!("PUB {subject} {reply} {}\r\n{body}\r\n", body.len()));
-        }
-        let block = format!("NATS/1.0\r\n{}\r\n\r\n", headers.join("\r\n"));
-        let (head, all) = (block.len(), block.len() + body.len());
-        self.peer.send(format!("HPUB {subject} {reply} {head} {all}\r\n{block}{body}\r\n"))
-    }
-
-    /// A subject for an answer.
-    pub(crate) fn new_reply(&mut self) -> String {
-        self.requests += 1;
-        format!("{}.{}", self.inbox, self.requests)
-    }
-
-    /// Sends bytes; `reply` may be empty.
-    pub(crate) fn send_bytes(&mut self, subject: &str, reply: &str, body: &[u8]) -> Result<()> {
-        let line = format!("PUB {subject} {reply} {}\r\n", body.len());
-        self.peer.send([line.as_bytes(), body, b"\r\n"].concat())
-    }
-
-    /// Subscribes; what is sent for it at once is heard later.
-    pub(crate) fn listen(&mut self, subject: &str, sid: u32) -> Result<()> {
-        self.peer.send(format!("SUB {subject} {sid}\r\n"))?;
-        self.flush()
-    }
-
-    /// Waits until the server has read all that was sent, so that the next steps of other clients come after it.
-    fn flush(&mut self) -> Result<()> {
-        self.peer.send("PING\r\n")?;
-        loop {
-            let line = self.peer.read_line()?;
-            if line.starts_with("PONG") {
-                return Ok(());
-            }
-            let message = self.message(&line)?;
-            self.unread.extend(message);
-        }
+        let block =
+            if headers.is_empty() { String::new() } else { format!("NATS/1.0\r\n{}\r\n\r\n", headers.join("\r\n")) };
+        self.connection.publish_with_block(subject, reply, &block, body.as_bytes())
     }
 
     /// Asks; returns the subject of the answer.
     pub(crate) fn ask(&mut self, message: &Sent) -> Result<String> {
-        let reply = self.new_reply();
+        let reply = self.connection.new_reply();
         self.send(message, &reply)?;
         Ok(reply)
     }
 
     /// The next message of any subscription; `None` for silence.
-    fn next(&mut self, patience: Duration) -> Result<Option<Incoming>> {
-        if let Some(message) = self.unread.pop_front() {
-            return Ok(Some(message));
-        }
-        self.peer.set_patience(patience);
-        let message = self.read();
-        self.peer.set_patience(PATIENCE);
-        match message {
-            Ok(message) => Ok(Some(message)),
+    fn next(&mut self, patience: Duration) -> Result<Option<Message>> {
+        self.connection.set_patience(patience);
+        match self.connection.next_message() {
             Err(support::Error::Deadline { .. }) => Ok(None),
-            Err(error) => Err(error),
+            other => other.map(Some),
         }
-    }
-
-    fn read(&mut self) -> Result<Incoming> {
-        loop {
-            let line = self.peer.read_line()?;
-            if let Some(message) = self.message(&line)? {
-                return Ok(message);
-            }
-        }
-    }
-
-    /// The message whose first line was read; `None` for other lines.
-    fn message(&mut self, line: &str) -> Result<Option<Incoming>> {
-        let words: Vec<&str> = line.split(' ').collect();
-        let size = |word: Option<&&str>| word.and_then(|word| word.parse::<usize>().ok()).unwrap_or_default();
-        let (head, total, fixed) = match words.first() {
-            Some(&"MSG") => (0, size(words.last()), 4),
-            Some(&"HMSG") => (size(words.iter().rev().nth(1)), size(words.last()), 5),
-            _ => return Ok(None),
-        };
-        let word = |place: usize| words.get(place).copied().unwrap_or_default().to_owned();
-        let reply = if words.len() > fixed { word(3) } else { String::new() };
-        let (subject, sid) = (word(1), word(2));
-        let mut body = self.peer.read_exactly(total + 2)?;
-        body.truncate(total);
-        let payload = body.split_off(head);
-        let headers = String::from_utf8_lossy(&body).into_owned();
-        Ok(Some(Incoming { sid, subject, reply, headers, payload }))
     }
 
     /// The next message on `subject`; others are kept for later.
-    pub(crate) fn answer(&mut self, subject: &str, patience: Duration) -> Result<Option<Incoming>> {
+    pub(crate) fn answer(&mut self, subject: &str, patience: Duration) -> Result<Option<Message>> {
         while let Some(message) = self.next(patience)? {
-            if message.subject == subject || (message.sid == "1" && !message.reply.is_empty()) {
+            if message.subject == subject || (is_response(&message) && !message.reply.is_empty()) {
                 return Ok(Some(message));
             }
-            if message.sid != "1" {
+            if !is_response(&message) {
                 self.heard.push_back(message);
             } else if message.headers.starts_with("NATS/1.0 ") {
                 return Ok(Some(message));
@@ -164,9 +85,9 @@ impl Client {
     }
 
     /// The next answer, whatever it answers.
-    fn got(&mut self, patience: Duration) -> Result<Option<Incoming>> {
+    fn got(&mut self, patience: Duration) -> Result<Option<Message>> {
         while let Some(message) = self.next(patience)? {
-            if message.sid == "1" {
+            if is_response(&message) {
                 return Ok(Some(message));
             }
             self.heard.push_back(message);
@@ -175,13 +96,13 @@ impl Client {
     }
 
     /// The next message of the subscriptions of the conversation.
-    pub(crate) fn heard(&mut self, patience: Duration) -> Result<Option<Incoming>> {
+    pub(crate) fn heard(&mut self, patience: Duration) -> Result<Option<Message>> {
         if let Some(message) = self.heard.pop_front() {
             return Ok(Some(message));
         }
         loop {
             match self.next(patience)? {
-                Some(message) if message.sid == "1" => {}
+                Some(message) if is_response(&message) => {}
                 found => return Ok(found),
             }
         }
@@ -195,7 +116,6 @@ pub(crate) struct Player<'a> {
     user: String,
     known: BTreeMap<&'static str, String>,
     fetched: VecDeque<String>,
-    subscriptions: u32,
     said: Vec<String>,
     /// What nats-server has said, and the fields of it that are not compared.
     expected: (&'a [String], &'a [String]),
@@ -213,7 +133,6 @@ impl<'a> Player<'a> {
             user: "a".to_owned(),
             known: BTreeMap::new(),
             fetched: VecDeque::new(),
-            subscriptions: 1,
             said: Vec::new(),
             expected: (&[], &[]),
             should_differ: false,
@@ -313,7 +232,7 @@ impl<'a> Player<'a> {
             Step::Put(message) => {
                 let message = self.filled(message);
                 self.client()?.send(&message, "")?;
-                self.client()?.flush()?;
+                self.client()?.connection.flush()?;
             }
             Step::Many(count, message) => {
                 for number in 1..=*count {
@@ -323,11 +242,7 @@ impl<'a> Player<'a> {
                     self.client()?.answer(&reply, PATIENCE)?;
                 }
             }
-            Step::Listen(subject) => {
-                self.subscriptions += 1;
-                let sid = self.subscriptions;
-                self.client()?.listen(subject, sid)?;
-            }
+            Step::Listen(subject) => drop(self.client()?.connection.subscribe(subject)?),
             Step::Read(count) => {
                 for _ in 0..*count {
                     self.take_heard()?;
@@ -336,7 +251,7 @@ impl<'a> Player<'a> {
             Step::None => self.take_heard()?,
             Step::Answer(body) => {
                 let client = self.client()?;
-                if let Some(Incoming { reply: subject, .. }) = client.heard(PATIENCE)? {
+                if let Some(Message { reply: subject, .. }) = client.heard(PATIENCE)? {
                     client.send(&Sent { subject, body: body.clone(), ..Sent::default() }, "")?;
                 }
             }
@@ -351,12 +266,12 @@ impl<'a> Player<'a> {
             Step::Pull(pull) => {
                 let pull = self.filled(pull);
                 self.client()?.ask(&pull)?;
-                self.client()?.flush()?;
+                self.client()?.connection.flush()?;
             }
             Step::To(ending, message) => {
                 let message = self.filled(message);
                 let client = self.client()?;
-                let reply = format!("{}.{ending}", client.inbox);
+                let reply = format!("{}.{ending}", client.connection.inbox());
                 client.send(&message, &reply)?;
             }
             Step::Got(count) => {
@@ -371,7 +286,7 @@ impl<'a> Player<'a> {
         Ok(())
     }
 
-    fn response(&mut self, reply: &str) -> Result<Option<Incoming>> {
+    fn response(&mut self, reply: &str) -> Result<Option<Message>> {
         let patience = self.patience();
         self.client()?.answer(reply, patience)
     }
@@ -445,10 +360,10 @@ impl<'a> Player<'a> {
         Ok(())
     }
 
-    fn note(&mut self, what: &str, message: Option<&Incoming>) {
+    fn note(&mut self, what: &str, message: Option<&Message>) {
         let said = match message {
             None => "silence".to_owned(),
-            Some(Incoming { subject, reply, headers, payload, .. }) => {
+            Some(Message { subject, reply, headers, payload, .. }) => {
                 // Which message of a fast batch is answered counts; other names of inboxes differ.
                 let subject = match subject.strip_prefix("_I.") {
                     Some(inbox) if inbox.ends_with(".$FI") => inbox.split_once('.').map_or("", |(_, ending)| ending),

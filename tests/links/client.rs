@@ -1,15 +1,14 @@
 //! A client that reads in the background, and the checks of delivery that all scenarios share.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::io::{BufRead, BufReader, Read, Write};
-use std::net::{Shutdown, SocketAddr, TcpStream};
+use std::net::{Shutdown, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use support::{Message, login, with_keys};
+use support::{Error, Message, Operation, Peer, Stream, login, with_keys};
 
 use crate::links::network::{Node, PATIENCE, count, eventually};
 use crate::links::scripted::merge;
@@ -23,7 +22,7 @@ pub struct Client {
 }
 
 struct Shared {
-    socket: Mutex<TcpStream>,
+    writer: Mutex<Peer>,
     received: Mutex<Received>,
     changed: Condvar,
 }
@@ -52,8 +51,7 @@ pub fn text(message: &Message) -> String {
 
 #[track_caller]
 pub fn json_of(message: &Message) -> Value {
-    let Ok(value) = serde_json::from_slice(&message.payload) else { panic!("not JSON: {message:?}") };
-    value
+    message.expect_json()
 }
 
 pub fn is_no_responders(message: &Message) -> bool {
@@ -67,11 +65,12 @@ impl Client {
         if !user.is_empty() {
             merge(&mut options, &login(user, "pw"));
         }
-        let mut socket = TcpStream::connect(address).expect("the server listens");
-        socket.set_nodelay(true).and(socket.set_write_timeout(Some(PATIENCE))).expect("the socket is open");
-        socket.write_all(format!("CONNECT {options}\r\nPING\r\n").as_bytes()).expect("the socket is open");
-        let reader = BufReader::new(socket.try_clone().expect("the socket is open"));
-        let shared = Arc::new(Shared { socket: socket.into(), received: Mutex::default(), changed: Condvar::new() });
+        let mut writer = Peer::open(address).expect("the server listens");
+        writer.set_patience(PATIENCE);
+        writer.begin_login(&options.to_string()).expect("the socket is open");
+        let socket = writer.stream().and_then(|stream| stream.socket().try_clone().ok()).expect("the socket is open");
+        let reader = Peer::over(Stream::Plain(socket), address);
+        let shared = Arc::new(Shared { writer: writer.into(), received: Mutex::default(), changed: Condvar::new() });
         let client = Self { server: server.into(), shared: Arc::clone(&shared) };
         thread::spawn(move || {
             shared.read(reader);
@@ -125,9 +124,9 @@ impl Client {
     }
 
     pub fn publish_with(&self, subject: &str, headers: &[&str], payload: &str) {
-        let headers = format!("NATS/1.0\r\n{}\r\n\r\n", headers.join("\r\n"));
-        let (head, total) = (headers.len(), headers.len() + payload.len());
-        self.send(&format!("HPUB {subject} {head} {total}\r\n{headers}{payload}\r\n"));
+        let block = format!("NATS/1.0\r\n{}\r\n\r\n", headers.join("\r\n"));
+        let bytes = support::publication(subject, "", block.as_bytes(), payload.as_bytes());
+        self.send(&String::from_utf8_lossy(&bytes));
     }
 
     /// Subscribes to a new inbox and sends a request in the same write. Returns the sid of the inbox.
@@ -204,7 +203,7 @@ impl Client {
 impl Drop for Client {
     fn drop(&mut self) {
         // The server may have closed the connection already.
-        let _ = self.shared.socket.lock().map(|socket| socket.shutdown(Shutdown::Both));
+        let _ = self.shared.writer.lock().map(|writer| writer.stream().map(|it| it.socket().shutdown(Shutdown::Both)));
     }
 }
 
@@ -220,25 +219,22 @@ impl Shared {
     }
 
     fn send(&self, text: &str) -> bool {
-        self.socket.lock().is_ok_and(|mut socket| socket.write_all(text.as_bytes()).is_ok())
+        self.writer.lock().is_ok_and(|mut writer| writer.send(text).is_ok())
     }
 
     /// Reads until the connection ends.
-    fn read(&self, mut reader: BufReader<TcpStream>) -> Option<()> {
+    fn read(&self, mut reader: Peer) -> Option<()> {
         loop {
-            let mut bytes = Vec::new();
-            reader.read_until(b'\n', &mut bytes).ok()?;
-            let line = String::from_utf8_lossy(&bytes).into_owned();
-            match line.split_whitespace().next()? {
-                "MSG" | "HMSG" => {
-                    let size: u64 = line.split_whitespace().next_back()?.parse().ok()?;
-                    reader.by_ref().take(size + 2).read_to_end(&mut bytes).ok()?;
-                    self.handle_message(Message::parse(&bytes)?.0);
-                }
-                "PING" => drop(self.send("PONG\r\n")),
-                "PONG" => self.received().pongs += 1,
-                "INFO" => self.received().info = serde_json::from_str(&line[5..]).ok()?,
-                _ => self.received().errors.push(line.trim().into()),
+            match reader.read_operation(PATIENCE) {
+                Ok(Operation::Message(message)) => self.handle_message(message),
+                Ok(Operation::Line(line)) => match line.split_whitespace().next()? {
+                    "PING" => drop(self.send("PONG\r\n")),
+                    "PONG" => self.received().pongs += 1,
+                    "INFO" => self.received().info = serde_json::from_str(&line[5..]).ok()?,
+                    _ => self.received().errors.push(line),
+                },
+                Err(Error::Deadline { .. }) => {}
+                Err(_) => return None,
             }
             self.changed.notify_all();
         }

@@ -3,15 +3,11 @@
 //!
 //! A long run repeats each load, which must not need more with every repetition.
 
-mod client;
-
 use std::time::{Duration, Instant};
 
 use rustix::process::Signal;
 use serde_json::json;
-use support::{Error, Implementation, Launch, Server, wait_until};
-
-use client::Client;
+use support::{Client, Error, Implementation, Launch, Server, publication, wait_until};
 
 /// How long after the end of a load memory may take to return to the system.
 const PATIENCE: Duration = Duration::from_secs(60);
@@ -26,7 +22,7 @@ impl Soak {
     /// Starts a server, and lets one client connect and leave, so that code which every load runs is in memory.
     fn start(config: &str) -> Self {
         let server = Launch::new(Implementation::NatsRs).config(config).start().expect("the server starts");
-        drop(Client::connect(&server));
+        drop(connect(&server));
         let mut soak = Self { server, fresh_bytes: 0 };
         soak.has_content();
         soak
@@ -72,20 +68,40 @@ impl Soak {
     }
 }
 
+fn connect(server: &Server) -> Client {
+    Client::connect(server.address(), "").expect("the server accepts connections")
+}
+
+/// Publishes the same message `count` times in one write.
+fn publish(client: &mut Client, subject: &str, count: usize, payload: &[u8]) {
+    client.send(publication(subject, "", b"", payload).repeat(count)).expect("the connection is open");
+}
+
+/// Takes `count` messages of a consumer and acknowledges none.
+fn fetch(client: &mut Client, consumer: &str, count: usize) {
+    let body = json!({"batch": count, "expires": 30_000_000_000_u64}).to_string();
+    let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{consumer}");
+    client.send_request(&subject, &[], body.as_bytes()).expect("the connection is open");
+    for _ in 0..count {
+        let message = client.next_message().expect("a message");
+        assert!(message.headers.is_empty(), "{}", message.headers);
+    }
+}
+
 /// A connection that stays publishes to streams that are deleted.
 #[test]
 fn deleted_streams_leave_nothing_behind_a_client_that_stays() {
     let soak = Soak::start("jetstream { store_dir: \"@DIR@/js\" }");
-    let mut client = Client::connect(&soak.server);
+    let mut client = connect(&soak.server);
     soak.run("deleted streams", |_, round| {
         for number in 0..60 {
             let (name, subject) = (format!("S{round}_{number}"), format!("s.{round}.{number}"));
             let config = json!({"name": name, "subjects": [subject], "storage": "memory"});
-            client.request(&format!("STREAM.CREATE.{name}"), &config);
+            client.expect_api(&format!("STREAM.CREATE.{name}"), &config);
             for _ in 0..3 {
-                client.publish(&subject, 500, &[b'x'; 2000]);
+                publish(&mut client, &subject, 500, &[b'x'; 2000]);
             }
-            client.request(&format!("STREAM.DELETE.{name}"), &json!({}));
+            client.expect_api(&format!("STREAM.DELETE.{name}"), &json!({}));
         }
     });
 }
@@ -94,18 +110,18 @@ fn deleted_streams_leave_nothing_behind_a_client_that_stays() {
 #[test]
 fn clients_that_left_leave_nothing_behind() {
     let soak = Soak::start("");
-    let mut publisher = Client::connect(&soak.server);
+    let mut publisher = connect(&soak.server);
     soak.run("clients that left", |server, round| {
         for number in 0..10 {
             let subject = format!("c.{round}.{number}");
             let subscribed = || {
-                let mut client = Client::connect(server);
-                client.subscribe(&subject);
+                let mut client = connect(server);
+                client.subscribe(&subject).expect("subscribed");
                 client
             };
             let clients: Vec<Client> = std::iter::repeat_with(subscribed).take(50).collect();
             for _ in 0..3 {
-                publisher.publish(&subject, 200, &[b'x'; 10_000]);
+                publish(&mut publisher, &subject, 200, &[b'x'; 10_000]);
             }
             drop(clients);
         }
@@ -147,17 +163,17 @@ fn reloads_of_many_users_do_not_add_up() {
 #[test]
 fn large_messages_leave_no_buffers() {
     let soak = Soak::start("max_payload: 64MB, max_pending: 128MB, jetstream { store_dir: \"@DIR@/js\" }");
-    let (mut publisher, mut receiver) = (Client::connect(&soak.server), Client::connect(&soak.server));
-    receiver.subscribe("large");
+    let (mut publisher, mut receiver) = (connect(&soak.server), connect(&soak.server));
+    let sid = receiver.subscribe("large").expect("subscribed");
     let config = json!({"name": "LARGE", "subjects": ["large"], "storage": "file"});
-    publisher.request("STREAM.CREATE.LARGE", &config);
+    publisher.expect_api("STREAM.CREATE.LARGE", &config);
     let body = vec![b'x'; 60 << 20];
     soak.run("messages of 60 MiB", |_, _| {
-        publisher.publish("large", 2, &body);
+        publish(&mut publisher, "large", 2, &body);
         for _ in 0..2 {
-            assert_eq!(receiver.message().payload.len(), body.len());
+            assert_eq!(receiver.next(&sid).expect("a message").payload.len(), body.len());
         }
-        publisher.request("STREAM.PURGE.LARGE", &json!({}));
+        publisher.expect_api("STREAM.PURGE.LARGE", &json!({}));
     });
 }
 
@@ -165,19 +181,19 @@ fn large_messages_leave_no_buffers() {
 #[test]
 fn pending_acknowledgements_go_with_their_messages() {
     let mut soak = Soak::start("jetstream { store_dir: \"@DIR@/js\" }");
-    let mut client = Client::connect(&soak.server);
-    client.request("STREAM.CREATE.WORK", &json!({"name": "WORK", "subjects": ["work"]}));
+    let mut client = connect(&soak.server);
+    client.expect_api("STREAM.CREATE.WORK", &json!({"name": "WORK", "subjects": ["work"]}));
     let consumer = json!({"stream_name": "WORK", "config":
         {"durable_name": "c", "ack_policy": "explicit", "max_ack_pending": 10_000_000}});
-    client.request("CONSUMER.CREATE.WORK.c", &consumer);
-    client.publish("work", 10, b"x");
-    client.fetch("WORK.c", 10);
+    client.expect_api("CONSUMER.CREATE.WORK.c", &consumer);
+    publish(&mut client, "work", 10, b"x");
+    fetch(&mut client, "WORK.c", 10);
     soak.has_content();
     soak.run("pending acknowledgements", |_, _| {
         for _ in 0..15 {
-            client.publish("work", 10_000, b"x");
-            client.fetch("WORK.c", 10_000);
+            publish(&mut client, "work", 10_000, b"x");
+            fetch(&mut client, "WORK.c", 10_000);
         }
-        client.request("STREAM.PURGE.WORK", &json!({}));
+        client.expect_api("STREAM.PURGE.WORK", &json!({}));
     });
 }

@@ -227,7 +227,7 @@ fn the_service_sees_the_certificate_of_a_client() {
             peer.set_patience(crate::operator::PATIENCE);
             peer.info()?;
             peer.start_tls(&authority.client(Some(certificate))?, "localhost")?;
-            peer.send(format!("CONNECT {}\r\nPING\r\n", merged(json!({"verbose": false}), &options)))?;
+            peer.begin_login(&merged(json!({"verbose": false}), &options).to_string())?;
             Result::Ok(Client(peer))
         };
         let (own, ann) = (authority.issue("service", &[])?, authority.issue("ann", &[])?);

@@ -1,8 +1,10 @@
-//! A client that logs in with a JWT.
+//! Logins with a JWT, and the lines that the server responds with.
+//!
+//! These clients have no inbox: the tests limit and count their subscriptions.
 
 use nkeys::KeyPair;
 use serde_json::{Value, json};
-use support::{Message, Peer, Result, Server};
+use support::{Message, Peer, Result, Server, publication};
 
 use crate::operator::PATIENCE;
 use crate::operator::tokens::{User, base64, claims_of, merged, user};
@@ -23,7 +25,7 @@ impl Client {
             connect["sig"] =
                 json!(base64(user.key.sign(info["nonce"].as_str().expect("a nonce").as_bytes()).expect("a seed")));
         }
-        peer.send(format!("CONNECT {}\r\nPING\r\n", merged(connect, &options)))?;
+        peer.begin_login(&merged(connect, &options).to_string())?;
         Ok(Self(peer))
     }
 
@@ -44,8 +46,8 @@ impl Client {
     /// The next line that is neither PING nor INFO.
     pub fn line(&mut self) -> Result<String> {
         loop {
-            let line = self.0.read_line()?;
-            if line != "PING" && !line.starts_with("INFO") {
+            let line = self.0.next_line()?;
+            if !line.starts_with("INFO") {
                 return Ok(line);
             }
         }
@@ -64,7 +66,7 @@ impl Client {
     }
 
     pub fn publish(&mut self, subjects: &str, payload: &[u8]) -> Result<()> {
-        self.0.send([format!("PUB {subjects} {}\r\n", payload.len()).as_bytes(), payload, b"\r\n"].concat())
+        self.0.send(publication(subjects, "", b"", payload))
     }
 
     pub fn request(&mut self, subject: &str, payload: &str) -> Result<Message> {

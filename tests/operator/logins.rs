@@ -93,7 +93,7 @@ fn a_browser_sends_its_jwt_in_a_cookie() {
             let stream = Stream::connect(port.address())?.into_websocket("/", &format!("Cookie: id={cookie}\r\n"))?;
             let mut client = Client(Peer::over(stream, port.address()));
             client.0.set_patience(PATIENCE);
-            client.0.send(format!("CONNECT {}\r\nPING\r\n", json!({"verbose": false, "jwt": jwt})))?;
+            client.0.begin_login(&json!({"verbose": false, "jwt": jwt}).to_string())?;
             assert_eq!(client.line()?, *expected);
         }
         Ok(())

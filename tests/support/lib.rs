@@ -16,7 +16,7 @@
 //! | `process.rs` | what the operating system says about a process: CPU time, memory |
 //! | `random.rs` | repeatable random numbers |
 //! | `peer.rs` | the other end of one connection, in raw protocol bytes |
-//! | `message.rs` | one message as a client gets it |
+//! | `message.rs` | messages on the wire: what a client publishes, and what it receives |
 //! | `mount.rs` | a disk whose power can be cut, and that can hang |
 //! | `fault_switches.rs` | failing syncs and wrong clocks in running servers |
 //! | `skip.rs` | tests that this machine cannot run |
@@ -66,7 +66,7 @@ pub use http::{HttpResponse, http_get, http_get_tls};
 pub use implementation::{Implementation, chosen_servers, nats_rs, released_server};
 pub use jwt::{base64url, sign_jwt};
 pub use launch::Launch;
-pub use message::Message;
+pub use message::{Message, Operation, publication};
 pub use mount::{Hang, MountedImage};
 pub use operator_mode::{
     is_operator_mode, login, login_flags, needs_configured_accounts, operator_config, with_keys, with_names,

@@ -1,7 +1,29 @@
-//! One message as a client gets it.
+//! Messages on the wire: what a client publishes, and what it receives.
+
+use std::time::Duration;
 
 use crate::operator_mode::{bytes_with_names, with_names};
 use crate::{Peer, Result};
+
+/// Returns the bytes of a PUB, or of an HPUB if there is a header `block`. `reply` may be empty.
+pub fn publication(subject: &str, reply: &str, block: &[u8], payload: &[u8]) -> Vec<u8> {
+    let subjects = if reply.is_empty() { subject.to_owned() } else { format!("{subject} {reply}") };
+    let line = if block.is_empty() {
+        format!("PUB {subjects} {}\r\n", payload.len())
+    } else {
+        format!("HPUB {subjects} {} {}\r\n", block.len(), block.len() + payload.len())
+    };
+    [line.as_bytes(), block, payload, b"\r\n"].concat()
+}
+
+/// What a server sends to a client.
+#[derive(Debug)]
+pub enum Operation {
+    /// MSG or HMSG.
+    Message(Message),
+    /// Any other line, without its line end.
+    Line(String),
+}
 
 /// A message that came in.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,6 +50,16 @@ impl Message {
     /// The status in the first line of the headers, such as 503 for "no responders".
     pub fn status(&self) -> Option<u16> {
         self.headers.lines().next()?.split(' ').nth(1)?.parse().ok()
+    }
+
+    /// The payload, which must be JSON.
+    ///
+    /// # Panics
+    /// It is something else.
+    #[track_caller]
+    pub fn expect_json(&self) -> serde_json::Value {
+        let Ok(value) = serde_json::from_slice(&self.payload) else { panic!("not JSON: {self:?}") };
+        value
     }
 
     /// The payload as JSON. Any other message becomes `{"error": {"status": …, "payload": …}}`.
@@ -69,35 +101,53 @@ impl Head {
     }
 }
 
+impl Operation {
+    /// The operation at the front of `bytes`, with its size; `None` if it is incomplete.
+    fn parse(bytes: &[u8]) -> Option<(Self, usize)> {
+        let start = memchr::memchr(b'\n', bytes)? + 1;
+        let line = String::from_utf8_lossy(&bytes[..start]);
+        let line = line.trim_end();
+        let Some(head) = Head::parse(line) else { return Some((Self::Line(line.into()), start)) };
+        let end = start + head.length + 2;
+        let body = bytes.get(start..end)?;
+        Some((Self::Message(head.with_body(body)), end))
+    }
+}
+
 impl Message {
     /// The first message in what the server has sent, and what follows it; other lines are skipped.
     pub fn parse(mut bytes: &[u8]) -> Option<(Self, &[u8])> {
         loop {
-            let end = memchr::memchr(b'\n', bytes)? + 1;
-            let (line, rest) = bytes.split_at(end);
-            if let Some(head) = Head::parse(String::from_utf8_lossy(line).trim_end()) {
-                let (body, rest) = rest.split_at_checked(head.length + 2)?;
-                return Some((head.with_body(body), rest));
+            let (operation, size) = Operation::parse(bytes)?;
+            bytes = &bytes[size..];
+            if let Operation::Message(message) = operation {
+                return Some((message, bytes));
             }
-            bytes = rest;
         }
     }
 }
 
 impl Peer {
+    /// Reads one operation, and sends nothing. An operation that is incomplete after `patience` stays unread.
+    ///
+    /// # Errors
+    /// As of [`Peer::read_line`].
+    pub fn read_operation(&mut self, patience: Duration) -> Result<Operation> {
+        let (operation, size) = self.wait_within(patience, || "reading an operation".into(), Operation::parse)?;
+        self.unread.drain(..size);
+        Ok(operation)
+    }
+
     /// Reads up to the next message; what else the server says is skipped, and its PINGs are answered.
     ///
     /// # Errors
     /// As of [`Peer::read_line`].
     pub fn read_message(&mut self) -> Result<Message> {
         loop {
-            let line = self.read_line()?;
-            if let Some(head) = Head::parse(&line) {
-                let body = self.read_exactly(head.length + 2)?;
-                return Ok(head.with_body(&body));
-            }
-            if line == "PING" {
-                self.send("PONG\r\n")?;
+            match self.read_operation(self.patience)? {
+                Operation::Message(message) => return Ok(message),
+                Operation::Line(line) if line == "PING" => self.send("PONG\r\n")?,
+                Operation::Line(_) => {}
             }
         }
     }

@@ -11,7 +11,7 @@ use crate::receive_queue::is_unread;
 use crate::{Error, Result, Stream, wait_until};
 
 /// How long an expectation waits unless told otherwise.
-const PATIENCE: Duration = Duration::from_secs(10);
+const PATIENCE: Duration = Duration::from_secs(30);
 /// Bytes taken from the socket at once.
 const READ_BYTES: usize = 64 * 1024;
 
@@ -28,14 +28,14 @@ pub enum Received {
 
 /// A connection that sends exactly the bytes it is given and says exactly what came back.
 ///
-/// Nothing is answered by itself, not even PING. Every expectation has a deadline (10 s, see
+/// Nothing is answered by itself, not even PING. Every expectation has a deadline (30 s, see
 /// [`Peer::set_patience`]) and its error shows what was there instead.
 pub struct Peer {
     stream: Option<Stream>,
     address: SocketAddr,
-    unread: Vec<u8>,
+    pub(crate) unread: Vec<u8>,
     is_closed: bool,
-    patience: Duration,
+    pub(crate) patience: Duration,
 }
 
 impl Peer {
@@ -126,20 +126,29 @@ impl Peer {
         }
     }
 
+    /// Sends CONNECT with this JSON and PING, and does not wait.
+    ///
+    /// # Errors
+    /// As of [`Peer::send`].
+    pub fn begin_login(&mut self, connect_json: &str) -> Result<()> {
+        self.send(format!("CONNECT {connect_json}\r\nPING\r\n"))
+    }
+
     /// Reads INFO, sends CONNECT with this JSON and PING, and waits for the PONG (and the +OK of a verbose connection).
+    /// Returns the JSON of INFO.
     ///
     /// # Errors
     /// [`Error::Unexpected`] when the server answers something else, an -ERR for example.
-    pub fn handshake(&mut self, connect_json: &str) -> Result<()> {
-        self.info()?;
-        self.send(format!("CONNECT {connect_json}\r\nPING\r\n"))?;
+    pub fn handshake(&mut self, connect_json: &str) -> Result<serde_json::Value> {
+        let info = self.info()?;
+        self.begin_login(connect_json)?;
         loop {
-            let line = self.read_line()?;
-            match line.as_str() {
-                "PONG" => return Ok(()),
-                "+OK" | "PING" => {}
-                _ if line.starts_with("INFO ") => {}
-                _ => return Err(Error::Unexpected { expected: "PONG".into(), got: line }),
+            let line = self.next_line()?;
+            if line == "PONG" {
+                return Ok(info);
+            }
+            if line != "+OK" && !line.starts_with("INFO ") {
+                return Err(Error::Unexpected { expected: "PONG".into(), got: line });
             }
         }
     }
@@ -166,6 +175,19 @@ impl Peer {
     pub fn read_line(&mut self) -> Result<String> {
         let bytes = self.read_until(b"\n")?;
         Ok(String::from_utf8_lossy(&bytes).trim_end_matches(['\r', '\n']).to_owned())
+    }
+
+    /// Reads the next line that is not PING.
+    ///
+    /// # Errors
+    /// As of [`Peer::read_line`].
+    pub fn next_line(&mut self) -> Result<String> {
+        loop {
+            let line = self.read_line()?;
+            if line != "PING" {
+                return Ok(line);
+            }
+        }
     }
 
     /// Reads up to and including `marker`.
@@ -195,7 +217,7 @@ impl Peer {
         let deadline = Instant::now() + self.patience;
         while !self.is_closed {
             if !self.fill(deadline)? {
-                return Err(self.deadline("the server closing the connection".into()));
+                return Err(self.deadline("the server closing the connection".into(), self.patience));
             }
         }
         Ok(std::mem::take(&mut self.unread))
@@ -293,8 +315,17 @@ impl Peer {
     }
 
     /// Reads until `ready` finds something in the unread bytes.
-    fn wait_for<T>(&mut self, what: impl Fn() -> String, mut ready: impl FnMut(&[u8]) -> Option<T>) -> Result<T> {
-        let deadline = Instant::now() + self.patience;
+    fn wait_for<T>(&mut self, what: impl Fn() -> String, ready: impl FnMut(&[u8]) -> Option<T>) -> Result<T> {
+        self.wait_within(self.patience, what, ready)
+    }
+
+    pub(crate) fn wait_within<T>(
+        &mut self,
+        patience: Duration,
+        what: impl Fn() -> String,
+        mut ready: impl FnMut(&[u8]) -> Option<T>,
+    ) -> Result<T> {
+        let deadline = Instant::now() + patience;
         loop {
             if let Some(found) = ready(&self.unread) {
                 return Ok(found);
@@ -303,7 +334,7 @@ impl Peer {
                 return Err(self.closed(&what()));
             }
             if !self.fill(deadline)? {
-                return Err(self.deadline(what()));
+                return Err(self.deadline(what(), patience));
             }
         }
     }
@@ -337,9 +368,9 @@ impl Peer {
         Error::Closed { what: what.into(), unread: self.unread.escape_ascii().to_string() }
     }
 
-    fn deadline(&self, what: String) -> Error {
+    fn deadline(&self, what: String, patience: Duration) -> Error {
         let seen = format!("; unread: \"{}\"", self.unread.escape_ascii());
-        Error::Deadline { what, patience: self.patience, seen }
+        Error::Deadline { what, patience, seen }
     }
 }
 

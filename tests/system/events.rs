@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use serde_json::Value;
-use support::{Result, Server};
+use support::{Client, Result, Server};
 
-use crate::system::client::Client;
+use crate::system::client::{connect, with_id};
 use crate::system::{assert_same, both};
 
 /// What a script on one server brought about: subject and event.
@@ -23,13 +23,19 @@ fn compare(script: fn(&mut Server) -> Result<Told>) -> Result<()> {
 }
 
 fn listener(server: &Server, subject: &str) -> Result<Client> {
-    let mut system = Client::connect(server, "sys", "s")?;
-    system.send(&format!("SUB {subject} 2\r\n"))?;
+    let mut system = connect(server, "sys", "s")?;
+    system.send(format!("SUB {subject} 2\r\n"))?;
     Ok(system)
 }
 
+/// Notes the next event on `subject`, and drops those before it.
 fn take(told: &mut Told, system: &mut Client, subject: &str) -> Result<()> {
-    let event = system.expect(subject)?.json();
+    let wanted = with_id(system, subject);
+    let mut message = system.next_message()?;
+    while message.subject != wanted {
+        message = system.next_message()?;
+    }
+    let event = message.expect_json();
     assert!(event.is_object(), "{subject} has no JSON");
     told.push((subject.to_owned(), event));
     Ok(())
@@ -40,15 +46,15 @@ fn clients_that_come_and_go_are_told() -> Result<()> {
     compare(|server| {
         let mut told = Told::new();
         let mut system = listener(server, "$SYS.>")?;
-        let user = Client::connect(server, "a", "a")?;
+        let user = connect(server, "a", "a")?;
         take(&mut told, &mut system, "$SYS.SERVER.ACCOUNT.A.CONNS")?;
         take(&mut told, &mut system, "$SYS.ACCOUNT.A.SERVER.CONNS")?;
         take(&mut told, &mut system, "$SYS.ACCOUNT.A.CONNECT")?;
         drop(user);
         take(&mut told, &mut system, "$SYS.ACCOUNT.A.DISCONNECT")?;
-        Client::connect(server, "b", "b")?;
+        connect(server, "b", "b")?;
         take(&mut told, &mut system, "$SYS.ACCOUNT.B.CONNECT")?;
-        Client::connect(server, "sys", "s")?;
+        connect(server, "sys", "s")?;
         take(&mut told, &mut system, "$SYS.ACCOUNT.$SYS.CONNECT")?;
         Ok(told)
     })
@@ -82,7 +88,7 @@ fn the_heartbeat_comes_soon_and_when_asked_for() -> Result<()> {
         take(&mut told, &mut system, "$SYS.SERVER.<ID>.STATSZ")?;
         let asked = std::time::Instant::now();
         for _ in 0..3 {
-            system.publish("$SYS.REQ.SERVER.PING.STATSZ", "")?;
+            system.publish("$SYS.REQ.SERVER.PING.STATSZ", "", &[], b"")?;
             take(&mut told, &mut system, "$SYS.SERVER.<ID>.STATSZ")?;
         }
         test_size::assert_in_time("three heartbeats", asked.elapsed(), Duration::from_secs(5));

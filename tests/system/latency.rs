@@ -1,9 +1,9 @@
 //! Measured requests to services of other accounts, on both servers.
 
 use serde_json::Value;
-use support::{Result, Server};
+use support::{Client, Result, Server};
 
-use crate::system::client::Client;
+use crate::system::client::{block, connect};
 use crate::system::{assert_same, both_with};
 
 const CONFIG: &str = r#"
@@ -53,11 +53,11 @@ fn compare(script: fn(&mut Scene<'_>) -> Result<()>) -> Result<()> {
 }
 
 fn play(server: &Server, script: fn(&mut Scene<'_>) -> Result<()>) -> Result<Told> {
-    let mut listener = Client::connect(server, "s", "s")?;
+    let mut listener = connect(server, "s", "s")?;
     listener.send("SUB lat.> 2\r\n")?;
-    let mut service = Client::connect(server, "s", "s")?;
+    let mut service = connect(server, "s", "s")?;
     service.send("SUB a.ok 2\r\nSUB a.slow 3\r\nSUB h 4\r\nSUB p 5\r\n")?;
-    let asker = Client::connect(server, "c", "c")?;
+    let asker = connect(server, "c", "c")?;
     let mut scene = Scene { server, listener, service, asker, told: Told::new() };
     script(&mut scene)?;
     Ok(scene.told)
@@ -75,7 +75,7 @@ struct Scene<'a> {
 impl Scene<'_> {
     /// Notes the next measurement, with what can't be the same twice replaced by what must be true of it.
     fn take(&mut self) -> Result<()> {
-        let message = self.listener.next()?;
+        let message = self.listener.next_message()?;
         let mut event = message.json();
         let nanos = |event: &Value, name: &str| event[name].as_i64().expect("a number");
         let (service, total) = (nanos(&event, "service"), nanos(&event, "total"));
@@ -90,18 +90,18 @@ impl Scene<'_> {
 
     /// The service takes a request, and what it is told of the asker is noted; then it answers.
     fn answer(&mut self) -> Result<()> {
-        let request = self.service.next()?;
+        let request = self.service.next_message()?;
         let info = request.headers.lines().find_map(|line| line.strip_prefix("Nats-Request-Info: "));
         let info = serde_json::from_str(info.unwrap_or_default()).unwrap_or_default();
         self.told.push(("Nats-Request-Info".to_owned(), info));
         assert!(request.reply.starts_with("_R_."), "{}", request.reply);
-        self.service.publish(&request.reply, "answer")
+        self.service.publish(&request.reply, "", &[], b"answer")
     }
 
     fn ask(&mut self, subject: &str, headers: &str) -> Result<()> {
-        self.asker.publish_with(subject, "_I.1", headers, "question")?;
+        self.asker.publish_with_block(subject, "_I.1", &block(headers), b"question")?;
         self.answer()?;
-        assert_eq!(self.asker.next()?.payload, b"answer");
+        assert_eq!(self.asker.next_message()?.payload, b"answer");
         Ok(())
     }
 }
@@ -151,16 +151,16 @@ fn headers_decide_where_they_are_to() -> Result<()> {
 fn requests_that_fail_are_told_with_their_reason() -> Result<()> {
     compare(|scene| {
         // No reply subject, nobody there, no answer in time.
-        scene.asker.publish_with("b.ok", "", "", "x")?;
+        scene.asker.publish("b.ok", "", &[], b"x")?;
         scene.take()?;
-        scene.service.next()?;
-        let silence = scene.asker.request("b.none", "x", "")?.expect("the server says that nobody is there");
+        scene.service.next_message()?;
+        let silence = scene.asker.ask("b.none", b"x")?;
         assert!(silence.headers.starts_with("NATS/1.0 503"), "{}", silence.headers);
         scene.take()?;
-        scene.asker.publish_with("b.slow", "_I.2", "b3: t\r\n", "x")?;
-        let late = scene.service.next()?;
+        scene.asker.publish_with_block("b.slow", "_I.2", &block("b3: t\r\n"), b"x")?;
+        let late = scene.service.next_message()?;
         scene.take()?;
-        scene.service.publish(&late.reply, "too late")?;
+        scene.service.publish(&late.reply, "", &[], b"too late")?;
         // Nothing is said twice.
         scene.ask("b.ok", "")?;
         scene.take()
@@ -170,18 +170,18 @@ fn requests_that_fail_are_told_with_their_reason() -> Result<()> {
 #[test]
 fn whoever_asks_and_goes_is_told_of() -> Result<()> {
     compare(|scene| {
-        let mut gone = Client::connect(scene.server, "c", "c")?;
+        let mut gone = connect(scene.server, "c", "c")?;
         gone.send("SUB _J.1 7\r\n")?;
-        gone.publish_with("q", "_J.1", "", "x")?;
-        scene.service.next()?;
+        gone.publish("q", "_J.1", &[], b"x")?;
+        scene.service.next_message()?;
         drop(gone);
         scene.take()?;
         scene.asker.send("SUB _K.* 8\r\n")?;
-        scene.asker.publish_with("q", "_K.1", "", "x")?;
-        let request = scene.service.next()?;
+        scene.asker.publish("q", "_K.1", &[], b"x")?;
+        let request = scene.service.next_message()?;
         scene.asker.send("UNSUB 8\r\n")?;
         scene.take()?;
-        scene.service.publish(&request.reply, "too late")?;
+        scene.service.publish(&request.reply, "", &[], b"too late")?;
         scene.ask("q", "")?;
         scene.take()
     })
@@ -190,15 +190,15 @@ fn whoever_asks_and_goes_is_told_of() -> Result<()> {
 #[test]
 fn every_account_on_the_way_measures_for_itself() -> Result<()> {
     compare(|scene| {
-        let mut far_listener = Client::connect(scene.server, "t", "t")?;
+        let mut far_listener = connect(scene.server, "t", "t")?;
         far_listener.send("SUB lat.> 2\r\n")?;
-        let mut far = Client::connect(scene.server, "t", "t")?;
+        let mut far = connect(scene.server, "t", "t")?;
         far.send("SUB far 3\r\n")?;
-        let mut near = Client::connect(scene.server, "s", "s")?;
-        near.publish_with("far", "_I.1", "", "x")?;
-        let request = far.next()?;
-        far.publish(&request.reply, "answer")?;
-        assert_eq!(near.next()?.payload, b"answer");
+        let mut near = connect(scene.server, "s", "s")?;
+        near.publish("far", "_I.1", &[], b"x")?;
+        let request = far.next_message()?;
+        far.publish(&request.reply, "", &[], b"answer")?;
+        assert_eq!(near.next_message()?.payload, b"answer");
         std::mem::swap(&mut scene.listener, &mut far_listener);
         scene.take()
     })

@@ -50,6 +50,8 @@ fn connections_that_an_account_may_not_have_any_more_are_closed() -> Result<()> 
         let mut peers = [client(&server)?, client(&server)?, client(&server)?];
         for peer in &mut peers {
             peer.ping()?;
+            // The test waits this long for the connection that stays open.
+            peer.set_patience(std::time::Duration::from_secs(10));
         }
         reload(&server, "max_conn: 1")?;
         let told = "-ERR 'maximum account active connections exceeded'\r\n";

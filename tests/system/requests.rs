@@ -1,9 +1,17 @@
 //! Every request, on both servers.
 
-use support::Result;
+use std::time::Duration;
 
-use crate::system::client::{Client, Incoming};
+use serde_json::Value;
+use support::{Client, Error, Result};
+
+use crate::system::client::{connect, with_id};
 use crate::system::{assert_same, both};
+
+/// How long both servers must be silent for a request to count as one without a response.
+const SILENCE: Duration = Duration::from_millis(400);
+/// How long a server may take if the other one has responded.
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Subject, body: answered alike by both, or by neither.
 const REQUESTS: [(&str, &str); 58] = [
@@ -70,8 +78,8 @@ const REQUESTS: [(&str, &str); 58] = [
 #[test]
 fn every_request_is_answered_as_go_answers_it() -> Result<()> {
     let [ours, go] = both()?;
-    let mut systems = [Client::connect(&ours, "sys", "s")?, Client::connect(&go, "sys", "s")?];
-    let mut users = [Client::connect(&ours, "a", "a")?, Client::connect(&go, "a", "a")?];
+    let mut systems = [connect(&ours, "sys", "s")?, connect(&go, "sys", "s")?];
+    let mut users = [connect(&ours, "a", "a")?, connect(&go, "a", "a")?];
     for user in &mut users {
         user.send("SUB foo 2\r\nSUB foo q 3\r\n")?;
     }
@@ -81,10 +89,25 @@ fn every_request_is_answered_as_go_answers_it() -> Result<()> {
     Ok(())
 }
 
+/// The next message as JSON, or `null` if it is none; `None` for silence.
+fn response(client: &mut Client, patience: Duration) -> Result<Option<Value>> {
+    client.set_patience(patience);
+    match client.next_message() {
+        Err(Error::Deadline { .. }) => Ok(None),
+        message => Ok(Some(serde_json::from_slice(&message?.payload).unwrap_or_default())),
+    }
+}
+
 fn compare(clients: &mut [Client; 2], subject: &str, body: &str) -> Result<()> {
+    for client in clients.iter_mut() {
+        client.send_request(&with_id(client, subject), &[], body.as_bytes())?;
+    }
     let [ours, go] = clients;
-    let (ours, go) = (ours.request(subject, body, "")?, go.request(subject, body, "")?);
-    let (left, right) = (ours.as_ref().map(Incoming::json), go.as_ref().map(Incoming::json));
+    let mut left = response(ours, SILENCE)?;
+    let right = response(go, if left.is_some() { PATIENCE } else { SILENCE })?;
+    if left.is_none() && right.is_some() {
+        left = response(ours, PATIENCE)?;
+    }
     assert_same(&format!("{subject} {body}"), left.as_ref(), right.as_ref());
     Ok(())
 }
@@ -93,7 +116,7 @@ fn compare(clients: &mut [Client; 2], subject: &str, body: &str) -> Result<()> {
 fn plain_accounts_learn_about_themselves_only() -> Result<()> {
     let [ours, go] = both()?;
     for user in ["a", "r", "b"] {
-        let mut users = [Client::connect(&ours, user, user)?, Client::connect(&go, user, user)?];
+        let mut users = [connect(&ours, user, user)?, connect(&go, user, user)?];
         compare(&mut users, "$SYS.REQ.USER.INFO", "")?;
         if user == "r" {
             continue;
@@ -114,15 +137,14 @@ fn plain_accounts_learn_about_themselves_only() -> Result<()> {
 #[test]
 fn answers_are_compressed_as_asked() -> Result<()> {
     for server in both()? {
-        let mut system = Client::connect(&server, "sys", "s")?;
+        let mut system = connect(&server, "sys", "s")?;
         for (wanted, told, start) in [
             ("gzip", "gzip", &b"\x1f\x8b"[..]),
             ("snappy", "snappy", &b"\xff\x06\x00\x00sNaPpY"[..]),
             ("gzip, s2", "snappy", &b"\xff\x06\x00\x00sNaPpY"[..]),
             ("br", "identity", &b"{\"server\""[..]),
         ] {
-            let header = format!("Accept-Encoding: {wanted}");
-            let answer = system.request("$SYS.REQ.SERVER.PING.HEALTHZ", "", &header)?.expect("an answer");
+            let answer = system.request("$SYS.REQ.SERVER.PING.HEALTHZ", &[("Accept-Encoding", wanted)], b"")?;
             assert!(answer.headers.contains(&format!("Content-Encoding: {told}\r\n")), "{}", answer.headers);
             assert!(answer.payload.starts_with(start), "{wanted}: {:?}", answer.payload.get(..12));
         }
@@ -133,14 +155,15 @@ fn answers_are_compressed_as_asked() -> Result<()> {
 #[test]
 fn clients_are_told_to_go_and_kicked() -> Result<()> {
     for server in both()? {
-        let mut system = Client::connect(&server, "sys", "s")?;
-        let mut user = Client::connect(&server, "a", "a")?;
-        let body = format!("{{\"cid\":{}}}", user.id);
+        let mut system = connect(&server, "sys", "s")?;
+        let mut user = connect(&server, "a", "a")?;
+        let body = format!("{{\"cid\":{}}}", user.info()["client_id"]);
         for command in ["LDM", "KICK"] {
-            let answer = system.request(&format!("$SYS.REQ.SERVER.<ID>.{command}"), &body, "")?.expect("an answer");
+            let subject = with_id(&system, &format!("$SYS.REQ.SERVER.<ID>.{command}"));
+            let answer = system.ask(&subject, body.as_bytes())?;
             assert!(answer.json().get("error").is_none(), "{command}");
         }
-        let said = String::from_utf8_lossy(&user.read_to_close()?).into_owned();
+        let said = String::from_utf8_lossy(&user.peer().read_to_close()?).into_owned();
         assert!(said.contains("\"ldm\":true"), "{said}");
     }
     Ok(())

@@ -4,7 +4,8 @@ use std::io::{BufRead, BufReader};
 use std::process::{Command, Stdio};
 
 use rustix::process::{Pid, Signal, kill_process};
-use support::{Implementation, Launch, Result};
+use serde_json::json;
+use support::{Client, Implementation, Launch, Result};
 
 #[test]
 fn a_reload_during_the_start_is_carried_out_afterwards() -> Result<()> {
@@ -31,23 +32,16 @@ fn a_reload_during_the_start_is_carried_out_afterwards() -> Result<()> {
 fn whoever_waits_for_messages_is_told_that_the_server_stops() -> Result<()> {
     for implementation in [Implementation::NatsRs, Implementation::NatsServer] {
         let mut server = Launch::new(implementation).config("jetstream { store_dir: \"@DIR@/js\" }").start()?;
-        let mut peer = server.open()?;
-        peer.handshake("{\"verbose\":false,\"headers\":true}")?;
-        let stream = r#"{"name":"S","subjects":["s"]}"#;
-        let consumer = r#"{"stream_name":"S","config":{"durable_name":"c","ack_policy":"explicit"}}"#;
-        for (subject, body) in [("STREAM.CREATE.S", stream), ("CONSUMER.DURABLE.CREATE.S.c", consumer)] {
-            let request = format!("PUB $JS.API.{subject} made {}\r\n{body}\r\n", body.len());
-            peer.send(format!("SUB made 1\r\n{request}"))?;
-            let answer = peer.read_until(b"_response\"")?;
-            assert!(answer.windows(4).any(|part| part == b"made"));
-        }
-        let body = r#"{"batch":1,"expires":60000000000}"#;
-        let next = "PUB $JS.API.CONSUMER.MSG.NEXT.S.c pulled";
-        peer.send(format!("SUB pulled 2\r\n{next} {}\r\n{body}\r\n", body.len()))?;
-        peer.ping()?;
+        let mut client = Client::connect(server.address(), "")?;
+        client.expect_api("STREAM.CREATE.S", &json!({"name": "S", "subjects": ["s"]}));
+        let config = json!({"durable_name": "c", "ack_policy": "explicit"});
+        client.expect_api("CONSUMER.DURABLE.CREATE.S.c", &json!({"stream_name": "S", "config": config}));
+        let reply =
+            client.send_request("$JS.API.CONSUMER.MSG.NEXT.S.c", &[], br#"{"batch":1,"expires":60000000000}"#)?;
+        client.flush()?;
         server.signal(rustix::process::Signal::TERM)?;
-        let told = peer.read_to_close()?;
-        assert!(String::from_utf8_lossy(&told).contains("409 Server Shutdown"), "{implementation}");
+        assert!(client.response(&reply)?.headers.contains("409 Server Shutdown"), "{implementation}");
+        client.peer().read_to_close()?;
         server.wait_exit(std::time::Duration::from_secs(30))?;
     }
     Ok(())

@@ -1,9 +1,9 @@
 //! Traced messages: what both servers report about their path.
 
 use serde_json::Value;
-use support::{Result, Server};
+use support::{Client, Message, Result, Server};
 
-use crate::system::client::{Client, Incoming};
+use crate::system::client::{block, connect, connect_with};
 use crate::system::{assert_same, both_with};
 
 const CONFIG: &str = r#"
@@ -61,9 +61,9 @@ fn compare(script: fn(&mut Scene<'_>) -> Result<()>) -> Result<()> {
 }
 
 fn play(server: &Server, script: fn(&mut Scene<'_>) -> Result<()>) -> Result<Told> {
-    let mut listener = Client::connect(server, "a", "a")?;
+    let mut listener = connect(server, "a", "a")?;
     listener.send("SUB t.> 2\r\n")?;
-    let client = Client::connect(server, "a", "a")?;
+    let client = connect(server, "a", "a")?;
     let mut scene = Scene { server, listener, client, told: Told::new() };
     script(&mut scene)?;
     Ok(scene.told)
@@ -80,23 +80,23 @@ struct Scene<'a> {
 impl Scene<'_> {
     /// A further client with subscriptions.
     fn subscriber(&self, user: &str, subscriptions: &str) -> Result<Client> {
-        let mut client = Client::connect(self.server, user, user)?;
+        let mut client = connect(self.server, user, user)?;
         client.send(subscriptions)?;
         Ok(client)
     }
 
     /// Notes the next trace. The listener also receives the responses to other clients, in no fixed order with the traces.
     fn take(&mut self) -> Result<()> {
-        let mut message = self.listener.next()?;
+        let mut message = self.listener.next_message()?;
         while message.subject.starts_with("_I.") {
-            message = self.listener.next()?;
+            message = self.listener.next_message()?;
         }
         self.note("trace", &message);
         Ok(())
     }
 
     /// Notes a message: subject, headers, and the payload as JSON or else as text.
-    fn note(&mut self, name: &str, message: &Incoming) {
+    fn note(&mut self, name: &str, message: &Message) {
         let text = || Value::from(String::from_utf8_lossy(&message.payload).into_owned());
         let payload = serde_json::from_slice(&message.payload).unwrap_or_else(|_| text());
         let headers: Vec<_> = message.headers.lines().map(without_request_info).collect();
@@ -106,7 +106,7 @@ impl Scene<'_> {
 
     /// Publishes, and notes the trace.
     fn trace(&mut self, subject: &str, headers: &str) -> Result<()> {
-        self.client.publish_with(subject, "", headers, "x")?;
+        self.client.publish_with_block(subject, "", &block(headers), b"x")?;
         self.take()
     }
 }
@@ -142,16 +142,16 @@ fn receivers_are_named() -> Result<()> {
         let mut one = scene.subscriber("a", "SUB m.* 3\r\nSUB m.a q 4\r\n")?;
         scene.trace("m.a", "Nats-Trace-Dest: t.x\r\nfoo: 1\r\nFoo: 2\r\nfoo: 3\r\n")?;
         for _ in 0..2 {
-            let message = one.next()?;
+            let message = one.next_message()?;
             assert_eq!(message.payload, b"x");
         }
         scene.trace("m.nobody.here", TRACED)?;
         // Messages without headers go between, in order.
-        scene.client.publish("m.b", "y")?;
+        scene.client.publish("m.b", "", &[], b"y")?;
         scene.trace("m.c", TRACED)?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         assert_eq!(message.payload, b"y");
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
         Ok(())
     })
@@ -164,14 +164,14 @@ fn whatever_is_only_traced_is_not_delivered() -> Result<()> {
         scene.trace("m.a", ONLY)?;
         scene.trace("m.a", "Nats-Trace-Only: on\r\nNats-Trace-Dest: t.x\r\n")?;
         scene.trace("m.b", "Nats-Trace-Only: no\r\nNats-Trace-Dest: t.x\r\n")?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
         // Traced or not, somebody would have got it: nobody says that there is none.
-        scene.client.publish_with("m.a", "_I.1", ONLY, "x")?;
+        scene.client.publish_with_block("m.a", "_I.1", &block(ONLY), b"x")?;
         scene.take()?;
-        scene.client.publish_with("nobody", "_I.2", ONLY, "x")?;
+        scene.client.publish_with_block("nobody", "_I.2", &block(ONLY), b"x")?;
         scene.take()?;
-        let silence = scene.client.next()?;
+        let silence = scene.client.next_message()?;
         scene.note("no responders", &silence);
         Ok(())
     })
@@ -183,7 +183,7 @@ fn what_keeps_a_message_from_its_receivers_is_told() -> Result<()> {
         let _filtered = scene.subscriber("f", "SUB m.> 3\r\n")?;
         scene.trace("m.x", TRACED)?;
         scene.trace("m.y", TRACED)?;
-        let mut silent = Client::connect_with(scene.server, "a", "a", ",\"echo\":false")?;
+        let mut silent = connect_with(scene.server, "a", "a", ",\"echo\":false")?;
         silent.send("SUB e 3\r\n")?;
         std::mem::swap(&mut silent, &mut scene.client);
         scene.trace("e", TRACED)?;
@@ -200,7 +200,7 @@ fn a_mapping_is_part_of_the_way() -> Result<()> {
     compare(|scene| {
         let mut one = scene.subscriber("a", "SUB map.> 3\r\n")?;
         scene.trace("map.from", TRACED)?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
         Ok(())
     })
@@ -209,17 +209,17 @@ fn a_mapping_is_part_of_the_way() -> Result<()> {
 #[test]
 fn refused_messages_are_traced_with_their_error() -> Result<()> {
     compare(|scene| {
-        scene.client = Client::connect(scene.server, "r", "r")?;
+        scene.client = connect(scene.server, "r", "r")?;
         scene.trace("no.a", TRACED)?;
-        scene.client.publish_with("m", "_R_.x", TRACED, "x")?;
+        scene.client.publish_with_block("m", "_R_.x", &block(TRACED), b"x")?;
         scene.take()?;
         // Who may not publish to the destination gets no trace, and nobody gets the message.
         let mut one = scene.subscriber("a", "SUB m 3\r\n")?;
-        scene.client.publish_with("m", "", "Nats-Trace-Dest: t.no\r\n", "lost")?;
+        scene.client.publish_with_block("m", "", &block("Nats-Trace-Dest: t.no\r\n"), b"lost")?;
         scene.trace("m", TRACED)?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
-        scene.client.publish_with("m", "", TRACED, &"x".repeat(1100))?;
+        scene.client.publish_with_block("m", "", &block(TRACED), "x".repeat(1100).as_bytes())?;
         scene.take()
     })
 }
@@ -236,16 +236,16 @@ fn destinations_that_are_none_change_nothing() -> Result<()> {
             "Nats-Trace-Only: true\r\n",
             "Nats-Trace-Dest:\r\n",
         ] {
-            scene.client.publish_with("m", "", headers, "x")?;
-            let message = one.next()?;
+            scene.client.publish_with_block("m", "", &block(headers), b"x")?;
+            let message = one.next_message()?;
             scene.note(headers, &message);
         }
         // These are not even delivered.
         for headers in ["Nats-Trace-Dest: t.*\r\n", "Nats-Trace-Dest: t.x\r\nNats-Trace-Origin-Account: A\r\n"] {
-            scene.client.publish_with("m", "", &format!("{headers}Nats-Trace-Only: 1\r\n"), "lost")?;
+            scene.client.publish_with_block("m", "", &block(&format!("{headers}Nats-Trace-Only: 1\r\n")), b"lost")?;
         }
         scene.trace("m", TRACED)?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
         Ok(())
     })
@@ -256,13 +256,13 @@ fn an_account_traces_what_other_systems_trace() -> Result<()> {
     compare(|scene| {
         let mut one = scene.subscriber("a", "SUB m 3\r\n")?;
         scene.trace("m", PARENT)?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
         scene.trace("m", &PARENT.to_uppercase().replace("-01\r\n", "-03\r\nNats-Trace-Only: true\r\n"))?;
-        let message = one.next()?;
+        let message = one.next_message()?;
         scene.note("received", &message);
         for headers in ["traceparent: 00-a-b-00\r\n", "traceparent: 00-a-01\r\n", "tracestate: x\r\n"] {
-            scene.client.publish_with("m", "", headers, "x")?;
+            scene.client.publish_with_block("m", "", &block(headers), b"x")?;
         }
         scene.trace("m", &format!("{PARENT}{TRACED}"))
     })
@@ -275,9 +275,9 @@ fn imported_streams_are_traced_where_they_may_be() -> Result<()> {
         let mut c = scene.subscriber("c", "SUB in.st.* 3\r\n")?;
         scene.trace("st.a", TRACED)?;
         scene.trace("st.b", ONLY)?;
-        let message = b.next()?;
+        let message = b.next_message()?;
         scene.note("b", &message);
-        let message = c.next()?;
+        let message = c.next_message()?;
         scene.note("c", &message);
         Ok(())
     })
@@ -288,21 +288,21 @@ fn imported_services_are_traced_where_they_may_be() -> Result<()> {
     compare(|scene| {
         let mut service = scene.subscriber("a", "SUB svc.* 3\r\n")?;
         scene.listener = scene.subscriber("b", "SUB t.> 2\r\n")?;
-        scene.client = Client::connect(scene.server, "b", "b")?;
+        scene.client = connect(scene.server, "b", "b")?;
         for subject in ["call.yes", "call.no"] {
-            scene.client.publish_with(subject, "_I.1", TRACED, "x")?;
+            scene.client.publish_with_block(subject, "_I.1", &block(TRACED), b"x")?;
             scene.take()?;
-            let request = service.next()?;
+            let request = service.next_message()?;
             scene.note("request", &request);
-            service.publish(&request.reply, "answer")?;
-            let answer = scene.client.next()?;
+            service.publish(&request.reply, "", &[], b"answer")?;
+            let answer = scene.client.next_message()?;
             scene.note("answer", &answer);
         }
-        scene.client.publish_with("call.yes", "_I.1", ONLY, "x")?;
+        scene.client.publish_with_block("call.yes", "_I.1", &block(ONLY), b"x")?;
         scene.take()?;
-        scene.client.publish_with("call.no", "_I.1", ONLY, "x")?;
+        scene.client.publish_with_block("call.no", "_I.1", &block(ONLY), b"x")?;
         scene.take()?;
-        let silence = scene.client.next()?;
+        let silence = scene.client.next_message()?;
         scene.note("no responders", &silence);
         Ok(())
     })
@@ -312,16 +312,16 @@ fn imported_services_are_traced_where_they_may_be() -> Result<()> {
 fn answers_are_traced_up_to_the_account_that_asked() -> Result<()> {
     compare(|scene| {
         let mut service = scene.subscriber("a", "SUB svc.* 3\r\n")?;
-        let mut asker = Client::connect(scene.server, "b", "b")?;
-        asker.publish_with("call.yes", "_I.1", "", "x")?;
-        let request = service.next()?;
-        service.publish_with(&request.reply, "", TRACED, "answer")?;
+        let mut asker = connect(scene.server, "b", "b")?;
+        asker.publish("call.yes", "_I.1", &[], b"x")?;
+        let request = service.next_message()?;
+        service.publish_with_block(&request.reply, "", &block(TRACED), b"answer")?;
         scene.take()?;
-        let answer = asker.next()?;
+        let answer = asker.next_message()?;
         scene.note("answer", &answer);
-        asker.publish_with("call.yes", "_I.2", "", "x")?;
-        let request = service.next()?;
-        service.publish_with(&request.reply, "", ONLY, "answer")?;
+        asker.publish("call.yes", "_I.2", &[], b"x")?;
+        let request = service.next_message()?;
+        service.publish_with_block(&request.reply, "", &block(ONLY), b"answer")?;
         scene.take()
     })
 }
@@ -330,8 +330,13 @@ fn answers_are_traced_up_to_the_account_that_asked() -> Result<()> {
 fn traces_are_compressed_where_asked_for() -> Result<()> {
     compare(|scene| {
         for encoding in ["gzip", "s2", "br"] {
-            scene.client.publish_with("m", "", &format!("{TRACED}Accept-Encoding: {encoding}\r\n"), "x")?;
-            let message = scene.listener.next()?;
+            scene.client.publish_with_block(
+                "m",
+                "",
+                &block(&format!("{TRACED}Accept-Encoding: {encoding}\r\n")),
+                b"x",
+            )?;
+            let message = scene.listener.next_message()?;
             let is_json = message.payload.starts_with(b"{");
             scene.told.push((message.headers, Value::from(is_json)));
         }

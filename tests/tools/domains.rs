@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 use support::{Implementation, Launch, Server, free_port, wait_until};
 
-use crate::tools::run::{Run, run, run_as};
+use crate::tools::run::{Run, run, run_as, run_at};
 
 /// Two servers of one account, each with JetStream in a domain of its own.
 struct Domains {
@@ -50,27 +50,23 @@ leafnodes {{ {leafnodes} }}"#,
     }
 }
 
-fn succeeds(run: &Run) {
-    assert_eq!(run.status, 0, "{run:?}");
-}
-
 #[test]
 fn buckets_of_the_domain_are_changed_and_not_local_ones_of_the_same_name() {
     let domains = Domains::start();
     for server in [&domains.hub, &domains.leaf] {
-        succeeds(&run_as("a", server, &["kv", "add", "B", "--history", "5"]));
-        succeeds(&run_as("a", server, &["kv", "put", "B", "k", "own"]));
+        run_as("a", server, &["kv", "add", "B", "--history", "5"]).succeeds();
+        run_as("a", server, &["kv", "put", "B", "k", "own"]).succeeds();
     }
     let values = |hub: &str, leaf: &str| assert_eq!(domains.values("k"), [hub.to_owned(), leaf.to_owned()]);
-    succeeds(&domains.across(&["kv", "put", "B", "k", "far"]));
+    domains.across(&["kv", "put", "B", "k", "far"]).succeeds();
     values("far", "own");
-    succeeds(&domains.across(&["kv", "update", "B", "k", "further", "2"]));
+    domains.across(&["kv", "update", "B", "k", "further", "2"]).succeeds();
     values("further", "own");
-    succeeds(&domains.across(&["kv", "del", "B", "k", "--yes"]));
+    domains.across(&["kv", "del", "B", "k", "--yes"]).succeeds();
     values("", "own");
-    succeeds(&domains.across(&["kv", "create", "B", "k", "new"]));
+    domains.across(&["kv", "create", "B", "k", "new"]).succeeds();
     values("new", "own");
-    succeeds(&domains.across(&["kv", "purge", "B", "k", "--yes"]));
+    domains.across(&["kv", "purge", "B", "k", "--yes"]).succeeds();
     values("", "own");
     assert_eq!(domains.across(&["kv", "ls", "B", "-o", "json"]).json(), json!([]));
 }
@@ -82,10 +78,10 @@ fn object_stores_of_the_domain_are_changed_unless_a_local_one_would_be_too() {
     let file = folder.path().join("f").to_string_lossy().into_owned();
     std::fs::write(&file, "content").expect("written");
     let objects = |server: &Server| run_as("a", server, &["object", "ls", "O", "--names", "-o", "json"]).json();
-    succeeds(&run_as("a", &domains.hub, &["object", "add", "O"]));
-    succeeds(&domains.across(&["object", "put", "O", &file, "--name", "f"]));
+    run_as("a", &domains.hub, &["object", "add", "O"]).succeeds();
+    domains.across(&["object", "put", "O", &file, "--name", "f"]).succeeds();
     assert_eq!(objects(&domains.hub), json!(["f"]));
-    succeeds(&run_as("a", &domains.leaf, &["object", "add", "O"]));
+    run_as("a", &domains.leaf, &["object", "add", "O"]).succeeds();
     for words in [&["object", "put", "O", &file, "--name", "g"][..], &["object", "del", "O", "f", "--yes"]] {
         let refused = domains.across(words);
         assert!(refused.status == 8 && refused.stderr.contains("another JetStream domain"), "{refused:?}");
@@ -96,64 +92,54 @@ fn object_stores_of_the_domain_are_changed_unless_a_local_one_would_be_too() {
 #[test]
 fn messages_for_the_domain_are_not_stored_elsewhere_without_a_word() {
     let domains = Domains::start();
-    succeeds(&run_as("a", &domains.leaf, &["stream", "add", "LOCAL", "--subjects", "s"]));
+    run_as("a", &domains.leaf, &["stream", "add", "LOCAL", "--subjects", "s"]).succeeds();
     let stored = domains.across(&["pub", "s", "x", "--jetstream"]);
     assert!(stored.status == 8 && stored.stderr.contains("LOCAL"), "{stored:?}");
     let url = format!("nats://a:a@{}", domains.leaf.address());
-    succeeds(&run(&["pub", "s", "x", "--jetstream", "--js-domain", "leaf", "-s", &url]));
+    run(&["pub", "s", "x", "--jetstream", "--js-domain", "leaf", "-s", &url]).succeeds();
 }
 
 #[test]
 fn copies_to_a_linked_context_do_not_reach_their_source() {
     let (domains, home) = (Domains::start(), tempfile::tempdir().expect("a folder"));
-    let on = |context: &str, words: &[&str]| {
-        let output =
-            crate::tools::run::program(home.path()).args(words).args(["--context", context]).output().expect("it runs");
-        let text = |bytes| String::from_utf8(bytes).expect("text");
-        Run { status: output.status.code().unwrap_or(-1), stdout: text(output.stdout), stderr: text(output.stderr) }
-    };
+    let on = |context: &str, words: &[&str]| run_at(home.path(), &[words, &["--context", context]].concat());
     for (name, server) in [("hub", &domains.hub), ("leaf", &domains.leaf)] {
         let url = format!("nats://a:a@{}", server.address());
-        assert!(
-            crate::tools::run::program(home.path())
-                .args(["context", "add", name, "-s", &url])
-                .output()
-                .expect("it runs")
-                .status
-                .success()
-        );
-        succeeds(&on(name, &["kv", "add", "B"]));
+        run_at(home.path(), &["context", "add", name, "-s", &url]).succeeds();
+        on(name, &["kv", "add", "B"]).succeeds();
     }
     let info = |context, stream| on(context, &["stream", "info", stream, "-o", "json"]).json();
     let last = |context, stream| info(context, stream)["state"]["last_seq"].clone();
-    succeeds(&on("hub", &["stream", "add", "S", "--subjects", "s.>"]));
-    succeeds(&on("hub", &["pub", "s.a", "x", "--count", "5", "--jetstream"]));
-    succeeds(&on("hub", &["stream", "clone", "S", "S", "--to-context", "leaf"]));
-    succeeds(&on("hub", &["stream", "clone", "S", "T", "--to-context", "hub", "--subjects", "t"]));
+    on("hub", &["stream", "add", "S", "--subjects", "s.>"]).succeeds();
+    on("hub", &["pub", "s.a", "x", "--count", "5", "--jetstream"]).succeeds();
+    on("hub", &["stream", "clone", "S", "S", "--to-context", "leaf"]).succeeds();
+    on("hub", &["stream", "clone", "S", "T", "--to-context", "hub", "--subjects", "t"]).succeeds();
     assert_eq!([last("hub", "S"), last("leaf", "S"), last("hub", "T")], [5, 5, 5]);
     assert_eq!(info("leaf", "S")["config"], info("hub", "S")["config"]);
     assert_eq!(on("leaf", &["stream", "get", "S", "5", "-o", "json"]).json()["subject"], "s.a");
 
     let file = home.path().join("export").to_string_lossy().into_owned();
-    succeeds(&on("hub", &["stream", "export", "S", "--file", &file]));
+    on("hub", &["stream", "export", "S", "--file", &file]).succeeds();
     let refused = on("leaf", &["stream", "import", "S", &file, "--yes"]);
     assert!(refused.status == 8 && refused.stderr.contains("another JetStream"), "{refused:?}");
     assert_eq!([last("hub", "S"), last("leaf", "S")], [5, 5]);
 
     // Only the second subject is also stored behind the link.
-    succeeds(&on("leaf", &["stream", "add", "U", "--subjects", "own,shared"]));
-    ["own", "shared"].iter().for_each(|subject| succeeds(&on("leaf", &["pub", subject, "x", "--jetstream"])));
-    succeeds(&on("leaf", &["stream", "export", "U", "--file", &format!("{file}2")]));
-    succeeds(&on("hub", &["stream", "add", "U", "--subjects", "shared"]));
+    on("leaf", &["stream", "add", "U", "--subjects", "own,shared"]).succeeds();
+    for subject in ["own", "shared"] {
+        on("leaf", &["pub", subject, "x", "--jetstream"]).succeeds();
+    }
+    on("leaf", &["stream", "export", "U", "--file", &format!("{file}2")]).succeeds();
+    on("hub", &["stream", "add", "U", "--subjects", "shared"]).succeeds();
     // The response follows the stream's interest over the link.
-    succeeds(&domains.across(&["stream", "info", "U"]));
+    domains.across(&["stream", "info", "U"]).succeeds();
     let refused = on("leaf", &["stream", "import", "U", &format!("{file}2"), "--yes"]);
     assert!(refused.status == 8 && refused.stderr.contains("\"shared\""), "{refused:?}");
     assert_eq!([last("hub", "U"), last("leaf", "U")], [0, 3]);
 
-    succeeds(&on("hub", &["kv", "put", "B", "k", "v"]));
-    succeeds(&on("leaf", &["kv", "put", "B", "extra", "v"]));
-    succeeds(&on("hub", &["kv", "sync", "B", "B", "--to-context", "leaf", "--prune", "--yes"]));
+    on("hub", &["kv", "put", "B", "k", "v"]).succeeds();
+    on("leaf", &["kv", "put", "B", "extra", "v"]).succeeds();
+    on("hub", &["kv", "sync", "B", "B", "--to-context", "leaf", "--prune", "--yes"]).succeeds();
     assert_eq!([last("hub", "KV_B"), last("leaf", "KV_B")], [1, 3]);
 }
 
@@ -161,8 +147,7 @@ fn copies_to_a_linked_context_do_not_reach_their_source() {
 fn a_user_who_may_publish_only_on_the_subjects_of_a_stream_can_clone_it() {
     let home = tempfile::tempdir().expect("a folder");
     let program = |words: &[&str]| {
-        let output = crate::tools::run::program(home.path()).args(words).output().expect("it runs");
-        assert!(output.status.success(), "{words:?}: {output:?}");
+        run_at(home.path(), words).succeeds();
     };
     let limited = r#"authorization { users: [{user: u, password: u, permissions: {publish: ["s.>", "$JS.API.>"]}}] }"#;
     let _servers = [("from", ""), ("to", limited)].map(|(name, rest)| {
@@ -192,7 +177,7 @@ leafnodes {{ {leafnodes} }}"#
     };
     let hub = start("hub", format!("listen: \"127.0.0.1:{port}\""));
     let _leaf = start("leaf", format!("remotes: [{{url: \"nats-leaf://s:s@127.0.0.1:{port}\", account: S}}]"));
-    succeeds(&run_as("a", &hub, &["kv", "add", "B"]));
+    run_as("a", &hub, &["kv", "add", "B"]).succeeds();
     wait_until("both remarks", Duration::from_secs(20), || {
         let list = run_as("s", &hub, &["stream", "ls", "--all-accounts"]);
         Ok((list.stderr.contains("--js-domain: leaf") && list.stdout.contains("with --all")).then_some(()))

@@ -1,11 +1,9 @@
 //! Files as people and Windows save them, values as people write them: every command reads them like clean ones, or names the cause.
 
-use std::path::Path;
-
 use serde_json::{Value, json};
 
 use crate::tools::run::jetstream::JetStream;
-use crate::tools::run::{Run, program};
+use crate::tools::run::run_at;
 
 /// A text as several programs save it.
 fn saved(text: &str) -> [Vec<u8>; 4] {
@@ -182,12 +180,6 @@ fn values_on_the_command_line() {
     assert!(unclear.status == 2 && unclear.stderr.contains("write the year first"), "{unclear:?}");
     let config = js.json(&["consumer", "add", "S", "push", "--target", "out.x", "--validate"]);
     assert_eq!(config["deliver_subject"], "out.x");
-}
-
-fn run_at(home: &Path, words: &[&str]) -> Run {
-    let output = program(home).args(words).output().expect("the program was built");
-    let text = |bytes| String::from_utf8(bytes).expect("text");
-    Run { status: output.status.code().unwrap_or(-1), stdout: text(output.stdout), stderr: text(output.stderr) }
 }
 
 #[test]

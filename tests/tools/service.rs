@@ -1,8 +1,8 @@
-//! `nats-rs service` against a service that speaks the discovery protocol in raw bytes.
+//! `nats-rs service` against a service that speaks the discovery protocol.
 
 use std::thread::JoinHandle;
 
-use support::{Peer, Server};
+use support::{Client, Server};
 
 use crate::tools::run::{run_as, start};
 
@@ -18,38 +18,27 @@ const REFUSAL: &str = "NATS/1.0\r\nNats-Service-Error: no numbers\r\nNats-Servic
 
 /// A service in the account of user `a`, which answers so many messages and ends.
 fn serve(server: &Server, messages: usize) -> JoinHandle<()> {
-    let mut peer = server.open().expect("the server listens");
-    peer.handshake(r#"{"user":"a","pass":"a","verbose":false,"headers":true}"#).expect("accepted");
-    peer.send("SUB $SRV.> 1\r\nSUB calc.add 2\r\nPING\r\n").expect("connected");
-    peer.expect("PONG\r\n").expect("subscribed");
+    let mut client = Client::connect(server.address(), "a").expect("accepted");
+    client.send("SUB $SRV.> 1\r\nSUB calc.add 2\r\n").expect("subscribed");
     std::thread::spawn(move || {
         for _ in 0..messages {
-            answer(&mut peer);
+            answer(&mut client);
         }
     })
 }
 
-fn answer(peer: &mut Peer) {
-    let mut line = peer.read_line().expect("a message");
-    while line.starts_with("PING") {
-        peer.send("PONG\r\n").expect("connected");
-        line = peer.read_line().expect("a message");
+fn answer(client: &mut Client) {
+    let request = client.next_message().expect("a message");
+    if request.subject == "calc.add" && request.payload.is_empty() {
+        return client.publish_with_block(&request.reply, "", REFUSAL, b"").expect("connected");
     }
-    let words: Vec<&str> = line.split(' ').collect();
-    let (subject, reply) = (words[1], words[3]);
-    let size: usize = words.last().expect("a size").parse().expect("a number");
-    peer.read_exactly(size + 2).expect("a body");
-    if subject == "calc.add" && size == 0 {
-        let length = REFUSAL.len();
-        return peer.send(format!("HPUB {reply} {length} {length}\r\n{REFUSAL}\r\n")).expect("connected");
-    }
-    let body = match subject.split('.').nth(1) {
+    let body = match request.subject.split('.').nth(1) {
         Some("PING") => PING,
         Some("INFO") => INFO,
         Some("STATS") => STATS,
         _ => "seven",
     };
-    peer.send(format!("PUB {reply} {}\r\n{body}\r\n", body.len())).expect("connected");
+    client.publish(&request.reply, "", &[], body.as_bytes()).expect("connected");
 }
 
 #[test]

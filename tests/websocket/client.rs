@@ -112,26 +112,14 @@ pub fn stream(server: &Running, tls: Option<&Arc<ClientConfig>>, headers: &str) 
 pub fn log_in(peer: &mut Peer, fields: &str) -> Result<String> {
     peer.set_patience(PATIENCE);
     peer.info()?;
-    peer.send(format!(
-        "CONNECT {{{fields}{}\"verbose\":false}}\r\nPING\r\n",
-        if fields.is_empty() { "" } else { "," }
-    ))?;
-    line(peer)
-}
-
-/// The next line that is not PING.
-pub fn line(peer: &mut Peer) -> Result<String> {
-    loop {
-        match peer.read_line()? {
-            line if line == "PING" => {}
-            line => return Ok(line),
-        }
-    }
+    let comma = if fields.is_empty() { "" } else { "," };
+    peer.begin_login(&format!(r#"{{{fields}{comma}"verbose":false}}"#))?;
+    peer.next_line()
 }
 
 /// Waits until the server has handled everything that was sent.
 pub fn flush(peer: &mut Peer) -> Result<()> {
     peer.send("PING\r\n")?;
-    assert_eq!(line(peer)?, "PONG");
+    assert_eq!(peer.next_line()?, "PONG");
     Ok(())
 }

@@ -7,7 +7,7 @@ use flate2::Compression;
 use flate2::write::DeflateEncoder;
 use support::{Frame, OFFERS_DEFLATE, Peer, Random, Result, deflate, upgrade_request};
 
-use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
+use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, log_in, stream};
 use crate::websocket::logins::Certificates;
 use crate::websocket::{OURS, PATIENCE, Running, eventually};
 
@@ -252,7 +252,7 @@ fn many_clients_of_all_kinds_receive_everything_in_order() -> Result<()> {
         let receive = |mut peer: Peer| -> Result<()> {
             let mut next = vec![0; kinds.len()];
             for _ in 0..MESSAGES * kinds.len() {
-                let head = line(&mut peer)?;
+                let head = peer.next_line()?;
                 let index: usize = head.split(' ').nth(1).and_then(|subject| subject.parse().ok()).expect(&head);
                 let payload = &payloads[index][next[index]];
                 assert_eq!(head, format!("MSG {index} 1 {}", payload.len()));

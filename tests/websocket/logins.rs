@@ -7,7 +7,7 @@ use sha2::{Digest, Sha256};
 use support::{Certificate, Result, TestAuthority};
 use tempfile::TempDir;
 
-use crate::websocket::client::{ACCEPTED, REJECTED, Socket, flush, line, log_in, stream};
+use crate::websocket::client::{ACCEPTED, REJECTED, Socket, flush, log_in, stream};
 use crate::websocket::{Running, on_both};
 
 /// An authority, and the files of a server that it has signed.
@@ -97,10 +97,10 @@ fn users_may_be_limited_to_one_port_and_each_has_its_default() {
         let mut peer = stream(&server, None, "")?;
         assert_eq!(log_in(&mut peer, "")?, ACCEPTED);
         peer.send("PUB one 0\r\n\r\nPUB two 0\r\n\r\n")?;
-        assert_eq!(line(&mut peer)?, "-ERR 'Permissions Violation for Publish to \"two\"'");
+        assert_eq!(peer.next_line()?, "-ERR 'Permissions Violation for Publish to \"two\"'");
         assert!(server.reload("no_auth_user: web", &users("two"))?);
         peer.send("PUB two 0\r\n\r\nPUB one 0\r\n\r\n")?;
-        assert_eq!(line(&mut peer)?, "-ERR 'Permissions Violation for Publish to \"one\"'");
+        assert_eq!(peer.next_line()?, "-ERR 'Permissions Violation for Publish to \"one\"'");
         Ok(())
     });
 }

@@ -7,7 +7,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use support::{Frame, Implementation, Result};
 
-use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, line, log_in, stream};
+use crate::websocket::client::{ACCEPTED, CONNECT, Socket, binary, flush, log_in, stream};
 use crate::websocket::logins::Certificates;
 use crate::websocket::{OURS, Running, THEIRS, eventually, on_both};
 
@@ -136,7 +136,7 @@ fn the_tools_connect_to_websocket_urls() {
                 .output()
                 .expect("it starts");
             assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-            assert_eq!([line(&mut subscriber)?, line(&mut subscriber)?], ["MSG a 1 5", "hello"]);
+            assert_eq!([subscriber.next_line()?, subscriber.next_line()?], ["MSG a 1 5", "hello"]);
         }
         Ok(())
     });

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server, TestAuthority, http_get, http_get_tls};
 
-use crate::tools::cli::tool::{Running, Tool};
+use crate::tools::run::tool::{Running, Tool};
 
 pub(crate) fn start(implementation: Implementation, folder: &Path) -> Server {
     let config = format!(
@@ -90,11 +90,11 @@ fn an_archive_can_be_analysed_and_asked() {
             "server request subscriptions --detail -o json",
             "server request jetstream --all -o json",
         ] {
-            let live = keys(&system(line, &[]).json());
+            let live = keys(&system(line, &[]).ok_json());
             let archived = tool.run(&format!("{line} --archive {{}}"), &[archive]);
-            assert_eq!(keys(&archived.json()), live, "{line} of {}", implementation.short_name());
+            assert_eq!(keys(&archived.ok_json()), live, "{line} of {}", implementation.short_name());
         }
-        let accounts = tool.run("server report accounts -o json --archive {}", &[archive]).json();
+        let accounts = tool.run("server report accounts -o json --archive {}", &[archive]).ok_json();
         assert_eq!(accounts[0]["account"], "SYS", "the user who made the archive was connected");
         tool.run("server request connections --filter-state closed --archive {}", &[archive])
             .fails(2, "no responses for the option \"state\"");

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 
 use crate::tools::cli::store::{Store, gunzip};
-use crate::tools::cli::tool::Done;
+use crate::tools::run::Run;
 
 const LOG: &str = "nats-rs/raft/log/0000000000000001.raftlog";
 const LOG_SNAPSHOT: &str = "nats-rs/APP/streams/LOG/mark";
@@ -16,7 +16,7 @@ fn list(value: &Value) -> &[Value] {
     value.as_array().expect("a list")
 }
 
-fn printed(done: &Done, status: i32) -> Value {
+fn printed(done: &Run, status: i32) -> Value {
     assert_eq!(done.status, status, "{done:?}");
     serde_json::from_str(&done.stdout).expect("JSON")
 }
@@ -73,7 +73,10 @@ fn replicas_are_read_as_their_server_reported_them_and_no_byte_changes() {
         assert_eq!(json("raft snapshot show DIR LOG")["state"]["consumers"][0]["name"], "C");
         let copy = store.tool.folder().join("copy");
         store.run("store snapshot DIR {}", &[text(&copy)]).succeeds();
-        assert_eq!(store.tool.run("store consumer ls {} --key fixture-key -o json", &[text(&copy)]).json(), consumers);
+        assert_eq!(
+            store.tool.run("store consumer ls {} --key fixture-key -o json", &[text(&copy)]).ok_json(),
+            consumers
+        );
         assert!(files(&store.dir) == before, "{fixture} has changed");
     }
 }

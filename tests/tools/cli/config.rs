@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::tools::cli::tool::Tool;
+use crate::tools::run::tool::Tool;
 
 struct Files {
     tool: Tool,
@@ -110,7 +110,7 @@ fn files_are_brought_into_canonical_form() {
     let path = files.path("a.conf");
     assert_eq!(files.tool.run_with_input("config fmt", &[], "a=1 # one\n").succeeds(), "a: 1 # one\n");
     files.tool.run("config fmt --check {}", &[&path]).fails(4, "not in canonical form");
-    assert_eq!(files.tool.run("config fmt -w {} -o json", &[&path]).json()[0]["written"], true);
+    assert_eq!(files.tool.run("config fmt -w {} -o json", &[&path]).ok_json()[0]["written"], true);
     assert_eq!(std::fs::read_to_string(&path).expect("there"), "a: 1 # one\n");
     files.tool.run("config fmt --check {}", &[&path]).succeeds();
     files.tool.run("config fmt {}", &[&files.path("bad.conf")]).fails(1, "bad.conf:2:1: ");
@@ -119,7 +119,7 @@ fn files_are_brought_into_canonical_form() {
 #[test]
 fn settings_are_explained() {
     let files = Files::new(&[("a.conf", "\n\nmax_payload: 1MB\n")]);
-    let explained = files.tool.run("config explain MAX_PAYLOAD -f {} -o json", &[&files.path("a.conf")]).json();
+    let explained = files.tool.run("config explain MAX_PAYLOAD -f {} -o json", &[&files.path("a.conf")]).ok_json();
     assert_eq!((&explained[0]["key"], &explained[0]["takes"]), (&json!("max_payload"), &json!("a size in bytes")));
     assert!(explained[0]["set_at"].as_str().is_some_and(|place| place.ends_with("a.conf:3:1")));
     files.tool.run("config explain max_paylod", &[]).fails(3, "did you mean \"max_payload\"?");

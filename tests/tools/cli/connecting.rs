@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use support::{Implementation, Launch, Server, TestAuthority, free_port, wait_until};
 
-use crate::tools::cli::tool::{Tool, finish, go_server};
+use crate::tools::run::finish;
+use crate::tools::run::tool::{Tool, go_server};
 
 #[test]
 fn users_tokens_and_addresses_log_in() {

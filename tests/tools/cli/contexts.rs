@@ -2,14 +2,15 @@
 
 use serde_json::{Value, json};
 
-use crate::tools::cli::tool::{Tool, finish, go_server};
+use crate::tools::run::finish;
+use crate::tools::run::tool::{Tool, go_server};
 
 fn tool() -> Tool {
     Tool::with_url("127.0.0.1:1")
 }
 
 /// Without the variable that would win over the context.
-fn without_url(tool: &Tool, line: &str) -> crate::tools::cli::tool::Done {
+fn without_url(tool: &Tool, line: &str) -> crate::tools::run::Run {
     let mut command = tool.command(line, &[]);
     command.env_remove("NATS_URL");
     finish(command)
@@ -34,7 +35,7 @@ fn a_context_is_made_changed_listed_and_removed() {
     assert_eq!(file(&tool, "one")["url"], "nats://h:1", "what is not typed stays, whatever NATS_URL says");
     assert_eq!(file(&tool, "one")["inbox_prefix"], "IN");
     tool.run("context copy one two --select", &[]).succeeds();
-    let listed = tool.run("context ls -o json", &[]).json();
+    let listed = tool.run("context ls -o json", &[]).ok_json();
     let expected = json!([
         {"name": "one", "selected": false, "description": "first", "url": "nats://h:1"},
         {"name": "two", "selected": true, "description": "first", "url": "nats://h:1"}
@@ -54,8 +55,8 @@ fn selecting_goes_forth_and_back() {
     for name in ["a", "b"] {
         tool.run("context add {} --select", &[name]).succeeds();
     }
-    assert_eq!(tool.run("context previous -o json", &[]).json()["name"], "a");
-    assert_eq!(tool.run("ctx - -o json", &[]).json()["name"], "b");
+    assert_eq!(tool.run("context previous -o json", &[]).ok_json()["name"], "a");
+    assert_eq!(tool.run("ctx - -o json", &[]).ok_json()["name"], "b");
     tool.run("context rm a --yes", &[]).succeeds();
     tool.run("context add c", &[]).succeeds();
     tool.run("context rm b --yes", &[]).fails(8, "is selected");

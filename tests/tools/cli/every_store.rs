@@ -176,7 +176,7 @@ impl Walk {
     }
 
     /// Runs a command; `None` if the store has nothing of the kind that it is about.
-    fn run(&mut self, line: &str, more: &[&str]) -> Option<crate::tools::cli::tool::Done> {
+    fn run(&mut self, line: &str, more: &[&str]) -> Option<crate::tools::run::Run> {
         let mut words = Vec::new();
         for word in line.split(' ') {
             if word == "NEW" {
@@ -197,7 +197,7 @@ impl Walk {
     }
 
     fn json(&mut self, line: &str) -> Value {
-        self.run(line, &["-o", "json"]).expect("nothing is asked for").json()
+        self.run(line, &["-o", "json"]).expect("nothing is asked for").ok_json()
     }
 
     /// Runs what only reads as JSON; if `is_thorough` a second time, and as text.
@@ -231,7 +231,7 @@ impl Walk {
         let expected = if is_for_other_stores { planned.status } else { 0 };
         assert_eq!(done.status, expected, "{context}: {done:?}");
         if planned.status == 4 {
-            let id = done.json()["undo_id"].as_str().expect("a name").to_owned();
+            let id = done.ok_json()["undo_id"].as_str().expect("a name").to_owned();
             let undone = self.run("store repair undo DIR", &[id.as_str(), "--server-stopped"]).expect("it runs");
             undone.succeeds();
         }

@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server};
 
-use crate::tools::cli::tool::Tool;
+use crate::tools::run::tool::Tool;
 
 /// Starts a server, and saves the contexts `PREFIX-USER`. The user `narrow` may not take snapshots.
 fn start(implementation: Implementation, prefix: &str, folder: &Path, tool: &Tool) -> Server {

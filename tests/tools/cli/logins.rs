@@ -2,13 +2,13 @@
 
 use serde_json::json;
 
-use crate::tools::cli::tool::{Tool, go_server};
+use crate::tools::run::tool::{Tool, go_server};
 
 /// The program in a directory in which it may write files.
-fn run(tool: &Tool, line: &str) -> crate::tools::cli::tool::Done {
+fn run(tool: &Tool, line: &str) -> crate::tools::run::Run {
     let mut command = tool.command(line, &[]);
     command.current_dir(tool.folder());
-    crate::tools::cli::tool::finish(command)
+    crate::tools::run::finish(command)
 }
 
 #[test]
@@ -24,7 +24,7 @@ fn keys_are_created_and_used() {
     assert_eq!(opened.succeeds(), "a secret");
     run(&tool, &format!("auth nkey unseal sealed own {}", public("own"))).fails(1, "sealed");
 
-    let made = run(&tool, "auth nkey gen user --public -o json").json();
+    let made = run(&tool, "auth nkey gen user --public -o json").ok_json();
     let (seed, key) = (made["seed"].as_str().expect("a seed"), made["public_key"].as_str().expect("a key"));
     std::fs::write(tool.folder().join("user"), format!("# a comment\n{seed}\n")).expect("written");
     assert_eq!(public("user"), key);
@@ -47,7 +47,7 @@ fn the_certificates_of_a_server_are_shown() {
     let (certificate, key) = (file("server.pem"), file("server-key.pem"));
     let server = go_server(&format!("tls {{ cert_file: {certificate:?}, key_file: {key:?} }}"));
     let tool = Tool::with_url(&format!("tls://localhost:{}", server.address().port()));
-    let shown = tool.run("account tls -o json --tlsca {}", &[&certificate]).json();
+    let shown = tool.run("account tls -o json --tlsca {}", &[&certificate]).ok_json();
     assert_eq!(shown[0]["names"], json!(["localhost", "127.0.0.1"]));
     let pem = std::fs::read_to_string(&certificate).expect("a certificate");
     assert_eq!(shown[0]["pem"].as_str().expect("text").trim(), pem.trim());
@@ -66,10 +66,10 @@ fn accounts_are_shown_and_emptied() {
         account("stream add S --subjects s --defaults --allow-msg-ttl").succeeds();
         account("stream add T --subjects t --defaults").succeeds();
         account("consumer add T C --pull --defaults").succeeds();
-        let newer = system("server report downgrade 0 -o json").json();
+        let newer = system("server report downgrade 0 -o json").ok_json();
         assert_eq!(newer, json!({"streams": [{"account": "A", "name": "S", "api_level": 1}]}));
-        assert_eq!(system("server report downgrade 9 -o json").json(), json!({}));
-        assert_eq!(system("server account info A -o json").json()["account_name"], "A");
+        assert_eq!(system("server report downgrade 9 -o json").ok_json(), json!({}));
+        assert_eq!(system("server account info A -o json").ok_json()["account_name"], "A");
         system("server account info NONE").fails(3, "no account");
         system("server account purge A").fails(8, "");
         system("server account purge A --dry-run").succeeds();

@@ -2,7 +2,8 @@
 
 use serde_json::{Value, json};
 
-use crate::tools::cli::tool::{Tool, finish, go_server};
+use crate::tools::run::finish;
+use crate::tools::run::tool::{Tool, go_server};
 
 /// The JSON array without the times, which differ from run to run.
 fn without_times(text: &str) -> Value {
@@ -45,7 +46,7 @@ fn messages_are_shown_to_people_and_programs() {
 
 /// How many subscriptions a message would reach; those that print records do not say when they listen.
 fn listeners(tool: &Tool, subject: &str) -> usize {
-    let trace = tool.run("trace {} -o json", &[subject]).json();
+    let trace = tool.run("trace {} -o json", &[subject]).ok_json();
     let events = trace["report"]["events"].as_array().cloned().unwrap_or_default();
     events.iter().filter(|event| event["type"] == "eg").count()
 }
@@ -56,7 +57,8 @@ fn templates_number_and_vary_messages() {
     let tool = Tool::of(&server);
     let sub = tool.start("sub t.> --count 3 -o jsonl --timestamp", &[]);
     tool.run("wait responder t.x --interval 5ms", &[]).succeeds();
-    let done = tool.run("pub {} {} --count 2 -H {} -o json", &["t.{{Count}}", "{{Random 4 4}}", "N: {{Count}}"]).json();
+    let done =
+        tool.run("pub {} {} --count 2 -H {} -o json", &["t.{{Count}}", "{{Random 4 4}}", "N: {{Count}}"]).ok_json();
     assert_eq!((&done["messages"], &done["bytes"]), (&json!(2), &json!(8)));
     tool.run("pub t.x {} --no-templates", &["{{Count}}"]).succeeds();
     let received: Vec<Value> =
@@ -75,14 +77,14 @@ fn requests_are_answered_in_several_ways() {
     let body = tool.start("reply svc.* {} --count 2", &["{{1}} got {{Request}} #{{Count}}"]);
     body.wait_for("Listening");
     assert_eq!(tool.run("req svc.k ping --raw", &[]).succeeds(), "k got ping #1\n");
-    let answer = tool.run("req svc.k ping -o json", &[]).json();
+    let answer = tool.run("req svc.k ping -o json", &[]).ok_json();
     assert_eq!((&answer[0]["request"], &answer[0]["data"]), (&json!(1), &json!("k got ping #2")));
     assert!(answer[0]["rtt_ns"].as_u64().is_some_and(|rtt| rtt > 0));
     assert_eq!(body.finish().status, 0);
 
     let echo = tool.start("reply echo --echo --count 1", &[]);
     echo.wait_for("Listening");
-    let answer = tool.run("req echo same -H {} -o json", &["A:1"]).json();
+    let answer = tool.run("req echo same -H {} -o json", &["A:1"]).ok_json();
     assert_eq!(answer[0]["headers"], json!({"A": ["1"], "NATS-Reply-Counter": ["1"]}));
     assert_eq!(answer[0]["data"], "same");
 
@@ -209,7 +211,7 @@ fn subjects_are_counted() {
     }
     let expected =
         json!({"messages": 3, "bytes": 6, "subjects": 2, "top": [{"subject": "c.b", "messages": 2, "bytes": 4}]});
-    assert_eq!(report.finish().json(), expected);
+    assert_eq!(report.finish().ok_json(), expected);
 }
 
 #[test]

@@ -13,4 +13,3 @@ mod messaging;
 mod observing;
 mod output;
 mod store;
-mod tool;

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use support::{Implementation, Launch, Server, free_port};
 
-use crate::tools::cli::tool::{Tool, go_server};
+use crate::tools::run::tool::{Tool, go_server};
 
 const ACCOUNTS: &str = "accounts { SYS: {users: [{user: sys, password: s}]}, APP: {users: [{user: app, password: a}]} }\n\
                         system_account: SYS\nno_auth_user: app";
@@ -28,7 +28,7 @@ fn a_trace_shows_the_way_through_two_servers() {
     near.run("wait servers 2 --user sys --password s", &[]).succeeds();
     let _sub = far.start("sub orders.* --queue work", &[]);
     near.run("wait responder orders.new --interval 10ms", &[]).succeeds();
-    let trace = near.run("trace orders.new body -o json", &[]).json();
+    let trace = near.run("trace orders.new body -o json", &[]).ok_json();
     assert_eq!((&trace["complete"], &trace["delivered"]), (&true.into(), &false.into()));
     assert_eq!(trace["egress"], serde_json::json!({"Client": 1, "Router": 1}));
     assert_eq!(trace["report"]["server"]["name"], "A");
@@ -67,7 +67,7 @@ fn events_of_connections_are_shown() {
 fn traffic_is_counted_by_kind() {
     let server = go_server("");
     let tool = Tool::of(&server);
-    let rows = tool.run("traffic x.> --interval 300ms --count 1 -o json", &[]).json();
+    let rows = tool.run("traffic x.> --interval 300ms --count 1 -o json", &[]).ok_json();
     let expected = ["bytes", "cluster", "general", "messages", "raft", "time"];
     let names: Vec<&str> = rows[0].as_object().expect("a row").keys().map(String::as_str).collect();
     assert_eq!(names, expected);
@@ -78,7 +78,7 @@ fn waiting_ends_when_it_is_so_or_says_what_is_missing() {
     let server = go_server(ACCOUNTS);
     let tool = Tool::of(&server);
     let system = |line: &str| tool.run(&format!("{line} --user sys --password s"), &[]);
-    assert_eq!(tool.run("wait server -o json", &[]).json()["condition"], "a reachable server");
+    assert_eq!(tool.run("wait server -o json", &[]).ok_json()["condition"], "a reachable server");
     system("wait servers 1").succeeds();
     system("wait healthy").succeeds();
     system("wait servers 2 --deadline 2s").fails(6, "1 of 2 servers responded");
@@ -96,7 +96,7 @@ fn waiting_ends_when_it_is_so_or_says_what_is_missing() {
 #[test]
 fn what_servers_say_is_explained() {
     let tool = Tool::with_url("127.0.0.1:1");
-    let explained = tool.run("errors explain {} -o json", &["-ERR 'Maximum Payload Violation'"]).json();
+    let explained = tool.run("errors explain {} -o json", &["-ERR 'Maximum Payload Violation'"]).ok_json();
     assert_eq!((&explained[0]["kind"], &explained[0]["closes"]), (&"server_error".into(), &true.into()));
     let text = tool.run("errors explain {}", &["Permissions Violation for Subscription to \"a.>\""]);
     assert!(text.succeeds().contains("What to do: Add it to the user's subscribe permissions"), "{text:?}");

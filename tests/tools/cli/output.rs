@@ -4,7 +4,8 @@ use std::process::Stdio;
 
 use serde_json::Value;
 
-use crate::tools::cli::tool::{Tool, finish};
+use crate::tools::run::finish;
+use crate::tools::run::tool::Tool;
 
 fn tool() -> Tool {
     Tool::with_url("127.0.0.1:1")
@@ -13,7 +14,7 @@ fn tool() -> Tool {
 #[test]
 fn every_form_holds_the_same_list() {
     let tool = tool();
-    let json = tool.run("errors ls tls -o json", &[]).json();
+    let json = tool.run("errors ls tls -o json", &[]).ok_json();
     let lines = tool.run("errors ls tls -o jsonl", &[]);
     let from_lines: Vec<Value> =
         lines.succeeds().lines().map(|line| serde_json::from_str(line).expect("a document per line")).collect();
@@ -24,7 +25,7 @@ fn every_form_holds_the_same_list() {
     );
     let table = tool.run("errors ls tls", &[]);
     assert!(table.succeeds().starts_with("╭"));
-    assert_eq!(tool.run("--json errors ls tls", &[]).json(), json);
+    assert_eq!(tool.run("--json errors ls tls", &[]).ok_json(), json);
 }
 
 #[test]

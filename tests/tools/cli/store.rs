@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use serde_json::{Value, json};
 use support::{Implementation, Launch};
 
-use crate::tools::cli::tool::Tool;
+use crate::tools::run::tool::Tool;
 
 pub(crate) struct Store {
     pub(crate) tool: Tool,
@@ -36,13 +36,13 @@ impl Store {
         self.dir.join("jetstream").join(name)
     }
 
-    pub(crate) fn run(&self, line: &str, rest: &[&str]) -> crate::tools::cli::tool::Done {
+    pub(crate) fn run(&self, line: &str, rest: &[&str]) -> crate::tools::run::Run {
         let dir = self.dir.to_str().expect("text").to_owned();
         self.tool.run(&line.replacen("DIR", "{}", 1), &[&[dir.as_str()], rest].concat())
     }
 
     pub(crate) fn json(&self, line: &str) -> Value {
-        self.run(&format!("{line} -o json"), &[]).json()
+        self.run(&format!("{line} -o json"), &[]).ok_json()
     }
 
     /// Changes one byte of a file.
@@ -116,7 +116,7 @@ fn one_flipped_byte_costs_one_message_is_repaired_and_taken_back() {
     let plan = store.tool.folder().join("plan.json");
     let plan = plan.to_str().expect("text");
     store.run("store repair plan DIR --plan-file {}", &[plan]).fails(4, "2 changes planned");
-    let applied = store.run("store repair apply DIR {} --server-stopped -o json", &[plan]).json();
+    let applied = store.run("store repair apply DIR {} --server-stopped -o json", &[plan]).ok_json();
     let id = applied["undo_id"].as_str().expect("a name");
     store.run("store verify DIR", &[]).succeeds();
     assert_eq!(store.json("store info DIR PLAIN")["state"]["messages"], json!(before - 1));
@@ -236,7 +236,7 @@ fn replicas_are_compared_by_what_they_hold() {
     let shared =
         streams.as_array().expect("a list").iter().find(|name| both.as_array().expect("a list").contains(name));
     let shared = shared.and_then(Value::as_str).expect("a replicated stream");
-    let hash = |store: &Store| store.run("store hash DIR {} -o json", &[shared]).json()[0]["sha256"].clone();
+    let hash = |store: &Store| store.run("store hash DIR {} -o json", &[shared]).ok_json()[0]["sha256"].clone();
     assert_eq!(hash(&one), hash(&two));
     one.run("store diff DIR {} {}", &[two.dir.to_str().expect("text"), shared]).succeeds();
     let plain = Store::unpack("go-store-plain", "");
@@ -329,7 +329,7 @@ fn backups_are_read_converted_and_made_from_stores() {
     let path = |name: &str| fixtures.join(name).join("stream.s2").to_str().expect("text").to_owned();
     let (old, new) = (path("go-backup-v1"), path("go-backup-v2"));
     store.tool.run("backup info {}", &[&path("no-such-backup")]).fails(3, "No such file");
-    assert_eq!(store.tool.run("backup info {} -o json", &[&old]).json()["format"], "v1");
+    assert_eq!(store.tool.run("backup info {} -o json", &[&old]).ok_json()["format"], "v1");
     store.tool.run("backup validate {} {}", &[&old, &new]).succeeds();
     let converted = store.tool.folder().join("converted").to_str().expect("text").to_owned();
     store.tool.run("backup convert {} {}", &[&old, &converted]).succeeds();
@@ -337,7 +337,7 @@ fn backups_are_read_converted_and_made_from_stores() {
     store.tool.run("backup diff {} {}", &[&old, &converted]).succeeds();
     let back = store.tool.folder().join("back").to_str().expect("text").to_owned();
     store.tool.run("backup convert {} {} --to v1", &[&converted, &back]).succeeds();
-    assert_eq!(store.tool.run("backup info {} -o json", &[&back]).json()["format"], "v1");
+    assert_eq!(store.tool.run("backup info {} -o json", &[&back]).ok_json()["format"], "v1");
     store.tool.run("backup validate {}", &[&back]).succeeds();
     store.tool.run("backup diff {} {}", &[&old, &back]).succeeds();
     store.tool.run("backup convert {} {} --to v1", &[&new, "nowhere"]).fails(8, "configuration");
@@ -376,7 +376,7 @@ fn a_backup_goes_into_an_encrypted_store() {
         let line = format!("{line} --account {cipher}");
         let said = store.tool.run(&line, &[&backup, &made, &key_file]);
         assert!(said.succeeds().contains("encrypted"), "{name}");
-        let keys = store.tool.run("store key check {} --key-file {} -o json", &[&made, &key_file]).json();
+        let keys = store.tool.run("store key check {} --key-file {} -o json", &[&made, &key_file]).ok_json();
         assert!(keys.to_string().contains(&format!("\"{cipher}\"")), "{keys}");
         let back = store.tool.run(&format!("store cat {{}} {name} --key-file {{}} -o jsonl"), &[&made, &key_file]);
         assert_eq!(back.succeeds(), read.succeeds(), "{name}");
@@ -401,7 +401,7 @@ fn a_damaged_key_is_restored_and_without_a_copy_a_configuration_gives_another() 
     };
     let read = run("cat {} PLAIN -o jsonl", &[]).succeeds().to_owned();
     let config = path("config.json");
-    let shown = run("meta show {} PLAIN -o json", &[]).json();
+    let shown = run("meta show {} PLAIN -o json", &[]).ok_json();
     fs::write(&config, shown["config"].to_string()).expect("written");
     let damage = || {
         let file = folder.join("made/jetstream/$G/streams/PLAIN/meta.key");

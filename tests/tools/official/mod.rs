@@ -11,7 +11,7 @@ use shapes::Catalogue;
 use support::{Implementation, Launch, Server};
 use tempfile::TempDir;
 
-use crate::tools::run::Run;
+use crate::tools::run::{Run, finish_cleanly};
 
 /// The program behind a link, with a home of its own and a server with JetStream.
 struct Nats {
@@ -62,12 +62,7 @@ impl Nats {
     }
 
     fn run(&self, line: &str) -> Run {
-        let output = self.command(line).output().expect("the program was built");
-        Run {
-            status: output.status.code().expect("it was not killed"),
-            stdout: String::from_utf8(output.stdout).expect("text"),
-            stderr: String::from_utf8(output.stderr).expect("text"),
-        }
+        finish_cleanly(self.command(line).stdout(Stdio::piped()).stderr(Stdio::piped()), None)
     }
 
     #[track_caller]

@@ -2,7 +2,7 @@
 
 use support::{Implementation, Launch, Server};
 
-use super::{Run, run_as};
+use super::{Run, finish_cleanly, program, run_as};
 use crate::tools::terminal::Terminal;
 
 /// The reference server with JetStream in a folder of its own.
@@ -72,6 +72,7 @@ accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}, B {{ 
     pub(crate) fn run_with_input(&self, words: &[&str], input: &[u8]) -> Run {
         let url = format!("nats://{}", self.server.address());
         let login = ["-s", &url, "--user", "a", "--password", "a"];
-        super::run_with_input(&[words, &login].concat(), input)
+        let home = tempfile::tempdir().expect("a folder");
+        finish_cleanly(program(home.path()).args(words).args(login), Some(input))
     }
 }

@@ -1,10 +1,7 @@
 //! `stream redrive` deletes a copy only if its message is back and has replaced no unfinished one; and the warnings around it.
 
-use std::io::Write;
-use std::net::TcpStream;
-
 use serde_json::{Value, json};
-use support::Client;
+use support::{Client, publication};
 
 use super::assert_has;
 use crate::tools::run::jetstream::JetStream;
@@ -37,15 +34,13 @@ impl Queues {
 
     /// Stores dead letters of the consumer C, each with the last token of its subject, its header lines and its size.
     fn copies(&mut self, stream: &str, letters: &[(&str, &[u8], usize)]) {
-        let mut bytes = b"CONNECT {\"headers\":true,\"verbose\":false,\"user\":\"a\",\"pass\":\"a\"}\r\n".to_vec();
+        let mut bytes = Vec::new();
         for (seq, (token, lines, size)) in (1..).zip(letters) {
             let mut block = format!("NATS/1.0\r\nNats-Dead-Subject: {stream}.{token}\r\n").into_bytes();
             block.extend(lines.iter().chain(b"\r\n"));
-            bytes.extend(format!("HPUB $DLQ.{stream}.C.{seq}-1 {} {}\r\n", block.len(), block.len() + size).bytes());
-            bytes.extend(block.into_iter().chain("x".repeat(*size).bytes()).chain(*b"\r\n"));
+            bytes.extend(publication(&format!("$DLQ.{stream}.C.{seq}-1"), "", &block, &vec![b'x'; *size]));
         }
-        let mut socket = TcpStream::connect(self.js.server.address()).expect("it connects");
-        socket.write_all(&bytes).expect("it is sent");
+        self.client.send(bytes).expect("it is sent");
         self.copies += letters.len() as u64;
         self.js.wait_for("STREAM.INFO.D", "/state/last_seq", &json!(self.copies));
     }

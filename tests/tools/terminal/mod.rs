@@ -75,12 +75,7 @@ impl Terminal {
         let ours = program(home);
         let mut command = Command::new("setsid");
         command.arg("--ctty").arg(ours.get_program()).args(words);
-        for (name, value) in ours.get_envs() {
-            match value {
-                Some(value) => command.env(name, value),
-                None => command.env_remove(name),
-            };
-        }
+        command.env_clear().envs(ours.get_envs().filter_map(|(name, value)| Some((name, value?))));
         command.env("TERM", "xterm-256color");
         let copy = || inside.try_clone().expect("another handle");
         command.stdin(copy()).stdout(copy()).stderr(inside);

@@ -1,31 +1,19 @@
-//! Runs the program with an environment of its own.
+//! The program with a home that lasts for several runs, and runs in the background.
 
-use std::io::{BufRead, BufReader, Read, Write};
-use std::os::unix::process::ExitStatusExt;
+use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, Command};
 use std::sync::{Arc, Mutex, mpsc};
-use std::time::Duration;
 
-use serde_json::Value;
 use support::{Implementation, Launch, Process, Server, wait_until};
 use tempfile::TempDir;
 
-/// How long a program in the background may take to do what is waited for.
-const PATIENCE: Duration = Duration::from_secs(20);
+use super::{PATIENCE, Run, finish, output_of, program, shell_status};
 
 /// The program, with an empty home and one server to talk to.
 pub(crate) struct Tool {
     home: TempDir,
     url: String,
-}
-
-/// A finished run.
-#[derive(Debug)]
-pub(crate) struct Done {
-    pub(crate) status: i32,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
 }
 
 /// A run in the background; killed when dropped.
@@ -59,32 +47,26 @@ impl Tool {
     /// The program with arguments; words are separated by blanks, `{}` stands for the next of `rest`.
     pub(crate) fn command(&self, line: &str, rest: &[&str]) -> Command {
         let mut rest = rest.iter();
-        let mut command = Command::new(support::nats_rs());
+        let mut command = program(self.folder());
         for word in line.split_whitespace() {
             match word {
                 "{}" => command.arg(rest.next().expect("as many values as marks")),
                 word => command.arg(word),
             };
         }
-        command.env_clear().env("HOME", self.folder()).env("NATS_URL", &self.url);
-        if let Some(path) = std::env::var_os("PATH") {
-            command.env("PATH", path);
-        }
-        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        // The tests of contexts and colours start without these two.
+        command.env_remove("XDG_CONFIG_HOME").env_remove("TERM").env("NATS_URL", &self.url);
         command
     }
 
     /// Runs to the end.
-    pub(crate) fn run(&self, line: &str, rest: &[&str]) -> Done {
+    pub(crate) fn run(&self, line: &str, rest: &[&str]) -> Run {
         finish(self.command(line, rest))
     }
 
     /// Runs to the end with text on standard input.
-    pub(crate) fn run_with_input(&self, line: &str, rest: &[&str], input: &str) -> Done {
-        let mut command = self.command(line, rest);
-        let mut child = command.stdin(Stdio::piped()).spawn().expect("the program starts");
-        child.stdin.take().expect("it is piped").write_all(input.as_bytes()).expect("the program reads");
-        wait_for_end(child)
+    pub(crate) fn run_with_input(&self, line: &str, rest: &[&str], input: &str) -> Run {
+        Run::of(&output_of(&mut self.command(line, rest), Some(input.as_bytes())))
     }
 
     /// Runs in the background.
@@ -101,56 +83,6 @@ impl Tool {
             }
         });
         Running { child, stderr, stderr_reader: Some(stderr_reader) }
-    }
-}
-
-/// Runs a command to its end.
-pub(crate) fn finish(mut command: Command) -> Done {
-    wait_for_end(command.spawn().expect("the program starts"))
-}
-
-/// The status as shells have it: 128 more than the number of the signal that ended the program.
-fn shell_status(status: ExitStatus) -> i32 {
-    status.code().or_else(|| status.signal().map(|signal| 128 + signal)).expect("it has ended")
-}
-
-/// Waits for the end of a program, and ends it when it takes too long.
-fn wait_for_end(child: Child) -> Done {
-    let id = child.id().to_string();
-    let (sender, receiver) = mpsc::channel();
-    std::thread::spawn(move || sender.send(child.wait_with_output()));
-    let output = receiver.recv_timeout(PATIENCE).unwrap_or_else(|_| {
-        Command::new("kill").arg("-KILL").arg(&id).status().expect("kill is there");
-        receiver.recv().expect("a killed program ends")
-    });
-    Done::of(&output.expect("the program can be waited for"))
-}
-
-impl Done {
-    fn of(output: &std::process::Output) -> Self {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        Self { status: shell_status(output.status), stdout: text(&output.stdout), stderr: text(&output.stderr) }
-    }
-
-    /// Standard output as one JSON document; the run must have succeeded.
-    #[track_caller]
-    pub(crate) fn json(&self) -> Value {
-        assert_eq!(self.status, 0, "{self:?}");
-        serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error} in {self:?}"))
-    }
-
-    /// Fails unless the status is this one and standard error holds the text.
-    #[track_caller]
-    pub(crate) fn fails(&self, status: i32, text: &str) {
-        assert_eq!(self.status, status, "{self:?}");
-        assert!(self.stderr.contains(text), "{text:?} is not in {self:?}");
-    }
-
-    /// Fails unless the run succeeded; returns standard output.
-    #[track_caller]
-    pub(crate) fn succeeds(&self) -> &str {
-        assert_eq!(self.status, 0, "{self:?}");
-        &self.stdout
     }
 }
 
@@ -191,7 +123,7 @@ impl Running {
     }
 
     /// Waits for the end.
-    pub(crate) fn finish(mut self) -> Done {
+    pub(crate) fn finish(mut self) -> Run {
         let mut pipe = self.child.stdout.take().expect("it is piped");
         let (sender, receiver) = mpsc::channel();
         std::thread::spawn(move || {
@@ -208,7 +140,7 @@ impl Running {
             reader.join().expect("the reader ends with the program");
         }
         let stderr = self.stderr.lock().expect("no thread panics with it").clone();
-        Done { status, stdout, stderr }
+        Run { status, stdout, stderr }
     }
 }
 
