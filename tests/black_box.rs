@@ -1,20 +1,16 @@
-//! Runs the differential test and the permission test as part of `cargo test`.
+//! Runs the programs in `wire/`: the differential test and the permission test.
 
 use std::process::Command;
 
-/// Runs a program and shows what it said if it fails.
-fn run(program: &str, arguments: &[&str]) {
-    let output = Command::new(program).args(arguments).output().expect("Cargo has built the program");
-    let said = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    assert!(output.status.success(), "{}\n{}", said(&output.stdout), said(&output.stderr));
-}
+use crate::scripts::succeed;
 
 #[test]
 fn our_server_answers_every_script_as_go_does() {
-    run(env!("CARGO_BIN_EXE_wire"), &["--sides", "ours,go"]);
+    succeed(Command::new(env!("CARGO_BIN_EXE_wire")).args(["--sides", "ours,go"]));
 }
 
 #[test]
 fn our_server_delivers_exactly_what_the_permissions_allow() {
-    run(env!("CARGO_BIN_EXE_permissions"), &["--side", "ours", "--rounds", "12"]);
+    let rounds = test_size::size("12", "100", "1000");
+    succeed(Command::new(env!("CARGO_BIN_EXE_permissions")).args(["--side", "ours", "--rounds", rounds]));
 }

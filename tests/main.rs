@@ -15,6 +15,7 @@ mod memory;
 mod monitoring;
 mod operator;
 mod queues;
+mod scripts;
 mod starting;
 mod store;
 mod system;

@@ -1,6 +1,6 @@
 """Runs the tests of `links` or `cluster` in operator mode, see support/operator_mode.rs.
 
-    NATS_SERVER=… tests/operator_mode.py PROGRAM [ARGUMENT]...     the arguments are those of a Rust test program
+    tests/operator_mode.py TEST_PROGRAM NAME...     a name is that of a test, or a suite such as links::
 
 It names each test that cannot run in that mode, with the reason and the cases concerned. Its other cases have run.
 """
@@ -9,10 +9,6 @@ import os
 import re
 import subprocess
 import sys
-
-sys.dont_write_bytecode = True
-
-import unit  # noqa: E402
 
 MARK = "NOT APPLICABLE: "
 PANIC = re.compile(r"^thread '(.*)'(?: \(\d+\))? panicked at .*\n(.*)", re.MULTILINE)
@@ -32,13 +28,15 @@ def reasons(test, output):
 
 
 def main():
-    programs, variables = unit.build()
-    found = [it for it in programs if [it.name] == sys.argv[1:2] and it.directory == unit.ROOT / "tests"]
-    if not found:
-        sys.exit(__doc__)
-    environment = os.environ | variables | {"OPERATOR_MODE": "1", "CARGO_MANIFEST_DIR": str(found[0].directory)}
+    program, *names = sys.argv[1:]
+    listed = subprocess.run([program, "--list", "--format", "terse"], check=True, stdout=subprocess.PIPE, text=True).stdout
+    tests = [line.removesuffix(": test") for line in listed.splitlines()]
+    tests = [test for test in tests for name in names if test.startswith(name) or test.endswith(f"::{name}")]
+    if len(tests) < len(names):
+        sys.exit(f"tests/operator_mode.py: {names} name only {tests}")
+    environment = os.environ | {"OPERATOR_MODE": "1"}
     streams = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True, "errors": "replace"}
-    output = subprocess.run([found[0].executable, *sys.argv[2:]], cwd=found[0].directory, env=environment, **streams).stdout
+    output = subprocess.run([program, "--exact", "--test-threads", "4", *tests], env=environment, **streams).stdout
     summary = re.search(r"^test result: \w+\. (\d+) passed; (\d+) failed", output, re.MULTILINE)
     if not summary or summary.groups() == ("0", "0"):
         sys.exit(f"{output}\ntests/operator_mode.py: no test has ended")
@@ -51,7 +49,7 @@ def main():
     skipped = re.findall(r"^SKIPPED .+$", output, re.MULTILINE)
     print(*skipped, *(f"NOT APPLICABLE {test}: {reason}" for test, reason in left_out.items()), sep="\n")
     passed, failed = int(summary[1]) - len(skipped), int(summary[2]) - len(left_out)
-    print(f"{sys.argv[1]} in operator mode: {passed} passed, {len(skipped)} skipped, {len(left_out)} not applicable, {failed} failed")
+    print(f"operator mode: {passed} passed, {len(skipped)} skipped, {len(left_out)} not applicable, {failed} failed")
     sys.exit(failed > 0)
 
 

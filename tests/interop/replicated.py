@@ -13,6 +13,8 @@ from support.wait import wait_until
 # These expect what only a single server responds.
 OF_SINGLE_SERVERS = ["making_and_changing_streams", "streams_that_are_refused"]
 SCENARIOS = [name for name, (config, _) in JETSTREAM.items() if config == ON and name not in OF_SINGLE_SERVERS]
+# The cluster metadata keeps a stream in memory, as that of nats-server does. Only its messages are gone.
+OUTCOMES = {"streams_and_consumers_over_a_restart": {"names": ["ORDERS", "SHORT"], "state": [5, 1, 5], "next": [3, 4, 5]}}
 
 
 def with_three_replicas(payload):

@@ -201,6 +201,7 @@ def main():
     servers = {GO: ScenarioServer, OURS: ScenarioServer}
     if asked.replicated:
         servers = {OURS: replicated.ReplicatedServer}
+        ALL_SCENARIOS.update({name: (ALL_SCENARIOS[name][0], outcome) for name, outcome in replicated.OUTCOMES.items()})
         asked.client, asked.scenarios = asked.client or list(LANGUAGES), asked.scenarios or replicated.SCENARIOS
     for side in servers:
         server_command(side)

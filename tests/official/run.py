@@ -1,6 +1,6 @@
 """Runs the tests that the package async-nats carries, on nats-server and on ours, and compares the verdicts.
 
-    NATS_RS_BIN=… NATS_SERVER=… tests/official/run.py [--binary NAME]... [TEST]...
+    NATS_RS_BIN=… tests/official/run.py [--binary NAME]... [TEST]...
 
 The package is taken from cargo's own copy, in the version of the workspace's lock file. A temporary copy of it under target/official gets
 our launcher (tests/official/launcher) in place of the one that isn't published. Tests that need what this server doesn't have yet stand in
@@ -20,15 +20,20 @@ import sys
 import threading
 import time
 
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+
+from support.programs import ROOT, program  # noqa: E402
+from support.size import size  # noqa: E402
+
 HERE = pathlib.Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
 WORK = ROOT / "target" / "official"
 CARGO = os.environ.get("CARGO", "cargo")
 # How long the tests of one binary may take on one server.
 BINARY_MAX_SECONDS = 300
 NATS_SERVER_TRIES = 3
-# These give a server 200 ms to create a stream, which includes a sync. They run last and alone, because a sync also waits for what
-# other programs have written.
+# These give a server 200 ms to create a stream, which includes a sync. Only a long run has them, last and alone, because a sync also
+# waits for what other programs have written.
 TIMED = {"jetstream_api_timeout_tests": ["every_api_call_is_bounded"]}
 
 # What the tests need of the package's development dependencies; the others serve its benches and examples.
@@ -94,7 +99,10 @@ def build(copy, names):
     """Builds test binaries; gives name and path of each."""
     command = [CARGO, "test", "--no-run", "--message-format", "json-render-diagnostics", "--quiet"]
     command += [argument for name in names for argument in ("--test", name)]
-    environment = dict(os.environ, CARGO_TARGET_DIR=str(WORK / "build"))
+    # Dependencies that have the same features as in the workspace are built already.
+    # The variables that describe a running test would make cargo run their build scripts again.
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("CARGO_PKG_", "CARGO_MANIFEST_"))}
+    environment["CARGO_TARGET_DIR"] = str(ROOT / "target")
     built = subprocess.run(command, cwd=copy, env=environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
     if built.returncode != 0:
         sys.exit("tests/official: the tests of async-nats could not be built\n" + built.stderr.decode())
@@ -130,8 +138,10 @@ def applicable(copy, asked):
     unknown = (whole - set(names)) | {f"{name}::{test}" for name, test in single if test not in tests.get(name, [])}
     if unknown:
         sys.exit(f"tests/official: not_applicable.txt names {sorted(unknown)}, which don't exist")
+    timed = {(name, test) for name in TIMED for test in TIMED[name]}
+    left_out = single | size(timed, set(), set())
     chosen = {
-        name: (executable, [test for test in tests[name] if (name, test) not in single and (not asked.tests or test in asked.tests)])
+        name: (executable, [test for test in tests[name] if (name, test) not in left_out and (not asked.tests or test in asked.tests)])
         for name, executable in sorted(binaries.items())
         if not asked.binary or name in asked.binary
     }
@@ -198,20 +208,13 @@ def repeat_on_nats_server(name, executable, copy, server, found):
                 print(f"      {name}::{test}: {found[test]} on nats-server in try {attempt}")
 
 
-def our_server(program):
+def our_server(path):
     """Our program under nats-server's name, so that it takes its flags."""
     link = WORK / "bin" / "nats-server"
     link.parent.mkdir(parents=True, exist_ok=True)
     link.unlink(missing_ok=True)
-    link.symlink_to(pathlib.Path(program).resolve())
+    link.symlink_to(pathlib.Path(path).resolve())
     return str(link)
-
-
-def program(variable, hint):
-    path = os.environ.get(variable)
-    if not path or not os.access(path, os.X_OK):
-        sys.exit(f"tests/official: {variable} names no program: {hint}")
-    return os.path.abspath(path)
 
 
 def arguments():
@@ -220,7 +223,6 @@ def arguments():
     parser.add_argument("--threads", type=int, default=8, help="tests at once (they wait more than they work)")
     parser.add_argument("--all", action="store_true", help="also those of not_applicable.txt")
     parser.add_argument("--build-only", action="store_true", help="build the tests, and run none")
-    parser.add_argument("--idle-file", type=pathlib.Path, help="the timed tests wait until this file exists")
     parser.add_argument("tests", nargs="*", help="only these tests")
     return parser.parse_args()
 
@@ -231,16 +233,14 @@ def main():
         applicable(make_copy(), asked)
         return
     servers = {
-        "nats-server": program("NATS_SERVER", "./tests/run installs it"),
-        "nats-rs": our_server(program("NATS_RS_BIN", "build it with `cargo build -p nats-rs`")),
+        "nats-server": program("NATS_SERVER"),
+        "nats-rs": our_server(program("NATS_RS_BIN")),
     }
     copy = make_copy()
     chosen, left_out = applicable(copy, asked)
     chosen = {name: (executable, tests) for name, (executable, tests) in chosen.items() if tests}
     passed = failed = 0
     outcome = first_verdicts(chosen, copy, servers, asked.threads)
-    while asked.idle_file and not asked.idle_file.exists():
-        time.sleep(0.2)
     add_timed_verdicts(outcome, chosen, copy, servers)
     for name, (executable, tests) in chosen.items():
         repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])

@@ -74,7 +74,11 @@ pub fn is_chosen(name: &str) -> bool {
 #[track_caller]
 pub fn assert_in_time(what: &str, took: Duration, limit: Duration) {
     eprintln!("{what}: {took:.1?}; the limit of a long run is {limit:?}");
-    assert!(!is_long() || took <= limit, "{what}: {took:?} is more than {limit:?}");
+    if is_long() {
+        let is_alone = variable("NEXTEST_TEST_GROUP").is_none_or(|group| group == "timed");
+        assert!(is_alone, "list this test as timed in .config/nextest.toml");
+        assert!(took <= limit, "{what}: {took:?} is more than {limit:?}");
+    }
 }
 
 fn variable(name: &str) -> Option<String> {

@@ -1,16 +1,15 @@
 """The programs and Node packages that tests use."""
 
+import fcntl
 import os
 import shutil
 import subprocess
 import sys
-import threading
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 OURS, GO = "nats-rs", "nats-server"
 DEFAULTS = {"NATS_SERVER": ROOT / "tests/.venv/bin/nats-server", "NODE": "node", "NPM": "npm"}
-INSTALLING = threading.Lock()
 
 
 def program(variable: str) -> str:
@@ -36,9 +35,11 @@ def node_environment(sources: Path) -> dict[str, str]:
     directory = ROOT / "target" / f"{sources.parent.name}-node"
     lock = sources / "package-lock.json"
     installed = directory / "installed.json"
-    with INSTALLING:
+    directory.mkdir(parents=True, exist_ok=True)
+    # Several threads and scripts need the same packages.
+    with open(directory / "installing", "w") as installing:
+        fcntl.flock(installing, fcntl.LOCK_EX)
         if not installed.exists() or installed.read_bytes() != lock.read_bytes():
-            directory.mkdir(parents=True, exist_ok=True)
             shutil.copy(sources / "package.json", directory)
             shutil.copy(lock, directory)
             command = [program("NPM"), "ci", "--no-audit", "--no-fund", "--ignore-scripts", "--loglevel", "error"]

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-/// Reports that the calling test ends without having run. `tests/unit.py` lists it as skipped.
+/// Reports that the calling test ends without having run. `./tests/run` lists it as skipped.
 ///
 /// # Panics
 /// In continuous integration (the variable `CI` is set), where every test has to run.

@@ -3,10 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use std::process::Command;
-
 use serde_json::json;
 
+use crate::scripts::{script, succeed};
 use crate::tools::run::jetstream::JetStream;
 
 #[test]
@@ -172,11 +171,8 @@ fn the_official_client_reads_what_is_written_and_the_other_way_round() {
     js.json(&["kv", "del", "OURS", "b", "--yes"]);
     js.json(&["object", "add", "OBJECTS"]);
     assert_eq!(js.run_with_input(&["object", "put", "OBJECTS", "--name", "x y"], b"bytes").status, 0);
-    let python = crate::tools::run::python();
-    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tools/buckets.py");
     let url = format!("nats://a:a@{}", js.server.address());
-    let output = Command::new(python).args([script, &url]).output().expect("Python with nats-py");
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    succeed(script("tools/buckets.py").arg(url));
     assert_eq!(js.run(&["kv", "get", "OURS", "c", "--raw"]).stdout, "theirs");
     assert_eq!(js.run(&["kv", "get", "OURS", "a"]).status, 3);
     assert_eq!(js.json(&["kv", "info", "THEIRS"])["history"], 2);

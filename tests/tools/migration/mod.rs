@@ -1,17 +1,12 @@
 //! `nats-rs migrate` between real servers under load. The scripts have the clients and the checks.
 
-use std::process::Command;
+use crate::scripts::{script, succeed};
 
 const DIRECTIONS: [(&str, &str); 4] = [("go", "ours"), ("ours", "go"), ("ours", "ours"), ("go", "go")];
 
 fn run_script(name: &str, arguments: &str) {
-    let script = format!("{}/tools/migration/{name}.py", env!("CARGO_MANIFEST_DIR"));
-    let mut command = Command::new(crate::tools::run::python());
-    command.args(["-B", &script]).arg(support::nats_rs()).args(arguments.split(' '));
-    let output = command.output().expect("Python");
-    let (printed, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{name} {arguments}\n{printed}\n{errors}");
-    eprintln!("{name} {arguments}: {}", printed.lines().last().unwrap_or_default());
+    eprintln!("{name} {arguments}");
+    succeed(script(&format!("tools/migration/{name}.py")).arg(support::nats_rs()).args(arguments.split(' ')));
 }
 
 #[test]

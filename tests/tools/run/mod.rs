@@ -33,14 +33,6 @@ pub(crate) fn start(more: &str) -> Server {
     launch.start().expect("the server starts")
 }
 
-/// The Python that lies beside the reference server, where `tests/run` installs both; else that on the PATH.
-pub(crate) fn python() -> std::path::PathBuf {
-    let in_venv = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(".venv/bin/python");
-    let server = std::env::var_os("NATS_SERVER").map(std::path::PathBuf::from).unwrap_or_default();
-    let known = [server.with_file_name("python"), in_venv];
-    known.into_iter().find(|python| python.exists()).unwrap_or_else(|| "python3".into())
-}
-
 /// What a run of the program left behind.
 #[derive(Debug)]
 pub(crate) struct Run {

@@ -1,0 +1,29 @@
+# Runs `./tests/run long` every night, and on request.
+name: long
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The tests of upgrades build the released commits.
+          fetch-depth: 0
+          persist-credentials: false
+      - run: rustup update stable && rustup default stable
+      # Power cuts, full disks and the package need root.
+      - run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" .ci/run long
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: reports
+          path: target/nextest/long/*.xml

@@ -1,0 +1,110 @@
+//! The suites that a Python script drives: the official clients, MQTT, the package, and other suites in another setting.
+//!
+//! Each script can also be run by hand, with the arguments that its first lines describe.
+
+use std::process::Command;
+
+/// Returns the command that runs a script below `tests/` with the programs of this build.
+pub(crate) fn script(path: &str) -> Command {
+    let mut command = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.venv/bin/python"));
+    command.args(["-B", "-u", path]).current_dir(env!("CARGO_MANIFEST_DIR"));
+    command.env("NATS_RS_BIN", support::nats_rs());
+    command.env("ASYNC_NATS_RUNNER", env!("CARGO_BIN_EXE_async_nats_scenarios"));
+    command
+}
+
+/// Runs a command, whose output becomes that of the test.
+#[track_caller]
+pub(crate) fn succeed(command: &mut Command) {
+    let status = command.status().unwrap_or_else(|error| panic!("{command:?}: {error}; ./tests/run installs it"));
+    assert!(status.success(), "{command:?} ended with {status}");
+}
+
+/// Returns the command of a script that runs other tests of this program again, at the size of a sample.
+fn rerun(path: &str) -> Command {
+    let mut command = script(path);
+    command.arg(std::env::current_exe().expect("this program has a path")).env("TEST_SIZE", "sample");
+    command
+}
+
+#[test]
+fn the_official_clients_behave_alike_on_both_servers() {
+    succeed(&mut script("interop/run.py"));
+}
+
+#[test]
+fn the_official_clients_work_with_each_role() {
+    succeed(&mut script("interop/roles.py"));
+}
+
+#[test]
+fn async_nats_passes_its_own_tests_on_both_servers() {
+    succeed(&mut script("official/run.py"));
+}
+
+#[test]
+fn mqtt_works_on_both_servers() {
+    succeed(&mut script("mqtt/run.py"));
+}
+
+#[test]
+fn a_sample_of_mqtt_links_and_clusters_works_in_operator_mode() {
+    let cases = ["keeps_its_qos.stream", "stays_with_its_member.resumes"];
+    succeed(script("mqtt/run.py").args(["--operator", "--cluster"]).args(cases));
+    let tests = ["leafnodes_use_the_imports_of_their_hub", "a_stream_continues_after_its_leader_was_killed"];
+    succeed(rerun("operator_mode.py").args(tests).env("TEST_SERVERS", "ours"));
+}
+
+#[test]
+fn the_package_can_be_installed_used_and_removed() {
+    let probe = "command -v dpkg-deb && command -v ip && unshare --mount --net true";
+    if !Command::new("sh").args(["-c", probe]).output().is_ok_and(|output| output.status.success()) {
+        return support::skip("it needs root, dpkg and iproute2; tests/package/run alone uses sudo");
+    }
+    succeed(Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/package/run")).arg(support::nats_rs()));
+}
+
+/// Whole suites once more, with other servers. `.config/nextest.toml` leaves them to a long run.
+mod repeated {
+    use super::{rerun, script, succeed};
+
+    #[test]
+    fn the_official_clients_with_three_replicas() {
+        succeed(script("interop/run.py").arg("--replicated"));
+    }
+
+    #[test]
+    fn mqtt_in_a_cluster() {
+        succeed(script("mqtt/run.py").arg("--cluster").env("TEST_SIZE", "sample"));
+    }
+
+    #[test]
+    fn mqtt_in_operator_mode() {
+        succeed(script("mqtt/run.py").arg("--operator").env("TEST_SIZE", "sample"));
+    }
+
+    #[test]
+    fn mqtt_in_a_cluster_in_operator_mode() {
+        succeed(script("mqtt/run.py").args(["--operator", "--cluster"]).env("TEST_SIZE", "sample"));
+    }
+
+    #[test]
+    fn links_in_operator_mode() {
+        succeed(rerun("operator_mode.py").arg("links::"));
+    }
+
+    #[test]
+    fn clusters_in_operator_mode() {
+        succeed(rerun("operator_mode.py").arg("cluster::"));
+    }
+
+    #[test]
+    fn the_tools_with_nats_server_2_10() {
+        succeed(rerun("releases.py").arg("2.10.26"));
+    }
+
+    #[test]
+    fn the_tools_with_nats_server_2_12() {
+        succeed(rerun("releases.py").arg("2.12.8"));
+    }
+}
