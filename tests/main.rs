@@ -7,6 +7,7 @@ mod black_box;
 mod cluster;
 mod delivery;
 mod durable;
+mod earlier_releases;
 mod hostile;
 mod jetstream;
 mod killed;

@@ -26,4 +26,5 @@ mod released;
 mod requests;
 mod steering;
 mod system_user;
+mod upgrade;
 mod workers;

@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// A store and what nats-server said of it.
+/// A store and what its server reported of it.
 pub struct Fixture {
     folder: TempDir,
     truth: Value,
@@ -29,6 +29,24 @@ impl Fixture {
     /// What to configure as `store_dir`.
     pub fn folder(&self) -> &Path {
         self.folder.path()
+    }
+
+    /// What its server reported before it ended.
+    pub fn truth(&self) -> &Value {
+        &self.truth
+    }
+
+    /// Returns the content of the block `jetstream` for a server on this store, or on its part in a cluster.
+    pub fn settings(&self, store_dir: &Path) -> String {
+        let mut settings = format!("store_dir: \"{}\"", store_dir.display());
+        if let Some(encryption) = self.truth["encryption"].as_object() {
+            settings += &format!(", cipher: {}, key: {}", encryption["cipher"], encryption["key"]);
+        }
+        if !self.truth["deleted"].is_null() {
+            // 100 years, counted from the deletion.
+            settings += ", keep_deleted: 876000h";
+        }
+        settings
     }
 
     /// All streams, with what was said of them.

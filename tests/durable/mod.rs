@@ -7,7 +7,7 @@ mod client;
 mod earlier;
 mod failed_sync;
 mod faults;
-mod fixture;
+pub(crate) mod fixture;
 mod long_rounds;
 mod offline;
 mod open_files;
@@ -16,6 +16,8 @@ mod side;
 mod slow_recovery;
 mod switched;
 mod takeover;
+pub(crate) mod truth;
+pub(crate) mod unfinished;
 
 use serde_json::{Value, json};
 use support::{Implementation, Launch, Server};

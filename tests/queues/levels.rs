@@ -5,22 +5,33 @@ use std::path::PathBuf;
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, Launch, retry};
 
+use crate::earlier_releases::earlier_releases;
 use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, code, delivery};
 use crate::queues::servers::Servers;
 use crate::queues::state::copy_stream;
 
-/// The third server is a debug build that claims level 1. `tests/upgrade` runs the released build instead, with `NATS_RS_RELEASED`.
+/// In a sample, the old server is a debug build that claims level 1.
 #[test]
-fn a_mixed_cluster_refuses_both_switches_until_its_level_is_raised() {
-    let new = Implementation::NatsRs.program().unwrap();
-    let old = std::env::var_os("NATS_RS_RELEASED").map_or_else(|| new.clone(), PathBuf::from);
+fn a_cluster_mixed_with_earlier_releases_refuses_both_switches_until_its_level_is_raised() {
+    if test_size::is_long() {
+        earlier_releases().filter(|it| it.level == 1).for_each(|it| refuse_until_raised(it.program()));
+    } else if cfg!(debug_assertions) {
+        refuse_until_raised(support::nats_rs());
+    } else {
+        support::skip("only a debug build can claim a lower level than it has");
+    }
+}
+
+/// The third server runs `old`, which has level 1.
+fn refuse_until_raised(old: PathBuf) {
+    let new = support::nats_rs();
     let adjust = move |index, launch: Launch| match index {
         2 => launch.program(&old).environment("NATS_RS_TEST_LEVEL", "1"),
         _ => launch,
     };
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).adjust(adjust).start().unwrap();
     let app = Application::connect(vec![cluster.server(0).address()]);
-    // The released build stores any metadata, and responds to what it leads.
+    // 7e798bbd stores any metadata, and responds to what it leads.
     let lead_elsewhere = |cluster: &Cluster, stream: &str| {
         let is_led_by_new = || {
             if cluster.meta_leader()? == 2 {

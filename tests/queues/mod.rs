@@ -2,8 +2,6 @@
 
 mod application;
 mod dead_letters;
-// Only a debug build can claim a lower level than it has.
-#[cfg(debug_assertions)]
 mod levels;
 mod order;
 mod servers;

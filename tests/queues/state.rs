@@ -8,6 +8,7 @@ use async_nats::Message;
 use serde_json::{Value, json};
 use support::{Client, Implementation, Launch, Server, retry};
 
+use crate::earlier_releases::{Release, earlier_releases};
 use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, SECOND, delivery, header};
 use crate::queues::servers::Servers;
 
@@ -120,6 +121,18 @@ pub(crate) fn copy_stream(from: &Server, to: &Server, stream: &str, replicas: us
     assert!(ended["error"].is_null(), "{ended}");
 }
 
+/// Checks that every unfinished message is delivered in the order of its key, or copied.
+fn finish_in_order(app: &Application) {
+    for stream in STREAMS {
+        let delivered = drain(app, stream, 0);
+        let of_key = |key| delivered.iter().filter(move |seq| *seq % 4 == key);
+        assert!(stream == "PLAIN" || (0..4).all(|key| of_key(key).is_sorted()), "{delivered:?}");
+        app.wait_finished(stream);
+        let ended: BTreeSet<u64> = delivered.into_iter().chain(app.dead_letters(stream).into_keys()).collect();
+        assert_eq!(ended, UNFINISHED.into(), "{stream}");
+    }
+}
+
 #[test]
 fn a_restored_backup_delivers_or_copies_every_unfinished_message() {
     let origin = Servers::one();
@@ -132,14 +145,7 @@ fn a_restored_backup_delivers_or_copies_every_unfinished_message() {
             copy_stream(&origin.all()[0], &servers.all()[0], stream, replicas);
             shorten_ack_wait(&app, stream);
         }
-        for stream in STREAMS {
-            let delivered = drain(&app, stream, 0);
-            let of_key = |key| delivered.iter().filter(move |seq| *seq % 4 == key);
-            assert!(stream == "PLAIN" || (0..4).all(|key| of_key(key).is_sorted()), "{delivered:?}");
-            app.wait_finished(stream);
-            let ended: BTreeSet<u64> = delivered.into_iter().chain(app.dead_letters(stream).into_keys()).collect();
-            assert_eq!(ended, UNFINISHED.into(), "{stream}");
-        }
+        finish_in_order(&app);
     }
 }
 
@@ -150,17 +156,28 @@ fn start_on_copy(launch: Launch, store: &Path) -> (Server, tempfile::TempDir) {
     (launch.config(config).start().unwrap(), copy)
 }
 
-/// `tests/upgrade` adds the released build, with `NATS_RS_RELEASED`.
+/// A sample has only nats-server.
 #[test]
-fn older_servers_deliver_every_unfinished_message_of_a_copied_store() {
+fn nats_server_and_earlier_releases_deliver_every_unfinished_message_of_a_copied_store() {
+    let launch = |release: Release| Launch::new(Implementation::NatsRs).program(release.program());
     for is_killed in [false, true] {
         let mut origin = Servers::one();
         let app = Application::connect(origin.addresses());
         STREAMS.iter().for_each(|stream| _ = prepare(&app, stream));
         let Servers::One(server) = &mut origin else { unreachable!() };
         if is_killed { server.kill() } else { server.stop().map(drop) }.unwrap();
-        let released = std::env::var_os("NATS_RS_RELEASED").map(|it| Launch::new(Implementation::NatsRs).program(it));
-        for launch in released.into_iter().chain([Launch::new(Implementation::NatsServer)]) {
+        for with_features in earlier_releases().filter(|it| it.level >= 2).map(launch) {
+            let (older, _copy) = start_on_copy(with_features, &server.folder().join("store"));
+            let app = Application::connect(vec![older.address()]);
+            for stream in STREAMS {
+                wait_prepared(&app, stream);
+                app.put_target("CREATE", stream, 1, &Value::Null);
+                shorten_ack_wait(&app, stream);
+            }
+            finish_in_order(&app);
+        }
+        let without_features = earlier_releases().filter(|it| it.level == 1).map(launch);
+        for launch in without_features.chain([Launch::new(Implementation::NatsServer)]) {
             let (mut older, copy) = start_on_copy(launch, &server.folder().join("store"));
             let app = Application::connect(vec![older.address()]);
             STREAMS.iter().for_each(|stream| shorten_ack_wait(&app, stream));

@@ -1,4 +1,4 @@
-//! The bytes of level 1, which released builds read and write and which never change; and what happens to newer ones.
+//! The bytes of levels 1 and 2, which released builds read and write and which never change; and what happens to newer ones.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use store_format::cursor::put_counted;
 
 use crate::change::{Change, EntryWriter, Head, MembershipChange, decode_entry};
 use crate::codec::encode;
-use crate::message::MetaMessage;
+use crate::message::{MetaMessage, Offers};
 use crate::*;
 
 const SNAPSHOT: &[u8] = &[9, 21, 5, 6, 2, 3, 1, 4, 11, 0];
@@ -124,11 +124,11 @@ fn the_bytes_of_every_change_stay() {
     assert_eq!([Phase::Restoring, Phase::Running, Phase::Closing].map(|phase| encode(&phase)), [[0], [2], [3]]);
 }
 
-#[test]
-fn the_bytes_of_the_metadata_in_its_snapshot_stay() {
-    let (mut metadata, mut file) = (ClusterMetadata::default(), [&[1], SNAPSHOT, &[1]].concat());
-    for (change, bytes) in changes().into_iter().take(6) {
-        metadata.apply(change);
+/// Checks that the snapshot of the metadata that these changes build has their bytes, in this order.
+fn assert_snapshot_pinned<'a>(level: Level, changes: impl IntoIterator<Item = &'a (Change, Vec<u8>)>) {
+    let (mut metadata, mut file) = (ClusterMetadata::default(), [&[1], SNAPSHOT, &[level.0]].concat());
+    for (change, bytes) in changes {
+        metadata.apply(change.clone());
         file.extend(bytes);
     }
     file.extend(crc32c::crc32c(&file).to_le_bytes());
@@ -136,8 +136,13 @@ fn the_bytes_of_the_metadata_in_its_snapshot_stay() {
     let files = MetaFiles { disk: disk.clone(), directory: "/meta".into(), keys: None };
     files.write(&snapshot(), &metadata).expect("a disk");
     assert_eq!(disk.contents(Path::new("/meta/mark")), Some(file));
-    let found = files.read(Level::FIRST).expect("it is known").expect("it exists");
+    let found = files.read(level).expect("it is known").expect("it exists");
     assert_eq!((found.snapshot, found.metadata), (snapshot(), metadata));
+}
+
+#[test]
+fn the_bytes_of_the_metadata_in_its_snapshot_stay() {
+    assert_snapshot_pinned(Level::FIRST, &changes()[..6]);
 }
 
 #[test]
@@ -181,25 +186,59 @@ fn the_bytes_of_every_note_stay() {
     }
 }
 
+/// The changes that level 2 adds, with their bytes. The first three add to metadata.
+fn changes_of_level_two() -> Vec<(Change, Vec<u8>)> {
+    let consumer = |definition| Change::Consumer { stream: StreamId(20), name: "c".into(), definition };
+    let leafnode = |is_leafnode| Change::Leafnode { server: ServerId(11), is_leafnode };
+    vec![
+        (consumer(Some(Bytes::from_static(b"{}"))), vec![9, 20, 1, b'c', 1, 2, b'{', b'}']),
+        (leafnode(true), vec![10, 11, 1]),
+        (head(2), vec![1, 5, 6, 1, 7, 2]),
+        (consumer(None), vec![9, 20, 1, b'c', 0]),
+        (leafnode(false), vec![10, 11, 0]),
+    ]
+}
+
 #[test]
-fn a_list_of_offers_is_read_as_it_was_written() {
+fn the_bytes_of_every_change_of_level_two_stay() {
+    for (change, bytes) in changes_of_level_two() {
+        let entry = [&[2], &*bytes].concat();
+        assert_eq!(EntryWriter::of([&change]).bytes(), entry, "{change:?}");
+        assert_eq!(decode_entry(&entry, Level::SECOND), Ok(vec![change]));
+    }
+}
+
+#[test]
+fn the_bytes_of_a_snapshot_of_level_two_stay() {
+    let (first, second) = (changes(), changes_of_level_two());
+    let [stream, server, counters] = [0, 3, 5].map(|at| &first[at]);
+    let [consumer, leafnode, head] = [0, 1, 2].map(|at| &second[at]);
+    assert_snapshot_pinned(Level::SECOND, [stream, consumer, server, leafnode, head, counters]);
+}
+
+#[test]
+fn the_bytes_of_every_control_message_of_level_two_stay() {
+    let definitions = vec![("c".into(), Some(Bytes::from_static(b"{}"))), ("d".into(), None)];
     let offer = |is_chosen| {
         let (created, servers) = (Timestamp::from_nanos(2), Vec::new());
         Offer { account: "A".into(), config: config(), created, servers, last_sequence: 9, is_chosen }
     };
-    let control = MetaMessage::Brings(crate::message::Offers([false, true, false].map(offer).into()).into());
-    assert_eq!(MetaMessage::decode(&encode(&control)), Ok(control));
-}
-
-#[test]
-fn the_bytes_of_kept_consumers_stay() {
-    let (stream, definition) = (StreamId(20), Some(Bytes::from_static(b"{}")));
-    let change = Change::Consumer { stream, name: "c".into(), definition: definition.clone() };
-    assert_eq!(EntryWriter::of([change]).bytes(), [2, 9, 20, 1, b'c', 1, 2, b'{', b'}']);
-    let report = StreamReport::Consumers(vec![("c".into(), definition), ("d".into(), None)]);
-    let control = MetaMessage::Reports { batch: 3, reports: vec![(stream, report)] };
-    assert_eq!(encode(&control), [8, 3, 1, 20, 4, 2, 1, b'c', 1, 2, b'{', b'}', 1, b'd', 0]);
-    assert_eq!(control.level(), Level::SECOND);
+    let offer_bytes = |end: &[u8]| counted(&[&[1, b'A'][..], &counted(&json::encode(&config())), end].concat());
+    let controls = [
+        (
+            MetaMessage::Reports { batch: 3, reports: vec![(StreamId(20), StreamReport::Consumers(definitions))] },
+            vec![8, 3, 1, 20, 4, 2, 1, b'c', 1, 2, b'{', b'}', 1, b'd', 0],
+        ),
+        (
+            MetaMessage::Brings(Offers([false, true, false].map(offer).into()).into()),
+            [vec![15, 3], offer_bytes(&[4, 0, 9]), offer_bytes(&[4, 0, 9, 1]), offer_bytes(&[4, 0, 9])].concat(),
+        ),
+        (MetaMessage::Collides("r".into()), vec![16, 1, b'r']),
+    ];
+    for (control, bytes) in controls {
+        assert_eq!((encode(&control), control.level()), (bytes.clone(), Level::SECOND), "{control:?}");
+        assert_eq!(MetaMessage::decode(&bytes), Ok(control));
+    }
 }
 
 #[test]

@@ -123,16 +123,21 @@ mod tests {
 
     #[test]
     fn the_bytes_of_hand_over_messages_stay() {
-        let input = Input { kind: InputKind::Ack, subject: b"s", reply: b"", headers: b"", payload: b"pp" };
         let number = u64::to_le_bytes;
-        let begin = HandOverStep::Begin { group: GroupId(2), term: 3, is_requested: true };
+        let begin = |is_requested| HandOverStep::Begin { group: GroupId(2), term: 3, is_requested };
+        let passed =
+            |kind| HandOverStep::Passed(Input { kind, subject: b"s", reply: b"r", headers: b"", payload: b"pp" });
+        let parts = [&number(1)[..], b"s", &number(1), b"r", &number(0), &number(2), b"pp"].concat();
         let steps = [
-            (begin, [&[0][..], &number(2), &number(3), &[1]].concat()),
+            (begin(false), [&[0][..], &number(2), &number(3), &[0]].concat()),
+            (begin(true), [&[0][..], &number(2), &number(3), &[1]].concat()),
             (HandOverStep::Leading, vec![1]),
             (HandOverStep::Restricted, vec![2]),
             (HandOverStep::Joined, vec![3]),
             (HandOverStep::End, vec![4]),
-            (HandOverStep::Passed(input), [&[6][..], &number(1), b"s", &[0; 16], &number(2), b"pp"].concat()),
+            (passed(InputKind::Publish), [&[5], &*parts].concat()),
+            (passed(InputKind::Ack), [&[6], &*parts].concat()),
+            (passed(InputKind::FlowReply), [&[7], &*parts].concat()),
         ];
         for (step, tail) in steps {
             let bytes = [&[0x90][..], &number(7), &tail].concat();

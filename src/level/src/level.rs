@@ -10,7 +10,8 @@ impl Level {
     /// The formats of the first release with JetStream clusters.
     pub const FIRST: Self = Self(1);
 
-    /// Adds the messages of a planned change of leader, the definitions of consumers in the cluster metadata, and leafnodes.
+    /// Adds the messages of a planned change of leader, the definitions of consumers in the cluster metadata, leafnodes, order by
+    /// key and dead letters.
     pub const SECOND: Self = Self(2);
 
     /// The highest level that this build reads and writes.

@@ -6,13 +6,16 @@
 //! | Level | Adds |
 //! |---|---|
 //! | 1 | the formats of commit 7e798bbd |
-//! | 2 | `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage` and `Change::Leafnode` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
+//! | 2 | the formats of commit bfa9840d: `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage`, `Change::Leafnode`, `MetaMessage::Brings` and `Collides` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
 //!
 //! # Adding a format
 //!
-//! Add a constant to [`Level`] and a row to this table, and raise [`Level::SUPPORTED`]. Never change the bytes of an existing
-//! level: tests named `the_bytes_of_…` and the stores in `tests/fixtures` pin them. Then name the new level where the format is
-//! defined. Each of these functions matches all variants, so a new variant does not compile without its level:
+//! Levels 1 and 2 are released and closed. Never add a format to them, and never change their bytes: tests named `the_bytes_of_…`
+//! and the stores in `tests/fixtures` pin them.
+//!
+//! All new formats share level 3 until the next release. The first of them adds a constant to [`Level`] and a row to this table, and
+//! raises [`Level::SUPPORTED`]. Name the level where the format is defined. Each of these functions matches all variants, so a new
+//! variant does not compile without its level:
 //!
 //! | New | Its level is in | The cluster's level is in | Refused by, if it is too high |
 //! |---|---|---|---|

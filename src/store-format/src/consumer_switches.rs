@@ -162,6 +162,19 @@ mod tests {
     }
 
     #[test]
+    fn the_bytes_of_each_kind_of_key_stay() {
+        let kinds: [(bool, &[u8], &[u8]); 3] =
+            [(false, &[], &[0, 0, 0, 0]), (true, &[], &[1, 0, 0, 0]), (true, &[2, 3], &[1, 2, 2, 3, 0, 0])];
+        for (is_ordered, positions, bytes) in kinds {
+            let switches = SwitchState { is_ordered, positions: positions.to_vec(), ..SwitchState::default() };
+            let mut encoded = Vec::new();
+            switches.encode(&mut encoded);
+            assert_eq!(encoded, bytes);
+            assert_eq!(SwitchState::decode(&mut Cursor::new(bytes)), Ok(switches));
+        }
+    }
+
+    #[test]
     fn other_servers_do_not_take_a_given_up_message_for_acknowledged() {
         let given_up = ConsumerState { redelivered: [(1, 2), (3, 2)].into(), ..state() };
         let other = ConsumerState::decode(&given_up.encode(Timestamp::EPOCH)).expect("it was encoded");

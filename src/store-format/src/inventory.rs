@@ -142,3 +142,21 @@ impl Assigned {
         self.created == other.created || self.group == other.group
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_bytes_of_an_inventory_stay() {
+        let json = concat!(
+            r#"{"end":{"term":1,"index":2},"servers":["p"],"streams":[{"account":"A","name":"S","#,
+            r#""assigned":{"created":"t","group":"g","peers":["p"],"config":"{}","is_volatile":false},"#,
+            r#""files":{"end":{"term":3,"index":4},"last_seq":5,"messages":6},"consumers":[{"name":"C","#,
+            r#""assigned":{"created":"u","group":"h","peers":[],"config":"{}","is_volatile":true},"#,
+            r#""files":{"end":{"term":7,"index":8},"state":[9]}}]}]}"#,
+        );
+        let text = format!("{}\n{json}", sum_text(&Hasher::named("nats-rs/inventory"), json.as_bytes()));
+        assert_eq!(Inventory::decode(text.as_bytes()).map(|it| it.encode()), Ok(text));
+    }
+}

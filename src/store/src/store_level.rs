@@ -109,6 +109,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_bytes_of_the_second_level_stay() {
+        let (disk, dir) = (SimDisk::new(0), Path::new("/s"));
+        disk.create_dir_all(&dir.join("nats-rs")).expect("a disk");
+        raise_level(&disk, dir, Level::SECOND).expect("a disk");
+        assert_eq!(disk.contents(Path::new("/s/nats-rs/level")).as_deref(), Some(&b"2\n"[..]));
+        assert_eq!(disk.list_dirs(Path::new("/s/nats-rs/.levels")).expect("a disk"), ["2"]);
+        assert_eq!(read_level(&disk, dir, Level::SECOND).ok(), Some(Level::SECOND));
+    }
+
+    #[test]
     fn the_first_level_needs_no_file_and_a_higher_one_stops_older_builds() {
         let (disk, dir, path) = (SimDisk::new(0), Path::new("/s"), Path::new("/s/nats-rs/level"));
         disk.create_dir_all(&dir.join("nats-rs")).expect("a disk");

@@ -1,16 +1,16 @@
 //! The store of a clustered server without its cluster: under nats-server, and converted for a single server.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use serde_json::{Value, json};
 use support::{Cluster, Implementation, released_server, retry};
 
 use super::{
-    ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, store, store_command, three, undo,
-    wait_held,
+    ack_floor, adopt, assert_holds, config, consume, publish, restart_clustered, store, store_command, undo, wait_held,
 };
+use crate::earlier_releases::{Release, earlier_releases};
 
 /// Checks that a nats-server exits by itself with the configuration of a stopped server.
 pub(super) fn assert_exits(program: &Path, cluster: &Cluster, index: usize) {
@@ -27,35 +27,43 @@ pub(super) fn assert_exits(program: &Path, cluster: &Cluster, index: usize) {
     );
 }
 
-/// `tests/upgrade` also runs this, with the program of the released commit in `NATS_RS_RELEASED`.
+/// In a sample, this build takes the place of the earlier releases.
 #[test]
-fn nats_server_does_not_start_on_the_store_of_a_cluster_and_earlier_versions_do() {
+fn nats_server_does_not_start_on_the_store_of_a_cluster_and_earlier_releases_do() {
     support::needs_configured_accounts("nats-server 2.10 has no default_sentinel");
-    let mut cluster = three();
+    let earlier = if test_size::is_long() {
+        earlier_releases().map(Release::program).collect()
+    } else {
+        vec![support::nats_rs()]
+    };
+    // bfa9840d does not open a store of a higher level.
+    let launch =
+        Cluster::launch(Implementation::NatsRs, 3).adjust(|_, launch| launch.environment("NATS_RS_TEST_LEVEL", "2"));
+    let mut cluster = launch.start().unwrap();
     cluster.create_stream(&config("S", 3)).unwrap();
     publish(&cluster, "S", 1..=5);
     (0..3).for_each(|index| wait_held(&cluster, index, "S", 5));
     cluster.kill(0).unwrap();
     (1..3).for_each(|index| cluster.stop(index).unwrap());
     let programs = [Implementation::NatsServer.program(), released_server("2.12.8"), released_server("2.10.26")];
-    let earlier = std::env::var_os("NATS_RS_RELEASED").map(PathBuf::from);
-    let earlier = earlier.unwrap_or_else(|| Implementation::NatsRs.program().unwrap());
     for (index, program) in programs.into_iter().enumerate() {
         let dir = store(&cluster, index);
         let (status, refusal) = store_command(&["prepare-for-go"], &dir, &["--yes", "--server-stopped"]);
         assert!(status == 8 && refusal.contains("would delete all its streams"), "{refusal}");
         assert_exits(&program.unwrap(), &cluster, index);
         for account in fs::read_dir(dir.join("jetstream")).unwrap().map(|entry| entry.unwrap().path()) {
-            // The released server takes this for the store of a nats-server, and its offline commands fail on such a file.
+            // 7e798bbd takes this for the store of a nats-server, and its offline commands fail on such a file.
             assert!(!account.join("_js_/_meta_").exists() && !account.join("_js_").is_file());
         }
-        assert!(Command::new(&earlier).args(["store", "ls"]).arg(&dir).output().unwrap().status.success());
-        let mut command = Command::new(&earlier);
-        command.args(Implementation::NatsRs.arguments(cluster.server(index).config_path())).stderr(Stdio::null());
-        let mut server = command.spawn().unwrap();
-        let served = retry("a connection", || Ok(cluster.client(index)?));
-        server.kill().and_then(|()| server.wait()).unwrap();
-        served.unwrap();
+        for earlier in &earlier {
+            assert!(Command::new(earlier).args(["store", "ls"]).arg(&dir).output().unwrap().status.success());
+            let mut command = Command::new(earlier);
+            command.args(Implementation::NatsRs.arguments(cluster.server(index).config_path())).stderr(Stdio::null());
+            let mut server = command.spawn().unwrap();
+            let served = retry("a connection", || Ok(cluster.client(index)?));
+            server.kill().and_then(|()| server.wait()).unwrap();
+            served.unwrap();
+        }
     }
     (0..3).for_each(|index| cluster.restart(index).unwrap());
     publish(&cluster, "S", 6..=6);

@@ -409,11 +409,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_bytes_that_a_replica_adds_to_a_snapshot_stay() {
+    fn the_bytes_of_a_replica_in_its_snapshot_stay() {
         let mut config = Vec::new();
         put_counted(&mut config, &json::encode(&StreamConfig { name: "S".to_owned(), ..StreamConfig::default() }));
-        let consumer = [7, 1, b'C', 4, 2, b'{', b'}', 1, 9, 1, 1, 2, 3, 4, 1, 4, 3, 6, 1, 4, 5];
-        for first in [&[1][..], &[0x81, 8]] {
+        // At level 2, message 4 is the head of the key `k`, and is dying for the reason `r`.
+        let of_level_two = [&[0xff; 9][..], &[1, 1, 1, 2, 1, 4, 1, b'k', 1, 4, 1, b'r']].concat();
+        let forms: [(&[u8], &[u8]); 4] =
+            [(&[1], &[]), (&[0x81, 8], &[]), (&[2], &of_level_two), (&[0x82, 8], &of_level_two)];
+        for (first, switches) in forms {
+            let consumer =
+                [&[7, 1, b'C', 4, 2, b'{', b'}', 1, 9, 1], switches, &[1, 2, 3, 4, 1, 4, 3, 6, 1, 4, 5]].concat();
             let bytes =
                 [first, &[21, 1, b'm', 9, 5, 6], &config, &[11, 12, 13, 1], &consumer, &[1, 14, 6, 1, b'i']].concat();
             let applied =
@@ -425,6 +430,8 @@ mod tests {
                 (Some(10), 12, 13)
             );
             assert_eq!((slot, found.name.as_str(), found.state().delivered.stream_seq), (7, "C", 4));
+            let head = found.state().ordered().map(|it| (&*it.positions, &*it.heads[&4], &*it.dying[&4]));
+            assert_eq!(head, (!switches.is_empty()).then_some((&[2][..], &b"k"[..], &b"r"[..])));
             assert_eq!(applied.encode(&Group { number: 21, members: b"m".to_vec() }), bytes);
         }
         assert!(decode(&[Level::SUPPORTED.0 + 1]).is_err_and(|error| error.is_newer()));

@@ -1,4 +1,4 @@
-//! The bytes of level 1, which released builds read and write and which never change; and what a replica does with newer ones.
+//! The bytes of levels 1 and 2, which released builds read and write and which never change; and what a replica does with newer ones.
 
 use std::path::Path;
 
@@ -91,7 +91,7 @@ fn the_bytes_of_every_change_stay() {
 }
 
 #[test]
-fn only_entries_with_switches_have_level_two() {
+fn the_bytes_of_every_change_of_level_two_stay() {
     let head = SwitchChange::Head { scan: 9, ended: 2, is_given_up: true, next: 4, key: b"k"[..].into() };
     let dying = SwitchChange::Dying { seq: 4, reason: b"r"[..].into() };
     let state = ConsumerState { switches: Some(Box::default()), ..ConsumerState::default() };

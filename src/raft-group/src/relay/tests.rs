@@ -1,6 +1,6 @@
 use bytes::Bytes;
 
-use super::{CarrierId, Reachable, RelayEffect, RelayMessage, RelayTable};
+use super::{CarrierId, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage, RelayTable};
 use crate::ids::{Incarnation, ServerId};
 
 fn server(id: u64) -> Reachable {
@@ -20,12 +20,15 @@ fn hub() -> RelayTable {
 
 #[test]
 fn the_bytes_of_relayed_messages_stay() {
+    assert_eq!(RELAY_FRAME_KIND, 2);
+    let of_hub = Reachable { nats_id: "i".to_owned(), ..server(8) };
     let listed = Reachable { path: 4, name: "n".to_owned(), cluster: "C".to_owned(), ..leafnode(9, 2) };
     let frame = RelayMessage::Frame { from: ServerId(1), to: ServerId(2), content: Bytes::from_static(b"items") };
     for (message, fields) in [
         (RelayMessage::Attach { server: ServerId(9), incarnation: Incarnation(1), number: 2 }, &[1, 9, 1, 2][..]),
         (RelayMessage::Refused("x".to_owned()), &[2, 1, b'x']),
         (RelayMessage::Servers(vec![listed]), &[3, 1, 9, 4, 1, 1, 2, 1, b'n', 0, 1, b'C']),
+        (RelayMessage::Servers(vec![of_hub]), &[3, 1, 8, 0, 0, 0, 1, b'i', 0]),
         (RelayMessage::RepeatLeaderships, &[4]),
         (frame, &[5, 1, 2]),
     ] {

@@ -306,3 +306,57 @@ impl Head {
         Ok(Self { state_file, meta, config, has_wall_times, state })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use store_format::consumer_switches::SwitchState;
+
+    use super::*;
+    use crate::consumer::SwitchChange;
+    use crate::consumer_store::Delivery;
+
+    #[test]
+    fn the_bytes_of_a_log_with_switches_stay() {
+        let switches = SwitchState { is_ordered: true, positions: vec![2], ..SwitchState::default() };
+        let head = Head {
+            state_file: Some(FileStamp { checksum: *b"of o.dat", modified: Timestamp::from_nanos(3) }),
+            meta: Some(*b"meta.inf"),
+            config: ConsumerStoreConfig { max_deliver: Some(9), ..ConsumerStoreConfig::new(AckPolicy::Explicit) },
+            has_wall_times: true,
+            state: ConsumerState { switches: Some(Box::new(switches)), ..ConsumerState::default() },
+        };
+        let state = [&[0xff; 9][..], &[1, 1, 1, 2, 0, 0], &[0; 6]].concat();
+        let head_bytes = [&b"\x01of o.dat\x06\x01meta.inf\x01\x09"[..], &state, &[1]].concat();
+        let next_head = |ended, is_given_up, next| {
+            Change::Switch(SwitchChange::Head { scan: 8, ended, is_given_up, next, key: b"k"[..].into() })
+        };
+        let delivery = Delivery { consumer_seq: 1, stream_seq: 4, count: 2, at: Timestamp::from_nanos(3) };
+        let changes: [(Change, &[u8]); 4] = [
+            (next_head(0, false, 4), &[10, 8, 0, 0, 4, 1, b'k']),
+            (Change::Delivered(delivery), &[1, 1, 4, 2, 6]),
+            (Change::Switch(SwitchChange::Dying { seq: 4, reason: b"r"[..].into() }), &[11, 4, 1, b'r']),
+            (next_head(4, true, 7), &[10, 8, 4, 1, 7, 1, b'k']),
+        ];
+        let (mut pinned, mut checksum) = (b"NRSQLOG1".to_vec(), [0; 8]);
+        for body in [&*head_bytes].into_iter().chain(changes.iter().map(|(_, bytes)| *bytes)) {
+            let len = u32::try_from(body.len()).expect("short").to_le_bytes();
+            checksum = Hasher::named("S/C/log").checksum(&[&checksum, &len, body]);
+            pinned.extend([&len[..], &checksum, body].concat());
+        }
+
+        let codec = LogCodec::new("S", "C", None);
+        let (mut written, mut tail) = codec.begin(&head).expect("short");
+        for (change, bytes) in &changes {
+            let mut body = Vec::new();
+            change.encode(&mut body);
+            let (frame, end) = codec.frame(tail, &body).expect("short");
+            written.extend(frame);
+            tail = end;
+            assert_eq!(Change::decode(&mut Cursor::new(bytes)).as_ref(), Ok(change));
+        }
+        assert_eq!(written, pinned);
+        let replayed = codec.replay(&pinned).expect("its head is whole");
+        assert_eq!((replayed.head, replayed.tail), (head, tail));
+        assert!(replayed.state.ordered().is_some_and(|it| it.heads.keys().eq([&7]) && it.dying.is_empty()));
+    }
+}

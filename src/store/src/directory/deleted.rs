@@ -143,6 +143,17 @@ mod tests {
     }
 
     #[test]
+    fn the_bytes_of_the_name_of_a_kept_stream_stay() {
+        for (applied, name) in [(Some(7), "5-7-d8c77105"), (None, "5--d8c77105")] {
+            let (disk, deletion) = (SimDisk::new(0), Deletion { applied, ..DELETION });
+            open(&disk).create_stream("A", "S", b"{}").unwrap();
+            let kept = open(&disk).keep_deleted("A", "S", deletion).unwrap();
+            assert_eq!(kept.directory.root(), Path::new("/data/nats-rs/.deleted").join(name));
+            assert_eq!(Deletion::of_directory(name), Some(deletion));
+        }
+    }
+
+    #[test]
     fn a_crash_at_any_step_leaves_the_whole_stream_unless_it_is_discarded() {
         for (steps, discards) in (0..80).flat_map(|steps| [(steps, false), (steps, true)]) {
             let disk = SimDisk::new(0);

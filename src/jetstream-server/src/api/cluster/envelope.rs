@@ -98,4 +98,11 @@ mod tests {
         let envelope: Envelope = serde_json::from_str(text).expect("it is known");
         assert_eq!(serde_json::to_string(&envelope).expect("it is JSON"), text);
     }
+
+    #[test]
+    fn the_bytes_of_an_envelope_from_a_leafnode_stay() {
+        let text = r#"{"client":null,"cluster":"C","stage":"New","held":{"secs":0,"nanos":0},"hops":0,"entrance":{"server":2,"is_cut_off":true}}"#;
+        let envelope: Envelope = serde_json::from_str(text).expect("it is known");
+        assert_eq!((HEADER, serde_json::to_string(&envelope).expect("it is JSON").as_str()), ("Nats-Relay", text));
+    }
 }

@@ -303,4 +303,21 @@ mod tests {
         let control: ApiMessage = json::decode_fields(text.as_bytes(), "Note").expect("it is known");
         assert_eq!(json::encode(&control), text.as_bytes());
     }
+
+    #[test]
+    fn the_bytes_of_carried_requests_and_of_messages_about_deleted_streams_stay() {
+        let text = concat!(
+            r#"{"survey":1,"question":{"account":"A","streams":[],"wants_counts":false,"deleted":"S"},"#,
+            r#""findings":{"infos":[],"offline":{},"consumers":{},"requests":0,"errors":0,"deleted":{"n":[{"#,
+            r#""server":"n","account":"A","stream":"S","kind":"deleted","dir":"d","created":"2026-01-01T00:00:00Z","#,
+            r#""disk_bytes":2,"consumers":3,"state":{"messages":4,"bytes":5,"last_seq":6},"#,
+            r#""deleted":"2026-01-02T00:00:00Z","expires":"2026-01-03T00:00:00Z","applied":7}]}},"#,
+            r#""needed_account":null,"undeleted":{"account":"A","stream":"S","created":8},"#,
+            r#""erased":{"account":"A","stream":"S","message":{"seq":9,"time":10,"bytes":11}},"#,
+            r#""carried":{"is_response":true,"account":"A","subject":"s","reply":"r","headers":"aA==","#,
+            r#""payload":"cA==","others":[true,false]}}"#,
+        );
+        let control: ApiMessage = json::decode_fields(text.as_bytes(), "Note").expect("it is known");
+        assert_eq!(String::from_utf8_lossy(&json::encode(&control)), text);
+    }
 }
