@@ -230,6 +230,7 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
     let idle = honest.stop();
 
     let honest = Honest::start(&server);
+    let accepted = varz(&server, "total_connections");
     let hello = half_hello();
     let mut attackers = Vec::new();
     let start = Instant::now();
@@ -240,6 +241,8 @@ fn hostile_connections_cost_little_and_are_dropped_on_time() {
     }
     let open = |attackers: &[Attacker]| attackers.iter().filter(|attacker| attacker.dropped_after.is_none()).count();
     attackers.iter_mut().for_each(Attacker::turn);
+    let are_accepted = || Ok((varz(&server, "total_connections") >= accepted + hostile as u64).then_some(()));
+    wait_until("accepted connections", Duration::from_secs(60), are_accepted).expect("in time");
     let held = varz(&server, "connections");
     let used = server.process().resident_bytes().expect("read").saturating_sub(before);
     let each = used / held.max(1);

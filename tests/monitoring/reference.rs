@@ -15,7 +15,7 @@ use support::{Client, Cluster, Implementation, Launch, Server, retry};
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md");
 
 /// The text before this line is written by hand.
-const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 cargo test --workspace reference_is_current -->\n";
+const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";
 
 /// Names that continue with a path or a server name, and the placeholder for it.
 const OPEN_NAMES: [(&str, &str); 2] =

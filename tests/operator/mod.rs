@@ -69,12 +69,15 @@ impl Drop for Running {
 }
 
 fn start(implementation: Implementation, config: &str) -> Result<Running> {
+    launch(Launch::new(implementation), config)
+}
+
+fn launch(launch: Launch, config: &str) -> Result<Running> {
     let ports = [ReservedPort::new()?, ReservedPort::new()?];
     let [port, http_port] = ports.each_ref().map(|port| port.address().port());
     let timeout = if config.contains("auth_callout") { "" } else { "authorization { timeout: 60 }" };
     let config = format!("server_name: S{port}\nhttp: \"127.0.0.1:@HTTP_PORT@\"\n{timeout}\n{config}\n");
-    let server =
-        Launch::new(implementation).config(config).reserved_ports(port, http_port).ready_patience(PATIENCE).start()?;
+    let server = launch.config(config).reserved_ports(port, http_port).ready_patience(PATIENCE).start()?;
     Ok(Running { server, _ports: ports })
 }
 

@@ -9,11 +9,11 @@ use std::time::{Duration, SystemTime};
 
 use nkeys::KeyPair;
 use serde_json::json;
-use support::ReservedPort;
+use support::{FaultSwitches, Launch, ReservedPort};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
+use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, launch, on_both, other, start};
 
 #[test]
 fn claims_services_and_the_takeover_of_a_directory() {
@@ -161,12 +161,7 @@ fn an_account_server_must_return_the_requested_account() {
 }
 
 #[test]
-fn accounts_that_are_first_used_at_once_are_fetched_once() {
-    // The timeout of a fetch is fixed, and a busy machine may exceed it.
-    assert!((0..5).any(|_| first_uses_without_a_timeout().unwrap()));
-}
-
-fn first_uses_without_a_timeout() -> support::Result<bool> {
+fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()> {
     let count = test_size::size(100, 2000, 10_000);
     support::raise_open_files_limit()?;
     let (operator, [shared]) = (Operator::new(), account_keys());
@@ -177,16 +172,18 @@ fn first_uses_without_a_timeout() -> support::Result<bool> {
         keys.iter().map(|key| (key, imports.clone())).chain([(&shared, exports), (&operator.system, json!({}))]);
     let (resolver, requests) =
         account_server(pages.map(|(key, claims)| (key.public_key(), operator.account(key, claims))).collect());
-    let server = start(OURS, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
+    let (faults, prepared) = FaultSwitches::install_in(Launch::new(OURS));
+    let server = launch(prepared, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
+    // The timeout of a fetch is fixed, and a busy machine would exceed it. A long run has the machine to itself.
+    if !test_size::is_long() {
+        faults.set(0, "stopped", true);
+    }
     // The first accounts have two users.
     let users: Vec<_> = keys[..20].iter().chain(&keys).map(|key| user(key, json!({}))).collect();
     let mut clients =
         users.iter().map(|user| Client::begin(&server, Some(user), json!({}))).collect::<support::Result<Vec<_>>>()?;
     let outcomes = clients.iter_mut().map(Client::line).collect::<support::Result<Vec<_>>>()?;
-    if server.log().contains("Cannot use the JWT") {
-        return Ok(false);
-    }
-    assert!(outcomes.iter().all(|outcome| outcome == ACCEPTED));
+    assert!(outcomes.iter().all(|outcome| outcome == ACCEPTED), "{}", server.log());
     for client in &mut clients {
         client.run("SUB news 1\r\n")?;
     }
@@ -194,7 +191,7 @@ fn first_uses_without_a_timeout() -> support::Result<bool> {
     clients.iter_mut().try_for_each(|client| client.0.read_message().map(drop))?;
     let requests = requests.lock().unwrap();
     assert!(keys.iter().chain([&shared]).all(|key| requests[&key.public_key()] == 1));
-    Ok(true)
+    Ok(())
 }
 
 #[test]

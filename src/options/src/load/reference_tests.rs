@@ -13,7 +13,7 @@ use crate::unbuilt::Subsystem;
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/configuration-reference.md");
 
 /// The text before this line is written by hand.
-const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 cargo test --workspace reference_is_current -->\n";
+const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";
 
 const PARTLY: &str = "partly";
 const NOT_APPLICABLE: &str = "–";
