@@ -49,6 +49,8 @@ struct Witness {
     durable: Position,
     /// What a store that waits for no device otherwise has synced in its maintenance.
     synced: Position,
+    /// Whether the power has failed under such a store.
+    has_lost_unsynced: bool,
     /// What was done, for the reader of a failure.
     trace: Vec<String>,
 }
@@ -73,6 +75,7 @@ impl Witness {
     /// A power cut takes from a store that waits for no device what came after its last maintenance, and removals with it.
     fn forget_unsynced(&mut self) {
         self.durable = self.synced;
+        self.has_lost_unsynced = true;
         let (kept, later): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.entries).into_iter().partition(|(_, entry)| entry.stored <= self.synced);
         self.last_promised = kept.iter().map(|(seq, _)| *seq).max().unwrap_or(0);
@@ -121,12 +124,26 @@ impl Witness {
         assert_eq!(store.load_next(&[], known + 1).expect("the disk works"), None, "{what}: nobody stored that");
         // Neither what is there to stay, nor what was being removed.
         let was_durable = |seq: u64| self.entries.get(&seq).is_some_and(|entry| entry.stored <= self.durable);
-        assert!(!store.lost().seqs.iter().any(was_durable), "{what}: {}", describe(store));
+        let is_false_alarm = |seq: u64| was_durable(seq) && !self.is_removal_forgotten(seq);
+        assert!(!store.lost().seqs.iter().any(is_false_alarm), "{what}: {}", describe(store));
         // What was torn at the very end was never acknowledged, so it does not count as lost.
         let last = store.catalog().blocks().back().expect("there is always one");
         let end = last.content.as_ref().map_or(0, |content| content.bytes().len() as u64);
         let is_end = |(block, offset, len): &(u64, u64, u64)| *block == last.number && offset + len == end;
-        assert!(!store.lost().places.iter().any(is_end), "{what}: {}", describe(store));
+        let had_tombstones = store.lost().seqs.iter().any(|seq| self.is_removal_forgotten(seq));
+        assert!(had_tombstones || !store.lost().places.iter().any(is_end), "{what}: {}", describe(store));
+    }
+
+    /// Whether a power cut may have kept the removal of a message's block, and lost its tombstone.
+    ///
+    /// Only a sync could order the two. The files are then those of a store that has really lost the block, so it must report that.
+    fn is_removal_forgotten(&self, seq: u64) -> bool {
+        self.has_lost_unsynced
+            && self.entries.get(&seq).is_some_and(|entry| match entry.fate {
+                Fate::Kept => false,
+                Fate::Open => true,
+                Fate::Gone(position) => position > self.synced,
+            })
     }
 }
 
@@ -290,7 +307,7 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
 fn witness_copy(witness: &Witness) -> Witness {
     let Witness { entries, last_promised, durable, synced, .. } = witness;
     let (last_promised, durable, synced) = (*last_promised, *durable, *synced);
-    Witness { entries: entries.clone(), last_promised, durable, synced, trace: Vec::new() }
+    Witness { entries: entries.clone(), last_promised, durable, synced, ..Witness::default() }
 }
 
 /// Opens what a crash left, checks it, goes on with it, and opens it again after a clean stop.

@@ -419,6 +419,7 @@ fn the_file_store_does_what_the_model_does_and_keeps_it_over_restarts() {
         count += seeds(usual);
         for seed in 0..seeds(usual) {
             let (mut rng, mut model) = (Rng::seeded(seed), Model::default());
+            eprintln!("{what}, seed {seed}");
             let disk = SimDisk::new(seed);
             disk.set_short_transfers(true);
             let open = |now| FileStore::open(location(&disk, cipher), config.clone(), now);

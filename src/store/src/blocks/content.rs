@@ -40,6 +40,9 @@ pub(crate) struct Damage {
     pub(crate) seq_hint: Option<u64>,
     /// The highest sequence before it in this block.
     pub(crate) after_seq: u64,
+    /// The sequence of the tombstone that starts the block, if no message is before the damage; else 0. A purge of everything
+    /// starts a block in this way, and every later message has a higher sequence.
+    pub(crate) purged_to: u64,
     /// The next sequence behind it in this block; `None` at the end.
     pub(crate) before_seq: Option<u64>,
 }
@@ -129,7 +132,16 @@ impl Parsed {
                 }
                 BlockPart::Damage { offset, len, is_zero, seq_hint, .. } => {
                     let after_seq = parsed.highest_seq();
-                    parsed.damage.push(Damage { offset, len, is_zero, seq_hint, after_seq, before_seq: None });
+                    let purged_to = parsed.tombstones.first().filter(|_| after_seq == 0).map_or(0, |(seq, _)| *seq);
+                    parsed.damage.push(Damage {
+                        offset,
+                        len,
+                        is_zero,
+                        seq_hint,
+                        after_seq,
+                        purged_to,
+                        before_seq: None,
+                    });
                 }
             }
         }

@@ -73,9 +73,16 @@ impl HighWaterWriter {
         // Without syncs, a power cut may leave a mark that names a block which was removed later.
         let first = blocks.iter().find(|block| !block.is_empty()).map(|block| (block.number, block.first.seq));
         let first = first.filter(|(_, first_seq)| !is_lazy && *first_seq <= seq);
-        self.first_block = first.map_or(0, |(number, _)| number);
+        let first_block = first.map_or(0, |(number, _)| number);
+        let allows_removal = self.first_block > 0 && (is_synced || first_block != self.first_block);
+        self.first_block = first_block;
         let (time, purging_below) = (catalog.visible_last_time(ledger), self.purging_below);
         let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
+        if allows_removal {
+            // The file has two slots, and a start falls back to the older one if a later write is torn. That one would still
+            // name the block that is about to be removed, and the start would report it as lost. So this mark fills both.
+            let _ = backing.record_high_water(mark.clone(), &anchors, false);
+        }
         let _ = backing.record_high_water(mark, &anchors, is_synced);
     }
 }

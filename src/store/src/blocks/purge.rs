@@ -327,10 +327,7 @@ impl<B: Backing> BlockStore<B> {
             }
             *left -= 1;
             let Some(index) = self.reader().live_block(seq)? else { continue };
-            if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
-                self.debts.expired.insert(seq);
-            }
-            self.drop_if_empty(seq)?;
+            self.remove_by_age(index, seq)?;
         }
         let seq = next.max(self.visible_last() + 1);
         // What is still in flight may be old, as messages of a mirror are; others are looked at when they come.
@@ -347,13 +344,26 @@ impl<B: Backing> BlockStore<B> {
             }
             *left -= 1;
             let Some(index) = self.reader().live_block(first.seq)? else { continue };
-            // No ghost: time does not go back, so it expires again, if it still may.
-            if self.take_out(index, first.seq)?.is_some() && !B::IS_VOLATILE {
-                self.debts.expired.insert(first.seq);
-            }
-            self.drop_if_empty(first.seq)?;
+            self.remove_by_age(index, first.seq)?;
         }
         Ok(())
+    }
+
+    /// Removes a message that is too old. It needs no tombstone: time does not go back, so it expires again, if it still may.
+    fn remove_by_age(&mut self, index: usize, seq: u64) -> Result<()> {
+        if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
+            self.debts.expired.insert(seq);
+        }
+        // A start that misses a block of an unchanged store reports it as lost, unless the block's last sequence has expired. If
+        // that was deleted or skipped, it may still be young. A tombstone shows that the store has changed.
+        let emptied = self.catalog.blocks().get(index).filter(|block| block.is_empty()).map(|block| block.last);
+        if let Some(last) = emptied.filter(|last| last.seq != seq)
+            && index < self.catalog.last_index()
+            && !self.is_applying()
+        {
+            self.bury(seq, last.time)?;
+        }
+        self.drop_if_empty(seq)
     }
 
     /// When something expires next, and why.

@@ -25,11 +25,10 @@ impl<B: Backing> BlockStore<B> {
             // Between two snapshots, blocks only grow.
             return Err(Error::OutOfOrder { got: seq + 1, last: self.catalog.last().seq });
         }
-        self.bury_ghosts()?;
         // Numbers of blocks are given out again, too.
         self.maintenance.rewriting = None;
         if !B::IS_VOLATILE {
-            self.sync_now()?;
+            self.bury_all_ghosts()?;
             self.backing.remove_state()?;
         }
         self.forget_side_files()?;
@@ -65,6 +64,27 @@ impl<B: Backing> BlockStore<B> {
             self.sync_now()?;
         }
         self.change()
+    }
+
+    /// Writes durable tombstones for all records before the first message.
+    ///
+    /// A limit removes messages without tombstones, because it would remove them again at the next start. After a truncation it
+    /// would not, as there is room again. The list of ghosts is not enough: those from before a restart are known only to the
+    /// written state, which the truncation discards.
+    fn bury_all_ghosts(&mut self) -> Result<()> {
+        // A sync applies the limits to the messages that it makes durable, which can add ghosts.
+        self.sync_now()?;
+        let first = self.catalog.first().seq;
+        let blocks = self.catalog.blocks().partition_point(|block| block.last.seq < first) + 1;
+        for index in 0..blocks.min(self.catalog.blocks().len()) {
+            self.ensure_loaded(index)?;
+            let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
+            for slot in content.into_iter().flat_map(Content::slots).filter(|slot| slot.seq < first) {
+                self.debts.ghosts.insert(slot.seq);
+            }
+        }
+        self.bury_ghosts()?;
+        self.sync_now().map(|_| ())
     }
 
     /// Makes a block end with a sequence and turns to it.

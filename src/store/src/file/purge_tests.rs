@@ -1,4 +1,4 @@
-//! Purges by subject on a disk without a byte left.
+//! Purges and truncations: on a disk without a byte left, and what a start finds after them.
 
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 
@@ -91,4 +91,73 @@ fn a_purge_that_cannot_rename_on_a_full_disk_does_not_take_later_messages() {
     let seq = store.append(message, Timestamp::from_nanos(100)).expect("there is space").seq;
     store.sync_now().expect("there is space");
     assert!(open(&disk.after_crash(CrashOutcome::Kept)).load_seq(seq).expect("readable").is_some());
+}
+
+/// The purged sequences are in no file, and the loss of a later message must not be blamed on them.
+#[test]
+fn damage_after_a_purge_of_everything_costs_only_later_messages() {
+    let (disk, mut store) = filled(&["s.a"]);
+    disk.heal();
+    purge(&mut store, &Purge::All).expect("there is space");
+    let message = NewMessage { subject: b"s.a", headers: b"", payload: &[7; 400] };
+    for _ in 0..3 {
+        store.append(message, Timestamp::from_nanos(100)).expect("there is space");
+    }
+    store.sync_now().expect("there is space");
+    drop(store);
+    let (path, bytes) =
+        disk.files().into_iter().find(|(path, _)| path.extension().is_some_and(|it| it == "blk")).unwrap();
+    // The block ends in its first message.
+    disk.insert(&path, &bytes[..bytes.len() / 4]);
+    assert_eq!(open(&disk).lost().seqs.iter().collect::<Vec<_>>(), [COUNT + 1, COUNT + 2]);
+}
+
+/// After a clean stop, only the written state knows what a limit has removed, and a truncation discards that state.
+#[test]
+fn a_truncation_does_not_bring_back_what_a_limit_removed_before_a_restart() {
+    let disk = SimDisk::new(1);
+    let limits = crate::Limits { msgs_max: Some(3), ..crate::Limits::default() };
+    let open = || {
+        let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new(DIR));
+        FileStore::open(location, StoreConfig { limits, block_len: 170, ..StoreConfig::new("S") }, Timestamp::EPOCH)
+    };
+    let mut store = open().expect("opens");
+    for _ in 0..6 {
+        let message = NewMessage { subject: b"s", headers: b"", payload: b"" };
+        store.append(message, Timestamp::from_nanos(1)).expect("there is space");
+    }
+    store.sync_now().expect("there is space");
+    store.stop().expect("there is space");
+    let mut store = open().expect("opens");
+    assert_eq!(store.catalog().blocks().len(), 2);
+    store
+        .append(NewMessage { subject: b"s", headers: b"", payload: b"" }, Timestamp::from_nanos(1))
+        .expect("there is space");
+    store.truncate(6).expect("there is space");
+    let before = store.state();
+    drop(store);
+    assert_eq!(open().expect("opens").state(), before);
+}
+
+#[test]
+fn an_expired_block_that_ends_with_a_younger_deleted_message_is_not_reported_as_lost() {
+    let disk = SimDisk::new(1);
+    let limits = crate::Limits { age_max: Some(std::time::Duration::from_nanos(100)), ..crate::Limits::default() };
+    let open = |nanos| {
+        let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new(DIR));
+        let config = StoreConfig { limits, block_len: 1000, ..StoreConfig::new("S") };
+        FileStore::open(location, config, Timestamp::from_nanos(nanos)).expect("opens")
+    };
+    let mut store = open(1);
+    for nanos in [1, 50, 60] {
+        let message = NewMessage { subject: b"s", headers: b"", payload: &[7; 400] };
+        store.append(message, Timestamp::from_nanos(nanos)).expect("there is space");
+    }
+    store.remove(2, crate::Removal::Tombstone).expect("there is space");
+    store.stop().expect("there is space");
+    let mut store = open(110);
+    store.sync_now().expect("there is space");
+    assert_eq!(store.catalog().blocks().len(), 1);
+    drop(store);
+    assert!(open(111).lost().seqs.is_empty());
 }

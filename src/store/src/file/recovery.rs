@@ -228,7 +228,7 @@ impl<'a> Recovery<'a> {
             let bytes = parsed.content.bytes().get(damage.offset..damage.offset + damage.len).unwrap_or_default();
             self.suspects.push(Suspect {
                 is_cut: damage.before_seq.is_none() && !damage.is_zero && ends_within_record(bytes),
-                first: damage.after_seq + 1,
+                first: damage.after_seq.max(damage.purged_to) + 1,
                 is_first_known: damage.after_seq > 0,
                 last: damage.before_seq.map(|before| before - 1),
                 block: number,
