@@ -46,6 +46,24 @@ fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
     assert_eq!(error_code(&ask(&mut client, "CONSUMER.CREATE.S", &too_many)), Some(10126));
 }
 
+/// Neither counts on its own, and they do not add up to a plain subscriber of the deliver subject.
+#[test]
+fn a_wildcard_and_a_queue_group_on_another_server_do_not_bind_a_push_consumer() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"]})).unwrap();
+    let mut client = cluster.client(cluster.other_than(cluster.stream_leader("S").unwrap())).unwrap();
+    client.subscribe("d.>").unwrap();
+    client.subscribe("d.r q").unwrap();
+    for (name, group) in [("GROUP", "q"), ("PLAIN", "")] {
+        let config = json!({"durable_name": name, "deliver_subject": "d.r", "deliver_group": group});
+        cluster.api(&format!("CONSUMER.CREATE.S.{name}"), &json!({"stream_name": "S", "config": config})).unwrap();
+    }
+    let is_bound =
+        |name: &str| cluster.api(&format!("CONSUMER.INFO.S.{name}"), &Value::Null).unwrap()["push_bound"] == true;
+    retry("the subscriptions at the leader", || Ok(is_bound("GROUP").then_some(()).ok_or("not bound")?)).unwrap();
+    assert!(!is_bound("PLAIN"));
+}
+
 #[test]
 fn an_acknowledgement_during_an_election_is_not_lost() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();

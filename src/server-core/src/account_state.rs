@@ -150,12 +150,12 @@ impl AccountState {
             let of_queue = |member: &SubscriptionRef| member.queue().is_some_and(|name| name.as_bytes() == queue);
             matches.queues.iter().flat_map(|group| &group.members).any(|member| of_queue(member) && is_meant(member))
         };
-        let is_remote = matches
+        let remote = matches
             .remote
             .iter()
-            .any(|found| found.is_permitted && found.queue.as_deref().unwrap_or_default().as_bytes() == queue);
+            .filter(|found| found.is_permitted && found.queue.as_deref().unwrap_or_default().as_bytes() == queue);
         is_heard
-            || is_remote && self.interest.has_exact_remote(subject, &matches)
+            || !matches.remote.is_empty() && self.interest.has_exact_remote(subject, remote)
             || self.reply_routes.is_awaited(subject)
     }
 
@@ -166,7 +166,7 @@ impl AccountState {
         let members = matches.queues.iter().flat_map(|group| &group.members);
         let is_exact = |found: &SubscriptionRef| found.subject().as_bytes() == subject && !found.is_closed();
         matches.plain.iter().chain(members).any(is_exact)
-            || !matches.remote.is_empty() && self.interest.has_exact_remote(subject, &matches)
+            || !matches.remote.is_empty() && self.interest.has_exact_remote(subject, matches.remote.iter())
     }
 
     /// How full the fullest queue is in front of those who listen on `subject`, in per cent of what it may hold.

@@ -154,13 +154,17 @@ impl Interest {
     }
 
     /// Whether one of `matches` wants `subject` itself, and not only through a wildcard; imports may use one.
-    pub(crate) fn has_exact_remote(&self, subject: &[u8], matches: &super::Matches) -> bool {
+    pub(crate) fn has_exact_remote<'a>(
+        &self,
+        subject: &[u8],
+        mut matches: impl Iterator<Item = &'a RemoteMatch>,
+    ) -> bool {
         let lists = self.lists.read();
         let (Some(remote), Ok(subject)) = (&lists.remote, std::str::from_utf8(subject)) else { return false };
         let is_exact = |found: &RemoteMatch| {
             remote.entries.get(subject, found.queue.as_deref(), found.destination.identity()).is_some()
         };
-        subject.as_bytes().starts_with(crate::imports::REPLY_PREFIX) || matches.remote.iter().any(is_exact)
+        matches.any(|found| subject.as_bytes().starts_with(crate::imports::REPLY_PREFIX) || is_exact(found))
     }
 
     /// Whether one destination wants `subject` itself, outside of queue groups.
