@@ -147,7 +147,13 @@ impl JetStream {
             let subject = || started.deliver_subject.clone();
             return match decode_response::<StreamCreated>(&answer.payload) {
                 Ok(Ok(created)) => Ok(created.info.unwrap_or_default()),
-                Ok(Err(error)) => Err(Error::Api { error }),
+                Ok(Err(error)) => {
+                    // This is how an older server rejects the form of backup that it does not know.
+                    if error.description.contains("invalid tar header") {
+                        self.require([crate::MESSAGE_BACKUP]).await?;
+                    }
+                    Err(Error::Api { error })
+                }
                 Err(source) => Err(Error::ApiAnswer { subject: subject(), source }),
             };
         }
