@@ -28,5 +28,6 @@ impl Release {
 
 /// Returns the releases that this run tries, the oldest first. A sample has none.
 pub(crate) fn earlier_releases() -> impl Iterator<Item = Release> {
+    assert!(RELEASES.iter().any(|release| test_size::is_chosen(release.commit)), "TEST_ONLY names no release");
     RELEASES.into_iter().filter(|release| test_size::is_long() && test_size::is_chosen(release.commit))
 }

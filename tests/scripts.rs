@@ -2,7 +2,9 @@
 //!
 //! Each script can also be run by hand, with the arguments that its first lines describe.
 
-use std::process::Command;
+use std::io::{BufRead, BufReader, Read};
+use std::process::{Command, Stdio};
+use std::thread;
 
 /// Returns the command that runs a script below `tests/` with the programs of this build.
 pub(crate) fn script(path: &str) -> Command {
@@ -13,11 +15,24 @@ pub(crate) fn script(path: &str) -> Command {
     command
 }
 
-/// Runs a command, whose output becomes that of the test.
+/// Runs a command, and prints its output line by line. So the test harness captures it, and has it even if the command hangs.
 #[track_caller]
 pub(crate) fn succeed(command: &mut Command) {
-    let status = command.status().unwrap_or_else(|error| panic!("{command:?}: {error}; ./tests/run installs it"));
+    let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
+    let mut child = child.unwrap_or_else(|error| panic!("{command:?}: {error}; ./tests/run installs it"));
+    let errors = child.stderr.take().expect("it is piped");
+    thread::scope(|scope| {
+        scope.spawn(|| print_lines(errors));
+        print_lines(child.stdout.take().expect("it is piped"));
+    });
+    let status = child.wait().expect("it has started");
     assert!(status.success(), "{command:?} ended with {status}");
+}
+
+fn print_lines(pipe: impl Read) {
+    for line in BufReader::new(pipe).split(b'\n').map_while(Result::ok) {
+        println!("{}", String::from_utf8_lossy(&line));
+    }
 }
 
 /// Returns the command of a script that runs other tests of this program again, at the size of a sample.
@@ -59,7 +74,7 @@ fn a_sample_of_mqtt_links_and_clusters_works_in_operator_mode() {
 fn the_package_can_be_installed_used_and_removed() {
     let probe = "command -v dpkg-deb && command -v ip && unshare --mount --net true";
     if !Command::new("sh").args(["-c", probe]).output().is_ok_and(|output| output.status.success()) {
-        return support::skip("it needs root, dpkg and iproute2; tests/package/run alone uses sudo");
+        return support::skip("it needs root, dpkg and iproute2. To use sudo, run tests/package/run PROGRAM");
     }
     succeed(Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/package/run")).arg(support::nats_rs()));
 }

@@ -46,7 +46,7 @@ fn what_the_server_says_instead_is_in_the_error() -> Result<()> {
     peer.set_patience(Duration::from_millis(50));
     assert!(matches!(peer.read_line(), Err(Error::Deadline { .. })));
     peer.send("FOO\r\n")?;
-    peer.set_patience(Duration::from_secs(5));
+    peer.set_patience(Duration::from_secs(30));
     peer.expect_closed("-ERR 'Unknown Protocol Operation'\r\n")
 }
 

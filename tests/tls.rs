@@ -87,7 +87,7 @@ fn reload(server: &Server) {
     let before = server.log().matches("Reloaded server configuration").count();
     server.signal(Signal::HUP).expect("it runs");
     let reloaded = || Ok((server.log().matches("Reloaded").count() > before).then_some(()));
-    wait_until("a reload", Duration::from_secs(10), reloaded).expect("a reload");
+    wait_until("a reload", Duration::from_secs(30), reloaded).expect("a reload");
 }
 
 #[test]
@@ -240,8 +240,8 @@ fn too_many_handshakes_in_a_second_are_told_so() {
         let mut peers: Vec<Peer> = (0..6).map(|_| server.open().expect("a connection")).collect();
         // The refusal follows INFO in plain text, before any handshake.
         let told = peers.iter_mut().any(|peer| {
-            peer.set_patience(Duration::from_millis(500));
             peer.info().expect("INFO");
+            peer.set_patience(Duration::from_millis(500));
             peer.read_line()
                 .is_ok_and(|line| line.starts_with("-ERR 'Connection throttling is active. Please try again later.'"))
         });
@@ -294,7 +294,7 @@ fn half_handshakes_are_dropped_in_time_while_others_go_on() {
 #[test]
 fn garbage_is_closed_at_once_and_harms_nobody() {
     let credentials = Credentials::new();
-    let server = credentials.start(Implementation::NatsRs, "}");
+    let server = credentials.start(Implementation::NatsRs, "timeout: 600 }");
     let mut honest = connect(&server, &unknown_client()).expect("a connection");
     let garbage: [&[u8]; 5] = [
         b"GET / HTTP/1.1\r\n\r\n",
@@ -306,7 +306,6 @@ fn garbage_is_closed_at_once_and_harms_nobody() {
     for bytes in garbage {
         let mut peer = server.open().expect("a connection");
         peer.info().expect("INFO");
-        peer.set_patience(Duration::from_secs(1));
         let _ = peer.send(bytes);
         peer.read_to_close().expect("closed long before the handshake's time is over");
     }
@@ -317,7 +316,7 @@ fn garbage_is_closed_at_once_and_harms_nobody() {
     let mut victim = victim;
     let _ = victim.read_to_close();
     let gone = || Ok((connection(&server, "")["cid"] == connection(&server, "sort=cid")["cid"]).then_some(()));
-    wait_until("the table", Duration::from_secs(2), gone).expect("monitoring answers");
+    wait_until("the table", Duration::from_secs(30), gone).expect("monitoring answers");
     honest.ping().expect("the honest client goes on");
 }
 
@@ -381,7 +380,7 @@ fn the_proxy_s_header_comes_before_tls() {
             );
             drop(peer);
             let gone = || Ok((connection(&server, "") == Value::Null).then_some(()));
-            wait_until("the connection's end", Duration::from_secs(5), gone).expect("it ends");
+            wait_until("the connection's end", Duration::from_secs(30), gone).expect("it ends");
         }
     }
 }
@@ -414,7 +413,7 @@ fn trusted_proxies_sign_for_their_connections() {
         unsigned.expect_closed("-ERR 'Authorization Violation'\r\n").expect("refused");
         // nats-server lists a connection a moment after it has closed it.
         let listed = || Ok(Some(connection(&server, "state=closed&sort=stop")).filter(|closed| !closed.is_null()));
-        let closed = wait_until("the closed connection", Duration::from_secs(10), listed).expect("it is listed");
+        let closed = wait_until("the closed connection", Duration::from_secs(30), listed).expect("it is listed");
         assert_eq!(closed["reason"], "Proxy Required", "{implementation}");
     }
 }

@@ -12,7 +12,6 @@ const TAKEN_MAX: usize = 16 * 1024 * 1024;
 /// Sends `start` and then the same byte again and again; returns how many bytes were taken until the server closed.
 fn pour(server: &Server, start: &str, byte: u8) -> usize {
     let mut peer = server.open().expect("accepted");
-    peer.set_patience(Duration::from_secs(5));
     peer.info().expect("the greeting");
     let chunk = vec![byte; 64 * 1024];
     let mut taken = start.len();

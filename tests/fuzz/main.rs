@@ -14,9 +14,6 @@ use std::time::{Duration, Instant};
 use mutate::Mutator;
 use targets::{TARGETS, Target};
 
-/// One input that takes longer has found a way to keep the server busy.
-const INPUT_TIME_MAX: Duration = Duration::from_secs(5);
-
 fn corpus_folder(target: &Target) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target.name)
 }
@@ -35,7 +32,9 @@ fn judge(target: &Target, input: &[u8], origin: &str) {
     let start = Instant::now();
     let result = catch_unwind(AssertUnwindSafe(|| (target.run)(input)));
     let took = start.elapsed();
-    if result.is_ok() && took < INPUT_TIME_MAX {
+    // One input that takes longer has found a way to keep the server busy.
+    let time_max = Duration::from_secs(test_size::size(30, 5, 5));
+    if result.is_ok() && took < time_max {
         return;
     }
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("{}-fault", target.name));

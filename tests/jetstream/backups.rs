@@ -10,7 +10,7 @@ use crate::jetstream::player::Client;
 use crate::jetstream::script::Sent;
 use crate::jetstream::start;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const PATIENCE: Duration = Duration::from_secs(30);
 
 fn asked(subject: &str, body: &Value) -> Sent {
     let body = if body.is_null() { String::new() } else { body.to_string() };

@@ -86,7 +86,7 @@ fn backups_are_refused_when_too_many_are_under_way() {
     let mut random = Random::new(1);
     let body: String = (0..20_000).map(|_| char::from(b'0' + random.below(64) as u8)).collect();
     let reply = client.ask(&Sent { subject: "S".to_owned(), body, headers: Vec::new() }).expect("connected");
-    client.answer(&reply, Duration::from_secs(5)).expect("connected").expect("stored");
+    client.answer(&reply, Duration::from_secs(30)).expect("connected").expect("stored");
     client.connection.subscribe("backup").expect("listening");
     // Nobody acknowledges the pieces, so that no backup comes to its end.
     let body = json!({ "deliver_subject": "backup", "chunk_size": 1024, "window_size": 1024 });

@@ -131,6 +131,9 @@ fn compare([ours, go]: [&Server; 2], conversation: &Conversation, allowed: &[Str
 }
 
 fn assert_equal(compared: Vec<(usize, Option<String>)>) {
+    if compared.is_empty() {
+        return support::skip("TEST_ONLY names none of its conversations");
+    }
     println!("{} responses compared", compared.iter().map(|(count, _)| count).sum::<usize>());
     let wrong: Vec<String> = compared.into_iter().filter_map(|(_, wrong)| wrong).collect();
     assert!(wrong.is_empty(), "{} conversations differ\n{}", wrong.len(), wrong.join("\n"));

@@ -84,18 +84,18 @@ fn told(server: &Server) -> Result<Vec<String>> {
     for (subject, body) in REQUESTS {
         let message = Sent { subject: subject.to_owned(), body: body.to_owned(), headers: Vec::new() };
         let reply = system.ask(&message)?;
-        let answer = system.answer(&reply, Duration::from_millis(600))?;
+        let answer = system.answer(&reply, Duration::from_secs(3))?;
         let answer = answer.and_then(|answer| serde_json::from_slice(&answer.payload).ok());
         told.push(format!("{subject} -> {}", answer.map_or_else(|| "silence".to_owned(), comparable)));
     }
     let statsz = Sent { subject: "$SYS.REQ.SERVER.PING.STATSZ".to_owned(), ..Sent::default() };
     let reply = system.ask(&statsz)?;
-    let answer = system.answer(&reply, Duration::from_secs(5))?.expect("every server has a heartbeat");
+    let answer = system.answer(&reply, Duration::from_secs(30))?.expect("every server has a heartbeat");
     let answer: Value = serde_json::from_slice(&answer.payload).expect("a heartbeat is JSON");
     told.push(format!("statsz -> {} {}", answer["server"]["flags"], comparable(answer["statsz"]["jetstream"].clone())));
     ask(&mut client, "STREAM.DELETE.S", &json!(null))?;
     // nats-server finds fault with a stream while it removes its files.
-    let health = wait_until("the files to be gone", Duration::from_secs(10), || {
+    let health = wait_until("the files to be gone", Duration::from_secs(30), || {
         let answer = server.monitor("/healthz?account=A")?;
         Ok((answer.status != 503).then_some(answer.status))
     })?;

@@ -18,9 +18,14 @@ const FILES: [&str; 10] =
 /// Fields that name the replicas.
 const LEFT_OUT: [&str; 3] = ["alternates", "cluster", "num_replicas"];
 
-/// A cluster accepts a consumer with three replicas, announces a consumer's leader, and reserves bytes for each replica.
-const OF_SINGLE_SERVERS: [&str; 3] =
-    ["consumers/in every form", "priority/a pin that is lost", "messages/a full account"];
+/// A cluster accepts a consumer with three replicas, announces a consumer's leader, reserves bytes for each replica, and accepts
+/// a repeated creation of an ephemeral consumer.
+const OF_SINGLE_SERVERS: [&str; 4] = [
+    "consumers/in every form",
+    "priority/a pin that is lost",
+    "messages/a full account",
+    "consumers/an ephemeral consumer is changed",
+];
 
 /// Gives every stream of a conversation three replicas.
 fn replicate(conversation: &mut Conversation) {
@@ -64,6 +69,16 @@ fn without_replicas(responses: Vec<String>) -> Vec<String> {
         });
         let Some((request, head, mut body)) = parts else { return said };
         strip(&mut body);
+        if let Some(info) = body.as_object_mut().filter(|_| request.contains(".STREAM.UPDATE.")) {
+            // A cluster of nats-servers leaves it out too.
+            info.remove("domain");
+        }
+        for info in body.get_mut("consumers").and_then(Value::as_array_mut).into_iter().flatten() {
+            if info["config"]["filter_subject"].is_string() {
+                // The leader of a replicated consumer counts what its filter has skipped, see docs/differences.md.
+                info["delivered"]["stream_seq"].take();
+            }
+        }
         format!("{request} -> {head}{body}")
     };
     responses.into_iter().map(without_replicas).collect()

@@ -125,6 +125,9 @@ impl Network {
             "go" => Launch::new(Implementation::NatsServer),
             version => Launch::new(Implementation::NatsServer).program(released_server(version).expect("a release")),
         };
+        if program.starts_with("2.10.") {
+            support::needs_configured_accounts("nats-server 2.10 has no default_sentinel");
+        }
         let port = |kind| self.address(&format!("{name}.{kind}")).port();
         let launch = launch.config(self.config(name, blocks)).reserved_ports(port("client"), port("http"));
         let launch = self.fill(name, flags).split_whitespace().fold(launch, Launch::argument);

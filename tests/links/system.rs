@@ -133,8 +133,10 @@ fn the_connection_limit_of_an_account_covers_all_servers() {
         let system = [a.client("sys"), b.client("sys")];
         let reports = system[1].subscribe("$SYS.ACCOUNT.ONE.SERVER.CONNS");
         sync_all(&system);
-        let (_first, second) = (a.client("one"), a.client("one"));
-        while json_of(&system[1].next(&reports))["conns"] != 2 {}
+        // In operator mode, B ignores the reports about an account until a client has used it there.
+        let (_first, second) = (b.client("one"), a.client("one"));
+        let is_from_a = |report: Value| report["server"]["name"] == "A" && report["conns"] == 1;
+        while !is_from_a(json_of(&system[1].next(&reports))) {}
         // B handles the report in the background. A client that it accepted too early would make A close another one.
         for _ in 0..3 {
             sync_all(&system);

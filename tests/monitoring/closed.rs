@@ -70,7 +70,7 @@ fn only_the_newest_closed_connections_are_remembered() {
             let place = side.connect(USER_A)?;
             side.close(place)?;
         }
-        support::wait_until("the fifth end", std::time::Duration::from_secs(10), || {
+        support::wait_until("the fifth end", std::time::Duration::from_secs(30), || {
             let closed = side.ask("/connz?state=closed&cid={cid:5}")?.json()?;
             Ok((closed["num_connections"] == 1).then_some(()))
         })

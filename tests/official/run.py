@@ -24,7 +24,7 @@ sys.dont_write_bytecode = True
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 
 from support.programs import ROOT, program  # noqa: E402
-from support.size import size  # noqa: E402
+from support.size import is_long  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
 WORK = ROOT / "target" / "official"
@@ -59,7 +59,7 @@ debug = false
 def package_folder():
     """Where cargo keeps the package async-nats of our lock file."""
     metadata = subprocess.run(
-        ["cargo", "metadata", "--format-version", "1", "--locked"], cwd=ROOT, check=True, stdout=subprocess.PIPE
+        ["cargo", "metadata", "--quiet", "--format-version", "1", "--locked"], cwd=ROOT, check=True, stdout=subprocess.PIPE
     )
     packages = json.loads(metadata.stdout)["packages"]
     [package] = [package for package in packages if package["name"] == "async-nats"]
@@ -139,7 +139,7 @@ def applicable(copy, asked):
     if unknown:
         sys.exit(f"tests/official: not_applicable.txt names {sorted(unknown)}, which don't exist")
     timed = {(name, test) for name in TIMED for test in TIMED[name]}
-    left_out = single | size(timed, set(), set())
+    left_out = single if is_long() else single | timed
     chosen = {
         name: (executable, [test for test in tests[name] if (name, test) not in left_out and (not asked.tests or test in asked.tests)])
         for name, executable in sorted(binaries.items())
@@ -241,7 +241,8 @@ def main():
     chosen = {name: (executable, tests) for name, (executable, tests) in chosen.items() if tests}
     passed = failed = 0
     outcome = first_verdicts(chosen, copy, servers, asked.threads)
-    add_timed_verdicts(outcome, chosen, copy, servers)
+    if is_long():
+        add_timed_verdicts(outcome, chosen, copy, servers)
     for name, (executable, tests) in chosen.items():
         repeat_on_nats_server(name, executable, copy, servers["nats-server"], outcome["nats-server"][name][0])
         for side in servers:

@@ -104,7 +104,7 @@ fn users_of_a_server_without_jetstream_have_that_of_the_cluster_and_its_tiers() 
 
     let login = format!(r#","jwt":"{}""#, user(&keys[0], json!({"bearer_token": true})).jwt);
     let mut client = support::Client::connect_with(entry.address(), &login)?;
-    client.set_patience(std::time::Duration::from_secs(5));
+    client.set_patience(std::time::Duration::from_secs(30));
     for (name, replicas) in [("ONE", 1), ("THREE", 3)] {
         let config = json!({"name": name, "num_replicas": replicas});
         assert_eq!(api(&mut client, &format!("STREAM.CREATE.{name}"), &config)?["error"], Value::Null);

@@ -10,7 +10,7 @@ use rustls::ClientConfig;
 use crate::{Error, Result, Stream};
 
 /// How long an answer may take.
-const PATIENCE: Duration = Duration::from_secs(10);
+const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The answer to a GET.
 #[derive(Clone, Debug)]

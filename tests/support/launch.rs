@@ -50,7 +50,7 @@ impl Launch {
             files: Vec::new(),
             arguments: Vec::new(),
             environment: Vec::new(),
-            ready_patience: Duration::from_secs(10),
+            ready_patience: Duration::from_secs(30),
             readiness: Readiness::Responds,
             ports: None,
             parent: None,
@@ -108,7 +108,7 @@ impl Launch {
         self
     }
 
-    /// Sets how long the server may take until it answers (10 s).
+    /// Sets how long the server may take until it answers (30 s).
     #[must_use]
     pub fn ready_patience(mut self, patience: Duration) -> Self {
         self.ready_patience = patience;

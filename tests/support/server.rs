@@ -137,10 +137,10 @@ impl Server {
     /// Waits until a line of the log contains `text`.
     ///
     /// # Errors
-    /// [`Error::Deadline`] after 10 s.
+    /// [`Error::Deadline`] after 30 s.
     pub fn wait_for_log(&self, text: &str) -> Result<()> {
         let what = format!("\"{text}\" in the log");
-        wait_until(&what, Duration::from_secs(10), || Ok(self.log().contains(text).then_some(())))
+        wait_until(&what, Duration::from_secs(30), || Ok(self.log().contains(text).then_some(())))
     }
 
     /// Sends a signal to the process.

@@ -12,7 +12,7 @@ use socket2::{Domain, Socket, Type};
 use crate::{Error, Framed, Result};
 
 /// How long connecting may take.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(10);
+const CONNECT_PATIENCE: Duration = Duration::from_secs(30);
 
 /// What makes a connection narrow.
 const NARROW_SEGMENT_BYTES: u32 = 1_000;

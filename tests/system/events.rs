@@ -85,7 +85,9 @@ fn the_heartbeat_comes_soon_and_when_asked_for() -> Result<()> {
     compare(|server| {
         let mut told = Told::new();
         let mut system = listener(server, "$SYS.SERVER.*.STATSZ")?;
+        let subscribed = std::time::Instant::now();
         take(&mut told, &mut system, "$SYS.SERVER.<ID>.STATSZ")?;
+        test_size::assert_in_time("the first heartbeat", subscribed.elapsed(), Duration::from_secs(5));
         let asked = std::time::Instant::now();
         for _ in 0..3 {
             system.publish("$SYS.REQ.SERVER.PING.STATSZ", "", &[], b"")?;

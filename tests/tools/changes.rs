@@ -17,9 +17,10 @@ fn compare(js: &JetStream, changes: &[(&str, bool)]) {
     for (change, is_accepted) in changes {
         let words: Vec<&str> = change.split(' ').collect();
         let dry = failure(&js.run(&[&words[..], &["--dry-run"]].concat()));
-        let real = failure(&js.run(&[&words[..], &["--yes"]].concat()));
+        let run = js.run(&[&words[..], &["--yes"]].concat());
+        let real = failure(&run);
         assert_eq!(dry, real, "{change}");
-        assert_eq!(real.is_none(), *is_accepted, "{change}: {real:?}");
+        assert_eq!(real.is_none(), *is_accepted, "{change}: {run:?}");
     }
 }
 

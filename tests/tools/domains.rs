@@ -118,6 +118,7 @@ fn copies_to_a_linked_context_do_not_reach_their_source() {
     assert_eq!(info("leaf", "S")["config"], info("hub", "S")["config"]);
     assert_eq!(on("leaf", &["stream", "get", "S", "5", "-o", "json"]).json()["subject"], "s.a");
 
+    crate::tools::run::needs_release(11, "the tool finds the other stream by a message trace");
     let file = home.path().join("export").to_string_lossy().into_owned();
     on("hub", &["stream", "export", "S", "--file", &file]).succeeds();
     let refused = on("leaf", &["stream", "import", "S", &file, "--yes"]);

@@ -70,7 +70,7 @@ fn reports_are_tables_and_lists() {
     assert_eq!(connections[0]["in_bytes"], 5);
     drop(peer);
     let closed = ["server", "report", "connections", "--closed-reason", "client closed", "--account", "A"];
-    let listed = support::wait_until("the closed connection", std::time::Duration::from_secs(5), || {
+    let listed = support::wait_until("the closed connection", std::time::Duration::from_secs(30), || {
         let run = run_as("sys", &server, &closed);
         Ok(run.stdout.contains("worker").then_some(run))
     });

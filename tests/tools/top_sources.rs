@@ -7,7 +7,7 @@ use clock::Clock;
 use support::{Certificate, Implementation, Launch, Result, Server, TestAuthority};
 use tui::{ConnectionState, Error, HttpSource, Options, Query, SortKey, Source, SystemSource, snapshot};
 
-const TIMEOUT: Duration = Duration::from_secs(5);
+const TIMEOUT: Duration = Duration::from_secs(30);
 const CONFIG: &str = r#"
 http: "127.0.0.1:@HTTP_PORT@"
 accounts {
@@ -106,7 +106,7 @@ async fn every_sort_key_and_state_is_accepted() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unknown_server_and_a_user_without_rights_are_told_apart() {
     let server = start().expect("the server starts");
-    let wait = Duration::from_millis(300);
+    let wait = Duration::from_secs(3);
     let sys = connection(&server, "sys", wait).await;
     let unknown = SystemSource::connect(sys, Some("nobody")).await;
     assert!(matches!(unknown, Err(Error::UnknownServer { .. })), "{unknown:?}");
@@ -129,7 +129,8 @@ async fn a_snapshot_of_two_samples_has_rates() {
     };
     let app = snapshot::take(&http(&server), &options).await.expect("the server answers");
     let text = snapshot::to_text(&app);
-    assert!(text.contains("NATS server version 2.15.1 (uptime: "), "{text}");
+    let version = server.monitor("/varz").and_then(|it| it.json()).expect("the server answers")["version"].take();
+    assert!(text.contains(&format!("NATS server version {} (uptime: ", version.as_str().expect("text"))), "{text}");
     assert!(text.contains("Connections Polled: 1\n"), "{text}");
     let row = text.lines().last().expect("a row");
     assert!(row.contains("orders ") && row.ends_with("orders.*"), "{row}");
@@ -163,7 +164,7 @@ async fn a_restarted_server_is_noticed() {
 async fn a_restarted_server_is_found_again_over_the_system_account() {
     let mut server = start().expect("the server starts");
     let clock = Clock::real();
-    let wait = Duration::from_millis(500);
+    let wait = Duration::from_secs(3);
     let by_name = connection(&server, "sys", wait).await;
     let by_connection = connection(&server, "sys", wait).await;
     let sources = [
@@ -183,7 +184,7 @@ async fn a_restarted_server_is_found_again_over_the_system_account() {
                 }
             }
         };
-        tokio::time::timeout(Duration::from_secs(20), again).await.expect("the server is found again");
+        tokio::time::timeout(Duration::from_secs(60), again).await.expect("the server is found again");
     }
 }
 

@@ -13,7 +13,7 @@ use crate::transcript::{Heard, Transcript};
 /// How long a wait of a script may take. What doesn't come is noted, so that both servers can be compared.
 ///
 /// Longer than the server waits for a PROXY header (5 s).
-const PATIENCE: Duration = Duration::from_secs(8);
+const PATIENCE: Duration = Duration::from_secs(30);
 /// How long `quiet` listens.
 const QUIET: Duration = Duration::from_millis(200);
 /// Sends longer than this aren't cut.

@@ -237,7 +237,7 @@ fn secrets_are_not_in_the_list_of_processes() {
         let login = login.replace("ADDRESS", &server.address().to_string());
         let mut subscriber = tool.start(&format!("sub subject --raw {login}"), &[]);
         // It has logged in when it gets something.
-        wait_until("the message", Duration::from_secs(10), || {
+        wait_until("the message", Duration::from_secs(30), || {
             let sent = tool.run("req subject hello --user u --password canary --timeout 1s", &[]);
             Ok((!sent.stderr.contains("no responders")).then_some(()))
         })

@@ -96,7 +96,9 @@ fn moves_all_accounts(from: Implementation, to: Implementation) {
     };
     let (slow, fast) = (hash("narrow"), hash("a"));
     assert!(slow.1 && slow.0.contains("sha256"), "{slow:?}");
-    assert_eq!(fast, (slow.0, false), "the same hashes without a request for each message");
+    assert_eq!(fast.0, slow.0);
+    crate::tools::run::needs_release(15, "older ones send files as a snapshot, so the tool requests each message");
+    assert!(!fast.1, "the same hashes without a request for each message");
 }
 
 #[test]

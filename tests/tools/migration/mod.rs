@@ -5,6 +5,7 @@ use crate::scripts::{script, succeed};
 const DIRECTIONS: [(&str, &str); 4] = [("go", "ours"), ("ours", "go"), ("ours", "ours"), ("go", "go")];
 
 fn run_script(name: &str, arguments: &str) {
+    crate::tools::run::needs_release(15, "a script names the older releases that it can run with");
     eprintln!("{name} {arguments}");
     succeed(script(&format!("tools/migration/{name}.py")).arg(support::nats_rs()).args(arguments.split(' ')));
 }

@@ -139,3 +139,12 @@ pub(crate) fn run_as(user: &str, server: &Server, words: &[&str]) -> Run {
     let login = ["-s", &url, "--user", user, "--password", user];
     run(&[words, &login].concat())
 }
+
+/// Ends a test whose next steps rely on nats-server 2.`minor`, if `tests/releases.py` runs it with an older release.
+#[track_caller]
+pub(crate) fn needs_release(minor: u32, reason: &str) {
+    let program = Implementation::NatsServer.program().expect("tests/run installs it");
+    let version = std::process::Command::new(program).arg("--version").output().expect("it runs").stdout;
+    let found = String::from_utf8_lossy(&version).split('.').nth(1).and_then(|minor| minor.parse::<u32>().ok());
+    assert!(found.expect("a version such as v2.15.1") >= minor, "this test needs nats-server 2.{minor}: {reason}");
+}
