@@ -323,3 +323,101 @@ fn a_leader_that_loses_its_hub_hands_over_with_jetstream_cluster_migrate() {
     let is_other = |name: &str| name != Cluster::name(leader);
     wait_for_info(edge.server(leader), "S", |info| info["cluster"]["leader"].as_str().is_some_and(is_other));
 }
+
+/// Creates a work queue on the subject of its name, whose consumer `C` has dead letters.
+fn add_queue(server: &Server, name: &str, placement: &Value) {
+    let mut client = Client::connect(server.address(), "").unwrap();
+    let config = json!({"name": name, "retention": "workqueue", "placement": placement});
+    client.expect_api(&format!("STREAM.CREATE.{name}"), &config);
+    let config = json!({"durable_name": "C", "ack_policy": "explicit", "metadata": {"nats-rs.dead_letter": "term"}});
+    client.expect_api(&format!("CONSUMER.CREATE.{name}.C"), &json!({"stream_name": name, "config": config}));
+}
+
+/// Lets a message fail, and waits until its copy is stored.
+fn fail_job(server: &Server, queue: &str) {
+    let mut client = Client::connect(server.address(), "").unwrap();
+    assert_eq!(client.request(queue, &[], b"job").unwrap().json()["stream"], queue);
+    let job = client.pull(queue, "C", &json!({"batch": 1})).unwrap();
+    client.request(&job.reply, &[], b"+TERM").unwrap();
+    wait_for_info(server, queue, |info| info["state"]["messages"] == 0);
+}
+
+/// Returns how many dead letters of JOBS the stream DEAD of `site` has, once all that `from` has sent has arrived there.
+fn count_copies(from: &Server, site: &Server) -> usize {
+    let (mut sender, mut client) =
+        (Client::connect(from.address(), "").unwrap(), Client::connect(site.address(), "").unwrap());
+    let marker = format!("$DLQ.marker.{}", sender.inbox());
+    let count = || {
+        sender.publish(&marker, "", &[], b"")?;
+        let info = client.api("STREAM.INFO.DEAD", &json!({"subjects_filter": ">"}))?;
+        let subjects =
+            info["state"]["subjects"].as_object().filter(|it| it.contains_key(&marker)).ok_or("no marker")?;
+        Ok(subjects.keys().filter(|subject| subject.starts_with("$DLQ.JOBS.")).count())
+    };
+    retry("the marker", count).unwrap()
+}
+
+#[test]
+fn dead_letters_leave_their_domain_only_without_a_target_and_are_not_redriven_elsewhere() {
+    let port = ReservedPort::new().unwrap();
+    let launch = Cluster::launch(Implementation::NatsRs, 2).accounts(ACCOUNTS).jetstream("domain: all");
+    let launch = launch.config_of(0, "server_tags: [queue]");
+    let hub = launch.config_of(1, format!("server_tags: [target]\n{}", accept(&port))).start().unwrap();
+    let local = "deny_exports: [JOBS, \"$JS.ACK.>\"], deny_imports: [JOBS, \"$JS.ACK.>\"], account:";
+    let remote = remotes(&port, &["APP"]).replace("account:", local);
+    let site = start(Implementation::NatsRs, "S", "store_dir: \"@DIR@/store\", domain: site", &remote);
+    let mut target = json!({"name": "DEAD", "subjects": ["$DLQ.>"], "placement": {"tags": ["target"]}});
+    hub.create_stream(&target).unwrap();
+    add_queue(hub.server(0), "JOBS", &json!({"tags": ["queue"]}));
+    add_queue(&site, "JOBS", &Value::Null);
+    fail_job(&site, "JOBS");
+    assert_eq!(count_copies(&site, hub.server(1)), 1);
+
+    target["placement"].take();
+    assert!(api(&site, "STREAM.CREATE.DEAD", &target)["error"].is_null());
+    assert_eq!(count_copies(hub.server(0), &site), 0);
+    // The hub's copy passes two servers, of which the second has the leafnode.
+    fail_job(hub.server(0), "JOBS");
+    fail_job(&site, "JOBS");
+    assert_eq!([count_copies(hub.server(0), &site), count_copies(&site, hub.server(1))], [1, 2]);
+
+    let output = command(&hub, "app", "stream redrive JOBS C --yes").output().unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert!(output.status.success() && report["other_domains"] == json!([1]), "{output:?}");
+    assert_eq!(api(hub.server(0), "STREAM.INFO.JOBS", &Value::Null)["state"]["messages"], 1);
+    assert_eq!(count_copies(&site, hub.server(1)), 1);
+
+    // A leafnode that extends the hub's JetStream is inside its domain.
+    let leafnode = start_leafnode("L", &port, &["APP", "SYS"]);
+    add_queue(&leafnode, "EDGE", &Value::Null);
+    fail_job(&leafnode, "EDGE");
+    count_copies(&leafnode, &site);
+    let stored = api(&site, "STREAM.INFO.DEAD", &json!({"subjects_filter": "$DLQ.EDGE.>"}));
+    assert!(stored["error"].is_null() && stored["state"]["subjects"].is_null(), "{stored}");
+}
+
+#[test]
+fn dead_letters_stay_in_their_domain_if_another_account_stores_them() {
+    support::needs_configured_accounts("it has an account of its own");
+    let accounts = "accounts {
+      APP { jetstream: enabled, users: [{user: app, password: app}], imports: [{service: {account: D, subject: \"$DLQ.JOBS.>\"}}] }
+      D { jetstream: enabled, users: [{user: d, password: d}], exports: [{service: \"$DLQ.>\"}] }
+      SYS { users: [{user: sys, password: sys}] }
+    }
+    system_account: SYS
+    no_auth_user: app";
+    let port = ReservedPort::new().unwrap();
+    let hub = start(Implementation::NatsRs, "H", "store_dir: \"@DIR@/store\", domain: hub", &accept(&port));
+    let jetstream = "jetstream { store_dir: \"@DIR@/store\", domain: site }";
+    let config = format!("server_name: S\n{accounts}\n{jetstream}\n{}", remotes(&port, &["APP"]));
+    let site = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+    let target = json!({"name": "DEAD", "subjects": ["$DLQ.>"]});
+    let mut keeper = Client::connect(site.address(), "d").unwrap();
+    keeper.expect_api("STREAM.CREATE.DEAD", &target);
+    assert!(api(&hub, "STREAM.CREATE.DEAD", &target)["error"].is_null());
+    add_queue(&site, "JOBS", &Value::Null);
+    assert_eq!(count_copies(&site, &hub), 0);
+    fail_job(&site, "JOBS");
+    assert_eq!(count_copies(&site, &hub), 0);
+    assert_eq!(keeper.expect_api("STREAM.INFO.DEAD", &Value::Null)["state"]["messages"], 1);
+}

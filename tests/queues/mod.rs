@@ -1,6 +1,7 @@
 //! Order by key and dead letters on real servers, used through the official Rust client.
 
 mod application;
+mod copies;
 mod dead_letters;
 mod levels;
 mod order;

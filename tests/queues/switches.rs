@@ -1,8 +1,9 @@
-//! The metadata that switches the features on: mistakes, and the confirmation.
+//! The metadata that switches the features on: mistakes, the confirmation, and requests that omit a switch.
 
 use std::process::Command;
 
 use serde_json::{Value, json};
+use support::{Client, retry};
 
 use crate::queues::application::{Application, DEAD_LETTER, ORDER_BY, code};
 use crate::queues::servers::Servers;
@@ -30,7 +31,8 @@ fn reject_mistakes(app: &Application, replicas: usize) {
     }
     assert_eq!(app.state("S", "consumer_count"), 0);
     app.put_consumer("S", &json!({"metadata": ordered}));
-    let updates = [json!({}), json!({ORDER_BY: "2"}), json!({ORDER_BY: "subject", "nats-rs.deadletter": "term"})];
+    let updates =
+        [json!({ORDER_BY: "none"}), json!({ORDER_BY: "2"}), json!({ORDER_BY: "subject", "nats-rs.deadletter": "term"})];
     for metadata in updates {
         let response = app.try_put_consumer("S", &json!({"metadata": metadata}));
         assert_eq!(code(&response), Some(10012), "{metadata}: {response}");
@@ -59,8 +61,44 @@ fn confirm_only_what_is_in_force(app: &Application, replicas: usize) {
         assert_eq!(confirmed(info), [json!("dead_letter"), json!(["dead_letter"])], "{info}");
     }
     let mut config = repeated["config"].clone();
-    config["metadata"].as_object_mut().unwrap().remove(DEAD_LETTER);
+    config["metadata"][DEAD_LETTER] = json!("none");
     assert_eq!(confirmed(&app.put_consumer("A", &config)), [Value::Null, Value::Null]);
+}
+
+fn keep_what_a_request_omits(servers: &Servers) {
+    let app = Application::connect(servers.addresses());
+    app.put_stream("CREATE", "K", servers.all().len(), &Value::Null);
+    let mut saved = app.put_consumer("K", &json!({"metadata": {ORDER_BY: "2", DEAD_LETTER: "none"}}))["config"].take();
+    assert!(saved["metadata"][DEAD_LETTER].is_null(), "{saved}");
+    let mut declared = saved.clone();
+    declared["metadata"].take();
+    saved["metadata"].as_object_mut().unwrap().remove(ACTIVE);
+    let (both, ordered) = (json!(["order_by", "dead_letter"]), json!(["order_by"]));
+    let switch =
+        |value: &str| app.put_consumer("K", &json!({"metadata": {DEAD_LETTER: value}}))["nats_rs"]["active"].take();
+    // In a cluster, two of the servers relay the request.
+    for address in servers.addresses() {
+        let send = |name: &str, action: &str, config: &Value| {
+            let mut client = Client::connect_with(address, &format!(r#","name":"{name}""#)).unwrap();
+            let request = json!({"stream_name": "K", "action": action, "config": config});
+            client.expect_api("CONSUMER.CREATE.K.C", &request)["nats_rs"]["active"].take()
+        };
+        assert_eq!(switch("term"), both);
+        for action in ["", "create", "update"] {
+            assert_eq!(send("worker", action, &declared), both, "{action}");
+            assert_eq!(send("worker", action, &saved), both, "{action}");
+        }
+        // `consumer edit --dead-letter none` of the first release with dead letters.
+        assert_eq!(send("nats-rs 0.1.0", "update", &saved), ordered);
+    }
+    assert_eq!([switch("term"), switch("none")], [both, ordered]);
+    assert!(app.consumer("K")["config"]["metadata"][DEAD_LETTER].is_null());
+    let is_logged = || {
+        let logs: String = servers.all().iter().map(support::Server::log).collect();
+        let count = logs.matches("> K > C' has its dead letters switched off").count();
+        if count == servers.all().len() + 1 { Ok(()) } else { Err(logs.into()) }
+    };
+    retry("a warning for each switching off", is_logged).unwrap();
 }
 
 fn check(servers: &Servers) {
@@ -73,6 +111,12 @@ fn check(servers: &Servers) {
     };
     assert_ne!(files_with(ORDER_BY), "");
     assert_eq!(files_with(ACTIVE), "");
+}
+
+#[test]
+fn a_switch_is_kept_until_a_request_says_none() {
+    keep_what_a_request_omits(&Servers::one());
+    keep_what_a_request_omits(&Servers::three());
 }
 
 #[test]

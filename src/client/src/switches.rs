@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use jetstream_api::switches::{
-    ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, ORDER_BY, ORDER_BY_KEY, OldestKey, dead_letter,
+    ACTIVE_KEY, DEAD_LETTER, DEAD_LETTER_KEY, ORDER_BY, ORDER_BY_KEY, OldestKey, dead_letter, value_of,
 };
 use jetstream_api::{
     AccountInfo, ConsumerConfig, ConsumerInfo, DiscardPolicy, PersistMode, RetentionPolicy, StorageType, StreamConfig,
@@ -44,11 +44,12 @@ pub fn check_supported(account: &AccountInfo, metadata: &Metadata) -> Result<(),
     Err(Error::SwitchIgnored { keys: keys.join(" and "), needs_upgrade: account.nats_rs.is_some() })
 }
 
-/// Returns the keys that are switches, or look like mistyped ones.
+/// Returns the keys that switch a feature on, or look like mistyped switches.
 fn switch_keys(metadata: &Metadata) -> impl Iterator<Item = &str> {
-    metadata.keys().map(String::as_str).filter(|key| {
+    metadata.keys().map(String::as_str).filter(move |key| {
         let letters = key.bytes().filter(u8::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase());
-        *key != ACTIVE_KEY && letters.take(6).eq(*b"natsrs")
+        let is_off = SWITCHES.iter().any(|(known, _)| known == key) && value_of(metadata, key).is_none();
+        *key != ACTIVE_KEY && !is_off && letters.take(6).eq(*b"natsrs")
     })
 }
 
@@ -77,7 +78,7 @@ impl JetStream {
 /// Returns the keys of the switches that a consumer has, and that its server does not report as in force.
 #[must_use]
 pub fn inactive(info: &ConsumerInfo) -> Vec<&'static str> {
-    let is_set = |key: &str| info.config.as_ref().is_some_and(|config| config.metadata.contains_key(key));
+    let is_set = |key: &str| info.config.as_ref().is_some_and(|config| value_of(&config.metadata, key).is_some());
     SWITCHES.into_iter().filter(|(key, name)| is_set(key) && !is_active(info, name)).map(|(key, _)| key).collect()
 }
 

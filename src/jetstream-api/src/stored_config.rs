@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::json::{JsonProblem, decode_all_but, decode_fields, decode_readable};
-use crate::switches::Switches;
+use crate::switches::{Switches, remove_none};
 use crate::{ConsumerConfig, StreamConfig, unsupported_level};
 
 /// A configuration as it lies on disk.
@@ -59,7 +59,9 @@ pub fn read_stream_config(json: &[u8]) -> Result<(StreamConfig, Option<String>),
 /// # Errors
 /// It is not a JSON object.
 pub fn read_consumer_config(json: &[u8]) -> Result<(ConsumerConfig, Option<String>), JsonProblem> {
-    let (config, unknown) = read::<ConsumerConfig>(json, "FileConsumerInfo")?;
+    let (mut config, unknown) = read::<ConsumerConfig>(json, "FileConsumerInfo")?;
+    // nats-server stores that value like any other.
+    remove_none(&mut config.metadata);
     // Without its switch, the consumer would break an order or drop dead letters. Unknown keys may be from before there were any.
     let unsupported = unsupported_level(&config.metadata).or(unknown).or_else(|| Switches::of(&config).err());
     Ok((config, unsupported))

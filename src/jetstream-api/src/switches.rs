@@ -12,6 +12,8 @@ use crate::omit::is_empty;
 pub const ORDER_BY_KEY: &str = "nats-rs.order_by";
 /// The metadata key for dead letters: `max_deliver`, `term`, or both with a comma.
 pub const DEAD_LETTER_KEY: &str = "nats-rs.dead_letter";
+/// The value that switches a feature off. It occurs only in requests, see [`resolve`].
+pub const NONE: &str = "none";
 /// The metadata key that lists the switches in force; in responses only.
 pub const ACTIVE_KEY: &str = "_nats.rs.active";
 
@@ -23,6 +25,8 @@ pub const ORDER_BY: &str = "order_by";
 /// The same for dead letters.
 pub const DEAD_LETTER: &str = "dead_letter";
 
+const SWITCH_KEYS: [&str; 2] = [ORDER_BY_KEY, DEAD_LETTER_KEY];
+
 /// The highest token position of a key.
 const POSITION_MAX: u8 = 64;
 
@@ -30,7 +34,9 @@ const POSITION_MAX: u8 = 64;
 pub mod dead_letter {
     /// The subject continues with the stream, the consumer, and `SEQUENCE-NANOSECONDS` of the original.
     pub const SUBJECT_PREFIX: &str = "$DLQ.";
-    /// The stream of the original. A message that has this header is not copied again.
+    /// The [`domain_name`] of the original's JetStream. Copies of older builds lack it.
+    pub const DOMAIN: &str = "Nats-Dead-Domain";
+    /// The stream of the original.
     pub const STREAM: &str = "Nats-Dead-Stream";
     /// The consumer that has given it up.
     pub const CONSUMER: &str = "Nats-Dead-Consumer";
@@ -44,8 +50,18 @@ pub mod dead_letter {
     pub const DELIVERIES: &str = "Nats-Dead-Deliveries";
     /// `max_deliver`, or `term`, perhaps followed by a space and the client's text.
     pub const REASON: &str = "Nats-Dead-Reason";
+    /// How often the message has become a dead letter, including this time. Copies of older builds lack it.
+    pub const COUNT: &str = "Nats-Dead-Count";
+    /// Set if the original's JetStream has a target. No server passes such a copy to another JetStream. It is not stored.
+    pub const LOCAL: &str = "Nats-Dead-Local";
     /// Precedes the names of the original's headers that begin with `Nats-`, in any case.
     pub const ORIGINAL_PREFIX: &str = "Original-";
+
+    /// Returns the value of [`DOMAIN`]. As in the subjects of acknowledgements, `_` stands for no domain.
+    #[must_use]
+    pub fn domain_name(domain: &str) -> &str {
+        if domain.is_empty() { "_" } else { domain }
+    }
 }
 
 /// What the key of a message is.
@@ -148,7 +164,7 @@ impl DeadLetterCauses {
             "max_deliver" => Ok(Self { max_deliver: true, ..causes }),
             "term" => Ok(Self { term: true, ..causes }),
             _ => Err(format!(
-                "{DEAD_LETTER_KEY} is {:?}; use \"max_deliver\", \"term\" or \"max_deliver,term\"",
+                "{DEAD_LETTER_KEY} is {:?}; use \"max_deliver\", \"term\", \"max_deliver,term\" or \"{NONE}\"",
                 shortened(value)
             )),
         })
@@ -161,8 +177,8 @@ impl Switches {
     /// # Errors
     /// A value is invalid, or another setting excludes the switch.
     pub fn of(config: &ConsumerConfig) -> Result<Self, String> {
-        let order_by = config.metadata.get(ORDER_BY_KEY).map(|value| OrderBy::parse(value)).transpose()?;
-        let dead_letter = config.metadata.get(DEAD_LETTER_KEY).map(|it| DeadLetterCauses::parse(it)).transpose()?;
+        let order_by = value_of(&config.metadata, ORDER_BY_KEY).map(OrderBy::parse).transpose()?;
+        let dead_letter = value_of(&config.metadata, DEAD_LETTER_KEY).map(DeadLetterCauses::parse).transpose()?;
         let is_ordered = order_by.is_some();
         let key = if is_ordered { ORDER_BY_KEY } else { DEAD_LETTER_KEY };
         let conflicts = [
@@ -194,6 +210,41 @@ impl Switches {
     pub fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         let all = [(self.order_by.is_some(), ORDER_BY), (self.dead_letter.is_some(), DEAD_LETTER)];
         all.into_iter().filter_map(|(is_on, name)| is_on.then_some(name))
+    }
+}
+
+/// Returns the value of a switch, unless it is missing or [`NONE`].
+#[must_use]
+pub fn value_of<'a>(metadata: &'a BTreeMap<String, String>, key: &str) -> Option<&'a str> {
+    metadata.get(key).map(String::as_str).filter(|value| !value.trim().eq_ignore_ascii_case(NONE))
+}
+
+/// Turns the metadata of a request into the metadata that the consumer gets. `old` is what it has now.
+///
+/// A switch that the request does not mention is kept. Many workers declare their consumer at each start, and do not know what an
+/// operator has switched on since. They would otherwise switch dead letters off, and lose the next message that fails.
+pub fn resolve(metadata: &mut BTreeMap<String, String>, old: &BTreeMap<String, String>) {
+    for (key, value) in SWITCH_KEYS.into_iter().filter_map(|key| old.get_key_value(key)) {
+        metadata.entry(key.clone()).or_insert_with(|| value.clone());
+    }
+    remove_none(metadata);
+}
+
+/// Removes the switches with the value [`NONE`]. Returns whether there were any.
+pub fn remove_none(metadata: &mut BTreeMap<String, String>) -> bool {
+    let count = metadata.len();
+    for key in SWITCH_KEYS {
+        if value_of(metadata, key).is_none() {
+            metadata.remove(key);
+        }
+    }
+    metadata.len() < count
+}
+
+/// Reverses [`resolve`]: turns the metadata that a consumer should get into that of a request, by naming the switches that it loses.
+pub fn name_removed(metadata: &mut BTreeMap<String, String>, old: &BTreeMap<String, String>) {
+    for key in SWITCH_KEYS.into_iter().filter(|key| old.contains_key(*key)) {
+        metadata.entry(key.to_owned()).or_insert_with(|| NONE.to_owned());
     }
 }
 
@@ -262,6 +313,24 @@ mod tests {
         assert!(Switches::of(&ConsumerConfig { ack_policy: AckPolicy::All, ..fine.clone() }).is_err());
         assert!(Switches::of(&ConsumerConfig { mem_storage: true, ..config(&[(DEAD_LETTER_KEY, "term")]) }).is_err());
         assert!(Switches::of(&ConsumerConfig { mem_storage: true, ..config(&[]) }).is_ok());
+    }
+
+    #[test]
+    fn a_switch_is_kept_unless_the_request_names_it() {
+        let old = config(&[(ORDER_BY_KEY, "2"), (DEAD_LETTER_KEY, "term"), ("team", "a")]);
+        let resolved = |pairs: &[(&str, &str)]| {
+            let mut new = config(pairs);
+            assert!(Switches::of(&new).is_ok());
+            resolve(&mut new.metadata, &old.metadata);
+            new
+        };
+        assert_eq!(resolved(&[]), config(&[(ORDER_BY_KEY, "2"), (DEAD_LETTER_KEY, "term")]));
+        assert_eq!(resolved(&[(DEAD_LETTER_KEY, "max_deliver")]).metadata[DEAD_LETTER_KEY], "max_deliver");
+        assert!(check_update(&old, &resolved(&[(ORDER_BY_KEY, NONE)])).is_err());
+        let mut off = resolved(&[(DEAD_LETTER_KEY, " None")]);
+        assert_eq!(off, config(&[(ORDER_BY_KEY, "2")]));
+        name_removed(&mut off.metadata, &old.metadata);
+        assert_eq!(off, config(&[(ORDER_BY_KEY, "2"), (DEAD_LETTER_KEY, NONE)]));
     }
 
     #[test]

@@ -32,6 +32,7 @@ mod settings;
 mod stored_subjects;
 mod stream_owner;
 mod switch;
+mod targets;
 mod thread_plan;
 mod timers;
 mod traffic;

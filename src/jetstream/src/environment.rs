@@ -21,6 +21,11 @@ pub trait Environment {
         true
     }
 
+    /// Whether a stream of this JetStream stores what the account publishes on subjects of `filter`, even without a leader.
+    fn has_stream_on(&self, _filter: &str) -> bool {
+        false
+    }
+
     /// Whether anybody subscribes to precisely this subject, in the queue group `group` unless that is empty, as those do who want
     /// to be served by a push consumer. Subscriptions with wildcards, which only look on, don't count where that is known.
     fn has_listener(&self, subject: &[u8], _group: &[u8]) -> bool {

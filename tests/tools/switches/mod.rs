@@ -91,7 +91,7 @@ fn nothing_is_created_on_a_server_that_would_ignore_a_switch() {
     assert_eq!(theirs.value("consumer ls S --names"), json!(["plain"]));
     assert_eq!(theirs.line("stream info D").status, 3);
     let copied = theirs.value(&format!("consumer add S C --config {folder}/c.json --order-by none"));
-    assert!(!copied.to_string().contains("_nats.rs"), "{copied}");
+    assert!(!copied.to_string().contains("_nats.rs") && !copied.to_string().contains("nats-rs."), "{copied}");
 }
 
 #[test]
@@ -139,6 +139,34 @@ fn what_the_server_adds_is_no_difference() {
         "{applied:?}"
     );
     assert_eq!(js.value("consumer edit S C --dead-letter none --yes")["nats_rs"]["active"], json!(["order_by"]));
+}
+
+#[test]
+fn a_file_keeps_the_switches_that_it_omits() {
+    let js = JetStream::with_keys();
+    let path = js.server.folder().join("file.yaml").display().to_string();
+    let write = |text: &str| std::fs::write(&path, text).expect("written");
+    let describe =
+        |metadata: &str| write(&format!("streams: [{{name: S, consumers: [{{name: C, metadata: {metadata}}}]}}]"));
+    let active = || js.value("consumer info S C")["nats_rs"]["active"].take();
+    js.ok("consumer edit S C --dead-letter term --yes");
+    js.ok("consumer add S C --wait 1h");
+    assert_has(&js.line("consumer add S C --wait 1h --dead-letter none").stderr, &["already exists"]);
+    write("{ack_policy: explicit, description: edited}");
+    js.ok(&format!("consumer edit S C --config {path} --yes"));
+    for (metadata, left) in
+        [("{team: a}", json!(["order_by", "dead_letter"])), ("{nats-rs.dead_letter: none}", json!(["order_by"]))]
+    {
+        describe(metadata);
+        js.ok(&format!("apply -f {path} --yes"));
+        js.ok(&format!("diff -f {path}"));
+        assert_eq!(active(), left);
+    }
+    describe("{nats-rs.order_by: none}");
+    for line in [format!("apply -f {path} --yes"), "consumer edit S C --order-by none --yes".to_owned()] {
+        let run = js.line(&line);
+        assert!(run.status != 0 && format!("{run:?}").contains("create another consumer"), "{run:?}");
+    }
 }
 
 #[test]

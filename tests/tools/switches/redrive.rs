@@ -115,6 +115,23 @@ fn a_message_returns_unchanged_or_stays_and_does_not_stop_the_others() {
 }
 
 #[test]
+fn a_dead_letter_that_fails_in_its_target_returns_in_two_steps() {
+    let js = JetStream::start_ours();
+    js.ok("stream add S --subjects s --retention work");
+    js.ok("stream add D --subjects $DLQ.S.> --retention work");
+    js.ok("consumer add S C --dead-letter term");
+    js.ok("consumer add D C --dead-letter term --dead-letter-stream E");
+    js.publish("s", "x", "1");
+    for stream in ["S", "D"] {
+        js.ok(&format!("consumer next {stream} C --term"));
+        js.wait_for(&format!("STREAM.INFO.{stream}"), "/state/messages", &json!(0));
+    }
+    js.ok("stream redrive D C --yes");
+    js.ok("stream redrive S C --yes");
+    assert_eq!(js.bodies(1), ["x"]);
+}
+
+#[test]
 fn waiting_dead_letters_and_unsuitable_targets_are_named() {
     let js = JetStream::start_ours();
     js.ok("stream add S --subjects s");

@@ -6,7 +6,7 @@ use client::{DryRun, Error, JetStream};
 use cmd_base::edit::{Change, changes};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use jetstream_api::request::ConsumerAction;
-use jetstream_api::switches::ACTIVE_KEY;
+use jetstream_api::switches::{ACTIVE_KEY, name_removed, resolve};
 use jetstream_api::{
     AccountLimits, ConsumerConfig, ConsumerContext, ServerLimits, StreamConfig, StreamContext, check_consumer,
     check_stream,
@@ -279,12 +279,15 @@ async fn consumer_steps(
         if let Some(old) = &old {
             keep_own_notes(&old.metadata, &mut config.metadata);
         }
+        let old_metadata = &old.as_ref().unwrap_or(&default).metadata;
+        resolve(&mut config.metadata, old_metadata);
         let changes = match &old {
             Some(old) => {
                 changes(&completed_consumer(old, &stream_config), &completed_consumer(&config, &stream_config))?
             }
             None => Vec::new(),
         };
+        name_removed(&mut config.metadata, old_metadata);
         let action = action(old.is_some(), &changes);
         let target = Target::Consumer { stream: stream.to_owned(), config: Box::new(config) };
         steps.push(Step { kind: "consumer", name: format!("{stream} > {name}"), action, changes, target });

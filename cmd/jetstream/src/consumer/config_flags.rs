@@ -6,7 +6,7 @@ use clock::Timestamp;
 use cmd_base::argument::{self, WordList, all_words};
 use cmd_base::error::CommandError;
 use cmd_base::words::one_of;
-use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER_KEY, DeadLetterCauses, ORDER_BY_KEY, OrderBy};
+use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER_KEY, DeadLetterCauses, NONE, ORDER_BY_KEY, OrderBy};
 use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, PriorityPolicy, ReplayPolicy};
 
 use crate::stream::config_flags::{pair, set, size, span};
@@ -19,9 +19,6 @@ const BACKOFF_STEPS_MAX: u32 = 1_000;
 
 /// The heading of the flags for what only nats-rs has.
 pub(super) const SWITCHES_HEADING: &str = "Order by key and dead letters (nats-rs only)";
-
-/// The value that removes a switch.
-const NONE: &str = "none";
 
 /// All settings of a consumer.
 #[derive(Debug, clap::Args)]
@@ -338,11 +335,7 @@ impl SwitchFlags {
         // It comes with the output of `info`, and describes the consumer that this was taken from.
         config.metadata.remove(ACTIVE_KEY);
         for (key, value) in [(ORDER_BY_KEY, &self.order_by), (DEAD_LETTER_KEY, &self.dead_letter)] {
-            match value.as_deref() {
-                None => {}
-                Some(NONE) => _ = config.metadata.remove(key),
-                Some(value) => _ = config.metadata.insert(key.to_owned(), value.to_owned()),
-            }
+            config.metadata.extend(value.clone().map(|value| (key.to_owned(), value)));
         }
     }
 }
@@ -426,7 +419,7 @@ mod tests {
         let metadata = config(&["--order-by", "2, 3", "--dead-letter", "Max-Deliver, term"]).metadata;
         assert_eq!((&*metadata[ORDER_BY_KEY], &*metadata[DEAD_LETTER_KEY]), ("2,3", "max_deliver,term"));
         let words = ["--metadata=nats-rs.dead_letter=term", "--metadata=_nats.rs.active=x", "--dead-letter=none"];
-        assert!(config(&words).metadata.is_empty());
+        assert_eq!(config(&words).metadata, [(DEAD_LETTER_KEY.to_owned(), NONE.to_owned())].into());
         assert!(["", "3,2", "1 2", "key"].iter().all(|text| order_by(text).is_err()) && dead_letter("nak").is_err());
     }
 

@@ -6,7 +6,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::shell;
-use jetstream_api::switches::{DEAD_LETTER_KEY, Switches};
+use jetstream_api::switches::{DEAD_LETTER_KEY, Switches, value_of};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, DiscardPolicy, StreamConfig};
 
 use crate::stream::unlimited;
@@ -100,7 +100,7 @@ impl TargetFlag {
 }
 
 pub(crate) fn has_dead_letters(config: &ConsumerConfig) -> bool {
-    config.metadata.contains_key(DEAD_LETTER_KEY)
+    value_of(&config.metadata, DEAD_LETTER_KEY).is_some()
 }
 
 /// Warns before a change that discards the state of a consumer, if dead letters wait in it.

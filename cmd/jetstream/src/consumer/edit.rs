@@ -9,7 +9,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::ConsumerConfig;
 use jetstream_api::request::ConsumerAction;
-use jetstream_api::switches::ACTIVE_KEY;
+use jetstream_api::switches::{ACTIVE_KEY, name_removed, resolve};
 
 use super::config_flags::ConfigFlags;
 use super::dead_letter_stream::{TargetFlag, has_dead_letters};
@@ -49,6 +49,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         None => old.clone(),
     };
     args.flags.apply(&mut wanted)?;
+    let old_metadata = old.metadata.clone();
+    resolve(&mut wanted.metadata, &old_metadata);
     args.target.check(&wanted)?;
     if switches::dying(&info) > 0 && !has_dead_letters(&wanted) {
         let waiting = counted(switches::dying(&info), "waiting dead letter");
@@ -62,7 +64,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         unchanged: ConsumerView(info),
         is_asked: !args.force,
     };
-    let change = async |wanted: ConsumerConfig| {
+    let change = async |mut wanted: ConsumerConfig| {
+        name_removed(&mut wanted.metadata, &old_metadata);
         current = jetstream.create_consumer(&args.stream, &wanted, ConsumerAction::Update).await?;
         Ok(ConsumerView(current.clone()))
     };

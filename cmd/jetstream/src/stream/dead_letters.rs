@@ -6,6 +6,7 @@
 //! A copy is deleted only if its message is back unchanged, and has replaced no unfinished one. Otherwise it stays, and the others
 //! continue.
 
+use std::collections::BTreeMap;
 use std::pin::pin;
 
 use async_nats::HeaderMap;
@@ -34,6 +35,8 @@ const HEADERS_LEN_MAX: usize = 65_535;
 #[derive(Debug)]
 pub(super) struct DeadLetters {
     target: StreamConfig,
+    /// The domain of the target, and so of the stream that the dead letters return to.
+    domain: String,
     /// The sequence of each original, and the subject of its copy, in the order of the originals.
     copies: Vec<(u64, String)>,
 }
@@ -45,6 +48,8 @@ enum Outcome {
     Duplicate,
     /// Another client has deleted it.
     Gone,
+    /// It belongs to a stream of the same name in another domain.
+    OtherDomain,
     /// It stays, for this reason.
     Unfit(String),
 }
@@ -61,7 +66,7 @@ impl DeadLetters {
             });
             let mut copies: Vec<(u64, String)> = copies.collect();
             copies.sort_unstable();
-            found.push(Self { target: info.config, copies });
+            found.push(Self { target: info.config, domain: info.domain, copies });
         }
         Ok(found)
     }
@@ -101,6 +106,7 @@ impl DeadLetters {
         let question = format!("Move {}?", what(self.copies.len()));
         let is_done = !self.copies.is_empty() && guard.allows(invocation, &question).await?;
         let (mut moved, mut duplicates, mut failures) = (Vec::new(), Vec::new(), Vec::new());
+        let mut skipped = Vec::new();
         let (mut interrupted, mut signal) = (pin!(invocation.interrupted()), None);
         for (seq, subject) in &self.copies {
             let mut moving = pin!(self.move_one(subject, (&mut destination, to), is_done, jetstream));
@@ -121,6 +127,7 @@ impl DeadLetters {
                 Outcome::Returned => moved.push(*seq),
                 Outcome::Duplicate => duplicates.push(*seq),
                 Outcome::Gone => missing.push(*seq),
+                Outcome::OtherDomain => skipped.push(*seq),
                 Outcome::Unfit(reason) => {
                     let text = format!("the dead letter of message {seq} stays in {target}: {reason}");
                     invocation.remark(&text);
@@ -139,7 +146,12 @@ impl DeadLetters {
             let count = counted(duplicates.len() as u64, "dead letter");
             invocation.remark(&format!("{count} only deleted, because an earlier run had published the message"));
         }
+        if !skipped.is_empty() {
+            let count = counted(skipped.len() as u64, "dead letter");
+            invocation.remark(&format!("Skipped {count} of other domains; see the header {}", dead_letter::DOMAIN));
+        }
         let sentence = format!("moved {}", what(moved.len()));
+        let own_count = self.copies.len() - skipped.len();
         // As with advisories, the sequences include the duplicates.
         moved.extend(&duplicates);
         moved.sort_unstable();
@@ -148,9 +160,10 @@ impl DeadLetters {
             .with("dead_letter_stream", target.clone())
             .with("sequences", moved)
             .with("duplicates", duplicates)
-            .with("missing", missing);
+            .with("missing", missing)
+            .with("other_domains", skipped);
         invocation.output.show(&report)?;
-        CommandError::of_many(failures, self.copies.len(), "no dead letter was moved", "dead letters were not moved")
+        CommandError::of_many(failures, own_count, "no dead letter was moved", "dead letters were not moved")
     }
 
     /// Publishes the copy with this subject, and deletes it. Unless `is_done`, it only checks the copy.
@@ -167,6 +180,10 @@ impl DeadLetters {
             Ok(None) => return Ok(Outcome::Gone),
             Err(error) => return unfit(error),
         };
+        let own_domain = dead_letter::domain_name(&self.domain).as_bytes();
+        if HeaderBlock::new(&copy.headers).get(dead_letter::DOMAIN).is_some_and(|domain| domain != own_domain) {
+            return Ok(Outcome::OtherDomain);
+        }
         // The client library sends only text, and a replacement character would change the message.
         let is_needed = |name: &str| !is_for_jetstream(name) || (to.is_none() && name == dead_letter::SUBJECT);
         let not_text = HeaderBlock::new(&copy.headers).fields().find_map(|(name, value)| {
@@ -185,7 +202,9 @@ impl DeadLetters {
         let Some(stored_subject) = destination.stored_subject(&subject) else {
             return Ok(Outcome::Unfit(format!("the stream {stream} would store it under a random subject")));
         };
+        let earlier = subject.starts_with(dead_letter::SUBJECT_PREFIX).then(|| earlier_origin(&copy.headers));
         copy.headers.retain(|name, _| !is_for_jetstream(name));
+        copy.headers.extend(earlier.unwrap_or_default());
         let id = format!("redrive:{}:{}:{}", copy.stream, copy.seq, copy.time);
         let payload_max = jetstream.connection().client().max_payload();
         let len_max = destination.config().msg_len_max().map_or(payload_max, |max| max.min(payload_max));
@@ -289,6 +308,20 @@ fn original_subject(copy: &StoredRecord, destination: &Destination) -> Result<St
         ));
     }
     Ok(subject.clone())
+}
+
+/// Returns the headers that described a dead letter before it failed in a consumer of its target. It needs them when it returns
+/// there, or its first subject would be lost.
+fn earlier_origin(headers: &BTreeMap<String, Vec<String>>) -> BTreeMap<String, Vec<String>> {
+    let mut restored = BTreeMap::new();
+    for (name, values) in headers {
+        let own_name = name.strip_prefix(dead_letter::ORIGINAL_PREFIX).filter(|name| name.starts_with("Nats-Dead-"));
+        if let Some((own_name, (last, older))) = own_name.zip(values.split_last()) {
+            restored.insert(own_name.to_owned(), vec![last.clone()]);
+            restored.insert(name.clone(), older.to_vec());
+        }
+    }
+    restored
 }
 
 /// Whether a header describes the dead letter, or has told JetStream how to store the original.

@@ -151,6 +151,8 @@ fn waiting_dead_letters(info: &ConsumerInfo, is_advancing: bool) -> Option<Reaso
     } else if error.contains("already has a message") {
         "If the target transforms subjects, remove that. If it is in another domain or account and has the copy, delete the \
          original with 'nats-rs stream rmm'."
+    } else if error.contains("is not copied again") {
+        "It fails wherever it is forwarded. Save it with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
     } else if error.contains("max_payload") {
         "Raise max_payload, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'."
     } else {

@@ -260,6 +260,9 @@ impl World {
             }
             "confirmed" if headers.is_empty() => {
                 let consumer = &mut history.consumers[number(1) as usize];
+                if consumer.terminates(number(2)) && !consumer.terminated.contains(&(number(2), epoch)) {
+                    return self.count("ignored terminations");
+                }
                 consumer.record_confirmed(number(2), number(3), epoch, now);
                 if consumer.acks_all {
                     "acknowledgements of all earlier messages"
@@ -267,6 +270,7 @@ impl World {
                     "confirmed acknowledgements"
                 }
             }
+            "$JS" if words.contains(&"MSG_TERMINATED") => return history.record_termination(body, epoch),
             "done" => {
                 self.check_promise(slot, id, number(1) as usize);
                 return self.confirm(number(1) as usize);

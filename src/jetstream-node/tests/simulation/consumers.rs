@@ -37,6 +37,8 @@ pub(crate) struct ConsumerHistory {
     pub(crate) newest: BTreeMap<(u64, Epoch), u64>,
     /// The first leader that has sent the dead letter of each message.
     pub(crate) copiers: BTreeMap<u64, Epoch>,
+    /// The messages whose termination each leader has accepted. It ignores that of an earlier delivery.
+    pub(crate) terminated: BTreeSet<(u64, Epoch)>,
     /// The dead letters that the target has made durable, and the others that it has.
     pub(crate) copies: BTreeSet<u64>,
     pub(crate) unsynced_copies: BTreeSet<u64>,
@@ -145,6 +147,11 @@ impl ConsumerHistory {
 
     pub(crate) fn may_die(&self, seq: u64) -> bool {
         self.has_dead_letters && (self.terminates(seq) || self.is_exhausted(seq))
+    }
+
+    /// Whether a leader has delivered a message again after the delivery with this count.
+    pub(crate) fn is_superseded(&self, (seq, count): (u64, u64), epoch: Epoch) -> bool {
+        self.counts.get(&(seq, epoch)).is_some_and(|(last, _)| *last > count)
     }
 
     pub(crate) fn has_seen(&self, seq: u64) -> bool {

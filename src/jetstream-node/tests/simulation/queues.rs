@@ -27,6 +27,18 @@ impl History {
         assert!(open.is_none(), "a key has two messages in turn: {seq} is delivered before {open:?} has ended");
         self.consumers[number].newest.insert((key, epoch), seq);
     }
+
+    /// Takes the advisory of a termination, and checks that no other worker has the message.
+    pub(crate) fn record_termination(&mut self, advisory: &[u8], epoch: Epoch) {
+        let advisory: serde_json::Value = serde_json::from_slice(advisory).expect("JSON");
+        let [seq, count] = ["stream_seq", "deliveries"].map(|name| advisory[name].as_u64().expect("a number"));
+        let may_be_gone = self.may_be_gone(seq);
+        let mut consumers = self.consumers.iter_mut();
+        let Some(consumer) = consumers.rfind(|it| it.terminates(seq) && it.has_seen(seq)) else { return };
+        let has_ended = may_be_gone || consumer.copiers.contains_key(&seq);
+        assert!(has_ended || !consumer.is_superseded((seq, count), epoch), "a late TERM makes a dead letter: {seq}");
+        consumer.terminated.insert((seq, epoch));
+    }
 }
 
 impl World {

@@ -90,10 +90,14 @@ impl Api {
 }
 
 impl Call<'_> {
-    /// Describes who has sent the request, for the log. If it has come through a leafnode, that is the leafnode.
+    /// Returns who has sent the request. If it has come through a leafnode, that is the leafnode.
+    pub(super) fn client(&self) -> Option<ClientInfo> {
+        self.api.client_of(self.message).and_then(|it| serde_json::from_str(it.get()).ok())
+    }
+
+    /// Describes [`Call::client`] for the log.
     pub(super) fn requester(&self) -> String {
-        let client = self.api.client_of(self.message).and_then(|it| serde_json::from_str::<ClientInfo>(it.get()).ok());
-        client.map_or_else(|| "a server".to_owned(), requester_text)
+        self.client().map_or_else(|| "a server".to_owned(), requester_text)
     }
 
     /// Logs who has deleted or purged a stream.

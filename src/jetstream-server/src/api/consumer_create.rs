@@ -1,5 +1,6 @@
 //! Creating a consumer, or changing one.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use clock::Rng;
@@ -8,12 +9,12 @@ use jetstream_api::advisory::Action;
 use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
 use jetstream_api::response::ConsumerCreated;
-use jetstream_api::switches::Switches;
+use jetstream_api::switches::{self, Switches};
 use jetstream_api::{
     AccountLimits, AckPolicy, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, Nanos,
-    RetentionPolicy, ServerLimits, StreamConfig, check_consumer, check_consumer_request, check_consumer_update,
-    check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer, copy_level, headers,
-    is_valid_name, set_consumer_level,
+    RetentionPolicy, SERVER_VERSION_KEY, ServerLimits, StreamConfig, check_consumer, check_consumer_request,
+    check_consumer_update, check_work_queue, check_work_queue_update, complete_changed_consumer, complete_new_consumer,
+    copy_level, headers, is_valid_name, set_consumer_level,
 };
 use jetstream_node::{ChangeKind, no_consumer_store};
 
@@ -42,7 +43,7 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     let (account_limits, _) = account.policy().select(tier.unwrap_or(stream.num_replicas))?;
     let headers = check_identity(call, &owner, &request.config)?;
     let limits = (account.context().settings().limits, account_limits);
-    let adding = Adding { account, stream: &stream, limits };
+    let adding = Adding { account, stream: &stream, limits, keeps_switches: !is_edit_of_older_tool(call, &request) };
     let changing = owner.lock_changes();
     let mut rng = Rng::seeded(call.batch.rng.next_u64());
     let added = match call.read_stream(&owner, |core| adding.plan(&request, core, &mut rng))?? {
@@ -59,6 +60,16 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
     locate(call, &owner, [&mut info]);
     let holds = is_held.then(|| (Arc::clone(&owner), info.name.clone()));
     Ok(Done { headers, holds, ..ConsumerCreated { info: Some(info) }.into() })
+}
+
+/// Whether the request is from `consumer edit` of a release that switches dead letters off by omitting their key.
+///
+/// That command sends back the metadata that it has read, with the server's version, which later releases remove. An application
+/// that has saved the configuration before a switch was set sends the same. Only the name of the connection tells them apart.
+fn is_edit_of_older_tool(call: &Call<'_>, request: &CreateConsumerRequest) -> bool {
+    request.action == ConsumerAction::Update
+        && request.config.metadata.contains_key(SERVER_VERSION_KEY)
+        && call.client().is_some_and(|client| client.connection.name.starts_with("nats-rs "))
 }
 
 /// A mirror or source asks by a fixed name. If consumers decide what stays, it gets a durable consumer whose flow control
@@ -154,6 +165,8 @@ struct Adding<'a> {
     account: &'a JsAccount,
     stream: &'a StreamConfig,
     limits: (ServerLimits, AccountLimits),
+    /// Whether an existing consumer keeps the switches that the request does not mention.
+    keeps_switches: bool,
 }
 
 impl Adding<'_> {
@@ -170,12 +183,15 @@ impl Adding<'_> {
         set_consumer_level(&mut config);
         let (server, account) = self.limits;
         let context = ConsumerContext { server, account, stream: self.stream, is_pedantic: request.pedantic };
-        let config = check_consumer(&config, context)?;
+        let mut config = check_consumer(&config, context)?;
         if Switches::of(&config).is_ok_and(|it| !it.is_empty()) && !self.account.context().allows_switches() {
             return Err(ErrorCode::ClusterUnSupportFeature.error());
         }
         let name = if config.is_durable() { &config.durable_name } else { &config.name };
-        if core.consumer(name).is_some() {
+        let existing = core.consumer(name).map(Consumer::config);
+        let kept = existing.filter(|_| self.keeps_switches).map(|existing| &existing.metadata);
+        switches::resolve(&mut config.metadata, kept.unwrap_or(&BTreeMap::new()));
+        if existing.is_some() {
             return Ok(Planned::Change(Box::new(config)));
         }
         if request.action == ConsumerAction::Update {

@@ -401,6 +401,10 @@ impl Environment for Surroundings<'_> {
         self.0.account.state().has_receiver(subject)
     }
 
+    fn has_stream_on(&self, filter: &str) -> bool {
+        self.0.account.has_stream_on(filter)
+    }
+
     fn has_listener(&self, subject: &[u8], group: &[u8]) -> bool {
         self.0.account.state().has_listener(subject, group)
     }

@@ -69,6 +69,10 @@ impl Consumer {
             Some(AckKind::Ack | AckKind::Term(_)) if self.store.state().is_dying(ack.stream_seq) => {
                 self.answer_when_durable(Some(self.store.assigned()), reply, upstream);
             }
+            // Another worker has the message and may finish it, or the consumer has given it up and can no longer copy it.
+            Some(AckKind::Term(_)) if self.dead_letters.is_some() && self.is_superseded(ack) => {
+                self.answer_when_durable(Some(self.store.assigned()), reply, upstream);
+            }
             Some(AckKind::Ack) => {
                 self.sample(ack, now, upstream, context);
                 let acked = self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream);
@@ -90,7 +94,7 @@ impl Consumer {
             }
             Some(AckKind::Term(reason)) => {
                 let acked = self
-                    .begin_dying(ack.stream_seq, Cause::Term(reason), upstream)
+                    .begin_dying(ack.stream_seq, Cause::Term(reason))
                     .unwrap_or_else(|| self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream));
                 self.advise_terminated(ack, String::from_utf8_lossy(reason).into_owned(), upstream, context);
                 self.answer_when_durable(acked, reply, upstream);
@@ -240,6 +244,11 @@ impl Consumer {
         }
     }
 
+    /// Whether the message has been delivered again, or given up, since the delivery that a client responds to.
+    fn is_superseded(&self, ack: &AckSubject<'_>) -> bool {
+        ack.delivered < self.deliveries(ack.stream_seq)
+    }
+
     /// Queues a refused message, at once or after a delay.
     fn refuse(
         &mut self,
@@ -255,7 +264,7 @@ impl Consumer {
             consumer_seq > state.ack_floor.consumer_seq && consumer_seq <= state.delivered.consumer_seq + 1;
         let Some(pending) = state.pending.get(&stream_seq).copied().filter(|_| is_in_range) else { return };
         // The NAK of an earlier delivery must not take the message from the worker that has it now, and with it its key.
-        if self.has_switches() && (state.is_dying(stream_seq) || delivered < self.deliveries(stream_seq)) {
+        if self.has_switches() && (state.is_dying(stream_seq) || self.is_superseded(ack)) {
             return;
         }
         let redelivered = state.redelivered.get(&stream_seq).copied().unwrap_or(0);

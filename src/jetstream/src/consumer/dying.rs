@@ -8,8 +8,8 @@ use std::sync::Arc;
 use jetstream_api::api_subjects::API_PREFIX;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::response::{MsgGot, decode_response};
-use jetstream_api::switches::dead_letter;
-use jetstream_api::{ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
+use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
+use jetstream_api::{ConsumerConfig, ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
 use store::{Position, StoredMessage, SwitchChange, header_value};
 
 use super::{Consumer, Delivered, Upstream, no_message};
@@ -21,6 +21,8 @@ use crate::stream::{FieldWriter, HEADERS_LENGTH_MAX};
 const TEXT_BYTES_MAX: usize = 256;
 /// Messages that one turn loads for their copies.
 const COPIES_PER_TURN: usize = 64;
+/// How often a message is copied. Without a limit, two consumers could pass it to each other for ever.
+const DEATHS_MAX: u64 = 10;
 
 /// The last token of a reply subject: what the response is to.
 const PUBLISHED: &str = "p";
@@ -56,21 +58,10 @@ enum Verdict {
 impl Consumer {
     /// Makes a pending message a dying one, if the consumer has dead letters for this cause. Returns `None` if the message ends as
     /// usual, and otherwise the position of the change, unless the store fails.
-    pub(super) fn begin_dying(
-        &mut self,
-        seq: u64,
-        cause: Cause<'_>,
-        upstream: &mut Upstream<'_>,
-    ) -> Option<Option<Position>> {
+    pub(super) fn begin_dying(&mut self, seq: u64, cause: Cause<'_>) -> Option<Option<Position>> {
         let causes = self.dead_letters.as_ref()?.causes;
         let is_selected = if matches!(cause, Cause::MaxDeliver) { causes.max_deliver } else { causes.term };
         if !is_selected || !self.store.state().pending.contains_key(&seq) {
-            return None;
-        }
-        // A message that can't be read now is kept. A dead letter is never copied again, or two consumers could pass it on for ever.
-        if let Ok(Some(message)) = upstream.store.load_seq(seq)
-            && header_value(&message.headers, dead_letter::STREAM).is_some()
-        {
             return None;
         }
         let noted = self.store.update_switches(SwitchChange::Dying { seq, reason: cause.reason() });
@@ -96,10 +87,13 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) -> Delivered {
         let (now, mut message) = (self.read_time(context), no_message());
+        let is_local = context.environment.has_stream_on(&format!("{}*", self.copy_prefix(upstream)));
         for _ in 0..COPIES_PER_TURN {
             let Some(seq) = self.dead_letters.as_ref().and_then(|letters| letters.next_due()) else { break };
             let sent = match upstream.store.load_seq_into(seq, &mut message) {
-                Ok(true) if self.store.state().is_dying(seq) => self.send_copy(&message, inbox, upstream, context),
+                Ok(true) if self.store.state().is_dying(seq) => {
+                    self.send_copy(&message, inbox, is_local, upstream, context)
+                }
                 Ok(_) => {
                     self.dead_letters.iter_mut().for_each(|letters| letters.remove(seq));
                     self.terminate_vanished(seq, upstream, context);
@@ -121,10 +115,15 @@ impl Consumer {
         &self,
         message: &StoredMessage,
         inbox: &str,
+        is_local: bool,
         upstream: &Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> Result<(), String> {
         let (subject, seq) = (self.copy_subject(message, upstream), message.seq);
+        let deaths = earlier_deaths(&message.headers);
+        if deaths >= DEATHS_MAX {
+            return Err(format!("message {seq} has been a dead letter {deaths} times, and is not copied again"));
+        }
         if !context.environment.is_reachable(subject.as_bytes()) {
             return Err(format!("no stream listens on {}*", self.copy_prefix(upstream)));
         }
@@ -136,6 +135,11 @@ impl Consumer {
         if !Mistake::IdOnly.is_on() {
             fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
         }
+        if is_local {
+            fields.add_text(dead_letter::LOCAL, b"true");
+        }
+        let domain = dead_letter::domain_name(upstream.domain.unwrap_or_default());
+        fields.add_text(dead_letter::DOMAIN, domain.as_bytes());
         fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
         fields.add_text(dead_letter::CONSUMER, self.config.name.as_bytes());
         fields.add_text(dead_letter::SUBJECT, &message.subject);
@@ -143,6 +147,7 @@ impl Consumer {
         fields.add_text(dead_letter::TIME, message.timestamp.to_string().as_bytes());
         fields.add_number(dead_letter::DELIVERIES, self.deliveries(seq));
         fields.add_text(dead_letter::REASON, reason.map_or(&[], |reason| reason));
+        fields.add_number(dead_letter::COUNT, deaths + 1);
         fields.end();
         // A leafnode connection would be closed for it, at each attempt, and no client could publish it again.
         let (len, payload_max) =
@@ -212,6 +217,17 @@ impl Consumer {
         self.warn_of_dead_letters(upstream, context);
     }
 
+    /// Logs if an update has switched dead letters off. The state must still have those that wait.
+    pub(super) fn log_switching_off(&self, old: &ConsumerConfig, upstream: &Upstream<'_>) {
+        if old.metadata.contains_key(DEAD_LETTER_KEY) && !self.config.metadata.contains_key(DEAD_LETTER_KEY) {
+            let (account, stream, consumer) = (upstream.account, upstream.name, &self.config.name);
+            let count = self.store.state().switches.as_ref().map_or(0, |switches| switches.dying.len());
+            tracing::warn!(
+                "JetStream consumer '{account} > {stream} > {consumer}' has its dead letters switched off ({count} waiting are given up)"
+            );
+        }
+    }
+
     pub(super) fn warn_of_dead_letters(&mut self, upstream: &Upstream<'_>, context: &StreamContext<'_>) {
         let Some(letters) = &mut self.dead_letters else { return };
         if let Some(count) = letters.take_warning(context.now.mono) {
@@ -222,6 +238,13 @@ impl Consumer {
             );
         }
     }
+}
+
+/// Returns how often a message has been a dead letter.
+fn earlier_deaths(block: &[u8]) -> u64 {
+    let count = header_value(block, dead_letter::COUNT).and_then(|value| std::str::from_utf8(value).ok());
+    let is_copy = header_value(block, dead_letter::STREAM).is_some();
+    count.and_then(headers::parse_number).unwrap_or(u64::from(is_copy))
 }
 
 /// The headers of the original. Those for JetStream get another name: a rollup or a TTL would act on the target.
@@ -283,6 +306,13 @@ mod tests {
         let kept = "A: 1\r\nOriginal-Nats-Rollup: all\r\nOriginal-nats-ttl: 1\r\nB: 2\r\nOriginal-Nats-Msg-Id: x\r\n";
         assert_eq!(original_headers(block), format!("NATS/1.0\r\n{kept}\r\n").as_bytes());
         assert_eq!(original_headers(b""), b"NATS/1.0\r\n\r\n");
+    }
+
+    #[test]
+    fn a_copy_without_a_valid_count_has_died_once() {
+        let deaths = |lines: &str| earlier_deaths(format!("NATS/1.0\r\n{lines}\r\n\r\n").as_bytes());
+        assert_eq!([deaths("Original-Nats-Dead-Count: 3"), deaths("Nats-Dead-Count: 3")], [0, 3]);
+        assert_eq!([deaths("Nats-Dead-Stream: S"), deaths("Nats-Dead-Stream: S\r\nNats-Dead-Count: -1")], [1, 1]);
     }
 
     #[test]

@@ -163,7 +163,7 @@ impl Consumer {
             return false;
         }
         if let Some(pending) = self.store.state().pending.get(&seq).copied() {
-            match (self.begin_dying(seq, Cause::MaxDeliver, upstream), &mut self.keys) {
+            match (self.begin_dying(seq, Cause::MaxDeliver), &mut self.keys) {
                 (Some(Some(_)), _) => {}
                 // The store has failed. The message stays, and the next check tries again.
                 (Some(None), _) => {

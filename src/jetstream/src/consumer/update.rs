@@ -37,6 +37,7 @@ impl Consumer {
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
         self.is_updated = true;
+        self.log_switching_off(&old, upstream);
         let switches = adapt_state(&mut *self.store, &self.config, context)?;
         if switches.order_by.is_some() && self.keys.is_none() {
             self.redelivery.clear();

@@ -1,8 +1,13 @@
 //! [`CopyInbox`]: the one subscription on which all consumers of a stream receive the responses to their dead letters.
+//! Also what a target stores of a copy.
+
+use jetstream_api::headers;
+use jetstream_api::switches::dead_letter;
 
 use super::Stream;
 use super::consumer_set::ConsumerId;
-use super::header_block::text;
+use super::header_block::{text, without};
+use super::ingest::Message;
 use super::sourcing::{Listener, reply_subject};
 use crate::consumer::Delivered;
 use crate::environment::StreamContext;
@@ -58,5 +63,18 @@ impl CopyInbox {
             });
         }
         true
+    }
+}
+
+/// Removes the headers that have brought a copy to its target, once they are checked. The condition would otherwise act on the
+/// next stream, when the copy is republished or a client forwards it.
+///
+/// A copy is known by its ID, because an import or a transform may have changed its subject.
+#[inline]
+pub(super) fn remove_transport_headers(message: &mut Message<'_>) {
+    if message.fields.msg_id.starts_with(dead_letter::SUBJECT_PREFIX.as_bytes()) {
+        let names = [headers::EXPECTED_LAST_SUBJECT_SEQUENCE, dead_letter::LOCAL].map(str::as_bytes);
+        message.headers =
+            without(&message.headers, |name| names.iter().any(|known| known.eq_ignore_ascii_case(name))).into();
     }
 }

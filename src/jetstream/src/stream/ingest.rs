@@ -13,6 +13,7 @@ use store::{NewMessage, Refusal};
 use super::admission::stored_bytes;
 use super::checks::{check_sizes, may_roll_up};
 use super::counter::{Decimal, record_counter};
+use super::dead_letters::remove_transport_headers;
 use super::fast_batch::FastReply;
 use super::header_block::{self, Fields, text};
 use super::in_flight::{Extra, Outcome};
@@ -208,6 +209,7 @@ impl Stream {
             increment = self.checks().before_id(message, context.now.wall)?;
             self.check_duplicate(&fields, context)?;
             self.checks().after_id(&fields)?;
+            remove_transport_headers(message);
         }
         let mut extra = None;
         if self.config.allow_msg_counter {

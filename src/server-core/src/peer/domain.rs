@@ -1,15 +1,17 @@
-//! Acknowledgements at a gateway to a cluster with another JetStream.
+//! Acknowledgements and dead letters at a connection to another JetStream.
 //!
-//! Their short form names only a stream and a consumer, and both clusters may have these. An acknowledgement for one of them
+//! The short form of acknowledgements names only a stream and a consumer, and both clusters may have these. An acknowledgement for one of them
 //! would then also remove a message from the other. They cannot all be denied as requests are, because the streams of
 //! leafnodes are consumed across gateways.
 
 use std::sync::atomic::Ordering;
 
 use jetstream_api::api_subjects::{ACK_PREFIX, FLOW_CONTROL_PREFIX};
+use jetstream_api::switches::dead_letter;
 
-use super::Peer;
+use super::{Peer, PeerKind};
 use crate::account_state::AccountState;
+use crate::deliver::Message;
 use crate::interest::{Matches, RemoteMatch};
 use crate::subscription::{Receiver, SubscriptionRef};
 use crate::view::ServerView;
@@ -31,6 +33,23 @@ impl Peer {
     #[inline]
     pub(super) fn keeps_apart(&self, view: &ServerView, account: &AccountState, subject: &[u8]) -> bool {
         self.guards(subject) && is_for_own_stream(view, account, subject)
+    }
+
+    /// Whether a message is a dead letter that must stay in this JetStream, and the peer is outside it.
+    ///
+    /// Sites with the same streams would each store the copy, and any of them could acknowledge it in place of the target. The copy
+    /// may pass several servers on its way to the target, so each of them checks this.
+    #[inline]
+    pub(super) fn is_barred_from(&self, message: &Message<'_>) -> bool {
+        let is_outside = match self.kind {
+            PeerKind::Route => false,
+            PeerKind::Gateway => self.is_other_domain.load(Ordering::Relaxed),
+            PeerKind::Spoke | PeerKind::Hub => !self.traits.extends_jetstream,
+        };
+        let headers = || message.body.get(..message.header_length.unwrap_or(0)).unwrap_or_default();
+        is_outside
+            && message.subject.starts_with(dead_letter::SUBJECT_PREFIX.as_bytes())
+            && protocol::has_header(headers(), dead_letter::LOCAL)
     }
 }
 

@@ -110,6 +110,8 @@ pub struct PeerTraits {
     pub has_traces: bool,
     /// It must not learn the interest of other leafnodes.
     pub is_isolated: bool,
+    /// It is on a leafnode connection whose two sides have one JetStream.
+    pub extends_jetstream: bool,
     /// What it understands of leafnodes.
     pub origins: OriginSupport,
     /// Its `LS-` names no cluster: it has `lnoc` without `lnocu`.

@@ -361,7 +361,8 @@ impl Leafnode {
         is_isolated: bool,
     ) -> Handled {
         let is_isolated = is_isolated || wire.settings.options.leafnodes.isolates_interest;
-        let traits = PeerTraits { cluster: self.info.cluster.clone(), is_isolated, ..wire.traits(&self.info) };
+        let (cluster, extends_jetstream) = (self.info.cluster.clone(), self.sharing == Sharing::Extended);
+        let traits = PeerTraits { cluster, is_isolated, extends_jetstream, ..wire.traits(&self.info) };
         let logged = format!("Leafnode connection created for account: {} - Remote: {}", account.name, traits.name);
         wire.connection.update_details(|details| {
             (details.account, details.name, details.version) =

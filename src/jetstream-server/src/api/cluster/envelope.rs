@@ -1,5 +1,6 @@
 //! [`Envelope`]: what servers add to a request that they relay or hold.
 
+use jetstream_api::SERVER_VERSION_KEY;
 use jetstream_api::advisory::Client;
 use jetstream_api::api_subjects::{ApiRequest, StreamVerb, SystemVerb};
 use jetstream_node::RequestState;
@@ -48,7 +49,10 @@ impl Envelope {
     pub(in crate::api) fn of(context: &JetStreamContext, message: &InternalDelivery<'_>) -> Self {
         Self::read(message).unwrap_or_else(|| {
             let request = std::str::from_utf8(message.subject).ok().and_then(ApiRequest::parse);
-            let client = (request.is_some_and(names_its_client) || is_audited(message.account))
+            // It depends on the client whether such an update keeps the switches of a consumer.
+            let is_edit = matches!(request, Some(ApiRequest::ConsumerCreate(_)))
+                && memchr::memmem::find(message.payload, SERVER_VERSION_KEY.as_bytes()).is_some();
+            let client = (is_edit || request.is_some_and(names_its_client) || is_audited(message.account))
                 .then(|| describe_client(context, message));
             Self { client: client.flatten(), cluster: context.published.view().info.cluster.clone(), ..Self::default() }
         })

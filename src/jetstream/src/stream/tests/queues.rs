@@ -383,6 +383,10 @@ impl World {
         let rest = reply.splitn(6, '.').last().expect("it has tokens");
         self.input(InputKind::Ack, &format!("$JS.ACK.S.C.1.{rest}"), "", b"-NAK");
         assert!(before == (self.state().clone(), self.oracle.deliveries.len()), "a late NAK has an effect");
+        if self.has_dead_letters() {
+            self.input(InputKind::Ack, &format!("$JS.ACK.S.C.1.{rest}"), "", b"+TERM");
+            assert!(before.0 == *self.state(), "a late TERM has an effect");
+        }
     }
 
     fn acknowledge_undelivered(&mut self) {
