@@ -278,15 +278,22 @@ fn two_clusters_with_gateways_share_one_jetstream() {
     assert_eq!(api(&west[1], "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
 
     // With a wrong password in the URL, a server has replication links to the other cluster, but no gateway for its clients.
+    // With another size of the pool, it lacks the route by which responses come from the server that the other cluster has dialled.
     let config = std::fs::read_to_string(restarted.config_path()).unwrap();
-    restarted.kill().unwrap();
-    std::fs::write(restarted.config_path(), config.replace("g:secret@", "g:wrong@")).unwrap();
-    restarted.restart().unwrap();
-    let names_gateway = || {
-        let probe = restarted.monitor("/readyz")?.text();
-        Ok(probe.contains("has no gateway to west").then_some(()).ok_or(probe)?)
-    };
-    retry("the missing gateway", names_gateway).unwrap();
+    let mistakes = [
+        ("g:secret@", "g:wrong@", "has no gateway to west"),
+        ("cluster { name", "cluster { pool_size: 2, name", "has no route to E"),
+    ];
+    for (right, wrong, reason) in mistakes {
+        restarted.kill().unwrap();
+        std::fs::write(restarted.config_path(), config.replace(right, wrong)).unwrap();
+        restarted.restart().unwrap();
+        let names_link = || {
+            let probe = restarted.monitor("/readyz")?.text();
+            Ok(probe.contains(reason).then_some(()).ok_or(probe)?)
+        };
+        retry(reason, names_link).unwrap();
+    }
 
     // A server that is ready after its start reaches the leader. A pause between probes would hide it if it did not.
     restarted.kill().unwrap();

@@ -4,7 +4,7 @@ use clock::Timestamp;
 use jetstream_meta::{MemberState, Phase, StreamRecord};
 use jetstream_node::{Availability, ClusterView, Idle, name_of};
 use raft_group::{GroupStatus, ServerId, StreamId};
-use server_core::{Batch, Gateways, ServerView};
+use server_core::{Batch, ServerView};
 
 use super::{Cluster, Orphan};
 use crate::account::JsAccounts;
@@ -49,22 +49,32 @@ impl Cluster {
     /// leafnode does not count, because only some accounts have a connection to it.
     pub(crate) fn check_routes(&self, accounts: &JsAccounts, view: &ServerView, now: Timestamp) -> Result<(), String> {
         let (own, metadata) = (self.node.id(), self.metadata());
+        let own_cluster = metadata.server(own).map(|own| &own.info.cluster);
+        let neighbours: Vec<_> = metadata
+            .servers()
+            .filter(|server| server.id != own && Some(&server.info.cluster) == own_cluster && self.is_live(server.id))
+            .map(|server| &server.info.name)
+            .collect();
         for (name, account) in accounts {
             let interest = &account.state().interest;
             for record in metadata.streams_of(name).filter(|record| record.phase != Phase::Restoring) {
                 let leader = self.leader_of(record).filter(|leader| *leader != own).and_then(|it| metadata.server(it));
                 let Some(leader) = leader else { continue };
                 let (info, subjects) = (&leader.info, &record.config.subjects);
-                let missing = if metadata.server(own).is_some_and(|own| own.info.cluster == info.cluster) {
+                let gateways =
+                    view.gateways.as_ref().filter(|_| !metadata.is_leafnode(leader.id) && !metadata.is_leafnode(own));
+                let missing = if Some(&info.cluster) == own_cluster {
                     (!interest.has_route_to(&info.name, subjects, now)).then_some(("route", &info.name))
+                } else if let Some(gateways) = gateways {
+                    if gateways.to(&info.cluster).is_some_and(|it| interest.has_arrived(&it, subjects, now)) {
+                        // The response enters this cluster at the server that the leader has dialled, which may be any.
+                        let unrouted = neighbours.iter().find(|server| !interest.has_route_to(server, &[], now));
+                        unrouted.map(|server| ("route", *server))
+                    } else {
+                        Some(("gateway", &info.cluster))
+                    }
                 } else {
-                    let gateways = view
-                        .gateways
-                        .as_ref()
-                        .filter(|_| !metadata.is_leafnode(leader.id) && !metadata.is_leafnode(own));
-                    let leads_there =
-                        |it: &Gateways| it.to(&info.cluster).is_some_and(|it| interest.has_arrived(&it, subjects, now));
-                    gateways.filter(|it| !leads_there(it)).map(|_| ("gateway", &info.cluster))
+                    None
                 };
                 if let Some((kind, to)) = missing {
                     return Err(format!("JetStream stream '{name} > {}' has no {kind} to {to} yet", record.name()));
