@@ -39,7 +39,8 @@ impl LeaderConsumerStore {
     fn record(&mut self, change: ConsumerChange<'_>) {
         let mut round = self.recorder.round();
         self.assigned = if let ConsumerChange::Delivered(delivery, 1) = change {
-            round.record_delivery(self.slot, delivery)
+            let position = round.record_delivery(self.slot, delivery);
+            if raft_group::Bug::RedeliversBeforeCommit.is_on() && delivery.count > 1 { self.assigned } else { position }
         } else {
             round.record(&Change::Consumer(self.slot, change))
         };

@@ -270,6 +270,8 @@ impl StreamStore for LeaderStore {
         fn next_removed(&mut self) -> Option<RemovedMessage>;
         fn set_reports_removed(&mut self, reports_removed: bool);
         fn drop_caches(&mut self);
+        fn end_read_run(&mut self);
+        ref fn is_stored(&self, seq: u64) -> bool;
         ref fn schedules(&self) -> Schedules;
         ref fn deleted(&self) -> SequenceSet;
         ref fn encoded_state(&self, failed: u64) -> Vec<u8>;

@@ -116,6 +116,14 @@ impl Outputs {
         self.entries.push(Entry { start, to_length, subject_length, reply_length, header_length, end, is_request });
     }
 
+    /// Moves the messages of `other` to the end.
+    pub(crate) fn append(&mut self, other: &mut Self) {
+        let shift = self.bytes.len();
+        self.bytes.append(&mut other.bytes);
+        let moved = |entry: Entry| Entry { start: entry.start + shift, end: entry.end + shift, ..entry };
+        self.entries.extend(other.entries.drain(..).map(moved));
+    }
+
     /// The messages in order.
     pub fn iter(&self) -> impl Iterator<Item = OutputMessage<'_>> {
         self.entries.iter().map(|entry| {

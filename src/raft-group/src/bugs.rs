@@ -40,6 +40,7 @@ pub enum Bug {
     HandOverEndsEarly,
     InterimLeaderOverlooked,
     LostPullsForgotten,
+    RedeliversBeforeCommit,
     ConsumersNotKept,
     FailedOpenForgetsLogs,
 }

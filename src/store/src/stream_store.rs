@@ -43,6 +43,13 @@ macro_rules! stream_store {
                 fn $ref_name(&self $(, $ref_arg: $ref_kind)*) -> $ref_result;
             )*
 
+            /// Whether a message exists and is not known to be damaged, durable or not. It reads no block.
+            fn is_stored(&self, seq: u64) -> bool;
+
+            /// Notes that the next read does not continue the last one, even if it is close. So it loads no whole block if the
+            /// message can be read alone.
+            fn end_read_run(&mut self);
+
             /// Whether changes are recorded for a log. Then they take effect only when they become durable, and those of one
             /// round do so together or not at all. The methods below matter only for such a store.
             fn holds_rounds_together(&self) -> bool {
@@ -75,6 +82,14 @@ macro_rules! stream_store {
         }
 
         impl<B: Backing> StreamStore for BlockStore<B> {
+            fn is_stored(&self, seq: u64) -> bool {
+                self.catalog().is_live(seq)
+            }
+
+            fn end_read_run(&mut self) {
+                self.reader().end_read_run();
+            }
+
             $(fn $name(&mut self $(, $arg: $kind)*) $(-> $result)? {
                 BlockStore::$name(self $(, $arg)*)
             })*

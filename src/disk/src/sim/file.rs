@@ -87,6 +87,7 @@ impl File for SimFile {
         if let (Some(target), Some(source)) = (buffer.get_mut(..count), available.get(..count)) {
             target.copy_from_slice(source);
         }
+        state.bytes_read += count as u64;
         Ok(count)
     }
 

@@ -152,6 +152,12 @@ impl SimDisk {
         self.state().changes
     }
 
+    /// How many bytes were read so far.
+    #[must_use]
+    pub fn bytes_read(&self) -> u64 {
+        self.state().bytes_read
+    }
+
     /// The changing operations so far, with the path of each.
     #[must_use]
     pub fn history(&self) -> Vec<(Operation, PathBuf)> {

@@ -5,11 +5,12 @@
 
 use raft_group::Bug;
 
+use crate::trials::FIRST_TRIAL_SEED;
 use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 35] = [
+const BUGS: [(Bug, u64, &[&str]); 36] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
@@ -43,6 +44,7 @@ const BUGS: [(Bug, u64, &[&str]); 35] = [
     (Bug::HandOverEndsEarly, 5, &["acknowledgements after a step-down"]),
     (Bug::InterimLeaderOverlooked, 6, &["shares its subjects with a later"]),
     (Bug::LostPullsForgotten, 1, &["silent worker"]),
+    (Bug::RedeliversBeforeCommit, FIRST_TRIAL_SEED + 5, &["before its commit"]),
     (Bug::ConsumersNotKept, 1, &["consumer is lost"]),
     (Bug::FailedOpenForgetsLogs, 61, &["forgets its logs"]),
 ];
@@ -57,7 +59,8 @@ fn every_known_bug_is_found() {
             Bug::put_back(Some(bug));
             attempt(seed, false).is_err_and(|violation| symptoms.iter().any(|symptom| violation.contains(symptom)))
         };
-        let seed = [recorded].into_iter().chain(0..SEEDS).find(|seed| fails_with(*seed));
+        let first = if recorded < FIRST_TRIAL_SEED { 0 } else { FIRST_TRIAL_SEED };
+        let seed = [recorded].into_iter().chain(first..first + SEEDS).find(|seed| fails_with(*seed));
         if seed != Some(recorded) {
             eprintln!("{bug:?} is found by seed {seed:?}");
         }

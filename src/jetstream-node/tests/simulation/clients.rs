@@ -246,7 +246,7 @@ impl World {
             }
             "pulled" if !reply.is_empty() => {
                 let field = |place| reply.split('.').nth(place).and_then(|word| word.parse().ok()).expect("a number");
-                let (count, seq) = (field(4), field(5));
+                let (count, seq, consumer_seq) = (field(4), field(5), field(6));
                 history.record_stored(seq, history.number_of(body));
                 history.check_turn(number(1) as usize, (seq, history.publishes[history.number_of(body)].key), epoch);
                 let consumer = &mut history.consumers[number(1) as usize];
@@ -254,6 +254,7 @@ impl World {
                 let is_last = consumer.deliver_max == Some(count);
                 if consumer.order_by.is_some() {
                     self.count("deliveries in the order of keys");
+                    self.check_redelivery((slot, id), number(1) as usize, count, consumer_seq);
                 }
                 self.check_delivering(slot, stream);
                 if is_last { "last deliveries" } else { "deliveries" }

@@ -54,6 +54,9 @@ pub(crate) struct ConsumerHistory {
     pub(crate) processed: BTreeSet<u64>,
     /// The count and the time of the last delivery of each message by each leader.
     counts: BTreeMap<(u64, Epoch), (u64, u64)>,
+    /// With order by key, the counts of deliveries that new leaders have found. Their predecessors may have ended between the
+    /// commit of a delivery and sending it.
+    pub(crate) inherited_counts: BTreeSet<(u64, u64)>,
     /// The time before which the deliveries of each leader are known to be committed.
     committed_before: BTreeMap<Epoch, u64>,
     /// Who has confirmed an acknowledgement, and when.
@@ -155,12 +158,17 @@ impl ConsumerHistory {
     }
 
     pub(crate) fn has_seen(&self, seq: u64) -> bool {
-        self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default())).next().is_some()
+        self.counts_of(seq).next().is_some()
     }
 
     fn is_exhausted(&self, seq: u64) -> bool {
-        let mut counts = self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default()));
-        counts.any(|(_, (count, _))| Some(*count) == self.deliver_max)
+        self.counts_of(seq).any(|count| Some(count) == self.deliver_max)
+    }
+
+    fn counts_of(&self, seq: u64) -> impl Iterator<Item = u64> {
+        let sent = self.counts.range((seq, Epoch::default())..(seq + 1, Epoch::default()));
+        let inherited = self.inherited_counts.range((seq, 0)..(seq + 1, 0));
+        sent.map(|(_, (count, _))| *count).chain(inherited.map(|(_, count)| *count))
     }
 
     /// Returns the messages that an acknowledgement of `seq` covers.

@@ -344,6 +344,7 @@ impl World {
         };
         history.check_consumers(epoch, &consumers, &offline);
         let applied = owner.runner.applied();
+        applied.iter().for_each(|applied| history.inherit_counts(applied));
         let switches: Vec<_> =
             applied.iter().flat_map(|it| it.consumers()).filter_map(|(_, it)| it.state().switches.as_ref()).collect();
         let cases = [

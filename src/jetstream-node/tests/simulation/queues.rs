@@ -3,15 +3,33 @@
 use jetstream::{InputKind, OutputMessage};
 use jetstream_api::response::MsgGot;
 use jetstream_api::{StoredMessage, json};
+use jetstream_replica::{Applied, AppliedConsumer};
 use raft_group::StreamId;
 
 use crate::clients::message;
+use crate::consumers::number_of_consumer;
 use crate::history::{Epoch, History};
 use crate::owner::OwnerId;
 use crate::server::Input;
 use crate::world::{MS, World};
 
+fn number_of(consumer: &AppliedConsumer) -> usize {
+    number_of_consumer(&consumer.config().expect("it is supported"))
+}
+
 impl History {
+    /// Notes how often the messages of consumers with order by key were delivered, according to a new leader.
+    pub(crate) fn inherit_counts(&mut self, applied: &Applied) {
+        for (_, consumer) in applied.consumers().filter(|(_, it)| it.state().ordered().is_some()) {
+            let state = consumer.state();
+            let count = |seq: &u64| {
+                (*seq, u64::from(state.pending.contains_key(seq)) + state.redelivered.get(seq).copied().unwrap_or(0))
+            };
+            let counts = state.pending.keys().chain(state.redelivered.keys()).map(count);
+            self.consumers[number_of(consumer)].inherited_counts.extend(counts);
+        }
+    }
+
     /// Checks a delivery against the order of its key, and against the dead letters.
     pub(crate) fn check_turn(&mut self, number: usize, (seq, key): (u64, u64), epoch: Epoch) {
         let consumer = &self.consumers[number];
@@ -42,6 +60,22 @@ impl History {
 }
 
 impl World {
+    /// Checks that a redelivery in the order of keys is committed. Clients receive messages at once here, but that of a leader
+    /// which is cut off would arrive when the network returns, after later messages of its key.
+    pub(crate) fn check_redelivery(
+        &mut self,
+        (slot, id): (usize, OwnerId),
+        number: usize,
+        count: u64,
+        consumer_seq: u64,
+    ) {
+        let Some(applied) = self.owner(slot, id).runner.applied().filter(|_| count > 1) else { return };
+        let Some((_, consumer)) = applied.consumers().find(|(_, it)| number_of(it) == number) else { return };
+        let is_committed = consumer.state().delivered.consumer_seq >= consumer_seq;
+        assert!(is_committed, "a key may go back: a redelivery is sent before its commit");
+        self.count("committed redeliveries");
+    }
+
     /// Takes a copy, or the request for one, as the target would. Amid faults, that loses requests, responses, and copies that it
     /// has not synced, and is full at times.
     pub(crate) fn take_dead_letter(&mut self, (slot, id): (usize, OwnerId), sent: &OutputMessage<'_>) {

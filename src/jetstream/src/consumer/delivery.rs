@@ -24,7 +24,8 @@ pub enum Delivered {
 /// With so many bytes to be sent others get their turn.
 const OUTPUTS_LEN_MAX: usize = 1 << 20;
 
-/// With order by key, this part of the budget is added for ending heads, and for counting the messages behind them.
+/// With order by key, this part of the budget is added for each of: ending heads, counting the messages behind them, and
+/// scanning ahead.
 const COUNTING_SHARE: usize = 16;
 
 /// What one step of the loop came to.
@@ -51,7 +52,7 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) -> Delivered {
         self.follow_durable();
-        if self.is_leaving() {
+        if self.is_leaving() || self.uncommitted.is_some() {
             return Delivered::Idle;
         }
         let now = self.read_time(context);
@@ -69,10 +70,15 @@ impl Consumer {
             if step != Step::Done {
                 break;
             }
-            if context.outputs.len_bytes() > OUTPUTS_LEN_MAX {
+            let held_bytes = self.uncommitted.as_ref().map_or(0, |held| held.outputs.len_bytes());
+            if context.outputs.len_bytes() + held_bytes > OUTPUTS_LEN_MAX {
                 return Delivered::More;
             }
         }
+        let scanned = match self.keys {
+            Some(_) => self.scan_ahead(budget.div_ceil(COUNTING_SHARE), now, upstream.store),
+            None => Delivered::Idle,
+        };
         if matches!(step, Step::Done | Step::Yield) {
             return Delivered::More;
         }
@@ -84,7 +90,7 @@ impl Consumer {
                 self.check_waiting(true, now, context);
             }
         }
-        tended
+        if scanned == Delivered::More { scanned } else { tended }
     }
 
     fn deliver_next(
@@ -104,6 +110,14 @@ impl Consumer {
         }
         let mut message = std::mem::replace(&mut self.scratch.message, no_message());
         let step = match self.find_next(&mut message, upstream, context) {
+            Ok(Found::Message { count })
+                if self.uncommitted.is_some()
+                    || (count > 1 && self.keys.is_some() && upstream.store.holds_rounds_together()) =>
+            {
+                self.send_after_commit(context, |consumer, context| {
+                    consumer.send_if_wanted(&message, count, round, now, upstream, context)
+                })
+            }
             Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, context),
             Ok(Found::Gone) => Step::Done,
             Ok(Found::Ending) => Step::Yield,
@@ -136,6 +150,9 @@ impl Consumer {
             if self.give_up_if_exceeded(seq, upstream, context) || !self.store.state().pending.contains_key(&seq) {
                 self.redelivery.remove(seq);
                 return Ok(Found::Gone);
+            }
+            if self.keys.is_some() {
+                upstream.store.end_read_run();
             }
             if upstream.store.load_seq_into(seq, message)? {
                 return Ok(Found::Message { count: self.deliveries(seq) + 1 });

@@ -1,13 +1,14 @@
 //! [`KeyOrder`]: which message of each key is in turn.
 //!
 //! The consumer's cursor *scans* the stream once. The first message of a key becomes its *head*; while the key has one, the scan
-//! *passes over* its other messages and remembers only the first few. After those, the stream's index finds the next head. So
-//! the state grows with the active keys, and not with the messages that wait behind them.
+//! *passes over* its other messages. Only the heads are stored, so the state grows with the active keys, and not with the messages
+//! that wait behind them. Those are listed in memory, up to a limit ([`Upcoming`]). The scan runs ahead of the deliveries, so that
+//! a key behind the backlog of others gets a head, and takes turns with them ([`ReadyHeads`]).
 //!
 //! A head goes through: held (the end of its predecessor is not durable), ready, pending, ended. Without the hold, a crash could
 //! bring the predecessor back after the successor was delivered: workers would see 1, 2, 1.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
@@ -18,15 +19,26 @@ use store_format::consumer::ConsumerState;
 
 use super::delivery::Found;
 use super::key::{filters_of, key_of};
-use super::pending::Cursor;
+use super::pending::{Count, Cursor};
+use super::ready_heads::ReadyHeads;
 use super::settings::Settings;
+use super::upcoming::{Room, Upcoming};
 use crate::mistake::Mistake;
 
 /// Reading so many messages is one unit of the delivery budget. Each KiB counts as another message.
 const STEP_WORK: usize = 256;
 
-/// A key remembers so many of the messages that wait behind its head, which spares the searches for them. Tests need both ways.
-const UPCOMING_MAX: usize = if cfg!(test) { 2 } else { 32 };
+/// The scan runs ahead until so many heads wait. Without `max_ack_pending`, it would store one for each key of the stream.
+const AHEAD_MAX: usize = 16_384;
+
+/// A key of tokens whose list has run out advances the pass by so many steps, which cost about as much as a search.
+const PASS_STEPS: usize = 16;
+
+#[cfg(test)]
+thread_local! {
+    /// The searches of this thread.
+    pub(crate) static SEARCHES: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
+}
 
 /// A search in the stream costs as much as so many ends without one.
 pub(super) const SEARCH_WORK: usize = 32;
@@ -55,8 +67,7 @@ pub(super) struct KeyOrder {
     by: OrderBy,
     /// The keys that have a head, or whose last end is not durable.
     keys: HashMap<Arc<[u8]>, Key>,
-    /// The heads that may be delivered for the first time.
-    ready: BTreeSet<u64>,
+    ready: ReadyHeads,
     /// The keys with an [`Key::ended_at`], each once.
     held: VecDeque<(Position, Arc<[u8]>)>,
     /// The state that was found may have been written without a sync. Nothing new is delivered before this is durable.
@@ -65,11 +76,28 @@ pub(super) struct KeyOrder {
     ending: BTreeMap<u64, End>,
     /// The sum of [`Key::behind`].
     behind: u64,
-    /// The sequences that [`Key::behind`] does not cover yet, for the keys that are [`Key::is_recounted`].
-    uncounted: Range<u64>,
+    room: Room,
+    pass: Pass,
     /// Whether the last search has stopped although a message may follow without any client's help.
     is_searching: bool,
     loaded: StoredMessage,
+}
+
+/// Reading the messages before the scan position again, to count them or to continue the lists.
+#[derive(Debug, Default)]
+struct Pass {
+    read_to: u64,
+    /// It counts the messages up to this sequence, for the keys that are [`Key::is_recounted`].
+    counts_to: u64,
+    /// The key whose list has run out. The pass ends when that is full or complete.
+    for_key: Option<Arc<[u8]>>,
+}
+
+/// What the list of a key says of its next message.
+enum Successor {
+    Known(Option<u64>),
+    /// If there is one, it is among these sequences.
+    Within(RangeInclusive<u64>),
 }
 
 #[derive(Debug, Default)]
@@ -78,10 +106,7 @@ struct Key {
     head: u64,
     /// No later message of the key was passed over.
     last_passed: u64,
-    /// The first messages that were passed over after the head.
-    upcoming: VecDeque<u64>,
-    /// Whether others may follow them, which only a search finds.
-    has_more: bool,
+    upcoming: Upcoming,
     /// How many were passed over. `num_pending` includes it, but which message is next never depends on it.
     behind: u64,
     is_recounted: bool,
@@ -99,22 +124,26 @@ impl KeyOrder {
         let mut order = Self {
             by,
             keys: heads(state).map(|(head, key)| (key.into(), Key { head, ..Key::default() })).collect(),
-            ready: heads(state).map(|(head, _)| head).filter(|head| !state.pending.contains_key(head)).collect(),
+            ready: ReadyHeads::default(),
             held: VecDeque::new(),
             opened_at: Some(lent.store.assigned()),
             ending: BTreeMap::new(),
             behind: 0,
-            uncounted: 0..0,
+            room: Room::default(),
+            pass: Pass::default(),
             is_searching: false,
             loaded: StoredMessage::default(),
         };
+        for (head, _) in heads(state).filter(|(head, _)| !state.pending.contains_key(head)) {
+            order.ready.insert(head);
+        }
         order.review(None, lent)?;
         if Mistake::KeyNotStored.is_on() {
             order
                 .keys
                 .values_mut()
                 .filter(|key| order.ending.contains_key(&key.head))
-                .for_each(|key| key.has_more = false);
+                .for_each(|key| key.last_passed = key.head);
         }
         Ok(order)
     }
@@ -126,25 +155,25 @@ impl KeyOrder {
     /// The stream can't be read.
     pub(super) fn review(&mut self, purged: Option<&Filter>, lent: &mut Lent<'_>) -> Result<()> {
         let (state, scan) = (lent.store.state(), lent.cursor.next_seq().saturating_sub(1));
-        let is_counting = !self.uncounted.is_empty();
+        let is_counting = !self.pass.uncounted().is_empty();
         let mut lowest = None;
         for (head, name) in heads(state) {
             let Some(key) = self.keys.get_mut(name) else { continue };
             if purged.is_none() {
                 key.last_passed = scan;
+                key.upcoming.restart_after(head, &mut self.room);
             }
             let is_purged = |filter| !filters_of(&self.by, name, std::slice::from_ref(filter)).is_empty();
             key.is_recounted =
                 key.last_passed > head && ((is_counting && key.is_recounted) || purged.is_none_or(is_purged));
             if key.is_recounted {
                 self.behind -= std::mem::take(&mut key.behind);
-                (key.upcoming, key.has_more) = (VecDeque::new(), true);
                 lowest = lowest.or(Some(head));
             }
         }
-        self.uncounted = lowest.map_or(0..0, |lowest| lowest + 1..scan + 1);
+        self.start_pass(Pass { read_to: lowest.unwrap_or(scan), counts_to: scan, for_key: None });
         for (head, _) in heads(state) {
-            let stays = match lent.stream.load_seq_into(head, &mut self.loaded)? {
+            let stays = match load_alone(lent.stream, head, &mut self.loaded)? {
                 true => state.pending.contains_key(&head) || lent.settings.matches(&self.loaded.subject),
                 false => lent.stream.is_being_fetched(head),
             };
@@ -161,7 +190,7 @@ impl KeyOrder {
         self.keys.get(&*key_of(&self.by, subject)).is_some_and(|key| (lowest..=seq).contains(&key.head))
     }
 
-    /// The unfinished messages up to the scan position that were never delivered. Too low while it [is counting](Self::count).
+    /// The unfinished messages up to the scan position that were never delivered. Too low while it [is counting](Self::continue_pass).
     pub(super) fn undelivered(&self, state: &ConsumerState) -> u64 {
         self.behind + waiting_heads(state) as u64
     }
@@ -195,51 +224,84 @@ impl KeyOrder {
             match (key.ended_at, key.head) {
                 (Some(at), _) => self.held.push_back((at, name)),
                 (None, 0) => _ = self.keys.remove(&name),
-                (None, head) => _ = self.ready.insert(head),
+                (None, head) => self.ready.insert(head),
             }
             has_freed = true;
         }
         has_freed
     }
 
-    /// Loads the lowest ready head, or scans for one step. [`Self::record_delivered`] is due if the message is sent.
+    /// Loads the ready head whose turn it is, or scans for one step. [`Self::record_delivered`] is due if the message is sent.
     ///
     /// # Errors
     /// A store fails.
     pub(super) fn find_next(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
-        let found = self.scan(lent, message)?;
+        let found = match self.ready.peek(lent.stream.config().is_compressed) {
+            _ if self.opened_at.is_some() => Found::Held,
+            Some(head) if load_alone(lent.stream, head, message)? => Found::Message { count: 1 },
+            Some(head) => {
+                self.end_later(head, End::Gone);
+                Found::Gone
+            }
+            None => self.scan(&mut 0, STEP_WORK, lent, message)?,
+        };
         self.is_searching = matches!(found, Found::Gone | Found::Held);
         Ok(found)
     }
 
-    fn scan(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
-        if self.opened_at.is_some() {
-            return Ok(Found::Held);
+    /// Scans for some steps although no request needs that, while there are heads. Returns whether more is left.
+    ///
+    /// Workers that are busy with the backlog of a few keys would otherwise never let the scan reach another one.
+    ///
+    /// # Errors
+    /// A store fails.
+    pub(super) fn scan_ahead(
+        &mut self,
+        steps: usize,
+        lent: &mut Lent<'_>,
+        message: &mut StoredMessage,
+    ) -> Result<bool> {
+        if self.opened_at.is_some() || lent.cursor.count != Count::Exact || heads(lent.store.state()).len() == 0 {
+            return Ok(false);
         }
-        if let Some(head) = self.ready.first().copied() {
-            if lent.stream.load_seq_into(head, message)? {
-                return Ok(Found::Message { count: 1 });
+        let (mut work, work_max) = (0, steps.saturating_mul(STEP_WORK));
+        while lent.cursor.num_pending() > 0 && waiting_heads(lent.store.state()) < AHEAD_MAX {
+            if work >= work_max {
+                return Ok(true);
             }
-            self.end_later(head, End::Gone);
-            return Ok(Found::Gone);
+            if matches!(self.scan(&mut work, work_max, lent, message)?, Found::Held | Found::Nothing) {
+                break;
+            }
         }
-        // Fewer messages are pending, so some key is held, and its sync ends this.
+        Ok(false)
+    }
+
+    /// Scans up to the next head, or until `work` has reached `work_max`.
+    fn scan(
+        &mut self,
+        work: &mut usize,
+        work_max: usize,
+        lent: &mut Lent<'_>,
+        message: &mut StoredMessage,
+    ) -> Result<Found> {
+        // If no head is ready and fewer messages are pending, some key is held, and its sync ends this.
         let is_full = |max| heads(lent.store.state()).len() >= max || self.keys.len() >= max.saturating_mul(2);
         if lent.settings.ack_pending_max.is_some_and(is_full) {
             return Ok(Found::Held);
         }
-        let mut work = 0;
-        while work < STEP_WORK {
+        let key_count = self.keys.len();
+        while *work < work_max {
             if !lent.cursor.load(&lent.settings.filters, lent.stream, message)? {
                 return Ok(if waiting_heads(lent.store.state()) > 0 { Found::Held } else { Found::Nothing });
             }
+            *work += work_of(message);
             let (seq, name) = (message.seq, key_of(&self.by, &message.subject));
             if let Some(key) = self.keys.get_mut(&*name).filter(|key| key.head > 0) {
+                if key.is_listed(&self.pass) {
+                    key.upcoming.offer(seq, &mut self.room, key_count);
+                }
                 (key.last_passed, key.behind, self.behind) = (seq, key.behind + 1, self.behind + 1);
-                key.has_more |= key.upcoming.len() >= UPCOMING_MAX;
-                key.upcoming.extend((!key.has_more).then_some(seq));
                 lent.cursor.record_delivered(seq);
-                work += work_of(message);
                 continue;
             }
             let name: Arc<[u8]> = name.into();
@@ -248,6 +310,7 @@ impl KeyOrder {
             lent.cursor.record_delivered(seq);
             let key = self.keys.entry(name).or_default();
             (key.head, key.last_passed) = (seq, seq);
+            key.upcoming.restart_after(seq, &mut self.room);
             if key.ended_at.is_some() {
                 break;
             }
@@ -259,7 +322,7 @@ impl KeyOrder {
 
     /// Notes the first delivery of a head.
     pub(super) fn record_delivered(&mut self, head: u64) {
-        self.ready.remove(&head);
+        self.ready.record_delivered(head);
     }
 
     /// Takes a matching message that has left the stream. Returns whether it was a head.
@@ -272,8 +335,7 @@ impl KeyOrder {
         if is_head {
             self.end_later(seq, End::Gone);
         } else if key.head < seq && seq <= key.last_passed {
-            key.upcoming.retain(|passed| *passed != seq);
-            self.behind -= key.uncount(seq, &self.uncounted);
+            self.behind -= key.uncount(seq, &self.pass.uncounted());
         }
         is_head
     }
@@ -281,7 +343,7 @@ impl KeyOrder {
     /// Has [`Self::end_heads`] end a head.
     pub(super) fn end_later(&mut self, head: u64, why: End) {
         self.ending.entry(head).and_modify(|known| *known = why.max(*known)).or_insert(why);
-        self.ready.remove(&head);
+        self.ready.remove(head);
     }
 
     /// Ends heads that wait for that, until `work_max` is done, and passes on those that were acknowledged. Returns whether any
@@ -299,7 +361,8 @@ impl KeyOrder {
         while let Some((&head, &why)) = self.ending.first_key_value().filter(|_| work < work_max) {
             let name = lent.store.state().ordered().and_then(|switches| switches.heads.get(&head));
             let key = name.and_then(|name| self.keys.get(name));
-            work += if key.is_some_and(|key| key.has_more) { SEARCH_WORK } else { 1 };
+            let needs_search = |key: &Key| key.upcoming.is_empty() && !key.is_listed(&self.pass);
+            work += if key.is_some_and(needs_search) { SEARCH_WORK } else { 1 };
             let is_acknowledged = key.is_some() && why == End::Acknowledged;
             self.end(head, why, lent)?;
             if is_acknowledged {
@@ -315,63 +378,124 @@ impl KeyOrder {
     /// A store fails, and the head stays.
     pub(super) fn end(&mut self, head: u64, why: End, lent: &mut Lent<'_>) -> Result<Position> {
         let name = lent.store.state().ordered().and_then(|switches| switches.heads.get(&head)).cloned();
+        let next = name.as_ref().map_or(Ok(None), |name| self.find_successor(name, lent))?;
         let Some((key, name)) = name.and_then(|name| Some((self.keys.get_mut(&name)?, name))) else {
             self.ending.remove(&head);
             return Ok(lent.store.assigned());
-        };
-        let next = match key.upcoming.front() {
-            None if key.has_more => search((&self.by, &name), head + 1..=key.last_passed, &mut self.loaded, lent)?,
-            known => known.copied(),
         };
         let (scan, is_given_up) = (lent.cursor.next_seq().saturating_sub(1), why == End::GivenUp);
         let next_key = next.map(|_| name.clone()).unwrap_or_default();
         let change = SwitchChange::Head { scan, ended: head, is_given_up, next: next.unwrap_or(0), key: next_key };
         let position = record_end(lent.store, change)?;
         self.ending.remove(&head);
-        self.ready.remove(&head);
-        key.upcoming.pop_front();
-        key.has_more &= next.is_some_and(|next| next < key.last_passed);
+        self.ready.remove(head);
+        key.upcoming.advance_to(next.unwrap_or(key.last_passed), &mut self.room);
         key.head = next.unwrap_or(0);
         self.behind -= match next {
-            Some(next) => key.uncount(next, &self.uncounted),
+            Some(next) => key.uncount(next, &self.pass.uncounted()),
             None => std::mem::take(&mut key.behind),
         };
         if Mistake::NoWait.is_on() || (Mistake::FreeKeyForgotten.is_on() && next.is_none()) {
-            self.ready.extend(next);
+            next.into_iter().for_each(|next| self.ready.insert(next));
         } else if key.ended_at.replace(position).is_none() {
             self.held.push_back((position, name));
         }
         Ok(position)
     }
 
-    /// Counts the messages that were passed over before [`Self::review`], for some steps. Returns whether any are left.
+    /// Returns the message of a key that follows its head, up to the scan position.
+    fn find_successor(&mut self, name: &Arc<[u8]>, lent: &mut Lent<'_>) -> Result<Option<u64>> {
+        let mut successor = self.listed_successor(name, lent.stream);
+        // The stream's index finds a whole subject cheaply. A search for tokens reads blocks, and serves one key once. Each also
+        // advances the pass, so all searches together cost about as much as that.
+        if matches!((&successor, &self.by), (Successor::Within(_), OrderBy::Tokens(_))) {
+            if !self.is_in_pass() {
+                let has_use =
+                    |key: &&Key| !key.is_listed(&self.pass) && key.upcoming.is_short(&self.room, self.keys.len());
+                let starts = self.keys.values().filter(has_use).map(|key| key.upcoming.listed_to(self.pass.read_to));
+                let read_to = starts.min().expect("the list of this key is empty and incomplete");
+                self.start_pass(Pass { read_to, counts_to: 0, for_key: Some(name.clone()) });
+            }
+            self.continue_pass(PASS_STEPS, lent)?;
+            successor = self.listed_successor(name, lent.stream);
+        }
+        match successor {
+            Successor::Known(next) => Ok(next),
+            Successor::Within(seqs) => search((&self.by, name), seqs, &mut self.loaded, lent),
+        }
+    }
+
+    fn listed_successor(&mut self, name: &[u8], stream: &dyn StreamStore) -> Successor {
+        let Some(key) = self.keys.get_mut(name) else { return Successor::Known(None) };
+        match key.upcoming.first(stream, &mut self.room) {
+            None if !key.is_listed(&self.pass) => {
+                Successor::Within(key.upcoming.listed_to(self.pass.read_to) + 1..=key.last_passed)
+            }
+            next => Successor::Known(next),
+        }
+    }
+
+    fn start_pass(&mut self, pass: Pass) {
+        for key in self.keys.values_mut() {
+            key.upcoming.change_pass(self.pass.read_to, pass.read_to);
+        }
+        self.pass = pass;
+    }
+
+    fn is_in_pass(&self) -> bool {
+        let key = self.pass.for_key.as_ref().and_then(|name| self.keys.get(name));
+        !self.pass.uncounted().is_empty()
+            || key.is_some_and(|key| key.upcoming.is_in_pass() && !key.is_listed(&self.pass))
+    }
+
+    /// Counts and lists messages that were passed over, for some steps. Returns whether any are left.
     ///
     /// # Errors
     /// The stream can't be read.
-    pub(super) fn count(&mut self, steps: usize, lent: &mut Lent<'_>) -> Result<bool> {
+    pub(super) fn continue_pass(&mut self, steps: usize, lent: &mut Lent<'_>) -> Result<bool> {
+        if !self.is_in_pass() {
+            self.pass.for_key = None;
+            return Ok(false);
+        }
+        let (scan, key_count) = (lent.cursor.next_seq().saturating_sub(1), self.keys.len());
         let mut work = 0;
-        while !self.uncounted.is_empty() && work < steps.saturating_mul(STEP_WORK) {
-            let Range { start, end } = self.uncounted;
-            let Some(seq) = lent.stream.first_match(&lent.settings.filters, start, end - 1)? else {
-                self.uncounted = 0..0;
+        while work < steps.saturating_mul(STEP_WORK) {
+            let Some(seq) = lent.stream.first_match(&lent.settings.filters, self.pass.read_to + 1, scan)? else {
+                self.pass.read_to = scan;
                 break;
             };
             if lent.stream.load_seq_into(seq, &mut self.loaded)?
                 && let Some(key) = self.keys.get_mut(&*key_of(&self.by, &self.loaded.subject))
-                && key.is_recounted
                 && (1..seq).contains(&key.head)
             {
-                key.behind += 1;
-                self.behind += 1;
+                if key.is_recounted && seq <= self.pass.counts_to {
+                    key.behind += 1;
+                    self.behind += 1;
+                }
+                if key.upcoming.is_in_pass() {
+                    key.upcoming.offer(seq, &mut self.room, key_count);
+                }
             }
-            self.uncounted.start = seq + 1;
+            self.pass.read_to = seq;
             work += work_of(&self.loaded);
         }
-        Ok(!self.uncounted.is_empty())
+        Ok(self.is_in_pass())
+    }
+}
+
+impl Pass {
+    /// The sequences that [`Key::behind`] does not cover yet, for the keys that are [`Key::is_recounted`].
+    fn uncounted(&self) -> Range<u64> {
+        self.read_to.saturating_add(1)..self.counts_to.saturating_add(1)
     }
 }
 
 impl Key {
+    /// Whether its list has all messages that were passed over.
+    fn is_listed(&self, pass: &Pass) -> bool {
+        self.upcoming.listed_to(pass.read_to) >= self.last_passed
+    }
+
     /// Takes a message that was passed over out of the count, if it is in it. Returns by how much the count has fallen.
     fn uncount(&mut self, seq: u64, uncounted: &Range<u64>) -> u64 {
         let taken = self.behind.min(u64::from(!(self.is_recounted && uncounted.contains(&seq))));
@@ -387,11 +511,13 @@ fn search(
     loaded: &mut StoredMessage,
     lent: &mut Lent<'_>,
 ) -> Result<Option<u64>> {
+    #[cfg(test)]
+    SEARCHES.set(SEARCHES.get() + 1);
     let (filters, (mut from, to)) = (filters_of(by, name, &lent.settings.filters), seqs.into_inner());
     while !filters.is_empty()
         && let Some(seq) = lent.stream.first_match(&filters, from, to)?
     {
-        if lent.stream.load_seq_into(seq, loaded)?
+        if load_alone(lent.stream, seq, loaded)?
             && lent.settings.matches(&loaded.subject)
             && *key_of(by, &loaded.subject) == *name
         {
@@ -400,6 +526,15 @@ fn search(
         from = seq + 1;
     }
     Ok(None)
+}
+
+/// Loads a message without its block, unless that is cached. The heads are anywhere in the stream; two that happen to be close
+/// would look like the start of a run to the store.
+fn load_alone(stream: &mut dyn StreamStore, seq: u64, message: &mut StoredMessage) -> Result<bool> {
+    stream.end_read_run();
+    let loaded = stream.load_seq_into(seq, message);
+    stream.end_read_run();
+    loaded
 }
 
 fn record_end(store: &mut dyn ConsumerStore, change: SwitchChange) -> Result<Position> {

@@ -22,13 +22,17 @@ mod pending;
 mod priority_group;
 mod pull;
 mod push;
+mod ready_heads;
 mod redelivery;
+mod seq_list;
 mod settings;
 mod status;
 mod stored;
 mod switches;
 #[cfg(test)]
 mod tests;
+mod uncommitted;
+mod upcoming;
 mod update;
 mod waiting;
 
@@ -48,14 +52,19 @@ use priority_group::Pin;
 use push::Push;
 use redelivery::Redelivery;
 use settings::Settings;
+use uncommitted::Uncommitted;
 use waiting::Waiting;
 
 pub use ack::REDELIVER_ALL;
 pub use delivery::Delivered;
+#[cfg(test)]
+pub(crate) use key_order::SEARCHES;
 pub use pause::Pause;
 pub(crate) use pending::Count;
 pub use settings::consumer_store_config;
 pub use switches::switches_info;
+#[cfg(test)]
+pub(crate) use upcoming::LIST_BYTES_MAX;
 
 /// The stream of a consumer, lent for one call.
 #[derive(Debug)]
@@ -142,6 +151,7 @@ pub struct Consumer {
     keys: Option<Box<KeyOrder>>,
     dead_letters: Option<Box<DeadLetters>>,
     redelivery: Redelivery,
+    uncommitted: Option<Box<Uncommitted>>,
     waiting: Waiting,
     pin: Pin,
     push: Push,
@@ -208,6 +218,7 @@ impl Consumer {
             keys: None,
             dead_letters: None,
             redelivery: Redelivery::default(),
+            uncommitted: None,
             waiting: Waiting::default(),
             pin: Pin::default(),
             replies: AckReplies::default(),
@@ -362,6 +373,7 @@ impl Consumer {
     #[must_use]
     pub fn wants_sync(&self) -> bool {
         !self.replies.is_empty()
+            || self.uncommitted.is_some()
             || self.keys.as_ref().is_some_and(|keys| keys.wants_sync())
             || self.dead_letters.as_ref().is_some_and(|letters| letters.wants_sync())
     }
@@ -385,10 +397,14 @@ impl Consumer {
         self.answer_acks(upstream, context);
     }
 
-    /// Answers acknowledgements that are durable, and so are the removals that they caused.
+    /// Answers acknowledgements that are durable, and so are the removals that they caused. Redeliveries that are committed go
+    /// first: no message may follow the confirmation of its acknowledgement.
     ///
     /// To be called when the stream has taken what was released, and when its store became durable.
     pub fn answer_acks(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        if let Some(held) = &mut self.uncommitted {
+            held.release(self.store.durable(), context.outputs);
+        }
         let stream = (upstream.store.assigned(), upstream.store.durable());
         self.replies.release(self.store.durable(), stream, context.outputs);
     }
@@ -396,8 +412,10 @@ impl Consumer {
     /// Frees the keys and the dead letters that have waited for a sync. Returns whether [`Consumer::deliver`] is due for them.
     #[inline]
     pub(crate) fn follow_durable(&mut self) -> bool {
-        (self.keys.is_some() || self.dead_letters.is_some())
-            && switches::free(self.keys.as_deref_mut(), self.dead_letters.as_deref_mut(), &*self.store)
+        let has_sent = self.uncommitted.take_if(|held| held.outputs.is_empty()).is_some();
+        let has_freed = (self.keys.is_some() || self.dead_letters.is_some())
+            && switches::free(self.keys.as_deref_mut(), self.dead_letters.as_deref_mut(), &*self.store);
+        has_sent || has_freed
     }
 
     /// Hands what is buffered to the operating system.
@@ -435,12 +453,14 @@ impl Consumer {
     /// # Errors
     /// The disk fails or is full.
     pub fn stop(&mut self, context: &mut StreamContext<'_>) -> store::Result<()> {
+        self.drop_uncommitted();
         self.waiting.drain(|request| status::server_shutdown(context.outputs, request));
         self.store.stop()
     }
 
     /// Ends it on a server that no longer leads its stream: waiting clients are notified.
     pub(crate) fn resign(&mut self, context: &mut StreamContext<'_>) {
+        self.drop_uncommitted();
         self.waiting.drain(|request| status::leadership_change(context.outputs, request));
     }
 
@@ -483,6 +503,7 @@ impl Consumer {
     /// Notifies waiting clients that the consumer is deleted. Its state is deleted together with the stream.
     pub fn dismiss(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         self.announce(jetstream_api::advisory::Action::Delete, upstream, context);
+        self.drop_uncommitted();
         self.waiting.drain(|request| status::plain(context.outputs, &request.reply, "409 Consumer Deleted"));
     }
 

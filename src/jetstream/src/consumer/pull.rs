@@ -181,12 +181,17 @@ impl Consumer {
 
     /// Ends requests that expired, whose client is gone, or, at the end of the stream, that don't wait; sends heartbeats.
     pub(super) fn check_waiting(&mut self, is_end: bool, now: Moment, context: &mut StreamContext<'_>) {
-        let is_end = is_end && !self.cursor.is_counting() && !self.keys.as_ref().is_some_and(|it| it.is_searching());
+        let may_follow = self.uncommitted.is_some() || self.keys.as_ref().is_some_and(|it| it.is_searching());
+        let is_end = is_end && !self.cursor.is_counting() && !may_follow;
         let heartbeat = self.heartbeat();
         let StreamContext { outputs, environment, .. } = context;
         self.waiting.retain(|request| {
             if request.expires.is_some_and(|at| at <= now) {
-                status::request_timeout(outputs, request);
+                match &mut self.uncommitted {
+                    // The client would stop listening before its messages arrive.
+                    Some(held) if request.delivered > 0 => status::request_timeout(&mut held.outputs, request),
+                    Some(_) | None => status::request_timeout(outputs, request),
+                }
                 return false;
             }
             if is_end && request.no_wait && (request.expires.is_none() || request.delivered > 0) {

@@ -134,10 +134,26 @@ impl Consumer {
             return Delivered::Idle;
         }
         let tended = self.end_heads(steps, upstream).and_then(|has_more| {
-            Ok(self.with_keys(upstream.store, |keys, lent| keys.count(steps, lent)).transpose()? == Some(true)
+            Ok(self.with_keys(upstream.store, |keys, lent| keys.continue_pass(steps, lent)).transpose()? == Some(true)
                 || has_more)
         });
         match self.note(tended) {
+            Some(true) => return Delivered::More,
+            Some(false) => {}
+            None => self.push.wait_after_failure(now),
+        }
+        Delivered::Idle
+    }
+
+    /// Lets the scan of the keys run ahead of the deliveries, for some steps.
+    pub(super) fn scan_ahead(&mut self, steps: usize, now: Moment, stream: &mut dyn StreamStore) -> Delivered {
+        if !self.is_clear(now) {
+            return Delivered::Idle;
+        }
+        let mut message = std::mem::take(&mut self.scratch.message);
+        let scanned = self.with_keys(stream, |keys, lent| keys.scan_ahead(steps, lent, &mut message));
+        self.scratch.message = message;
+        match self.note(scanned.unwrap_or(Ok(false))) {
             Some(true) => return Delivered::More,
             Some(false) => {}
             None => self.push.wait_after_failure(now),

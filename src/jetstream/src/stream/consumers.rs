@@ -80,6 +80,8 @@ impl Consumers {
         if config.retention == RetentionPolicy::Limits || self.has_absent {
             return;
         }
+        // Acknowledgements come in any order. The removal loads the block if that is worth it.
+        store.end_read_run();
         let reads_subjects = self.set.reads_subjects();
         if reads_subjects && !store.load_seq_into(seq, loaded).unwrap_or(false) {
             return;

@@ -53,6 +53,10 @@ impl Places {
         self.gaps.len() * size_of::<u32>() + self.anchors.len() * size_of::<Anchor>() + subjects
     }
 
+    pub(crate) fn drop_subjects(&mut self) {
+        self.subjects = None;
+    }
+
     /// Whether messages can be looked for by subject.
     pub(crate) fn has_subjects(&self) -> bool {
         self.subjects.is_some()

@@ -22,6 +22,7 @@ use store::{Durability, FileConsumerStore, FileStore, Removal, StoreDirectory, S
 use store_format::consumer::ConsumerState;
 
 use super::Everybody;
+use crate::consumer::LIST_BYTES_MAX;
 use crate::instant_log::{InstantLog, as_leader};
 use crate::mistake::{MISTAKE, Mistake};
 use crate::{
@@ -246,7 +247,15 @@ impl World {
                 self.target.requests.push((reply, body()["last_by_subj"].as_str().expect("text").to_owned(), false));
             }
         }
+        self.commit_redeliveries();
         result
+    }
+
+    /// The oracle takes a message for pending when it arrives, so none may stay on its way.
+    fn commit_redeliveries(&mut self) {
+        if self.log.is_some() && self.stream.consumer("C").is_some_and(|it| it.has_uncommitted()) {
+            self.sync_stream();
+        }
     }
 
     fn input(&mut self, kind: InputKind, subject: &str, reply: &str, payload: &[u8]) {
@@ -325,6 +334,7 @@ impl World {
             }
         });
         self.log = log;
+        self.commit_redeliveries();
     }
 
     /// Starts a sync of the consumer, or ends the one that is under way.
@@ -350,12 +360,12 @@ impl World {
 
     fn pull(&mut self) {
         let consumer = self.stream.consumer("C").expect("it exists");
-        let (is_synced, oldest) = (!consumer.wants_sync(), self.allowed().first().copied());
+        let (is_synced, has_free) = (!consumer.wants_sync(), !self.allowed().is_empty());
         self.oracle.deliveries.clear();
         self.input(InputKind::Pull, "$JS.API.CONSUMER.MSG.NEXT.S.C", "pull", br#"{"no_wait":true}"#);
         let first = self.oracle.deliveries.first().copied();
         if is_synced && first.is_none_or(|(_, count)| count == 1) {
-            assert_eq!(first.map(|(seq, _)| seq), oldest, "the oldest free message is not delivered");
+            assert_eq!(first.is_some(), has_free, "no free message is delivered");
         }
     }
 
@@ -612,6 +622,8 @@ impl World {
 /// Runs a seed, on a leader if it is odd. Returns the violation.
 fn attempt(seed: u64, wrong: Wrong) -> Option<String> {
     MISTAKE.set(if let Wrong::Inside(mistake) = wrong { Some(mistake) } else { None });
+    // The lists of the keys have one message, a few, or all.
+    LIST_BYTES_MAX.set([0, 64, 1 << 20][seed as usize / 2 % 3]);
     let run = || catch_unwind(|| World::new(seed, wrong).run()).err();
     let panic = if seed % 2 == 1 { as_leader(run) } else { run() }?;
     Some(
@@ -634,14 +646,14 @@ fn every_known_mistake_is_found() {
     let mistakes = [
         (Wrong::Inside(Mistake::KeyNotStored), 12, "is lost"),
         (Wrong::Inside(Mistake::NoWait), 8, "out of order"),
-        (Wrong::Inside(Mistake::FreeKeyForgotten), 8, "out of order"),
+        (Wrong::Inside(Mistake::FreeKeyForgotten), 10, "out of order"),
         (Wrong::Inside(Mistake::ScanNotRecorded), 1, "is wrong"),
         (Wrong::Inside(Mistake::TwoChanges), 12, "is lost"),
         (Wrong::Inside(Mistake::AdvancesEarly), 2, "num_pending is wrong"),
         (Wrong::Inside(Mistake::NeedsOnlyHeads), 0, "is lost"),
         (Wrong::PlainStateFile, 0, "another server would lose"),
         (Wrong::Inside(Mistake::UndeliveredAcknowledged), 2, "is lost"),
-        (Wrong::TokenFilters, 35, "out of order"),
+        (Wrong::TokenFilters, 132, "out of order"),
         (Wrong::Inside(Mistake::CopiesEarly), 0, "a dead letter is delivered again"),
         (Wrong::Inside(Mistake::IdOnly), 20, "stored twice"),
         (Wrong::Inside(Mistake::RejectionTrusted), 305, "before its copy is durable"),

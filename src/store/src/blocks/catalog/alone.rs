@@ -171,8 +171,12 @@ impl<B: Backing> MessageReader<'_, B> {
     /// Removes a message from the catalog without its block; `None` if the block has to be in memory for that, or is.
     pub(super) fn take_alone(&mut self, index: usize, seq: u64) -> Result<Option<(Timestamp, u64)>> {
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
-        let is_next = seq.wrapping_sub(self.catalog.cache.last_taken) <= NEAR;
-        self.catalog.cache.last_taken = seq;
+        // Scattered acknowledgements often come in pairs that are close, so only a long run is worth the block.
+        let cache = &mut self.catalog.cache;
+        cache.taken_run =
+            if seq.wrapping_sub(cache.last_taken) <= NEAR { cache.taken_run.saturating_add(1) } else { 0 };
+        cache.last_taken = seq;
+        let is_next = cache.taken_run >= ALONE_MAX;
         if block.content.is_some()
             || block.places.is_none()
             || is_next
@@ -196,6 +200,12 @@ impl<B: Backing> MessageReader<'_, B> {
         block.take_off(seq, len, |_| next);
         self.catalog.strike(seq, len);
         Ok(Some((time, len)))
+    }
+
+    /// See [`crate::StreamStore::end_read_run`].
+    pub(crate) fn end_read_run(&mut self) {
+        // No sequence is near this one.
+        self.catalog.cache.last_read = u64::MAX - NEAR;
     }
 
     /// The length of the oldest record on a subject; 0 if there is none.

@@ -293,10 +293,21 @@ impl Catalog {
         buffer
     }
 
-    /// Drops the places of messages too where they take more than `len_max` bytes.
+    /// Limits the places of messages too. Those of the last blocks may take `len_max` bytes. Those of earlier blocks may take as
+    /// much again, without subjects, and the least recently loaded go first: each single read there would load the whole block.
     fn evict_places(&mut self, len_max: usize) {
-        let mut total = 0;
+        let (mut total, mut earlier) = (0, Vec::new());
         for block in self.blocks.iter_mut().rev() {
+            let Some(places) = &mut block.places else { continue };
+            total += places.memory_len();
+            if total > len_max {
+                places.drop_subjects();
+                earlier.push(block);
+            }
+        }
+        earlier.sort_by_key(|block| std::cmp::Reverse(block.used_at));
+        let mut total = 0;
+        for block in earlier {
             total += block.places.as_deref().map_or(0, Places::memory_len);
             if total > len_max {
                 block.places = None;

@@ -55,6 +55,8 @@ struct Cache {
     last_read: u64,
     /// The message that was taken out last of a block which was not in memory.
     last_taken: u64,
+    /// How many in a row were taken out close behind the one before.
+    taken_run: usize,
     /// The message that was looked at last without its block.
     alone: alone::Alone,
     /// The matches of recent filters, per block.
