@@ -14,8 +14,11 @@ impl Level {
     /// key and dead letters.
     pub const SECOND: Self = Self(2);
 
+    /// Adds the positions of a stream's sources.
+    pub const THIRD: Self = Self(3);
+
     /// The highest level that this build reads and writes.
-    pub const SUPPORTED: Self = Self::SECOND;
+    pub const SUPPORTED: Self = Self::THIRD;
 
     /// Whether a build that supports this level reads bytes of the level `found`.
     #[must_use]

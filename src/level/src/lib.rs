@@ -7,15 +7,15 @@
 //! |---|---|
 //! | 1 | the formats of commit 7e798bbd |
 //! | 2 | the formats of commit bfa9840d: `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage`, `Change::Leafnode`, `MetaMessage::Brings` and `Collides` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
+//! | 3 | the positions of sources, in entries and snapshots |
 //!
 //! # Adding a format
 //!
 //! Levels 1 and 2 are released and closed. Never add a format to them, and never change their bytes: tests named `the_bytes_of_…`
 //! and the stores in `tests/fixtures` pin them.
 //!
-//! All new formats share level 3 until the next release. The first of them adds a constant to [`Level`] and a row to this table, and
-//! raises [`Level::SUPPORTED`]. Name the level where the format is defined. Each of these functions matches all variants, so a new
-//! variant does not compile without its level:
+//! All new formats share level 3 until the next release; add each to its row. Name the level where the format is defined. Each of
+//! these functions matches all variants, so a new variant does not compile without its level:
 //!
 //! | New | Its level is in | The cluster's level is in | Refused by, if it is too high |
 //! |---|---|---|---|
