@@ -75,11 +75,31 @@ fn an_erased_message_leaves_the_log_and_other_streams_keep_theirs() {
 }
 
 #[test]
-fn an_erased_message_leaves_the_log_although_its_stream_is_deleted() {
-    let cluster = cluster_with_secret();
+fn a_deleted_stream_leaves_the_log_also_of_a_server_that_is_killed_before_it_erases() {
+    let mut cluster = cluster_with_secret();
     // A repeated deletion is an error, so the files decide.
-    drop(cluster.api("STREAM.MSG.DELETE.S", &json!({"seq": 1})));
     drop(cluster.api("STREAM.DELETE.S", &Value::Null));
+    // This follows the removal in the log of each server.
+    (0..3).for_each(|index| crate::cluster::life::wait_deleted(&cluster, index, "S"));
+    create(&cluster, "OTHER");
+    store(cluster.server(0), "OTHER", 1..=3);
+    cluster.kill(2).unwrap();
+    cluster.restart(2).unwrap();
+    wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
+    expect_messages(&cluster, "OTHER", 3);
+}
+
+#[test]
+fn a_purged_message_leaves_the_log_although_its_servers_stop() {
+    let mut cluster = cluster_with_secret();
+    cluster.api("STREAM.PURGE.S", &json!({"filter": "S"})).unwrap();
+    // A stop makes the snapshot that would otherwise follow within a minute.
+    for index in 0..3 {
+        cluster.wait_current("S").unwrap();
+        cluster.stop(index).unwrap();
+        cluster.restart(index).unwrap();
+        cluster.wait_ready().unwrap();
+    }
     wait_for_logs(&cluster, "the erasure", |bytes| !has_secret(bytes));
 }
 

@@ -116,8 +116,9 @@ pub fn first_release(level: u64) -> &'static str {
     }
 }
 
-/// Notes in a stream's metadata which level it needs, and removes what only answers carry.
+/// Notes in a stream's metadata which level it needs, and removes what only answers carry or only servers set.
 pub fn set_stream_level(config: &mut StreamConfig) {
+    config.set_first_created(None);
     let level = stream_level(config);
     set_level(&mut config.metadata, level);
     config.metadata.share();

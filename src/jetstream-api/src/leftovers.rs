@@ -65,6 +65,12 @@ pub struct Leftover {
     /// The last Raft entry of a deleted stream, or 0 with one replica. Missing if it did not run at its deletion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub applied: Option<u64>,
+    /// Group, term and index of the last entry in the Raft log of a deleted replica, if the files have that whole log.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_end: Option<[u64; 3]>,
+    /// Whether a deleted stream may have acknowledged changes that these files lack. It is known only with the configuration.
+    #[serde(rename = "outdated", skip_serializing_if = "is_empty")]
+    pub is_outdated: bool,
     /// The configuration of a deleted stream, if the request has named it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<StreamConfig>,

@@ -18,6 +18,7 @@ mod consumer_request;
 mod consumer_update;
 mod error;
 mod error_code;
+mod first_created;
 pub mod for_account;
 pub mod headers;
 pub mod json;

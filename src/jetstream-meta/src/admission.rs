@@ -108,6 +108,7 @@ impl Admission<'_> {
         self.streams.check_online(name)?;
         if let Some(existing) = self.streams.find(name) {
             copy_level(&mut config.metadata, &existing.metadata);
+            config.set_first_created(existing.first_created());
             return if config == *existing { Ok(Admitted::Exists) } else { Err(ErrorCode::StreamNameExist.error()) };
         }
         if !is_single {
@@ -140,9 +141,10 @@ impl Admission<'_> {
         self.streams.check_online(name)?;
         let old = self.streams.find(name).ok_or_else(|| ErrorCode::StreamNotFound.error())?;
         set_stream_level(&mut config);
-        let config = self.with_context(&config, is_pedantic, |context| {
+        let mut config = self.with_context(&config, is_pedantic, |context| {
             check_stream_update(old, &config, self.is_single(), context)
         })?;
+        config.set_first_created(old.first_created());
         self.check_reservation(&config, old.max_bytes)?;
         self.check_overlap(&config)?;
         if config.num_replicas != old.num_replicas && !self.policy.tiers.is_empty() {

@@ -8,7 +8,7 @@ use jetstream::{ConsumerId, Footprint, StreamContext, SubscriptionChange};
 use jetstream_api::{StorageType, StreamConfig};
 use jetstream_meta::{ClusterMetadata, StreamReport};
 use jetstream_replica::{ReplicaSettings, Work};
-use raft_group::{HostEffect, Liveness, LogState, LogTrust, Message, ServerId, StoredLog, StreamId};
+use raft_group::{HostEffect, Liveness, LogState, LogTrust, Message, ServerId, StoredLog, StreamId, Urgency};
 use store::SyncRequest;
 
 use crate::{Storage, Tenure};
@@ -99,8 +99,8 @@ pub enum Effect {
     Raft(HostEffect),
     /// Send a message within some milliseconds, together with others.
     SendSoon(ServerId, Message),
-    /// Have the files of the Raft log rewritten, because entries of erased messages were compacted.
-    EraseLog,
+    /// Have the files of the Raft log rewritten, because entries of erased or purged messages were compacted.
+    EraseLog(Urgency),
     /// Publishers are now slowed down for the replica on this server, or no longer.
     SlowingFor(Option<ServerId>),
     /// Pass this on when the present call has returned. A report lets the meta leader respond to a client, whose next message

@@ -205,7 +205,7 @@ impl Replicated {
                 ReplicaOutput::Host(effect) => Effect::Raft(effect),
                 ReplicaOutput::Work(work) => Effect::Work(work),
                 ReplicaOutput::Subscription(change) => Effect::Subscription(change),
-                ReplicaOutput::EraseLog => Effect::EraseLog,
+                ReplicaOutput::EraseLog(urgency) => Effect::EraseLog(urgency),
                 ReplicaOutput::SlowingFor(server) => Effect::SlowingFor(server),
                 ReplicaOutput::MaintenanceDue => Effect::MaintainAt(now.wall + MAINTENANCE_DELAY),
                 ReplicaOutput::CommittedMembership(members) => {

@@ -10,8 +10,8 @@ use jetstream::{Stream, StreamParts, store_config};
 use jetstream_api::{StorageType, StoredConfig, StreamConfig, read_stored_stream};
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, StoredStream};
 
-use jetstream_replica::{LocalFault, stream_meta};
-use raft_group::ServerId;
+use jetstream_replica::{LocalFault, StoredReplica, stream_meta};
+use raft_group::{LogTrust, ServerId, StoredLog};
 use store::{
     Deletion, Durability, FileStore, FoundAsset, KeptStream, MemoryStore, StoreConfig, StoreDirectory, StreamStore,
 };
@@ -171,8 +171,33 @@ impl Storage {
     }
 
     /// Whether the files of a stream that ends in this way can be undeleted.
-    pub(crate) fn keeps(&self, fate: Fate) -> bool {
+    #[must_use]
+    pub fn keeps(&self, fate: Fate) -> bool {
         self.keeps_deleted && fate == Fate::Drop
+    }
+
+    /// Applies the Raft logs of a deleted stream that does not run to the files that are to be kept. Returns
+    /// [`Deletion::log_end`]. A fault is logged, and does not prevent the deletion.
+    ///
+    /// After a kill, only the log has the latest messages and consumers, and it is removed with the stream.
+    #[must_use]
+    pub fn apply_logs(
+        &self,
+        (account, name): (&str, &str),
+        (logs, log_trust): (Vec<StoredLog>, &LogTrust),
+        now: Timestamp,
+    ) -> Option<[u64; 3]> {
+        if logs.is_empty() {
+            return None;
+        }
+        let warn = |reason: &dyn std::fmt::Display| {
+            tracing::warn!("The deleted stream '{account} > {name}' is kept without its latest changes: {reason}");
+        };
+        let stored = StoredStream::read(&self.directory, account, name).inspect_err(|error| warn(error)).ok()??;
+        let meta = stored.unsupported.map_or(stored.meta, Err);
+        let (config, created) = meta.inspect_err(|problem| warn(problem)).ok()?;
+        let replica = StoredReplica::find(self.directory.clone(), (account, &config, created), log_trust, logs);
+        replica.complete(log_trust, now).inspect_err(|fault| warn(fault)).ok()?
     }
 
     /// Removes the files of a deleted stream that does not run, or returns where they are kept.

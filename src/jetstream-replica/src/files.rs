@@ -216,14 +216,7 @@ impl ReplicaFiles {
             }
             Some(_) => {
                 finish_maintenance(&mut applied, group, context.now.wall)?;
-                let store = applied.store_mut();
-                let mut left: Vec<_> = ids.into_iter().filter(|id| !store.contains(id.seq)).collect();
-                // The stream ignores IDs from before its creation, which another server's clock has dated.
-                left.iter_mut().for_each(|id| id.time = id.time.max(self.created));
-                store.age_message_ids().and_then(|()| store.age_message_ids())?;
-                if !left.is_empty() {
-                    store.append_message_ids(&left, context.now.wall, true)?;
-                }
+                self.write_left_ids(&mut applied, context.now.wall)?;
                 self.write_consumers(&applied, Durability::Synced, |mut store| store.stop())?;
                 self.write_meta(&config)?;
                 // A replica that was installed has never synced its metadata, and no log vouches for it from now on.
@@ -288,6 +281,7 @@ impl ReplicaFiles {
     /// Stops the replica of a deleted stream so that its files are complete and durable without its snapshot and its log.
     pub(crate) fn complete(&self, mut applied: Applied, group: &Group, now: Timestamp) -> Result<(), LocalFault> {
         finish_maintenance(&mut applied, group, now)?;
+        self.write_left_ids(&mut applied, now)?;
         self.write_consumers(&applied, Durability::Synced, |mut store| store.stop())?;
         let (directory, meta) =
             (self.directory.with_durability(Durability::Synced), stream_meta(applied.config(), self.created));
@@ -341,6 +335,20 @@ impl ReplicaFiles {
             }
         }
         Ok(consumers)
+    }
+
+    /// Gives the store the IDs of messages that it no longer has, which only the snapshot and the log know.
+    fn write_left_ids(&self, applied: &mut Applied, now: Timestamp) -> Result<(), LocalFault> {
+        let mut left: Vec<_> = applied.message_ids().collect();
+        let store = applied.store_mut();
+        left.retain(|id| !store.contains(id.seq));
+        // The stream ignores IDs from before its creation, which another server's clock has dated.
+        left.iter_mut().for_each(|id| id.time = id.time.max(self.created));
+        store.age_message_ids().and_then(|()| store.age_message_ids())?;
+        if !left.is_empty() {
+            store.append_message_ids(&left, now, true)?;
+        }
+        Ok(())
     }
 
     /// Makes the consumers on disk those of the replica.

@@ -50,7 +50,7 @@ impl JsAccount {
     /// # Errors
     /// 10050 if they can't be removed; they are at the next start, then.
     pub(crate) fn delete_offline_stream(&self, name: &str) -> Result<(), ApiError> {
-        let removed = self.context().end_files((self.name(), name), Fate::Drop);
+        let removed = self.context().end_files((self.name(), name), Fate::Drop, None);
         removed.map_err(|error| ErrorCode::StreamDelete.because(error))?;
         self.remove_offline(name);
         Ok(())

@@ -156,8 +156,8 @@ impl JetStreamContext {
     }
 
     /// Runs [`Storage::end_files`] for a stream that has not run until its deletion.
-    pub(crate) fn end_files(&self, names: (&str, &str), fate: Fate) -> store::Result<()> {
-        let deletion = Deletion { time: self.stream_clock()().wall, applied: None };
+    pub(crate) fn end_files(&self, names: (&str, &str), fate: Fate, log_end: Option<[u64; 3]>) -> store::Result<()> {
+        let deletion = Deletion { time: self.stream_clock()().wall, applied: None, log_end };
         self.storage()
             .end_files(names, fate, deletion)?
             .into_iter()

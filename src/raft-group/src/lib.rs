@@ -57,7 +57,7 @@ pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
 pub use chosen_log::ChosenLog;
 pub use cluster_clock::{ClockOrigin, ClusterClock};
-pub use engine_log::{BetweenWrites, EngineLog, EngineSettings, PurgeContext, Purger, Seal};
+pub use engine_log::{BetweenWrites, EngineLog, EngineSettings, PurgeContext, Purger, Seal, Urgency};
 pub use error::{Error, Refusal, Result, WireError};
 pub use greeting::{Hello, ServerStats};
 pub use group::{Commits, GroupStatus, Lag, LastCopy, MemberStatus, RaftGroup, Retention};

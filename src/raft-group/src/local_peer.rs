@@ -272,6 +272,14 @@ impl LocalPeer {
         self.apply_retired_up_to(self.retired.as_ref().map_or(0, |retired| retired.commit));
     }
 
+    /// Takes no more part in the group, and applies the rest of the log, for a deleted stream whose store is kept. Returns
+    /// the summary of that log, if the store has one. Only [`Self::poll_output`] and [`Self::end`] may follow.
+    pub fn apply_whole_log(&mut self) -> Option<LogSummary> {
+        self.retire();
+        self.apply_retired();
+        self.retired.as_ref().filter(|retired| retired.identity.is_some()).map(|retired| retired.summary.clone())
+    }
+
     /// Ends the local peer and returns its last outputs, which remove its logs. The store stays.
     ///
     /// The meta log has dropped the stream, or the stream continues with one replica from a durable snapshot.

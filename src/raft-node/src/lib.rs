@@ -25,7 +25,6 @@ mod owners;
 mod read_ahead;
 mod receiver;
 mod relay;
-mod removed_logs;
 mod servers;
 mod spare_file;
 mod workers;

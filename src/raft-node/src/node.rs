@@ -385,10 +385,6 @@ impl Node {
     pub fn remove_logs(&self, stream: StreamId, batch: &mut Batch) {
         let states = self.logs.found.lock().remove(&stream).unwrap_or_default();
         states.iter().for_each(|state| self.logs.disk.submit(LogChange::Remove(state.identity.peer), None, batch));
-        // No replica has read them, so they may hold erased messages.
-        if !states.is_empty() {
-            self.workers.erase_compacted();
-        }
     }
 
     /// Removes the closed groups of dropped streams from the file `doubt`. Waits for the disk if there are any.

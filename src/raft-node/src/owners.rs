@@ -8,14 +8,13 @@ use std::time::Duration;
 use clock::Moment;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{
-    Body, HostEffect, HostInput, Item, Lane, LogChange, Message, RaftMessage, ServerChange, ServerId, StreamId,
-    TrustRecord,
+    Body, HostEffect, HostInput, Item, Lane, Message, RaftMessage, ServerChange, ServerId, StreamId, TrustRecord,
+    Urgency,
 };
 use server_core::Batch;
 
 use crate::link::Link;
 use crate::node::Node;
-use crate::removed_logs::RemovedLogs;
 
 /// How long a request waits for the owner or the leader that it is meant for.
 const EARLY_PERIOD: Duration = Duration::from_secs(2);
@@ -45,8 +44,6 @@ pub(crate) struct Owners {
     registered: RwLock<HashMap<StreamId, Registered>>,
     /// The latest request of each server that has overtaken the meta log. A repetition would delay a new stream.
     early: Mutex<BTreeMap<(StreamId, ServerId), (Moment, Message)>>,
-    /// The lock is a leaf.
-    removed_logs: Mutex<RemovedLogs>,
 }
 
 impl Owners {
@@ -95,7 +92,6 @@ pub struct Registration {
     owner: Weak<dyn GroupOwner>,
     /// A [`HostEffect::Record`] that a network thread has met, and the effects that must follow it.
     postponed: Vec<HostEffect>,
-    has_removed_log: bool,
 }
 
 impl std::fmt::Debug for Registration {
@@ -120,25 +116,7 @@ impl Node {
             self.notify(stream, HostInput::LogFailed, batch);
         }
         self.owners.deliver_early(stream, false, batch);
-        Registration { node: Arc::clone(self), stream, kind, owner, postponed: Vec::new(), has_removed_log: false }
-    }
-
-    /// Takes notice that a stream of any server has erased a message, which a log that this server removes, earlier or
-    /// later, may hold. `None` is a stream that the metadata does not list.
-    pub fn handle_erasure(&self, stream: Option<StreamId>) {
-        let removed_logs = &self.owners.removed_logs;
-        if let Some(stream) = stream {
-            // Before the check, so that a registration that ends meanwhile finds it.
-            removed_logs.lock().record_erasure(stream);
-            if self.owners.is_on_disk(stream) {
-                return;
-            }
-            removed_logs.lock().forget(stream);
-        }
-        let has_removals = removed_logs.lock().take_removals();
-        if has_removals {
-            self.workers.erase_compacted();
-        }
+        Registration { node: Arc::clone(self), stream, kind, owner, postponed: Vec::new() }
     }
 
     pub(crate) fn notify(&self, stream: StreamId, input: HostInput, batch: &mut Batch) {
@@ -228,14 +206,7 @@ impl Registration {
                 _ = node.send(to, lane, Item::Control(Some(stream), control), batch)
             }
             HostEffect::Report(to, report) => _ = node.send(to, Lane::Log, Item::Report(stream, report), batch),
-            HostEffect::Log(change) => {
-                let is_removal = matches!(change, LogChange::Remove(_));
-                node.logs.disk.submit(change, Some(Weak::clone(&self.owner)), batch);
-                if is_removal {
-                    self.has_removed_log = true;
-                    node.owners.removed_logs.lock().record_removal();
-                }
-            }
+            HostEffect::Log(change) => node.logs.disk.submit(change, Some(Weak::clone(&self.owner)), batch),
             HostEffect::Read(read) => node.workers.read(read, Weak::clone(&self.owner)),
             HostEffect::Announce(leadership) => {
                 node.announce(leadership, batch);
@@ -274,10 +245,10 @@ impl Registration {
         }
     }
 
-    /// Has the files of the log replaced soon, so that none holds the bytes of compacted entries.
-    pub fn erase_compacted(&self) {
+    /// Has the files of the log replaced, so that none holds the bytes of compacted entries.
+    pub fn erase_compacted(&self, urgency: Urgency) {
         if self.kind == LogKind::Disk {
-            self.node.workers.erase_compacted();
+            self.node.workers.erase_compacted(urgency);
         }
     }
 
@@ -294,10 +265,6 @@ impl Drop for Registration {
             registered.remove(&self.stream);
             drop(registered);
             self.node.resign(self.stream);
-            let has_erased = self.node.owners.removed_logs.lock().forget(self.stream);
-            if has_erased && self.has_removed_log {
-                self.erase_compacted();
-            }
         }
     }
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use clock::{Moment, Rng};
 use parking_lot::{Condvar, Mutex};
 use raft_group::{
-    DiskSpace, Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, ServerHeartbeat, StreamId,
+    DiskSpace, Error, HostInput, LogRead, PurgeContext, Purger, RaftLog, Retention, ServerHeartbeat, StreamId, Urgency,
 };
 use server_core::{Batch, Touched};
 
@@ -51,7 +51,7 @@ struct Maintenance {
     /// A group has one read at a time.
     reads: VecDeque<(LogRead, Weak<dyn GroupOwner>)>,
     due: Moment,
-    is_erase_wanted: bool,
+    wanted_erasure: Option<Urgency>,
     /// When the record of the synced position is next synced.
     position_due: Moment,
     /// The position in the synced record.
@@ -99,8 +99,9 @@ impl Workers {
         self.has_reads.notify_one();
     }
 
-    pub(crate) fn erase_compacted(&self) {
-        self.maintenance.lock().is_erase_wanted = true;
+    pub(crate) fn erase_compacted(&self, urgency: Urgency) {
+        let mut maintenance = self.maintenance.lock();
+        maintenance.wanted_erasure = maintenance.wanted_erasure.max(Some(urgency));
     }
 
     /// Ends the pause of the maintenance thread, because the log grows quickly.
@@ -214,7 +215,7 @@ impl Node {
         if syncs {
             maintenance.lazy_sync = (now, writes);
         }
-        let erases = std::mem::take(&mut maintenance.is_erase_wanted);
+        let wanted_erasure = maintenance.wanted_erasure.take();
         let position = writer.log().synced_position();
         let is_due = now >= maintenance.position_due || is_last;
         let has_moved = is_due && std::mem::replace(&mut maintenance.position, position) != position;
@@ -234,8 +235,9 @@ impl Node {
             spare_file::keep(&self.logs.directory, space);
         }
         let mut purger = self.workers.purger.lock();
-        if erases {
-            purger.request_erasure(now + ERASE_STAGGER * (self.liveness().rank() % ERASE_SLOTS) as u32);
+        let earliest = now + ERASE_STAGGER * (self.liveness().rank() % ERASE_SLOTS) as u32;
+        if let Some(urgency) = wanted_erasure {
+            purger.request_erasure(earliest, urgency);
         }
         let settings = &self.logs.settings;
         let context = PurgeContext {
@@ -244,6 +246,7 @@ impl Node {
             has_claims: settings.claims.exist(),
             may_grow: space.may_keep_log(writer.log().used_bytes(), settings.catch_up_bytes_max),
         };
+        purger.review_removed_logs(writer.log(), context, earliest);
         self.purge_log(&mut purger, context, is_last, batch)?;
         if purger.is_busy(now) {
             let mut maintenance = self.workers.maintenance.lock();

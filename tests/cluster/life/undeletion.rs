@@ -82,6 +82,77 @@ fn deleted_streams_return_with_their_consumers_after_all_servers_were_killed() {
 }
 
 #[test]
+fn a_stream_returns_with_what_only_the_logs_of_its_killed_servers_have() {
+    let mut cluster = tagged(5).jetstream("keep_deleted: 1h").start().unwrap();
+    cluster.create_stream(&config("S", 2)).unwrap();
+    publish(&cluster, "S", 1..=5);
+    consume(&cluster, "S", 3);
+    let own: Vec<_> = (0..5).filter(|index| super::stream_dir(&cluster, *index, "S").exists()).collect();
+    own.iter().for_each(|index| cluster.kill(*index).unwrap());
+    // A repeated deletion is an error, so the kept files decide.
+    drop(cluster.api("STREAM.DELETE.S", &Value::Null));
+    own.iter().for_each(|index| cluster.restart(*index).unwrap());
+    until(&cluster, "sys", "server orphans ls --deleted", 0, |list| list.as_array().is_some_and(|it| it.len() == 2));
+    undelete(&cluster, "S");
+    assert_holds(&cluster, "S", 5);
+    assert_eq!(ack_floor(&cluster, "S"), 3);
+}
+
+#[test]
+fn an_undeleted_stream_is_the_same_for_its_mirrors_sources_and_publishers() {
+    let mut cluster = tagged(3).jetstream("keep_deleted: 1h").start().unwrap();
+    let streams = [("R3", 3), ("R1", 1)].map(|(name, replicas)| {
+        let stream = json!({"name": name, "subjects": [name], "num_replicas": replicas, "max_msgs": 2});
+        cluster.create_stream(&stream).unwrap();
+        cluster.create_stream(&json!({"name": format!("MIRROR_{name}"), "mirror": {"name": name}})).unwrap();
+        cluster.create_stream(&json!({"name": format!("SOURCED_{name}"), "sources": [{"name": name}]})).unwrap();
+        (name, stream)
+    });
+    let info = |cluster: &Cluster, name: &str| cluster.api(&format!("STREAM.INFO.{name}"), &Value::Null).unwrap();
+    let wait_copied = |cluster: &Cluster, name: &str, last: u64, count: u64| {
+        for copy in ["MIRROR", "SOURCED"].map(|kind| format!("{kind}_{name}")) {
+            let has_last = || {
+                let newest = cluster.api(&format!("STREAM.MSG.GET.{copy}"), &json!({"last_by_subj": name}))?;
+                let is_last = newest["message"]["data"] == data_encoding::BASE64.encode(last.to_string().as_bytes());
+                if is_last { Ok(()) } else { Err(info(cluster, &copy).to_string().into()) }
+            };
+            retry(&copy, has_last).unwrap();
+            assert_eq!(info(cluster, &copy)["state"]["messages"], count, "{copy}");
+        }
+    };
+    let mut before = Vec::new();
+    for (name, stream) in &streams {
+        for seq in 1..=3 {
+            publish(&cluster, name, seq..=seq);
+            wait_copied(&cluster, name, seq, seq);
+        }
+        before.push(info(&cluster, name));
+        for _ in 0..2 {
+            delete(&cluster, name);
+            wait_kept(&cluster, 1);
+            undelete(&cluster, name);
+            wait_kept(&cluster, 0);
+        }
+        // The mirror's last message goes, so that only the identity is left to recognise the origin.
+        cluster.api(&format!("STREAM.MSG.DELETE.{name}"), &json!({"seq": 3, "no_erase": true})).unwrap();
+        cluster.api(&format!("STREAM.CREATE.{name}"), stream).unwrap();
+        cluster.api(&format!("STREAM.UPDATE.{name}"), stream).unwrap();
+        // The stream has only the ID of the first message, so this is a duplicate.
+        publish(&cluster, name, 1..=1);
+        publish(&cluster, name, 4..=4);
+    }
+    // The copies then ask for new consumers without waiting for missed heartbeats.
+    (0..3).for_each(|index| cluster.kill(index).unwrap());
+    (0..3).for_each(|index| cluster.restart(index).unwrap());
+    (0..3).for_each(|index| wait_readyz(&cluster, index));
+    for ((name, _), before) in streams.iter().zip(before) {
+        wait_copied(&cluster, name, 4, 4);
+        let after = info(&cluster, name);
+        assert_eq!((&after["created"], &after["config"]), (&before["created"], &before["config"]));
+    }
+}
+
+#[test]
 fn a_single_server_brings_back_the_chosen_stream_with_only_its_own_configuration() {
     let cluster = single("keep_deleted: 1h");
     let interest = json!({"name": "S", "subjects": ["S"], "retention": "interest"});

@@ -74,7 +74,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if config.num_replicas > 1 {
         plan.step(format!("its other replicas copy it from {}", deleted.server));
     }
-    if config.num_replicas > 1 && deleted.applied.is_none() {
+    if deleted.is_outdated {
+        plan.warn(
+            "it may lack its last changes, so it returns as a new stream: mirrors may stop, and sources read it again",
+        );
+    } else if config.num_replicas > 1 && deleted.applied.is_none() && deleted.log_end.is_none() {
         plan.warn("this replica did not run at the deletion, and may be outdated");
     }
     if !config.max_age.is_zero() {

@@ -74,7 +74,9 @@ impl Planner<'_> {
         let record = match self.created_earlier(request).filter(|record| record.phase == Phase::Restoring) {
             Some(record) => record,
             None => {
-                let config = self.admit(request, subjects, |it| it.restore(&request.body.config, &request.name))?;
+                let mut config = self.admit(request, subjects, |it| it.restore(&request.body.config, &request.name))?;
+                // Only an undeletion continues a stream. The server that has its files checks the time.
+                config.set_first_created(request.stored_on.and(request.body.config.first_created()));
                 let record = self.place_new(request, config)?;
                 self.put(record)
             }

@@ -35,8 +35,9 @@ pub enum Action {
     Stop(Option<StreamId>),
     /// The same with a fate that deletes it.
     Delete(Option<StreamId>, Fate),
-    /// Run [`Storage::end_files`](crate::Storage::end_files). No stream runs on the files.
-    DeleteFiles(Fate),
+    /// Run [`Storage::end_files`](crate::Storage::end_files). No stream runs on the files. If they are kept, first run
+    /// [`Storage::apply_logs`](crate::Storage::apply_logs) with the logs of this dropped stream, and leave those in place.
+    DeleteFiles(Option<StreamId>, Fate),
     /// Move the files out of the way, and log where they are.
     SetAside,
     /// Write a label of the files, or remove it.

@@ -248,8 +248,10 @@ impl Reconciliation {
             FileAction::Delete => {
                 let (account, stream) = &self.name;
                 tracing::info!("Deleting stream '{account} > {stream}', which the cluster has deleted or moved");
-                let fate = stored.meta.map_or(Fate::Delete, |(_, created)| self.fate_of(created));
-                self.actions.push_back(Action::DeleteFiles(fate));
+                let created = stored.meta.ok().map(|(_, created)| created);
+                let dropped = created.and_then(|created| self.metadata.find_dropped(account, stream, created));
+                let fate = created.map_or(Fate::Delete, |created| self.fate_of(created));
+                self.actions.push_back(Action::DeleteFiles(dropped.map(|dropped| dropped.id), fate));
                 self.stage = Stage::Start(Files::Missing);
             }
             FileAction::SetAside => {

@@ -119,7 +119,7 @@ impl Server {
             let kind: String = format!("{action:?}").chars().take_while(char::is_ascii_alphabetic).collect();
             if kind == self.fails {
                 reconciliation.handle_failure("the disk is full".to_owned());
-            } else if matches!(action, Action::Delete(..) | Action::DeleteFiles(_) | Action::SetAside) {
+            } else if matches!(action, Action::Delete(..) | Action::DeleteFiles(..) | Action::SetAside) {
                 self.files = None;
             } else if let (Action::Label(store::Label::Adopt, text), Some(files)) = (&action, &mut self.files) {
                 files.adoption = text.as_ref().map(|_| Vec::new());

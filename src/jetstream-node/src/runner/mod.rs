@@ -681,7 +681,7 @@ impl StreamRunner {
         }
         host.perform(Effect::CloseFiles);
         let (mut result, mut has_files) = (Ok(None), fate != Fate::Stop && self.storage == StorageType::File);
-        let mut deletion = Deletion { time: host.context().now.wall, applied: None };
+        let mut deletion = Deletion { time: host.context().now.wall, applied: None, log_end: None };
         match std::mem::replace(&mut self.role, Role::Ended(Reason::Closed)) {
             Role::Standalone(mut standalone) => {
                 self.end_standalone(&mut standalone, (fate, keeps), host);
@@ -693,12 +693,13 @@ impl StreamRunner {
                     // A replica that a fault has stopped cannot remove its logs.
                     self.logged_as.take_if(|_| replicated.replica.local_peer().is_some());
                     has_files = false;
-                    result = if keeps {
-                        deletion.applied = replicated.replica.delete_logs(&mut host.context());
-                        storage.end_files(host.names(), fate, deletion).map_err(Into::into)
-                    } else {
-                        replicated.replica.delete(&mut host.context()).map(|()| None)
-                    };
+                    if !keeps {
+                        result = replicated.replica.delete(&mut host.context()).map(|()| None);
+                    } else if self.logged_as.is_none() {
+                        (deletion.applied, deletion.log_end) =
+                            replicated.replica.delete_logs(&host.servers(), &mut host.context());
+                        result = storage.end_files(host.names(), fate, deletion).map_err(Into::into);
+                    }
                 } else {
                     replicated.replica.stop(&mut host.context());
                 }
@@ -710,6 +711,8 @@ impl StreamRunner {
         }
         host.perform(Effect::StopListening);
         host.perform(Effect::Show(Availability::Ended));
+        // The files of a failed replica lack what its logs have. The reconciler completes them before it moves them.
+        has_files &= !(keeps && self.logged_as.is_some());
         let files = has_files.then(|| (storage, <[&str; 2]>::from(host.names()).map(str::to_owned), fate, deletion));
         Progress::Done(Ending { result, files })
     }

@@ -336,9 +336,15 @@ impl World {
             }
             Action::Stop(_) => return self.end_running(slot, running.expect("it runs"), Fate::Stop),
             Action::Delete(_, fate) => return self.end_running(slot, running.expect("it runs"), *fate),
-            Action::DeleteFiles(fate) => {
+            Action::DeleteFiles(stream, fate) => {
                 self.check_deletion_of_files(slot, name);
-                let deletion = store::Deletion { time: Timestamp::EPOCH, applied: None };
+                let (now, log) = (self.servers[slot].clock(self.now).wall, &self.servers[slot].files.log);
+                let process = self.servers[slot].process.as_ref().expect("the server runs");
+                let states = stream.filter(|_| storage.keeps(*fate)).and_then(|it| process.found_logs.get(&it));
+                let logs = states.into_iter().flatten().map(|state| log.load(*state)).collect();
+                let log_end = storage.apply_logs((ACCOUNT, name), (logs, &process.log_trust), now);
+                log_end.iter().for_each(|_| self.count("deleted streams completed from their logs"));
+                let deletion = store::Deletion { time: Timestamp::EPOCH, applied: None, log_end };
                 storage.end_files((ACCOUNT, name), *fate, deletion)?;
             }
             Action::SetAside => {

@@ -226,7 +226,7 @@ impl World {
             | Effect::Configure(_)
             | Effect::Count(..)
             | Effect::UncountMemory(_)
-            | Effect::EraseLog
+            | Effect::EraseLog(_)
             | Effect::SlowingFor(_) => {}
         }
         None

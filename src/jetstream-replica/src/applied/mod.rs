@@ -10,6 +10,7 @@ use clock::Timestamp;
 use digest::Digests;
 use jetstream::{DirectGets, Input, StreamContext, consumer_store_config, store_config};
 use jetstream_api::{ConsumerConfig, StreamConfig, json, read_consumer_config, read_stream_config};
+use raft_group::Urgency;
 use snapshot::SnapshotPace;
 use store::{
     AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Durability, MemoryConsumerStore, Removal, ReplicaStore,
@@ -310,9 +311,15 @@ impl Applied {
             Change::Skip { count, time } => _ = store.skip(*count, *time)?,
             Change::Remove(seq, how) => {
                 store.remove(*seq, *how)?;
-                self.snapshots.erasures += u64::from(*how == Removal::Erase);
+                if *how == Removal::Erase {
+                    self.snapshots.record_erasure(Urgency::High);
+                }
             }
             Change::Purge(what) => {
+                // Also if it removes nothing: the log may have messages that were acknowledged or have expired.
+                if store.last_seq() > 0 {
+                    self.snapshots.record_erasure(Urgency::Low);
+                }
                 self.purge_counts.push(store.purge(what)?.msgs);
                 self.record_purged();
             }

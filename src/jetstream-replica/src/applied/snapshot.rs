@@ -10,7 +10,7 @@
 //! | index and term of the last entry; the time of the last round | numbers; time |
 //! | the stream's configuration | bytes of JSON |
 //! | its version plus 1, or 0 | number |
-//! | the hash of all entries; how many messages were erased | numbers |
+//! | the hash of all entries; how many erasures and purges there were | numbers |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
 //! | message IDs | count, then sequence, time, bytes |
 
@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
-use raft_group::{Bug, GroupId, LogPoint, Membership};
+use raft_group::{Bug, GroupId, LogPoint, Membership, Urgency};
 use store::{
     ConsumerStore, FileStore, HeldSnapshot, MemoryConsumerStore, ReplicaStore, SnapshotOutcome, SnapshotWrite,
     StoreConfig, StoreLocation,
@@ -75,9 +75,11 @@ pub(super) struct SnapshotPace {
     entry_bytes: u64,
     /// The bytes of all entries since the replica was opened.
     applied_bytes: u64,
-    /// How many messages were erased, and how many of them before the last snapshot that was started.
-    pub(super) erasures: u64,
-    snapshotted_erasures: u64,
+    /// How many erasures and purges were applied.
+    erasures: u64,
+    /// Whether there were any since the last snapshot was started.
+    has_erased: bool,
+    has_purged: bool,
     started_at: Moment,
     /// The length of the last snapshot.
     len: u64,
@@ -97,6 +99,14 @@ struct SnapshottedDamage {
 }
 
 impl SnapshotPace {
+    pub(super) fn record_erasure(&mut self, urgency: Urgency) {
+        self.erasures = self.erasures.saturating_add(1);
+        match urgency {
+            Urgency::Low => self.has_purged = true,
+            Urgency::High => self.has_erased = true,
+        }
+    }
+
     pub(super) fn record_entry(&mut self, len: usize) {
         self.entry_bytes = self.entry_bytes.saturating_add(len as u64);
         self.applied_bytes = self.applied_bytes.saturating_add(len as u64);
@@ -114,7 +124,13 @@ impl Applied {
             && self.config.storage == jetstream_api::StorageType::File
             && (entry_bytes >= ENTRY_BYTES_MAX.max(len.saturating_mul(LEN_FACTOR))
                 || waiting >= WAITING_BLOCKS_MAX
-                || (waiting > 0 && started_at + WAIT_MAX <= now))
+                || (self.awaits_snapshot() && started_at + WAIT_MAX <= now))
+    }
+
+    /// Whether the bytes of removed messages stay in the blocks or the log until the next snapshot.
+    pub(crate) fn awaits_snapshot(&self) -> bool {
+        self.config.storage == jetstream_api::StorageType::File
+            && (self.snapshots.has_purged || self.store.blocks_awaiting_snapshot() > 0)
     }
 
     /// Starts a snapshot of the state after [`Applied::settled`], so never within a round. Any thread may run it while entries are
@@ -209,7 +225,7 @@ impl Applied {
         applied.inexact_index = rest.inexact_index;
         applied.record_purged();
         applied.record_if_inexact();
-        (applied.snapshots.erasures, applied.snapshots.snapshotted_erasures) = (rest.erasures, rest.erasures);
+        applied.snapshots.erasures = rest.erasures;
         rest.consumers
             .into_iter()
             .filter(|_| !Bug::ConsumersNotInSnapshot.is_on())
@@ -222,14 +238,18 @@ impl Applied {
         self.snapshots.applied_bytes
     }
 
-    /// Returns how many messages were erased before the last snapshot was started.
+    /// Returns how many erasures and purges were applied, or 0 while any of them waits for a snapshot.
     pub(crate) fn cleared_erasures(&self) -> u64 {
-        self.snapshots.snapshotted_erasures
+        let SnapshotPace { erasures, has_erased, has_purged, .. } = self.snapshots;
+        if has_erased || has_purged { 0 } else { erasures }
     }
 
-    /// Whether a message was erased since the last call, so that the log must not keep the entries before the next snapshot.
-    pub(crate) fn take_erasures(&mut self) -> bool {
-        std::mem::replace(&mut self.snapshots.snapshotted_erasures, self.snapshots.erasures) != self.snapshots.erasures
+    /// Returns the urgency of the erasures and purges since the last call. The log must not keep the entries before the next
+    /// snapshot then.
+    pub(crate) fn take_erasures(&mut self) -> Option<Urgency> {
+        let erased = std::mem::take(&mut self.snapshots.has_erased).then_some(Urgency::High);
+        let purged = std::mem::take(&mut self.snapshots.has_purged).then_some(Urgency::Low);
+        erased.or(purged)
     }
 
     /// Makes a snapshot on this thread, unless another one is under way.

@@ -86,7 +86,7 @@ impl StreamReplica {
     }
 
     /// Performs all outputs of the local peer. Returns whether the state or the role has changed.
-    fn drain(&mut self, servers: &Liveness, context: &mut StreamContext<'_>) -> Result<bool, LocalFault> {
+    pub(super) fn drain(&mut self, servers: &Liveness, context: &mut StreamContext<'_>) -> Result<bool, LocalFault> {
         let (mut has_changed, mut read) = (false, None);
         while let Some(local_peer) = &mut self.local_peer {
             // The group hands over as soon as nothing is in flight, so nothing may be held back then.

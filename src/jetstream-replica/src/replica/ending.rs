@@ -6,7 +6,7 @@
 //! acknowledged since.
 
 use jetstream::StreamContext;
-use raft_group::{HostEffect, Leadership, RaftGroup, TrustRecord};
+use raft_group::{HostEffect, Leadership, Liveness, LocalPeer, LogSummary, RaftGroup, RaftSnapshot, TrustRecord};
 
 use super::contents::Contents;
 use super::{ReplicaOutput, StreamReplica, snapshots};
@@ -51,28 +51,47 @@ impl StreamReplica {
         self.files.delete()
     }
 
-    /// The same, but it leaves the files, which the caller moves away before it performs the outputs. Returns the index of the
-    /// last entry that they include; `None` if they could not be completed.
-    pub fn delete_logs(&mut self, context: &mut StreamContext<'_>) -> Option<u64> {
-        let is_working = self.is_working();
+    /// The same, but it leaves the files, which the caller moves away before it performs the outputs. Returns
+    /// [`applied`](store::Deletion::applied) and [`log_end`](store::Deletion::log_end) of their deletion.
+    pub fn delete_logs(
+        &mut self,
+        servers: &Liveness,
+        context: &mut StreamContext<'_>,
+    ) -> (Option<u64>, Option<[u64; 3]>) {
         self.dismiss(context);
-        let (applied, label) = (self.contents.take(), self.label());
-        self.contents = Contents::Ended;
-        let index = applied.zip(self.local_peer.as_ref()).and_then(|(mut applied, local_peer)| {
-            let completed = match snapshots::present(&mut applied, local_peer)
-                .filter(|_| !is_working && applied.failure().is_none())
-            {
-                Some(it) => {
-                    self.files.complete(applied, &Group::of(&it), context.now.wall).map(|()| Some(it.point.index))
-                }
-                None => applied.store_mut().flush().map(|()| None).map_err(Into::into),
-            };
-            completed
-                .inspect_err(|fault| tracing::warn!("JetStream stream '{label}' stopped with an error: {fault}"))
-                .ok()?
+        let log = self.complete_files(servers, context).unwrap_or_else(|fault| {
+            tracing::warn!("The deleted stream '{}' is kept without its latest changes: {fault}", self.label());
+            None
         });
+        self.contents = Contents::Ended;
         self.remove_logs();
-        index
+        let trusted = log.as_ref().filter(|log| log.is_trusted);
+        (log.as_ref().map(|log| log.end.index), trusted.map(|log| [log.group.0, log.end.term, log.end.index]))
+    }
+
+    /// Writes to the files what only the log and the snapshot have. Returns that log, unless the files could not be completed.
+    ///
+    /// A follower learns of a commit after the publisher does, and its copy may be the only one that is left at the
+    /// undeletion. So it also applies the entries that it does not know to be committed.
+    fn complete_files(
+        &mut self,
+        servers: &Liveness,
+        context: &mut StreamContext<'_>,
+    ) -> Result<Option<LogSummary>, LocalFault> {
+        let log = self.local_peer.as_mut().and_then(LocalPeer::apply_whole_log);
+        self.drain(servers, context)?;
+        if log.is_some() {
+            self.contents.open(&self.files, &self.spec.config, context)?;
+        }
+        let Some(mut applied) = self.contents.take() else { return Ok(None) };
+        let Some(log) = log.filter(|_| !self.is_working() && applied.failure().is_none()) else {
+            applied.store_mut().flush()?;
+            return Ok(None);
+        };
+        let membership = log.memberships.last().cloned().unwrap_or_default();
+        let group = Group::of(&RaftSnapshot { group: log.group, point: log.end, membership });
+        self.files.complete(applied, &group, context.now.wall)?;
+        Ok(Some(log))
     }
 
     /// Lets the clients and the origins of a deleted stream know.
@@ -182,7 +201,7 @@ impl StreamReplica {
     }
 
     fn remove_logs(&mut self) {
-        for output in self.local_peer.take().map(raft_group::LocalPeer::end).unwrap_or_default() {
+        for output in self.local_peer.take().map(LocalPeer::end).unwrap_or_default() {
             self.pass_on(output);
         }
     }

@@ -56,7 +56,7 @@ impl StreamReplica {
         if applied.is_snapshot_due(now.mono) {
             self.snapshots.want_one();
         }
-        let awaits_snapshot = applied.store().blocks_awaiting_snapshot() > 0;
+        let awaits_snapshot = applied.awaits_snapshot();
         if self.maintenance.rest_at.take_if(|at| *at <= now.mono).is_some() {
             applied.store_mut().drop_caches();
             applied.share_config(&self.spec.config);

@@ -208,8 +208,7 @@ impl StreamReplica {
         }
         // No file says whether the log was rewritten after the last erasure.
         if contents.applied_mut().is_some_and(|applied| applied.cleared_erasures() > 0) {
-            snapshots.record_erased();
-            snapshots.want_one();
+            snapshots.repeat_erasure();
         }
         Ok(Self {
             settings,

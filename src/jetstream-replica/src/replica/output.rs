@@ -32,8 +32,8 @@ pub enum ReplicaOutput {
     ReadReady(ReadId),
     /// Call [`StreamReplica::maintain`](super::StreamReplica::maintain) in about a second.
     MaintenanceDue,
-    /// The entries of erased messages are compacted: have the files of the log rewritten.
-    EraseLog,
+    /// The entries of erased or purged messages are compacted: have the files of the log rewritten.
+    EraseLog(raft_group::Urgency),
     /// Publishers are now slowed down so that the replica on this server can catch up, or no longer.
     SlowingFor(Option<ServerId>),
     /// The stream continues without a group. The replica has ended.

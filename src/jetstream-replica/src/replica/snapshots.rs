@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::StorageType;
-use raft_group::{Bug, LocalPeer, RaftGroup, RaftSnapshot, Retention};
+use raft_group::{Bug, LocalPeer, RaftGroup, RaftSnapshot, Retention, Urgency};
 use store::SnapshotOutcome;
 
 use super::output::{Job, Work};
@@ -40,15 +40,15 @@ pub(super) struct Snapshots {
     erasure: Erasure,
 }
 
-/// The steps by which erased messages leave the log.
+/// The steps by which erased and purged messages leave the log. Each has the highest urgency of those that have reached it.
 #[derive(Clone, Copy, Debug, Default)]
 struct Erasure {
-    /// Whether some were erased since the last durable snapshot.
-    awaits_snapshot: bool,
+    /// They were removed since the last durable snapshot.
+    awaits_snapshot: Option<Urgency>,
     /// Since when a durable snapshot is after them, and the log waits for members.
-    snapshotted_at: Option<Moment>,
-    /// Whether the log was compacted since, so that its files are to be rewritten.
-    is_compacted: bool,
+    snapshotted: Option<(Moment, Urgency)>,
+    /// The log was compacted since, so that its files are to be rewritten.
+    compacted: Option<Urgency>,
 }
 
 impl Snapshots {
@@ -87,12 +87,17 @@ impl Snapshots {
 
     /// Records that the log has the bytes of erased messages before the next snapshot.
     pub(super) fn record_erased(&mut self) {
-        self.erasure.awaits_snapshot = true;
+        self.erasure.awaits_snapshot = Some(Urgency::High);
     }
 
-    /// Whether the log was compacted after an erasure since the last call.
-    pub(super) fn take_erased(&mut self) -> bool {
-        std::mem::take(&mut self.erasure.is_compacted)
+    /// Records that the log may have the bytes of erased messages before the snapshot that a start has found.
+    pub(super) fn repeat_erasure(&mut self) {
+        self.erasure.snapshotted = Some((Moment::default(), Urgency::High));
+    }
+
+    /// Returns the urgency of the erasures after which the log was compacted since the last call.
+    pub(super) fn take_erased(&mut self) -> Option<Urgency> {
+        self.erasure.compacted.take()
     }
 
     /// Makes the present state the initial state of a new group. Its snapshot follows one that is being written.
@@ -117,7 +122,7 @@ impl Snapshots {
             return Ok(None);
         };
         self.wanted = None;
-        self.erasure.awaits_snapshot |= applied.take_erasures();
+        self.erasure.awaits_snapshot = self.erasure.awaits_snapshot.max(applied.take_erasures());
         let is_same = !std::mem::take(&mut self.is_outdated) && self.latest.as_deref() == Some(&snapshot);
         if applied.config().storage == StorageType::Memory || is_same {
             self.handle_durable(local_peer, snapshot, retention, now);
@@ -168,24 +173,28 @@ impl Snapshots {
         local_peer.handle_snapshot_durable(&snapshot, retention);
         self.beginning.take_if(|beginning| **beginning == snapshot);
         self.latest = Some(Box::new(snapshot));
-        if std::mem::take(&mut self.erasure.awaits_snapshot) {
-            self.erasure.snapshotted_at.get_or_insert(now);
+        if let Some(urgency) = self.erasure.awaits_snapshot.take() {
+            let (_, highest) = self.erasure.snapshotted.get_or_insert((now, urgency));
+            *highest = urgency.max(*highest);
         }
         self.review_erasure(local_peer, now);
     }
 
     /// Compacts the log up to the last snapshot after an erasure, unless that would cost a member a transfer.
     fn review_erasure(&mut self, local_peer: &mut LocalPeer, now: Moment) {
-        let (Some(snapshotted_at), Some(snapshot)) = (self.erasure.snapshotted_at, &self.latest) else { return };
+        let (Some((snapshotted_at, urgency)), Some(snapshot)) = (self.erasure.snapshotted, &self.latest) else {
+            return;
+        };
         let group = local_peer.group();
         // The group is ticked while a member lags.
         if group.is_some_and(RaftGroup::is_log_claimed) {
-            self.erasure.snapshotted_at = Some(now);
+            self.erasure.snapshotted = Some((now, urgency));
         } else if now >= snapshotted_at + ERASURE_WAIT
             || !group.is_some_and(|it| it.is_entry_needed(snapshot.point.index))
         {
             local_peer.handle_snapshot_durable(snapshot, Retention::Nothing);
-            (self.erasure.snapshotted_at, self.erasure.is_compacted) = (None, true);
+            self.erasure.snapshotted = None;
+            self.erasure.compacted = self.erasure.compacted.max(Some(urgency));
         }
     }
 

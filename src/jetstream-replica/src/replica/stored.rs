@@ -1,15 +1,16 @@
-//! [`StoredReplica`]: the files and the log of a replica whose server does not run, for the offline commands.
+//! [`StoredReplica`]: the files and the log of a replica that does not run, for its deletion and for the offline commands.
 
 use clock::Timestamp;
 use jetstream::{consumer_store_config, store_config};
 use jetstream_api::{StorageType, StreamConfig};
-use raft_group::{ChosenLog, Entry, LogTrust, Payload, StoredLog};
+use raft_group::{ChosenLog, Entry, LogTrust, Payload, RaftSnapshot, StoredLog};
 use store::{ConsumerStore, Durability, FileConsumerStore, StoreDirectory};
 
 use super::contents::Contents;
 use crate::{Applied, Digest, EntryId, FoundFiles, FoundSnapshot, Group, LocalFault, ReplicaFiles, consumer_meta};
 
-/// A replica as a start finds it. Like a start, it writes to the files, so the caller gives it a disk that keeps them unchanged.
+/// A replica as a start finds it. Like a start, it writes to the files, so an offline command gives it a disk that keeps
+/// them unchanged.
 #[derive(Debug)]
 pub struct StoredReplica {
     /// The log from which it continues.
@@ -62,6 +63,24 @@ impl StoredReplica {
             applied.apply(EntryId { index: point.index, term: point.term }, bytes)?;
         }
         Ok((applied, self.files))
+    }
+
+    /// Applies the log of a deleted stream, so that the files are complete without it. Returns the
+    /// [`log_end`](store::Deletion::log_end) of its deletion.
+    ///
+    /// Files that no whole log continues stay as they are, because their blocks may have more than the log.
+    ///
+    /// # Errors
+    /// As [`StoredReplica::apply_log`].
+    pub fn complete(self, log_trust: &LogTrust, now: Timestamp) -> Result<Option<[u64; 3]>, LocalFault> {
+        let whole = self.log.as_ref().filter(|log| log.loss().is_none());
+        let Some(ChosenLog { log, base: Some((point, membership)) }) = whole else { return Ok(None) };
+        let identity = log.state.identity;
+        let group = Group::of(&RaftSnapshot { group: identity.group, point: *point, membership: membership.clone() });
+        let (applied, files) = self.apply_log()?;
+        let EntryId { index, term } = applied.last();
+        files.complete(applied, &group, now)?;
+        Ok((!log_trust.distrusts(&identity)).then_some([identity.group.0, term, index]))
     }
 
     /// Applies the log, and leaves the files as a clean stop does. Returns the digest and the number of messages.

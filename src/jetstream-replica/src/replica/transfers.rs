@@ -14,8 +14,8 @@ impl StreamReplica {
     /// Takes the next steps. The local peer has no outputs left, and may have new ones afterwards. Returns whether anything
     /// has happened, so that another step of the replica is due.
     pub(super) fn sync_stores(&mut self, servers: &Liveness, now: Moment) -> bool {
-        if self.snapshots.take_erased() {
-            self.outputs.push_back(ReplicaOutput::EraseLog);
+        if let Some(urgency) = self.snapshots.take_erased() {
+            self.outputs.push_back(ReplicaOutput::EraseLog(urgency));
         }
         let is_related = self.local_peer.as_ref().is_some_and(LocalPeer::has_earlier_state);
         let Some(group) = self.local_peer.as_mut().and_then(|local_peer| local_peer.group_mut()) else {

@@ -4,6 +4,7 @@ mod catch_up;
 mod clients;
 mod cluster;
 mod conversion;
+mod deletion;
 mod failover;
 mod formats;
 mod healing;

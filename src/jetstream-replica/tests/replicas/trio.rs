@@ -46,6 +46,8 @@ pub(crate) struct Counts {
     pub(crate) fetched: u64,
     pub(crate) distrusts: [u64; 3],
     pub(crate) log_erasures: [u64; 3],
+    /// The highest of those erasures.
+    pub(crate) urgency: Option<raft_group::Urgency>,
     /// Pages of removed messages after which the list continues.
     pub(crate) continued_lists: u64,
     /// Bytes sent and confirmed in the current transfer.
@@ -198,7 +200,7 @@ impl Trio {
         self.open(at);
     }
 
-    fn with<T>(
+    pub(crate) fn with<T>(
         &mut self,
         at: usize,
         act: impl FnOnce(&mut StreamReplica, &Liveness, &mut StreamContext<'_>) -> T,
@@ -412,7 +414,10 @@ impl Trio {
                 replicas.for_each(|replica| replica.handle_spec(self.spec.clone()));
             }
             ReplicaOutput::Standalone(stream) => self.standalone_msgs = Some(stream.state(false).messages),
-            ReplicaOutput::EraseLog => self.counts.log_erasures[at] += 1,
+            ReplicaOutput::EraseLog(urgency) => {
+                self.counts.log_erasures[at] += 1;
+                self.counts.urgency = self.counts.urgency.max(Some(urgency));
+            }
             other => assert!(!matches!(other, ReplicaOutput::Failed(_)), "server {at}: {other:?}"),
         }
     }

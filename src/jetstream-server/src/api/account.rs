@@ -59,7 +59,7 @@ fn delete_files(context: &JetStreamContext, account: &str) -> Result<(), ApiErro
     // A file system that ignores case would find the directory of another account.
     if directory.accounts().map_err(failed)?.iter().any(|found| found == account) {
         for stream in directory.streams(account).map_err(failed)? {
-            context.end_files((account, &stream.name), Fate::Drop).map_err(failed)?;
+            context.end_files((account, &stream.name), Fate::Drop, None).map_err(failed)?;
         }
     }
     Ok(())

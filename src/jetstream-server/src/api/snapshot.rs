@@ -156,8 +156,9 @@ fn prepare(call: &mut Call<'_>, name: &str) -> Result<(Outcome<SnapshotStarted>,
         let consumers = if no_consumers { Vec::new() } else { stream.consumer_backups(state.last_seq) };
         (state, consumers)
     })?;
-    let config = owner.config();
-    let body = SnapshotStarted { config: Some((*config).clone()), state: Some(state.clone()) };
+    let mut config = (*owner.config()).clone();
+    config.set_first_created(None);
+    let body = SnapshotStarted { config: Some(config), state: Some(state.clone()) };
     let (api, account) = (Arc::clone(call.api), Arc::clone(call.state()));
     let (client, start) = (call.api.client_of(call.message), call.batch.now.wall);
     Ok((Ok(body.into()), Backup { api, account, owner, request, state, consumers, client, start }))

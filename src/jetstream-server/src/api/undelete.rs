@@ -4,9 +4,10 @@
 //! name on the server that has them, and the other replicas copy the stream from there.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use clock::Timestamp;
 use jetstream_api::advisory::Action;
 use jetstream_api::leftovers::{DeletedStreamsRequest, Leftover, Leftovers, UndeleteRequest};
 use jetstream_api::request::StreamConfigRequest;
@@ -14,6 +15,7 @@ use jetstream_api::response::StreamCreated;
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
 use jetstream_meta::{Request, StreamRecord, StreamReport};
 use jetstream_node::ClusterView;
+use level::Level;
 use server_core::Batch;
 
 use super::answer::Answer;
@@ -30,10 +32,10 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
     let account = call.admit()?.name().to_owned();
     let (DeletedStreamsRequest { stream }, deferred) = (call.decode_optional()?, call.defer());
     let respond = |streams, missing, batch: &mut Batch| {
-        deferred.send(batch, Answer::of(Ok(Leftovers { streams: latest_replicas(streams), missing }.into())));
+        deferred.send(batch, Answer::of(Ok(Leftovers { streams, missing }.into())));
     };
     let Some(cluster) = call.api.cluster() else {
-        respond(call.api.deleted_streams(&account, &stream), Vec::new(), call.batch);
+        respond(latest_replicas(call.api.deleted_streams(&account, &stream), false), Vec::new(), call.batch);
         return Ok(());
     };
     let (metadata, question) = (cluster.metadata(), Question { account, deleted: Some(stream), ..Question::default() });
@@ -41,19 +43,69 @@ pub(super) fn list(call: &mut Call<'_>) -> Result<(), ApiError> {
         metadata.servers().filter(|it| cluster.is_live(it.id)).map(|it| (it.id, question.clone())).collect();
     call.api.survey(cluster, call.batch, questions, move |findings, batch| {
         let names = metadata.servers().map(|server| server.info.name.clone());
-        let missing = names.filter(|name| !findings.deleted.contains_key(name)).collect();
-        respond(findings.deleted.into_values().flatten().collect(), missing, batch);
+        let missing: Vec<_> = names.filter(|name| !findings.deleted.contains_key(name)).collect();
+        let mut streams = latest_replicas(findings.deleted.into_values().flatten().collect(), !missing.is_empty());
+        // A leader of an earlier release would name another identity.
+        if metadata.level() >= Level::THIRD {
+            streams.iter_mut().for_each(keep_identity);
+        }
+        respond(streams, missing, batch);
     });
     Ok(())
 }
 
-/// Keeps one replica of each stream, and puts the newest stream first. A follower may not have applied the last entries when its
-/// stream was deleted, and a server that was offline has deleted an older state.
-fn latest_replicas(mut all: Vec<Leftover>) -> Vec<Leftover> {
-    let mut seen = BTreeSet::new();
-    all.sort_by_key(|it| Reverse((it.created, it.state.map(|state| state.last_seq), it.applied)));
-    all.retain(|it| seen.insert((it.stream.clone(), it.created)));
-    all
+/// Keeps one replica of each stream, and puts the newest stream first.
+fn latest_replicas(all: Vec<Leftover>, are_servers_missing: bool) -> Vec<Leftover> {
+    let mut streams = BTreeMap::<_, Vec<_>>::new();
+    for replica in all {
+        streams.entry((Reverse(replica.created), replica.stream.clone())).or_default().push(replica);
+    }
+    let mut latest: Vec<_> = streams.into_values().filter_map(|it| latest_replica(it, are_servers_missing)).collect();
+    // A server that has missed an undeletion still has the stream as it was before.
+    let mut last_seqs = BTreeMap::<_, u64>::new();
+    for stream in &mut latest {
+        let Some((first_created, state)) = first_created(stream).zip(stream.state) else { continue };
+        let last_seq = last_seqs.entry((stream.stream.clone(), first_created)).or_default();
+        stream.is_outdated |= state.last_seq < *last_seq;
+        *last_seq = state.last_seq.max(*last_seq);
+    }
+    latest
+}
+
+/// Chooses among the replicas of one stream. A server that was offline has deleted an older state.
+///
+/// The ends of the logs decide as in an election, because a deposed leader may have more messages than its successor, and lack
+/// the acknowledged ones. The best of at least half of the logs has everything that was acknowledged.
+fn latest_replica(replicas: Vec<Leftover>, are_servers_missing: bool) -> Option<Leftover> {
+    let log_ends: Vec<_> = replicas.iter().filter(|it| it.state.is_some()).filter_map(|it| it.log_end).collect();
+    let best = log_ends.iter().max();
+    let candidates = replicas.into_iter().filter(|it| it.log_end.is_none() || it.log_end.as_ref() >= best);
+    let latest = candidates.max_by_key(|it| (it.state.map(|state| state.last_seq), it.log_end, it.applied))?;
+    let count = latest.config.as_ref().map_or(1, |config| config.num_replicas.unsigned_abs());
+    let is_proven = count <= 1 || log_ends.len() as u64 >= count.div_ceil(2);
+    Some(Leftover { is_outdated: !is_proven && (are_servers_missing || latest.applied.is_none()), ..latest })
+}
+
+/// Returns the time of creation that the clients of a deleted stream have seen; `None` without its configuration.
+fn first_created(stream: &Leftover) -> Option<Timestamp> {
+    stream.config.as_ref()?.first_created().or(stream.created)
+}
+
+/// Lets the configuration that the client sends back say that the stream returns as the same one.
+///
+/// An outdated stream would assign sequences again that its mirrors and sources have passed, and they would skip those
+/// messages. So it returns as a new stream, which they notice.
+fn keep_identity(stream: &mut Leftover) {
+    let time = first_created(stream).filter(|_| !stream.is_outdated);
+    stream.config.iter_mut().for_each(|config| config.set_first_created(time));
+}
+
+/// Whether a configuration is that of a deleted stream, with its true time of creation or without one.
+fn is_config_of(stream: &Leftover, config: &StreamConfig) -> bool {
+    stream.config.clone().is_some_and(|mut kept| {
+        kept.set_first_created(config.first_created().and(first_created(stream)));
+        kept == *config
+    })
 }
 
 /// `STREAM.UNDELETE`.
@@ -62,7 +114,8 @@ pub(super) fn begin(call: &mut Call<'_>, name: &str) -> Result<(), ApiError> {
     call.check_not_empty()?;
     let request: UndeleteRequest = call.decode()?;
     let Some(cluster) = call.api.cluster() else {
-        let config = account.admit(name, |admission| admission.restore(&request.config, name))?;
+        let mut config = account.admit(name, |admission| admission.restore(&request.config, name))?;
+        config.set_first_created(request.config.first_created());
         return start(call, &request, config, None);
     };
     if !matches!(call.stage(), Stage::Restoring { .. }) {
@@ -96,8 +149,7 @@ fn start(
     let (api, account) = (Arc::clone(call.api), Arc::clone(call.account()?));
     // With another configuration, the right to undelete a stream would be the right to create any.
     let stream = api.context().deleted.get(&request.dir).filter(|it| {
-        (it.kept.account == account.name() && it.kept.name == config.name)
-            && it.summary.config.as_ref() == Some(&request.config)
+        (it.kept.account == account.name() && it.kept.name == config.name) && is_config_of(&it.summary, &request.config)
     });
     let (placement, deferred, who) = (Placement { api, account, config, record }, call.defer(), call.requester());
     let is_started =
@@ -143,7 +195,6 @@ fn undelete(placement: &Placement, stream: &DeletedStream, batch: &mut Batch) ->
 
 #[cfg(test)]
 mod tests {
-    use clock::Timestamp;
     use jetstream_api::leftovers::LeftoverState;
 
     use super::*;
@@ -157,6 +208,53 @@ mod tests {
             applied,
             ..Leftover::default()
         });
-        assert_eq!(latest_replicas(all.to_vec()), [all[3].clone(), all[0].clone()]);
+        assert_eq!(latest_replicas(all.to_vec(), false), [all[3].clone(), all[0].clone()]);
+    }
+
+    /// One of three replicas, which did not run at the deletion.
+    fn replica(last_seq: u64, log_end: Option<[u64; 3]>) -> Leftover {
+        Leftover {
+            created: Some(Timestamp::from_nanos(1)),
+            state: Some(LeftoverState { last_seq, ..LeftoverState::default() }),
+            log_end,
+            config: Some(StreamConfig { num_replicas: 3, ..StreamConfig::default() }),
+            ..Leftover::default()
+        }
+    }
+
+    #[test]
+    fn a_deposed_leader_does_not_win_with_messages_that_were_never_committed() {
+        let (deposed, successor) = (replica(9, Some([1, 1, 12])), replica(6, Some([1, 2, 10])));
+        assert_eq!(latest_replicas(vec![deposed, successor.clone()], true), [successor]);
+    }
+
+    #[test]
+    fn only_a_stream_that_has_all_acknowledged_messages_keeps_its_identity() {
+        let identities = |all: &[&Leftover], are_servers_missing| -> Vec<_> {
+            let mut streams = latest_replicas(all.iter().copied().cloned().collect(), are_servers_missing);
+            streams.iter_mut().for_each(keep_identity);
+            streams.into_iter().map(|it| Some(it.config?.first_created()?.nanos())).collect()
+        };
+        let whole = replica(5, Some([1, 1, 7]));
+        let ran = Leftover { applied: Some(7), ..whole.clone() };
+        assert_eq!(identities(&[&whole, &whole], true), [Some(1)]);
+        assert_eq!(identities(&[&whole, &replica(4, None)], false), [None]);
+        assert_eq!(identities(&[&ran], true), [None]);
+        assert_eq!(identities(&[&ran], false), [Some(1)]);
+
+        let mut deleted_again = replica(8, Some([2, 1, 4]));
+        keep_identity(&mut deleted_again);
+        deleted_again.created = Some(Timestamp::from_nanos(2));
+        assert_eq!(identities(&[&ran, &deleted_again, &deleted_again], false), [Some(1), None]);
+    }
+
+    #[test]
+    fn a_request_cannot_choose_another_time_of_creation() {
+        let kept = replica(5, None);
+        for (nanos, is_accepted) in [(None, true), (Some(1), true), (Some(2), false)] {
+            let mut config = kept.config.clone().unwrap();
+            config.set_first_created(nanos.map(Timestamp::from_nanos));
+            assert_eq!(is_config_of(&kept, &config), is_accepted);
+        }
     }
 }

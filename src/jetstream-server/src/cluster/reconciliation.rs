@@ -105,7 +105,10 @@ impl Local<'_> {
             }
             Action::Stop(id) => self.end(id, Fate::Stop)?,
             Action::Delete(id, fate) => self.end(id, fate)?,
-            Action::DeleteFiles(fate) => context.end_files((account, stream), fate)?,
+            Action::DeleteFiles(id, fate) => {
+                let log_end = id.filter(|_| context.storage().keeps(fate)).and_then(|id| self.apply_logs(id));
+                context.end_files((account, stream), fate, log_end)?;
+            }
             Action::SetAside => {
                 let place = context.directory().set_aside(account, stream)?;
                 tracing::warn!(
@@ -133,6 +136,14 @@ impl Local<'_> {
 
     fn account(&self) -> Outcome<Arc<JsAccount>> {
         Ok(self.account.clone().ok_or("its account has no JetStream on this server")?)
+    }
+
+    fn apply_logs(&self, id: StreamId) -> Option<[u64; 3]> {
+        let (Pass { cluster, context, .. }, (account, stream)) = (self.pass, self.name);
+        let logs = cluster.node.take_logs(id);
+        cluster.node.keep_logs(logs.iter().map(|log| log.state).collect());
+        let log_trust = cluster.node.log_trust().clone();
+        context.storage().apply_logs((account, stream), (logs, &log_trust), context.stream_clock()().wall)
     }
 
     fn end(&mut self, id: Option<StreamId>, fate: Fate) -> Outcome<()> {

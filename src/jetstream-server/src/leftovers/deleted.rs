@@ -8,7 +8,7 @@ use std::time::Duration;
 use clock::Timestamp;
 use jetstream_api::leftovers::{Leftover, LeftoverKind};
 use parking_lot::{Mutex, MutexGuard};
-use store::{KeptStream, StoreDirectory};
+use store::{Deletion, KeptStream, StoreDirectory};
 
 use super::files::LeftoverFiles;
 
@@ -43,8 +43,8 @@ pub(crate) struct Claimed<'a> {
 impl DeletedStreams {
     /// Adds a stream. It reads its files.
     pub(crate) fn add(&self, kept: KeptStream, store: &StoreDirectory) {
-        let (deleted, applied) = (Some(kept.deletion.time), kept.deletion.applied);
-        let summary = Leftover { deleted, applied, ..files_of(&kept).describe(store) };
+        let Deletion { time, applied, log_end } = kept.deletion;
+        let summary = Leftover { deleted: Some(time), applied, log_end, ..files_of(&kept).describe(store) };
         self.bytes.fetch_add(summary.disk_bytes, Ordering::Relaxed);
         let stream = DeletedStream { kept, summary, claim: Mutex::new(true), is_superseded: false.into() };
         self.all.lock().insert(stream.summary.dir.clone(), Arc::new(stream));

@@ -106,8 +106,7 @@ impl Looking<'_> {
                     detail.stream_raft_group = record.group_name.to_string();
                 }
                 // A replica without a store is listed, too.
-                let empty = || StreamInfo { config: (*record.config).clone(), ..StreamInfo::default() };
-                let info = StreamInfo { created: Some(record.created), ..info.unwrap_or_else(empty) };
+                let info = info.unwrap_or_else(|| StreamInfo::of(&record.config, record.created));
                 (info, cluster_info(cluster, record, status.as_ref()))
             }
         };
@@ -153,11 +152,8 @@ impl Looking<'_> {
         });
         let followed = || {
             owner.with_applied(self.batch, |applied| {
-                let info = StreamInfo {
-                    config: applied.config().clone(),
-                    state: follower_state(applied),
-                    ..StreamInfo::default()
-                };
+                let info =
+                    StreamInfo { state: follower_state(applied), ..StreamInfo::of(applied.config(), owner.created()) };
                 (Some(info), if options.consumer { follower_consumers(applied, now) } else { Vec::new() })
             })
         };

@@ -310,7 +310,7 @@ impl Host for Shell<'_> {
                     registration.send_soon(to, message, self.batch);
                 }
             }
-            Effect::EraseLog => registration.into_iter().for_each(|it| it.erase_compacted()),
+            Effect::EraseLog(urgency) => registration.into_iter().for_each(|it| it.erase_compacted(urgency)),
             Effect::SlowingFor(server) => self.report_slowing(server),
             Effect::Event(event) => {
                 debug_assert!(disk::may_wait() || !matches!(event, Event::Leading), "a network thread builds a leader");

@@ -14,14 +14,12 @@ impl Stream {
     #[must_use]
     pub fn info(&self, wants_deleted: bool, now: Now) -> StreamInfo {
         StreamInfo {
-            config: self.config().clone(),
-            created: Some(self.created),
             state: self.state(wants_deleted),
             domain: self.domain.clone().unwrap_or_default(),
             ts: Some(now.wall),
             mirror: self.sourcing.mirror_info(now.mono),
             sources: self.sourcing.source_infos(now.mono),
-            ..StreamInfo::default()
+            ..StreamInfo::of(self.config(), self.created)
         }
     }
 

@@ -101,7 +101,8 @@ impl Stream {
 
     /// Reads what messages tell, from a sequence on; schedules from another one on.
     pub(super) fn read_from(&mut self, from: u64, schedules_from: u64, now: Timestamp) -> Result<(), store::Error> {
-        let mut left = self.left_ids.kept(self.store.as_mut(), self.last.seq, self.created).into_iter().peekable();
+        let created = self.config.first_created().unwrap_or(self.created);
+        let mut left = self.left_ids.kept(self.store.as_mut(), self.last.seq, created).into_iter().peekable();
         let mut loaded = std::mem::take(&mut self.loaded);
         let mut next = from.max(1);
         while self.store.load_next_into(&[], next, &mut loaded)? {

@@ -23,11 +23,12 @@ use bytes::Bytes;
 use disk::{Disk, OpenMode};
 use parking_lot::Mutex;
 use raft::eraftpb;
+use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
 
 use self::hook::{Hook, Shared, copy_tail};
 pub use self::old_files::BetweenWrites;
-pub use self::purger::{PurgeContext, Purger};
+pub use self::purger::{PurgeContext, Purger, Urgency};
 use self::scan::Found;
 pub use self::seal::Seal;
 use self::synced::{FileName, RECORD_BYTES, Span};
@@ -41,6 +42,10 @@ const STATE_KEY: &[u8] = b"s";
 
 /// The region of no peer. The engine does not sync an empty batch, so a mere sync writes a key here.
 const NO_PEER: u64 = 0;
+
+/// A key of that region: the number of the last file that may have entries of a removed log, as a little-endian u64, or empty.
+/// It is written with the removal, so that a restart does not leave those entries in the files.
+const REMOVAL_KEY: &[u8] = b"r";
 
 /// The sizes of the log's files.
 #[derive(Clone, Copy, Debug)]
@@ -278,7 +283,11 @@ impl RaftLog for EngineLog {
             }
             for change in changes {
                 match change {
-                    LogChange::Remove(peer) => batch.add_command(peer.0, Command::Clean),
+                    LogChange::Remove(peer) => {
+                        batch.add_command(peer.0, Command::Clean);
+                        let (_, file) = self.engine.file_span(LogQueue::Append);
+                        batch.put(NO_PEER, REMOVAL_KEY.to_vec(), file.to_le_bytes().to_vec())?;
+                    }
                     LogChange::Write(write) => {
                         let region = write.state.identity.peer.0;
                         // A start brings compacted entries back if a purge has moved them, and another has removed the

@@ -11,9 +11,9 @@ use std::ops::RangeInclusive;
 use raft_engine::Command;
 use raft_engine::internals::LogQueue;
 
-use super::EngineLog;
 use super::hook::Unlinked;
 use super::scan::{Found, Place};
+use super::{EngineLog, NO_PEER, REMOVAL_KEY};
 use crate::error::{Error, Result};
 use crate::ids::{LogIndex, PeerId};
 use crate::log::{LogChange, RaftLog};
@@ -38,6 +38,24 @@ impl EngineLog {
                 self.write_and_sync(&mut writer.batch)?;
                 // Its first step begins the file, and moves only the records of removed peers.
                 self.engine.purge_manager().must_rewrite_append_queue(None, Some(1));
+                Ok(())
+            })
+        })
+    }
+
+    /// Returns the last file that may have entries of a removed log, unless an erasure has dropped it.
+    pub(super) fn last_file_of_removed(&self) -> Option<u64> {
+        self.engine.get(NO_PEER, REMOVAL_KEY)?.try_into().ok().map(u64::from_le_bytes)
+    }
+
+    /// Records that an erasure has dropped the files up to `last_file`. If a crash undoes that, the erasure is repeated.
+    pub(super) fn record_erased(&self, last_file: u64, between_writes: BetweenWrites<'_>) -> Result<()> {
+        run(between_writes, || {
+            self.change(|writer| {
+                if self.last_file_of_removed().is_some_and(|file| file <= last_file) {
+                    writer.batch.put(NO_PEER, REMOVAL_KEY.to_vec(), Vec::new())?;
+                    self.engine.write(&mut writer.batch, false)?;
+                }
                 Ok(())
             })
         })

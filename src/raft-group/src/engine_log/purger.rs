@@ -1,4 +1,4 @@
-//! [`Purger`]: keeps the log short, and removes the bytes of erased messages from its files.
+//! [`Purger`]: keeps the log short, and removes the bytes of erased messages and of removed logs from its files.
 //!
 //! A purge chooses old files, asks the peers with entries in them for snapshots, and then drops the files in steps. It
 //! copies only the entries of peers that make no snapshot in time, and only if the disk has room for them.
@@ -18,6 +18,8 @@ use crate::ids::PeerId;
 
 /// An erasure costs a snapshot of every stream that was written to, so the requests of this period share one.
 const ERASE_INTERVAL: Duration = Duration::from_secs(30);
+/// The same for [`Urgency::Low`].
+const LOW_URGENCY_INTERVAL: Duration = Duration::from_mins(5);
 
 /// The log is idle if it grows by less than [`IDLE_BYTES`] in this time.
 const IDLE_PERIOD: Duration = Duration::from_secs(5);
@@ -56,6 +58,15 @@ const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// The pause after an idle log could not be shortened.
 const IDLE_RETRY_PAUSE: Duration = Duration::from_secs(60);
 
+/// How soon compacted entries must leave the files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Urgency {
+    /// Within minutes: they have purged messages. Applications purge all the time, with each rollup.
+    Low,
+    /// With the next erasure that may begin: they have an erased message.
+    High,
+}
+
 /// What a step of the [`Purger`] depends on.
 #[derive(Clone, Copy, Debug)]
 pub struct PurgeContext {
@@ -74,8 +85,10 @@ pub struct PurgeContext {
 pub struct Purger {
     purge: Option<Purge>,
     erasure_due: Option<Moment>,
-    /// The earliest time of the next erasure.
-    next_erasure: Moment,
+    /// When an erasure of low urgency is due, unless another one comes first.
+    low_urgency_due: Option<Moment>,
+    /// When the last erasure began.
+    erased_at: Option<Moment>,
     paused_until: Moment,
     /// When the log is next checked for idleness, and its size at the last check.
     idle_check: (Moment, u64),
@@ -116,8 +129,24 @@ struct Requests {
 
 impl Purger {
     /// Has all entries that are compacted by now removed from the files, beginning at `earliest` or later.
-    pub fn request_erasure(&mut self, earliest: Moment) {
-        self.erasure_due.get_or_insert(earliest.max(self.next_erasure));
+    pub fn request_erasure(&mut self, earliest: Moment, urgency: Urgency) {
+        let (due, interval) = match urgency {
+            Urgency::Low => (&mut self.low_urgency_due, LOW_URGENCY_INTERVAL),
+            Urgency::High => (&mut self.erasure_due, ERASE_INTERVAL),
+        };
+        due.get_or_insert(self.erased_at.map_or(earliest, |last| earliest.max(last + interval)));
+    }
+
+    /// Requests an erasure if the files have entries of removed logs, which no other erasure will drop. Their stream is
+    /// deleted, or may be deleted later without this server, and then no request can erase its messages.
+    ///
+    /// It waits while members catch up, because the erasure would copy all entries that they need.
+    pub fn review_removed_logs(&mut self, log: &EngineLog, context: PurgeContext, earliest: Moment) {
+        let erasure = self.purge.as_ref().filter(|purge| purge.cause == Cause::Erasure);
+        let stays = |file| erasure.is_none_or(|erasure| file > erasure.last_file);
+        if !context.has_claims && log.last_file_of_removed().is_some_and(stays) {
+            self.request_erasure(earliest, Urgency::High);
+        }
     }
 
     /// Whether a purge is under way, so that the next step should follow soon.
@@ -167,7 +196,8 @@ impl Purger {
         Ok(wanted.into_iter().map(|(peer, is_repeated)| (peer, retention(is_repeated))).collect())
     }
 
-    /// Completes a requested erasure without waiting for snapshots, if the disk has room. The server is stopping.
+    /// Completes a requested erasure without waiting for snapshots, if the disk has room. The server is stopping. One of low
+    /// urgency that has not begun is left to the next start.
     ///
     /// # Errors
     /// As [`Self::step`].
@@ -210,8 +240,9 @@ impl Purger {
         let (moved_bytes, kept_bytes) = (log.shared.bytes(1), settings.file_bytes.min(IDLE_KEPT_BYTES));
         let purge = |cause, last_file, drops_moved| Ok(Some(Purge { cause, last_file, drops_moved, requests: None }));
         let may_begin_file = context.free_bytes >= STEP_FREE_BYTES;
-        if self.erasure_due.take_if(|due| *due <= now && may_begin_file).is_some() {
-            self.next_erasure = now + ERASE_INTERVAL;
+        let dues = [self.erasure_due, self.low_urgency_due.filter(|_| !context.has_claims)];
+        if may_begin_file && dues.into_iter().flatten().any(|due| due <= now) {
+            (self.erasure_due, self.low_urgency_due, self.erased_at) = (None, None, Some(now));
             log.begin_file(between_writes)?;
             return purge(Cause::Erasure, log.last_closed_file(), true);
         }
@@ -256,6 +287,9 @@ impl Purger {
             Some((number, _)) => OldFiles::Appended(number),
             None if purge.drops_moved => OldFiles::Moved,
             None => {
+                if purge.cause == Cause::Erasure {
+                    log.record_erased(purge.last_file, between_writes)?;
+                }
                 (self.purge, self.idle_check) = (None, (now + IDLE_PERIOD, log.used_bytes()));
                 return Ok(());
             }

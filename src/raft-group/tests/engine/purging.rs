@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 
 use clock::Moment;
-use raft_group::{EngineLog, Error, LogChange, MemoryLog, PeerId, PurgeContext, Purger, RaftLog, Retention};
+use raft_group::{EngineLog, Error, LogChange, MemoryLog, PeerId, PurgeContext, Purger, RaftLog, Retention, Urgency};
 
 use crate::files::{Place, append, change, entry, load};
 
@@ -36,7 +36,7 @@ pub(crate) fn purge(log: &EngineLog) -> Result<(), Error> {
 /// Erases the compacted entries. No peer makes a snapshot.
 pub(crate) fn erase(log: &EngineLog) -> Result<(), Error> {
     let mut purger = Purger::default();
-    purger.request_erasure(at(0).now);
+    purger.request_erasure(at(0).now, Urgency::High);
     purger.finish(log, at(0), &mut |operation| operation())
 }
 
@@ -87,7 +87,7 @@ fn an_erasure_asks_for_a_few_snapshots_at_a_time_and_copies_no_entry() {
     let log = place.open_with(raft_group::EngineSettings::default());
     interleave(&log, 200, 2);
     let before = place.switches.read_bytes.load(SeqCst);
-    purger.request_erasure(at(0).now);
+    purger.request_erasure(at(0).now, Urgency::High);
     for count in [3; 66].into_iter().chain([2, 0]) {
         let wanted = settle(&mut purger, &log, at(0));
         assert_eq!(wanted.len(), count);
@@ -105,7 +105,7 @@ fn an_erasure_spares_members_that_lag_and_waits_for_space() {
     let (place, mut purger) = (Place::filled(), Purger::default());
     let log = place.open();
     log.write(&[change(1, 1, 10, 28, Vec::new())]).unwrap();
-    purger.request_erasure(at(0).now);
+    purger.request_erasure(at(0).now, Urgency::High);
     assert_eq!(settle(&mut purger, &log, at(0)), [(PeerId(1), Retention::ForMembers)]);
     let claimed = PurgeContext { has_claims: true, ..at(1) };
     assert_eq!(settle(&mut purger, &log, claimed), [(PeerId(1), Retention::ForMembers)]);
@@ -118,6 +118,70 @@ fn an_erasure_spares_members_that_lag_and_waits_for_space() {
     assert_eq!(load(&log)[0].entries, (11..=28).map(|index| entry(1, index)).collect::<Vec<_>>());
 }
 
+/// Takes the steps of one second as a server does. Every peer that is asked makes a snapshot at entry 2.
+fn maintain(purger: &mut Purger, log: &EngineLog, context: PurgeContext) {
+    for _ in 0..10 {
+        purger.review_removed_logs(log, context, context.now);
+        let wanted = step(purger, log, context);
+        if !wanted.is_empty() {
+            compact(log, &wanted, 2);
+        }
+    }
+}
+
+fn write_secret(log: &EngineLog, peer: u64) -> Vec<u8> {
+    let secret = format!("secret of {peer}.").into_bytes();
+    let entry = raft_group::Entry { payload: raft_group::Payload::Data(secret.clone().into()), ..entry(1, 1) };
+    log.write(&[change(peer, 1, 0, 1, vec![entry])]).unwrap();
+    secret
+}
+
+#[test]
+fn removed_logs_share_one_erasure_and_a_restart_does_not_forget_them() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let log = place.open();
+    let write_and_remove = |peer| {
+        let secret = write_secret(&log, peer);
+        log.write(&[LogChange::Remove(PeerId(peer))]).unwrap();
+        secret
+    };
+    let first = write_and_remove(1);
+    maintain(&mut purger, &log, PurgeContext { has_claims: true, ..at(0) });
+    assert!(holds(&place, &first), "a member catches up");
+    // The second log is removed while the erasure of the first one is under way.
+    purger.review_removed_logs(&log, at(0), at(0).now);
+    step(&mut purger, &log, at(0));
+    assert!(purger.is_busy(at(0).now));
+    let later = [2, 3].map(write_and_remove);
+    maintain(&mut purger, &log, at(29));
+    assert!(!holds(&place, &first) && later.iter().all(|secret| holds(&place, secret)));
+    maintain(&mut purger, &log, at(30));
+    assert!(!later.iter().any(|secret| holds(&place, secret)));
+    let files = place.files("raftlog");
+    maintain(&mut purger, &log, at(90));
+    assert_eq!(place.files("raftlog"), files, "nothing is left to erase");
+
+    let last = write_and_remove(4);
+    drop(log);
+    maintain(&mut Purger::default(), &place.open(), at(0));
+    assert!(!holds(&place, &last));
+}
+
+#[test]
+fn erasures_of_low_urgency_are_minutes_apart() {
+    let (place, mut purger) = (Place::new(), Purger::default());
+    let log = place.open();
+    for (peer, requested, due) in [(1, 5, 5), (2, 6, 305)] {
+        let secret = write_secret(&log, peer);
+        log.write(&[change(peer, 1, 1, 1, Vec::new())]).unwrap();
+        purger.request_erasure(at(requested).now, Urgency::Low);
+        maintain(&mut purger, &log, at(due - 1));
+        assert!(holds(&place, &secret));
+        maintain(&mut purger, &log, at(due));
+        assert!(!holds(&place, &secret));
+    }
+}
+
 #[test]
 fn the_space_of_a_large_file_is_freed_in_steps_unless_the_disk_needs_it() {
     for (free_bytes, expected) in [(1 << 40, &[9, 5, 1][..]), (1 << 30, &[9])] {
@@ -127,7 +191,7 @@ fn the_space_of_a_large_file_is_freed_in_steps_unless_the_disk_needs_it() {
         log.write(&[change(1, 1, 0, 1, vec![large])]).unwrap();
         log.write(&[change(1, 1, 1, 1, Vec::new())]).unwrap();
         let context = PurgeContext { free_bytes, ..at(0) };
-        purger.request_erasure(context.now);
+        purger.request_erasure(context.now, Urgency::High);
         let mut lengths = Vec::new();
         let file = std::fs::File::open(&place.files("raftlog")[0]).unwrap();
         while lengths.is_empty() || purger.is_busy(context.now) {

@@ -2,6 +2,7 @@
 //!
 //! Each stream has a store directory of its own, `nats-rs/.deleted/TIME-ENTRY-HASH`. TIME is that of the deletion in
 //! nanoseconds, ENTRY is [`Deletion::applied`] or empty, and HASH separates streams that are deleted at the same time.
+//! `.GROUP.TERM.INDEX` follows if there is a [`Deletion::log_end`]; earlier releases take it for a part of HASH.
 
 use std::path::{Path, PathBuf};
 
@@ -20,6 +21,8 @@ pub struct Deletion {
     /// The last entry of its Raft log that its files include, or 0 without a log. `None` if it was not stopped cleanly for
     /// the deletion, so that its files may be outdated.
     pub applied: Option<u64>,
+    /// Group, term and index of the last entry of its Raft log, if that log is trusted and the files include all of it.
+    pub log_end: Option<[u64; 3]>,
 }
 
 /// The files of a deleted stream.
@@ -37,8 +40,11 @@ pub struct KeptStream {
 
 impl Deletion {
     fn of_directory(name: &str) -> Option<Self> {
-        let (time, applied) = name.rsplit_once('-')?.0.rsplit_once('-')?;
-        Some(Self { time: Timestamp::from_nanos(time.parse().ok()?), applied: applied.parse().ok() })
+        let (start, hash) = name.rsplit_once('-')?;
+        let (time, applied) = start.rsplit_once('-')?;
+        let numbers: Option<Vec<u64>> = hash.split('.').skip(1).map(|number| number.parse().ok()).collect();
+        let log_end = numbers.and_then(|numbers| numbers.try_into().ok());
+        Some(Self { time: Timestamp::from_nanos(time.parse().ok()?), applied: applied.parse().ok(), log_end })
     }
 }
 
@@ -68,7 +74,9 @@ impl StoreDirectory {
         check_name(stream)?;
         let applied = deletion.applied.map(|index| index.to_string()).unwrap_or_default();
         let hash = crc32c::crc32c(format!("{account}/{stream}").as_bytes());
-        let directory = self.at(&self.deleted_dir().join(format!("{}-{applied}-{hash:08x}", deletion.time.nanos())));
+        let log_end = deletion.log_end.map(|[group, term, index]| format!(".{group}.{term}.{index}"));
+        let name = format!("{}-{applied}-{hash:08x}{}", deletion.time.nanos(), log_end.unwrap_or_default());
+        let directory = self.at(&self.deleted_dir().join(name));
         self.move_stream(&directory, account, stream)?;
         Ok(KeptStream { directory, account: account.to_owned(), name: stream.to_owned(), deletion })
     }
@@ -128,7 +136,7 @@ mod tests {
 
     use super::*;
 
-    const DELETION: Deletion = Deletion { time: Timestamp::from_nanos(5), applied: Some(7) };
+    const DELETION: Deletion = Deletion { time: Timestamp::from_nanos(5), applied: Some(7), log_end: None };
 
     fn open(disk: &SimDisk) -> StoreDirectory {
         StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), None)
@@ -144,8 +152,13 @@ mod tests {
 
     #[test]
     fn the_bytes_of_the_name_of_a_kept_stream_stay() {
-        for (applied, name) in [(Some(7), "5-7-d8c77105"), (None, "5--d8c77105")] {
-            let (disk, deletion) = (SimDisk::new(0), Deletion { applied, ..DELETION });
+        let names = [
+            (Some(7), None, "5-7-d8c77105"),
+            (None, None, "5--d8c77105"),
+            (None, Some([2, 3, 7]), "5--d8c77105.2.3.7"),
+        ];
+        for (applied, log_end, name) in names {
+            let (disk, deletion) = (SimDisk::new(0), Deletion { applied, log_end, ..DELETION });
             open(&disk).create_stream("A", "S", b"{}").unwrap();
             let kept = open(&disk).keep_deleted("A", "S", deletion).unwrap();
             assert_eq!(kept.directory.root(), Path::new("/data/nats-rs/.deleted").join(name));

@@ -67,11 +67,9 @@ pub(in crate::api) fn list(call: &mut Call<'_>, cluster: &Cluster) -> Result<(),
         match cluster.leader_of(record) {
             Some(leader) => questions.entry(leader).or_default().streams.push(record.id.0),
             None if is_new || cluster.is_offline(record) => list.streams.push(StreamInfo {
-                config: (*record.config).clone(),
-                created: Some(record.created),
                 cluster: Some(cluster_info(cluster, record, None)),
                 ts: Some(call.batch.now.wall),
-                ..StreamInfo::default()
+                ..StreamInfo::of(&record.config, record.created)
             }),
             None if call.envelope.state.awaits_election() => return Err(ErrorCode::ClusterNotAvail.error()),
             None => {}

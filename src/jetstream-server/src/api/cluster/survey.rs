@@ -232,7 +232,6 @@ impl Api {
             context.deleted.supersede(&account, &stream, clock::Timestamp::from_nanos(created));
         }
         if let Some(erasure) = erased {
-            erase_in_removed_logs(cluster, &erasure);
             context.erasures.push(erasure);
         }
         if let Some(question) = question {
@@ -271,16 +270,9 @@ pub(in crate::api) fn announce_undeleted(cluster: &Cluster, undeleted: Undeleted
     send_to_others(cluster, &ApiMessage { undeleted: Some(undeleted), ..ApiMessage::default() }, batch);
 }
 
-/// Lets the other servers erase a message in their leftovers, as far as they are connected. All servers, also this one,
-/// erase it in the logs of their former replicas.
+/// Lets the other servers erase a message in their leftovers, as far as they are connected.
 pub(in crate::api) fn announce_erasure(cluster: &Cluster, erasure: Erasure, batch: &mut Batch) {
-    erase_in_removed_logs(cluster, &erasure);
     send_to_others(cluster, &ApiMessage { erased: Some(erasure), ..ApiMessage::default() }, batch);
-}
-
-fn erase_in_removed_logs(cluster: &Cluster, erasure: &Erasure) {
-    let stream = cluster.metadata().find(&erasure.account, &erasure.stream).map(|record| record.id);
-    cluster.node().handle_erasure(stream);
 }
 
 fn send_to_others(cluster: &Cluster, control: &ApiMessage, batch: &mut Batch) {

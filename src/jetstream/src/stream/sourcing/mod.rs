@@ -238,7 +238,7 @@ impl Stream {
     /// Which incarnation of its name the stream is: eight characters that other streams notice its replacement by.
     #[must_use]
     pub fn identity(&self) -> String {
-        short_hash(&self.created.to_string())
+        short_hash(&self.config.first_created().unwrap_or(self.created).to_string())
     }
 
     fn asker(&self) -> Asker<'_> {
