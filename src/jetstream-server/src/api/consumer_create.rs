@@ -214,6 +214,15 @@ impl Adding<'_> {
         match self.plan(request, core, turn.rng)? {
             Planned::New(config) => Ok(Added::New(config)),
             Planned::Change(config) => {
+                // A source with other filters is a new one, which must not begin after what the old one has acknowledged.
+                let is_other = |old: &Consumer| old.config().filters() != config.filters();
+                if config.sourcing
+                    && request.config.opt_start_time.is_none()
+                    && core.consumer(name).is_some_and(is_other)
+                {
+                    // A policy that doesn't allow it continues there all the same.
+                    let _ = core.reset_consumer(name, request.config.opt_start_seq.max(1), turn);
+                }
                 self.change(*config, request.action, core, turn).map(|info| Added::Changed(Box::new(info)))
             }
         }

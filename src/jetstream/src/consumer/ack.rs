@@ -121,6 +121,8 @@ impl Consumer {
         };
         if let Some(stream_seq) = number(jetstream_api::headers::LAST_STREAM).filter(|seq| *seq > 0) {
             let consumer_seq = number(jetstream_api::headers::LAST_CONSUMER).unwrap_or(0);
+            // After a reset, the receiver may have more than it was sent since. It waits for the rest, so its answer must count.
+            let stream_seq = stream_seq.min(self.store.state().delivered.stream_seq);
             self.acknowledge(stream_seq, consumer_seq, now, upstream);
         }
     }
