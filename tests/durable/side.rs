@@ -62,3 +62,45 @@ fn nats_server_believes_what_ours_has_noted() {
 fn what_nats_server_has_noted_is_believed() {
     hand_over(Implementation::NatsServer, Implementation::NatsRs);
 }
+
+/// Each server takes one message, which is purged. Ours is killed, and nats-server leaves a later position than our record has.
+#[test]
+fn positions_outlive_a_kill_and_follow_nats_server() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let jetstream = format!("store_dir: \"{}\"", folder.path().display());
+    let (ours, theirs) = (Implementation::NatsRs, Implementation::NatsServer);
+    for (turn, implementation) in (1..).zip([ours, ours, theirs, ours]) {
+        let mut server = start(implementation, &jetstream);
+        let mut client = Client::connect(&server);
+        if turn == 1 {
+            client.api("STREAM.CREATE.ORIGIN", &json!({ "name": "ORIGIN", "subjects": ["o.>"] }));
+            let config = json!({ "name": "TAKEN", "subjects": ["own"], "sources": [{ "name": "ORIGIN" }] });
+            client.api("STREAM.CREATE.TAKEN", &config);
+        }
+        let subject = format!("o.{turn}");
+        client.publish(&subject, "");
+        client.publish("own", "");
+        wait_for(&server, "TAKEN", "the new message", |state| state["subjects"][&subject] == 1);
+        assert_eq!(state(&server, "TAKEN")["last_seq"], 2 * turn, "nothing is taken twice");
+        client.api("STREAM.PURGE.TAKEN", &json!({}));
+        if turn == 1 {
+            server.kill().expect("it runs");
+        } else {
+            server.stop().expect("it stops");
+        }
+    }
+}
+
+#[test]
+fn a_source_with_another_filter_gets_the_backlog_of_a_work_queue() {
+    let server = start(Implementation::NatsRs, "store_dir: \"@DIR@/js\"");
+    let mut client = Client::connect(&server);
+    client.api("STREAM.CREATE.Q", &json!({ "name": "Q", "subjects": ["q.*"], "retention": "workqueue" }));
+    ["q.b", "q.a"].into_iter().for_each(|subject| client.publish(subject, ""));
+    for (verb, filter, left) in [("CREATE", "q.a", 1), ("UPDATE", "q.b", 0)] {
+        let config = json!({ "name": "S", "sources": [{ "name": "Q", "filter_subject": filter }] });
+        client.api(&format!("STREAM.{verb}.S"), &config);
+        wait_for(&server, "Q", filter, |state| state["messages"] == left);
+    }
+    assert_eq!(state(&server, "S")["subjects"], json!({ "q.a": 1, "q.b": 1 }));
+}

@@ -172,9 +172,10 @@ impl Standalone {
             self.create_lost_consumers(host);
         }
         let config = Arc::clone(self.stream.shared_config());
-        let has_origins = config.mirror.is_some() || !config.sources.is_empty();
+        self.syncs.has_changes |= config.mirror.is_some() || !config.sources.is_empty();
         host.perform(Effect::Subscribe(config));
-        if has_origins && let Err(error) = self.changing().start_sourcing(&mut host.context()) {
+        // A stream without sources may have the positions of removed ones to keep.
+        if let Err(error) = self.stream.start_sourcing(&mut host.context()) {
             log_error(host, error);
         }
     }

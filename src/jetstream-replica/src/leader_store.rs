@@ -453,6 +453,14 @@ impl StreamStore for LeaderStore {
         self.record(&Change::Schedule(subject, None));
     }
 
+    /// A schedule is removed in the round of the message that ends it.
+    fn set_schedules_unfinished(&mut self, _seq: Option<u64>) {}
+
+    /// The applied state has all positions.
+    fn read_positions(&mut self, _identity: &[u8]) -> Result<()> {
+        Ok(())
+    }
+
     fn sources(&self) -> Sources {
         let stamp = if self.sources.are_current { self.last.0 + 1 } else { self.applied.store().sources().stamp };
         Sources { stamp, entries: self.sources.by_name.values().cloned().collect() }

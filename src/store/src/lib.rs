@@ -10,7 +10,7 @@
 //! ([`StreamStore::sources`], [`StreamStore::set_sources`], [`StreamStore::set_source`]; `sources.db`). The store
 //! writes them with its state, so the next start need not read every message. After a start, the stream takes the
 //! entries, reads the messages from the stamp on, sets the result, and from then on reports every change. The store
-//! reads times to live from the headers itself.
+//! reads times to live from the headers itself. Positions are also written with their messages, to the file `positions`.
 //!
 //! **Maintenance** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
 //! [`StreamStore::scrub`] as [`ScrubPace`] allows.
@@ -53,7 +53,7 @@ mod sync_request;
 mod usage;
 mod witness;
 
-pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideFiles};
+pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideFiles, supersedes};
 pub use config::{Durability, Limits, StoreConfig};
 pub use consumer::{
     ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite, SwitchChange,
@@ -62,7 +62,7 @@ pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStor
 pub use directory::{CLUSTER_DIRECTORIES, Deletion, DirectoryKeys, FoundAsset, KeptStream, Label, StoreDirectory};
 pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;
-pub use file::{CATCH_UP, FileBacking, FileStore, StoreKeys, StoreLocation};
+pub use file::{CATCH_UP, FileBacking, FileStore, SOURCES_SINCE, StoreKeys, StoreLocation};
 pub use filter::Filter;
 pub use held_snapshot::{HeldSnapshot, Hold};
 pub use journal::CreationJournal;

@@ -140,6 +140,8 @@ stream_store! {
     fn set_schedules(&mut self, schedules: Vec<ScheduleEntry>);
     fn set_schedule(&mut self, subject: &[u8], seq: u64, due_at: Timestamp);
     fn remove_schedule(&mut self, subject: &[u8]);
+    fn set_schedules_unfinished(&mut self, seq: Option<u64>);
+    fn read_positions(&mut self, identity: &[u8]) -> Result<()>;
     fn set_sources(&mut self, sources: Vec<SourceEntry>);
     fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]);
     fn append_message_ids(&mut self, ids: &[MessageId], now: Timestamp, is_synced: bool) -> Result<()>;

@@ -81,6 +81,15 @@ impl SyncRequest {
         self
     }
 
+    /// Lets it sync one more file, by its path if it is not open any more.
+    pub(crate) fn with_file(mut self, file: Option<Arc<dyn File>>, path: &Path) -> Self {
+        match file {
+            Some(file) => self.files.push(file),
+            None => self.closed.push(path.to_owned()),
+        }
+        self
+    }
+
     /// Syncs the files, then the directories. The first failure ends it: a failed sync is never repeated.
     #[must_use]
     pub fn run(self) -> SyncOutcome {

@@ -4,7 +4,7 @@ use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::{API_LEVEL, ApiError, ConsumerConfig, RetentionPolicy, StreamConfig};
-use store::{Filter, Removal, RemovedMessage, StoredMessage, StreamStore, SyncOutcome, SyncRequest, header_value};
+use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_value};
 
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
@@ -75,48 +75,16 @@ impl Consumers {
         self.set.handle_stored(seq, subject);
     }
 
-    /// Removes a message that no consumer needs. While one is absent nothing goes: it might never get its messages.
-    fn release(&self, seq: u64, config: &StreamConfig, store: &mut dyn StreamStore, loaded: &mut StoredMessage) {
-        if config.retention == RetentionPolicy::Limits || self.has_absent {
-            return;
-        }
-        // Acknowledgements come in any order. The removal loads the block if that is worth it.
-        store.end_read_run();
-        let reads_subjects = self.set.reads_subjects();
-        if reads_subjects && !store.load_seq_into(seq, loaded).unwrap_or(false) {
-            return;
-        }
-        if !self.need(seq, &loaded.subject) {
-            // A store that fails says so to the next who writes; the message stays until then.
-            let _ = store.remove(seq, Removal::Tombstone);
+    /// Lets a schedule that has ended go like any other message. [`Stream::handle_released`] is due afterwards.
+    pub(super) fn release_schedule(&mut self, seq: u64, config: &StreamConfig) {
+        if config.retention == RetentionPolicy::Interest {
+            self.released.push(seq);
         }
     }
 
     /// Whether messages stay only for as long as a consumer needs them, and all consumers can say so.
     fn decide_by_interest(&self, config: &StreamConfig) -> bool {
         config.retention == RetentionPolicy::Interest && !self.has_absent
-    }
-
-    /// Removes the messages from a sequence on that no consumer needs, in a stream with interest retention. Returns the
-    /// first sequence that it has not checked, and whether `budget` has left any. [`Stream::handle_removed`] is due afterwards.
-    fn release_unneeded(
-        &self,
-        (mut from, mut budget): (u64, u64),
-        config: &StreamConfig,
-        store: &mut dyn StreamStore,
-        loaded: &mut StoredMessage,
-    ) -> (u64, bool) {
-        while self.decide_by_interest(config) && store.load_next_into(&[], from, loaded).unwrap_or(false) {
-            if budget == 0 {
-                return (from, true);
-            }
-            from = loaded.seq + 1;
-            budget = budget.saturating_sub(1 + loaded.payload.len() as u64 / 1024);
-            if !self.need(loaded.seq, &loaded.subject) {
-                let _ = store.remove(loaded.seq, Removal::Tombstone);
-            }
-        }
-        (from, false)
     }
 
     /// Whether some consumer needs a message.
@@ -166,6 +134,45 @@ impl Consumers {
 }
 
 impl Stream {
+    /// Removes a message that no consumer needs. While one is absent nothing goes: it might never get its messages.
+    fn release(&mut self, seq: u64) {
+        if self.config.retention == RetentionPolicy::Limits || self.consumers.has_absent {
+            return;
+        }
+        // Acknowledgements come in any order. The removal loads the block if that is worth it.
+        self.store.end_read_run();
+        let schedules = &self.publishing.schedules;
+        let reads_message = self.consumers.set.reads_subjects() || schedules.scan.is_some();
+        if reads_message && !self.store.load_seq_into(seq, &mut self.loaded).unwrap_or(false) {
+            return;
+        }
+        if !self.consumers.need(seq, &self.loaded.subject)
+            && !schedules.retains(seq, &self.loaded.headers, &self.config)
+        {
+            // A store that fails says so to the next who writes; the message stays until then.
+            let _ = self.store.remove(seq, Removal::Tombstone);
+        }
+    }
+
+    /// Removes the messages from a sequence on that no consumer needs, in a stream with interest retention. Returns the
+    /// first sequence that it has not checked, and whether `budget` has left any. [`Stream::handle_removed`] is due afterwards.
+    fn release_unneeded(&mut self, mut from: u64, mut budget: u64) -> (u64, bool) {
+        let Self { config, consumers, publishing, store, loaded, .. } = self;
+        while consumers.decide_by_interest(config) && store.load_next_into(&[], from, loaded).unwrap_or(false) {
+            if budget == 0 {
+                return (from, true);
+            }
+            from = loaded.seq + 1;
+            budget = budget.saturating_sub(1 + loaded.payload.len() as u64 / 1024);
+            if !consumers.need(loaded.seq, &loaded.subject)
+                && !publishing.schedules.retains(loaded.seq, &loaded.headers, config)
+            {
+                let _ = store.remove(loaded.seq, Removal::Tombstone);
+            }
+        }
+        (from, false)
+    }
+
     /// Adds a consumer, new or recovered; one of the same name is replaced.
     ///
     /// # Errors
@@ -185,8 +192,7 @@ impl Stream {
         let Some(mut consumer) = self.consumers.set.remove(name) else { return Ok(false) };
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
-        let rest = (consumer.kept_from(), u64::MAX);
-        self.consumers.release_unneeded(rest, &self.config, self.store.as_mut(), &mut self.loaded);
+        self.release_unneeded(consumer.kept_from(), u64::MAX);
         self.handle_removed(context);
         deleted.map(|()| true)
     }
@@ -202,9 +208,8 @@ impl Stream {
         let Some(consumer) = consumers.set.give_out(id) else { return false };
         let from = consumer.kept_from();
         consumer.set_leaving(from, now);
-        let (next_seq, has_more) =
-            consumers.release_unneeded((from, RELEASE_STEP), &self.config, self.store.as_mut(), &mut self.loaded);
-        consumers.set.give_out(id).into_iter().for_each(|consumer| consumer.set_leaving(next_seq, now));
+        let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
+        self.consumers.set.give_out(id).into_iter().for_each(|consumer| consumer.set_leaving(next_seq, now));
         self.handle_removed(context);
         has_more
     }
@@ -281,7 +286,7 @@ impl Stream {
         });
         if has_other_filters {
             self.consumers.set.change_filters(&name, &old_filters);
-            self.consumers.release_unneeded((1, u64::MAX), &self.config, self.store.as_mut(), &mut self.loaded);
+            self.release_unneeded(1, u64::MAX);
             self.handle_removed(context);
         }
         updated
@@ -300,7 +305,7 @@ impl Stream {
     ) -> Option<Result<u64, ApiError>> {
         let reset = self.with_consumer(name, context, |consumer, upstream, _| consumer.reset(seq, upstream));
         if matches!(reset, Some(Ok(_))) {
-            self.consumers.release_unneeded((1, u64::MAX), &self.config, self.store.as_mut(), &mut self.loaded);
+            self.release_unneeded(1, u64::MAX);
             self.handle_removed(context);
         }
         reset
@@ -495,7 +500,7 @@ impl Stream {
     /// Removes what was released and nobody else needs, and tells consumers what left the stream.
     pub(super) fn handle_released(&mut self, context: &mut StreamContext<'_>) {
         while let Some(seq) = self.consumers.released.pop() {
-            self.consumers.release(seq, &self.config, self.store.as_mut(), &mut self.loaded);
+            self.release(seq);
         }
         self.handle_removed(context);
     }
@@ -551,7 +556,7 @@ impl Stream {
     pub fn record_no_absent_consumer(&mut self, context: &mut StreamContext<'_>) {
         self.consumers.has_absent = false;
         self.remove_settled(context);
-        self.consumers.release_unneeded((1, u64::MAX), &self.config, self.store.as_mut(), &mut self.loaded);
+        self.release_unneeded(1, u64::MAX);
         self.handle_removed(context);
     }
 
@@ -574,7 +579,7 @@ impl Stream {
             }
             let subject = &self.loaded.subject;
             if self.consumers.set.any_of(subject, |consumer| consumer.is_done_with(seq, subject)) {
-                self.consumers.release(seq, &self.config, self.store.as_mut(), &mut self.loaded);
+                self.release(seq);
             }
         }
         self.handle_removed(context);

@@ -114,13 +114,13 @@ impl Stream {
         while let Some(purge) = self.rounds.pop_purge(durable) {
             self.finish_purge(&purge.filter, purge.is_of_all, context);
         }
-        self.handle_removed(context);
+        while let Some(seq) = self.publishing.schedules.pop_ended(self.durable_seq) {
+            self.consumers.release_schedule(seq, &self.config);
+        }
+        self.handle_released(context);
         self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);
         self.answer_acks(context);
         self.sourcing.answer_flow(durable, context);
-        if self.in_flight.is_empty() {
-            self.sourcing.settle(self.durable_seq);
-        }
         if !self.counters.is_empty() {
             let durable_seq = self.durable_seq;
             self.counters.retain(|_, counter| counter.seq > durable_seq);
@@ -192,10 +192,8 @@ impl Stream {
             Rollup::All => Purge::Below(seq),
         });
         let schedule = Some(&extra.ended_schedule).filter(|subject| !subject.is_empty());
-        let schedule = schedule.map(|subject| {
-            self.publishing.schedules.remove_subject(subject);
-            Purge::Matching { filter: Filter::new(subject), below: None }
-        });
+        // A later message on that subject may be a new schedule.
+        let schedule = schedule.map(|subject| Purge::Matching { filter: Filter::new(subject), below: Some(seq) });
         for purge in [rollup, schedule].into_iter().flatten() {
             let purged = self.store.purge(&purge)?;
             if purged.msgs > 0 {
@@ -221,6 +219,7 @@ impl Stream {
         };
         if from > 0 && self.last.seq >= from {
             rewind(&mut self.last, from - 1);
+            self.publishing.schedules.revoke_from(from, context.now.wall);
         }
         self.dedupe.revoke_from(from.max(self.durable_seq + 1));
         self.counters.retain(|_, counter| counter.seq < from);

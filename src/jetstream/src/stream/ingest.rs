@@ -248,9 +248,11 @@ impl Stream {
         self.dedupe.find(fields.msg_id, context.now.wall).map_or(Ok(()), |seq| Err(Refused::Duplicate(seq)))
     }
 
-    /// Whether messages on a subject are stored at all: with interest retention only if a consumer wants them.
-    pub(super) fn wants(&self, subject: &[u8]) -> bool {
-        self.config.retention != RetentionPolicy::Interest || self.consumers.need(self.last.seq + 1, subject)
+    /// Whether a message is stored at all: with interest retention only if a consumer wants it, or if it is a schedule.
+    pub(super) fn wants(&self, message: &Message<'_>) -> bool {
+        self.config.retention != RetentionPolicy::Interest
+            || (self.config.allow_msg_schedules && !message.fields.schedule.pattern.is_empty())
+            || self.consumers.need(self.last.seq + 1, &message.subject)
     }
 
     /// Stores a message that passed its checks; returns its sequence. Every message is stored here, and only if account and
@@ -265,11 +267,19 @@ impl Stream {
         self.admit_message(&mut message, context)?;
         record_follow_ups(&self.config, &message.fields, &mut extra);
         let reply = if self.config.no_ack { b"".as_slice() } else { message.reply };
-        if !self.wants(&message.subject) {
+        if !self.wants(&message) {
             let position = self.store.skip(1, self.rounds.stamp(context.now)).map_err(|error| store_error(&error))?;
             self.last.advance(self.last.seq + 1, message.fields.msg_id);
             self.remember_id(message.fields.msg_id, context);
             record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
+            if self.config.allow_msg_schedules {
+                let (schedules, now) = (&mut self.publishing.schedules, context.now.wall);
+                // No later start will see this message, so the schedule that it cancels must go before it is acknowledged.
+                if schedules.is_cancelled_by(self.last.seq, &message.subject, &message.fields.schedule) {
+                    extra.get_or_insert_default().ended_schedule = message.subject.to_vec();
+                }
+                schedules.record_new(self.last.seq, now, &message.subject, &message.fields.schedule, now);
+            }
             self.replace_in_round(&message.subject, &mut extra)?;
             self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
             return Ok(self.last.seq);
@@ -290,7 +300,7 @@ impl Stream {
         record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
         if self.config.allow_msg_schedules {
             let fields = &message.fields.schedule;
-            self.publishing.schedules.record(
+            self.publishing.schedules.record_new(
                 appended.seq,
                 appended.timestamp,
                 &message.subject,
@@ -326,7 +336,7 @@ impl Stream {
 }
 
 #[inline]
-fn record_follow_ups(config: &StreamConfig, fields: &Fields<'_>, extra: &mut Option<Box<Extra>>) {
+pub(super) fn record_follow_ups(config: &StreamConfig, fields: &Fields<'_>, extra: &mut Option<Box<Extra>>) {
     if !may_roll_up(config) {
         return;
     }

@@ -25,6 +25,7 @@ impl Stream {
         wants_state: bool,
         context: &mut StreamContext<'_>,
     ) -> Option<SyncRequest> {
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, false);
         match self.store.start_maintenance_sync(context.now.wall, wants_state) {
             Ok(request) => request,

@@ -7,7 +7,7 @@ use store::{Removal, StoredMessage, StreamStore};
 use super::Stream;
 use super::dedupe::Dedupe;
 use super::header_block::{Fields, text};
-use super::ingest::store_error;
+use super::ingest::{record_follow_ups, store_error};
 use jetstream_api::headers::parse_number;
 
 /// Messages that are read for their ids when a stream is opened. Where there are more, they are read when the first message with
@@ -33,6 +33,13 @@ impl Stream {
         // A log never has a part of a batch.
         if self.config.allow_atomic && !self.rounds.are_held() {
             remove_cut_batch(self.store.as_mut(), self.last.seq, &mut self.loaded)?;
+        }
+        let identity = self.identity();
+        if let Err(error) = self.store.read_positions(identity.as_bytes()) {
+            let (account, name) = (self.consumers.account(), &self.config.name);
+            tracing::error!(
+                "JetStream stream '{account} > {name}' may repeat or skip messages of its sources: {error}"
+            );
         }
         let schedules_from = if self.config.allow_msg_schedules {
             self.publishing.schedules.take_kept(self.store.as_mut(), &self.rounds, self.last.seq)
@@ -120,6 +127,18 @@ impl Stream {
             }
             if self.config.allow_msg_schedules && loaded.seq >= schedules_from {
                 self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields.schedule, now);
+                // A crash may have come between a message and the removal of the schedule that it ends or replaces.
+                let mut extra = None;
+                if !fields.schedule.pattern.is_empty() || !fields.schedule.scheduler.is_empty() {
+                    record_follow_ups(&self.config, &fields, &mut extra);
+                }
+                if let Some(extra) = extra {
+                    self.follow_removals();
+                    self.replace(loaded.seq, &loaded.subject, &extra)?;
+                    while let Some(removed) = self.store.next_removed() {
+                        self.record_left(removed.seq);
+                    }
+                }
             }
         }
         left.for_each(|id| self.dedupe.insert_left(&id));

@@ -165,13 +165,13 @@ impl Stream {
         self.stop_sourcing();
         self.abandon_batches(context.environment);
         let consumers = self.stop_consumers(context);
-        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         // What follows from the last messages, such as what they replace, has to be written as well.
         while self.has_unfinished()
             && let Some(request) = self.start_sync(context)
         {
             self.handle_synced(request.run(), context);
         }
+        self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.store.stop()?;
         self.handle_durable(context);
         consumers

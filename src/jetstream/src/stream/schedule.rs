@@ -2,13 +2,13 @@
 //!
 //! Source: ADR-51, JetStream message scheduler.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use clock::Timestamp;
 use jetstream_api::headers::{self, Rollup, parse_ttl};
 use jetstream_api::schedule::Schedule;
-use jetstream_api::{ApiError, ErrorCode, StreamConfig};
+use jetstream_api::{ApiError, ErrorCode, RetentionPolicy, StreamConfig};
 use jiff::tz::TimeZone;
 use store::{Filter, StoredMessage, StreamStore};
 use store_format::schedule::ScheduleEntry;
@@ -46,6 +46,15 @@ pub(super) struct Schedules {
     planned_at: Timestamp,
     /// After the wall clock was set back: the schedules before this sequence have got their new times.
     replanned_seq: u64,
+    /// In the order of the messages that have ended them.
+    ended: VecDeque<Ended>,
+}
+
+/// A schedule that has fired for the last time, or was cancelled or replaced, by a message that is not durable yet.
+#[derive(Debug)]
+struct Ended {
+    by_seq: u64,
+    schedule: ScheduleEntry,
 }
 
 impl Schedules {
@@ -83,6 +92,33 @@ impl Schedules {
     /// Whether a subject has a schedule that is older than the message `seq`.
     fn has_before(&self, subject: &[u8], seq: u64) -> bool {
         self.by_subject.get(subject).is_some_and(|(_, own)| *own < seq)
+    }
+
+    /// Whether a message without a schedule of its own takes the place of the one on its subject. That of a client does, and that of
+    /// another schedule does not.
+    pub(super) fn is_cancelled_by(&self, seq: u64, subject: &[u8], fields: &ScheduleFields<'_>) -> bool {
+        fields.scheduler.is_empty() && self.has_before(subject, seq)
+    }
+
+    /// Whether a message stays although no consumer needs it: with interest retention, a schedule does until it has ended.
+    /// Its `headers` matter only during the search for schedules.
+    pub(super) fn retains(&self, seq: u64, headers: &[u8], config: &StreamConfig) -> bool {
+        let may_be_found = || self.scan.is_some() && !Fields::read(headers).schedule.pattern.is_empty();
+        config.retention == RetentionPolicy::Interest && (self.subjects.contains_key(&seq) || may_be_found())
+    }
+
+    /// Returns the sequence of the next schedule whose end is durable.
+    pub(super) fn pop_ended(&mut self, durable_seq: u64) -> Option<u64> {
+        self.ended.pop_front_if(|ended| ended.by_seq <= durable_seq).map(|ended| ended.schedule.seq)
+    }
+
+    /// Brings back the schedules that were ended by the messages from a sequence on, which a full disk has revoked.
+    pub(super) fn revoke_from(&mut self, seq: u64, now: Timestamp) {
+        while let Some(Ended { schedule, .. }) = self.ended.pop_back_if(|ended| ended.by_seq >= seq) {
+            if schedule.seq < seq {
+                self.set(&schedule.subject, schedule.seq, schedule.due_at.max(now + RETRY_PAUSE));
+            }
+        }
     }
 
     /// Forgets the schedules of the messages below a sequence.
@@ -201,6 +237,7 @@ impl Schedules {
     /// Tells the store of the schedules if they have changed, before it writes its state or a round ends. Otherwise a
     /// restart or a new leader would miss schedules, or fire them twice.
     pub(super) fn keep(&mut self, config: &StreamConfig, store: &mut dyn StreamStore, rounds: &Rounds) {
+        store.set_schedules_unfinished(self.ended.front().map(|ended| ended.by_seq));
         if let Some(changed) = &mut self.changed {
             for subject in std::mem::take(changed) {
                 match self.by_subject.get(&subject) {
@@ -233,6 +270,25 @@ impl Schedules {
         known.stamp
     }
 
+    /// As [`Schedules::record`], for a message that is not durable yet.
+    pub(super) fn record_new(
+        &mut self,
+        seq: u64,
+        stored: Timestamp,
+        subject: &[u8],
+        fields: &ScheduleFields<'_>,
+        now: Timestamp,
+    ) {
+        let before = [subject, fields.scheduler].map(|subject| Some((subject, *self.by_subject.get(subject)?)));
+        self.record(seq, stored, subject, fields, now);
+        for (subject, (due_at, own)) in before.into_iter().flatten() {
+            if !self.subjects.contains_key(&own) {
+                let schedule = ScheduleEntry { subject: subject.to_vec(), due_at, seq: own };
+                self.ended.push_back(Ended { by_seq: seq, schedule });
+            }
+        }
+    }
+
     /// Notes the schedule that a stored message is, and what a published one says of its schedule.
     pub(super) fn record(
         &mut self,
@@ -248,8 +304,7 @@ impl Schedules {
             if let Ok(due_at) = schedule.next(stored.min(now), now, &zone) {
                 self.set(subject, seq, due_at);
             }
-        } else if fields.scheduler.is_empty() && self.has_before(subject, seq) {
-            // A client's message takes the schedule's place. That of another schedule does not.
+        } else if self.is_cancelled_by(seq, subject, fields) {
             self.remove_subject(subject);
         }
         if self.has_before(fields.scheduler, seq) {
@@ -287,6 +342,7 @@ impl Stream {
             let published = schedule.and_then(|schedule| self.run_schedule(&schedule, due_at, context));
             if published.is_none() {
                 self.publishing.schedules.remove_seq(seq);
+                self.consumers.release_schedule(seq, &self.config);
             }
         }
     }

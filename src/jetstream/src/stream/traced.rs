@@ -37,7 +37,7 @@ impl Stream {
         }
         self.rules.transform_subject(&mut message, context);
         let (subject, reply) = (text(&message.subject), message.reply);
-        let has_no_interest = !self.wants(&message.subject);
+        let has_no_interest = !self.wants(&message);
         let taken = if is_only {
             self.check_single(&mut message, context).and_then(|_| Ok(self.admit_message(&mut message, context)?))
         } else {

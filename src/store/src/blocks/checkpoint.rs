@@ -54,6 +54,8 @@ impl<B: Backing> BlockStore<B> {
     /// Writes the state; everything must be durable.
     fn write_state(&mut self) -> Result<()> {
         debug_assert!(self.ledger.first_in_flight().is_none());
+        let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
+        self.side.sources.write_with_state(place, self.catalog.last().seq + 1)?;
         let Some((index, side)) = self.present_state()? else { return Ok(()) };
         self.backing.write_state(&index, &side)?;
         self.debts.obstacle = None;

@@ -29,6 +29,7 @@ mod repair;
 mod replica;
 mod side_state;
 mod snapshot;
+mod source_book;
 mod subject_hashes;
 mod tally;
 mod truncate;
@@ -48,6 +49,7 @@ pub use damage::ScrubStep;
 pub(crate) use hold::verify_block;
 pub use side_state::SideFiles;
 pub(crate) use side_state::{SideState, side_counts};
+pub use source_book::supersedes;
 pub(crate) use tally::Tally;
 
 use store_format::SequenceSet;

@@ -18,9 +18,11 @@ use store_format::snapshot::SnapshotSide;
 use store_format::sources::{SourceEntry, Sources};
 use store_format::ttl::Expiries;
 
+use super::source_book::SourceBook;
 use super::{Backing, BlockStore, Edge};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
+use crate::file::SOURCES_SINCE;
 use crate::message::{StoredMessage, header_value};
 
 /// The header that makes a message a schedule.
@@ -35,7 +37,7 @@ pub(crate) struct SideState {
     /// No message before this sequence goes by its age, and none behind it is older than the time.
     pub(super) aging: Edge,
     schedules: ScheduleBook,
-    sources: SourceBook,
+    pub(super) sources: SourceBook,
 }
 
 /// What is written beside the state; `None` leaves a file as it is.
@@ -55,18 +57,13 @@ struct ScheduleBook {
     by_subject: BTreeMap<Vec<u8>, (Timestamp, u64)>,
     by_seq: BTreeMap<u64, Vec<u8>>,
     coverage: Coverage,
-}
-
-/// Positions of sources by name.
-#[derive(Debug, Default)]
-struct SourceBook {
-    by_name: BTreeMap<Vec<u8>, (u64, Vec<u8>)>,
-    coverage: Coverage,
+    /// See [`BlockStore::set_schedules_unfinished`].
+    unfinished_seq: Option<u64>,
 }
 
 /// Which messages a book accounts for.
 #[derive(Clone, Copy, Debug)]
-enum Coverage {
+pub(super) enum Coverage {
     /// Those below a sequence, as a file said.
     Below(u64),
     /// All: the stream reports every change.
@@ -87,7 +84,7 @@ impl Coverage {
         }
     }
 
-    const fn is_current(self) -> bool {
+    pub(super) const fn is_current(self) -> bool {
         matches!(self, Self::Current)
     }
 }
@@ -127,29 +124,6 @@ impl ScheduleBook {
     }
 }
 
-impl SourceBook {
-    fn entries(&self) -> Vec<SourceEntry> {
-        let entry = |(name, (seq, identity)): (&Vec<u8>, &(u64, Vec<u8>))| SourceEntry {
-            name: name.clone(),
-            seq: *seq,
-            identity: identity.clone(),
-        };
-        self.by_name.iter().map(entry).collect()
-    }
-
-    fn set(&mut self, name: &[u8], seq: u64, identity: &[u8]) {
-        match self.by_name.get_mut(name) {
-            Some((known, of)) => {
-                *known = seq;
-                if of != identity {
-                    identity.clone_into(of);
-                }
-            }
-            None => _ = self.by_name.insert(name.to_vec(), (seq, identity.to_vec())),
-        }
-    }
-}
-
 impl SideState {
     /// The state with these expiries, and nothing else.
     pub(crate) fn with_expiries(expiries: ExpiryQueue) -> Self {
@@ -173,10 +147,7 @@ impl SideState {
             }
         }
         if let Some(sources) = sources.filter(|sources| is_of_store(sources.stamp)) {
-            self.sources.coverage = Coverage::Below(sources.stamp);
-            for entry in &sources.entries {
-                self.sources.set(&entry.name, entry.seq, &entry.identity);
-            }
+            self.sources = SourceBook::of(&sources.entries, Coverage::Below(sources.stamp));
         }
     }
 
@@ -218,10 +189,13 @@ impl SideState {
         let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources } = self;
         let has_schedules = allows_schedules && schedules.coverage.is_current();
         let mut positions = sources.entries();
-        positions.retain(|source| source.seq > 0);
+        positions.retain(|source| source.seq > 0 && source.name != SOURCES_SINCE);
         SideFiles {
             expiries: allows_ttl.then(|| Expiries { stamp, entries: expiries.iter().collect() }),
-            schedules: has_schedules.then(|| Schedules { stamp, entries: schedules.entries() }),
+            schedules: has_schedules.then(|| Schedules {
+                stamp: schedules.unfinished_seq.map_or(stamp, |seq| seq.min(stamp)),
+                entries: schedules.entries(),
+            }),
             sources: sources.coverage.is_current().then_some(Sources { stamp, entries: positions }),
         }
     }
@@ -251,14 +225,8 @@ impl SideState {
         expiries.iter().for_each(|(due_at, seq)| side.expiries.insert(*seq, *due_at));
         side.schedules.coverage = coverage(schedules.0.stamp, schedules.1);
         schedules.0.entries.iter().for_each(|entry| side.schedules.set(&entry.subject, entry.seq, entry.due_at));
-        side.sources.coverage = coverage(sources.0.stamp, sources.1);
-        sources.0.entries.iter().for_each(|entry| side.sources.set(&entry.name, entry.seq, &entry.identity));
+        side.sources = SourceBook::of(&sources.0.entries, coverage(sources.0.stamp, sources.1));
         side
-    }
-
-    /// Keeps nothing of what was there, after the store was taken back to an earlier sequence.
-    fn forget_sources(&mut self) {
-        self.sources = SourceBook::default();
     }
 }
 
@@ -302,7 +270,13 @@ impl<B: Backing> BlockStore<B> {
         self.side.schedules.remove_subject(subject);
     }
 
-    /// How far each source was read: as the stream has reported, or as `sources.db` says. Names are those of
+    /// Names the first message that has ended a schedule whose removal is still to come. The stamp of `sched.db` stays before it, so
+    /// that the stream finds the message after a crash.
+    pub fn set_schedules_unfinished(&mut self, seq: Option<u64>) {
+        self.side.schedules.unfinished_seq = seq;
+    }
+
+    /// How far each source was read: as the stream has reported, or as the files say. Names are those of
     /// [`SourceEntry`].
     ///
     /// Messages from [`Sources::stamp`] on are not accounted for: after opening, the stream looks at their headers (a
@@ -313,18 +287,21 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Says where all sources are. From now on the stream reports every message that it takes from one by
-    /// [`BlockStore::set_source`], and the positions are written with the state.
+    /// [`BlockStore::set_source`], and the positions are written with the state. With an entry [`SOURCES_SINCE`], they are also
+    /// written and synced with the messages.
+    ///
+    /// Both calls have no effect between a full disk and the [`BlockStore::flush`] that reports it: the stream may be ahead.
     pub fn set_sources(&mut self, sources: Vec<SourceEntry>) {
-        self.side.sources.by_name.clear();
-        self.side.sources.coverage = Coverage::Current;
-        for entry in sources {
-            self.side.sources.set(&entry.name, entry.seq, &entry.identity);
+        if self.debts.revoked.is_none() {
+            self.side.sources.set_all(&sources);
         }
     }
 
     /// Notes the last sequence that was taken from a source, and which stream of that name it is.
     pub fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]) {
-        self.side.sources.set(name, seq, identity);
+        if self.debts.revoked.is_none() {
+            self.side.sources.set(name, seq, identity);
+        }
     }
 
     /// Keeps more ids of messages that have left the stream, so that [`BlockStore::message_ids`] returns them after a restart.
@@ -352,7 +329,7 @@ impl<B: Backing> BlockStore<B> {
     /// Forgets, on disk too, what holds of messages above the sequence to which the store is taken back. Positions of
     /// sources can't be taken back: the stream has to find them in the messages again.
     pub(super) fn forget_side_files(&mut self) -> Result<()> {
-        self.side.forget_sources();
+        self.side.sources.forget()?;
         self.backing.remove_side_files()
     }
 

@@ -28,7 +28,7 @@ use crate::config::Durability;
 use crate::consumer::{CONSUMER_META, ConsumerLocation, FileConsumerStore};
 use crate::consumer_store::ConsumerStoreConfig;
 use crate::error::{Error, Result};
-use crate::file::{Evidence, HIGH_WATER, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, StoreKeys, StoreLocation};
+use crate::file::{Evidence, HIGH_WATER, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation};
 use crate::journal::CreationJournal;
 use crate::key_copy::STREAM_KEY;
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
@@ -458,7 +458,7 @@ impl StoreDirectory {
         self.clear_own(account, stream)?;
         let (from, own) = (staged.own_stream_dir(account, stream), self.own_stream_dir(account, stream));
         create_dir_durably(&*self.disk, &own)?;
-        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS] {
+        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS] {
             if self.disk.exists(&from.join(part))? {
                 self.disk.rename(&from.join(part), &own.join(part))?;
             }

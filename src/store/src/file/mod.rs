@@ -11,6 +11,7 @@ mod keys;
 mod message_ids;
 mod names;
 mod open;
+mod positions;
 mod quarantine;
 mod recovery;
 mod snapshot;
@@ -31,6 +32,8 @@ pub(crate) use evidence::HIGH_WATER;
 pub use keys::StoreKeys;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use open::books_of;
+pub use positions::SOURCES_SINCE;
+pub(crate) use positions::{POSITIONS, PositionsFile};
 pub use quarantine::QUARANTINE;
 pub use staged_files::CATCH_UP;
 pub(crate) use staged_files::StagedFiles;
@@ -102,6 +105,8 @@ mod evidence_tests;
 mod maintenance_tests;
 #[cfg(test)]
 mod open_files_tests;
+#[cfg(test)]
+mod positions_tests;
 #[cfg(test)]
 mod purge_tests;
 #[cfg(test)]

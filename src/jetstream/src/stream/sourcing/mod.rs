@@ -25,13 +25,12 @@ use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, BATCH_PREFIX, EXPECTED_PREFIX};
 use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo, short_hash};
 use mirror::MirrorEnd;
-use positions::Positions;
+use positions::{Positions, Standing};
 use request::{Asker, Role, Start};
-use store_format::sources::Sources;
 use upstream::{Arrival, Ask, Upstream};
 
 use super::header_block::{self, text};
-use super::ingest::Refused;
+use super::ingest::{Refused, store_error};
 use super::{LastMessage, Stream};
 use crate::environment::StreamContext;
 use crate::input::Input;
@@ -70,8 +69,6 @@ pub(super) struct Sourcing {
     is_running: bool,
     /// Whose direct gets the stream answers, too.
     answers_for: Option<String>,
-    /// The last message that was durable with all before it, and with all that sources have brought until then.
-    settled_at: u64,
     /// Where a full disk took back messages of a mirror, which are to be stored under the same sequences.
     revoked_from: Option<u64>,
     /// Whether the store has an identity of a mirror's origin that it has not written yet.
@@ -101,19 +98,20 @@ impl Sourcing {
         }
     }
 
-    /// Takes note that everything up to a message is durable.
-    pub(super) fn settle(&mut self, seq: u64) {
-        for upstream in &mut self.sourcing {
-            upstream.progress.settled_seq = upstream.progress.stream_seq;
+    /// Looks up the positions that are not known. If the store can't be read, those sources show the error, and wait.
+    fn recover(
+        &mut self,
+        mut positions: Positions<'_>,
+        identity: &str,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), store::Error> {
+        let recovered = positions.recover(&mut self.sourcing, identity);
+        if let Err(error) = &recovered {
+            for upstream in self.sourcing.iter_mut().filter(|upstream| upstream.is_unread()) {
+                upstream.back_off(store_error(error), &mut self.subscription_changes, context);
+            }
         }
-        self.settled_at = seq;
-    }
-
-    /// How far sources were taken at least.
-    fn settled(&self) -> Sources {
-        let sources = self.sourcing.iter().filter(|upstream| upstream.role == Role::Source);
-        let entries = sources.map(|upstream| upstream.position(upstream.progress.settled_seq)).collect();
-        Sources { stamp: self.settled_at + 1, entries }
+        recovered
     }
 
     pub(super) fn mirror_info(&self, now: Moment) -> Option<StreamSourceInfo> {
@@ -194,23 +192,17 @@ impl Stream {
     /// stream can be reached; [`Stream::next_subscription_change`] and [`Stream::next_deadline`] are due afterwards.
     ///
     /// # Errors
-    /// The store can't be read.
+    /// The store can't be read. The sources try again later.
     pub fn start_sourcing(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
-        self.stop_sourcing();
-        let mut sourcing: Vec<Upstream> =
+        self.sourcing.stop();
+        self.sourcing.sourcing =
             configured(&self.config).map(|(role, source)| Upstream::new(role, source.clone(), context)).collect();
-        let mut sources: Vec<&mut Upstream> =
-            sourcing.iter_mut().filter(|upstream| upstream.role == Role::Source).collect();
-        let known = self.store.sources();
-        Positions::new(&self.config, self.store.as_mut()).recover(&mut sources, &known)?;
-        if let Some(mirror) = sourcing.iter_mut().find(|upstream| upstream.role == Role::Mirror) {
-            mirror.origin = origin::Origin::read(&known);
+        if let Some(mirror) = self.sourcing.sourcing.iter_mut().find(|upstream| upstream.role == Role::Mirror) {
+            mirror.origin = origin::Origin::read(&self.store.sources());
         }
-        Positions::new(&self.config, self.store.as_mut()).keep_all(&sourcing);
-        self.sourcing.sourcing = sourcing;
-        self.sourcing.settle(self.durable_seq);
         self.sourcing.is_running = true;
-        Ok(())
+        let identity = self.identity();
+        self.sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context)
     }
 
     /// Takes no more messages of other streams, nor their responses to dead letters.
@@ -248,7 +240,7 @@ impl Stream {
     fn ask_for(&self, upstream: &Upstream) -> Ask<'_> {
         let start = match upstream.role {
             Role::Mirror => upstream.mirror_start(self.last.seq),
-            Role::Source => upstream.source_start(self.store.as_ref()),
+            Role::Source => upstream.source_start(),
         };
         Ask { asker: self.asker(), needs_index: needs_index(&self.config, &upstream.config), start }
     }
@@ -274,7 +266,10 @@ impl Stream {
                             Role::Source => Ok(upstream.progress.stream_seq.max(accepted.delivered_seq)),
                         };
                     match begun {
-                        Ok(seq) => upstream.follow(info, seq, subscription_changes, context),
+                        Ok(seq) => {
+                            upstream.follow(info, seq, subscription_changes, context);
+                            Positions::new(&self.config, self.store.as_mut()).keep_guess(upstream);
+                        }
                         Err(error) if upstream.origin.is_in_doubt() => {
                             upstream.back_off(error, subscription_changes, context)
                         }
@@ -352,8 +347,13 @@ impl Stream {
             return;
         }
         let mut sourcing = std::mem::take(&mut self.sourcing);
+        if sourcing.sourcing.iter().any(|upstream| upstream.is_unread() && upstream.deadline() <= context.now.mono) {
+            let identity = self.identity();
+            // After a failure, those sources are no longer due.
+            let _ = sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context);
+        }
         for upstream in &mut sourcing.sourcing {
-            if !upstream.is_due(&mut sourcing.subscription_changes, context) {
+            if !upstream.is_due(&mut sourcing.subscription_changes, context) || upstream.is_unread() {
                 continue;
             }
             if !upstream.is_resting() {
@@ -364,7 +364,7 @@ impl Stream {
                 && let Err(error) = MirrorEnd::new(self.store.as_mut(), &mut self.last, &mut self.in_flight)
                     .prepare(upstream, &mut sourcing.revoked_from)
             {
-                upstream.refuse(super::ingest::store_error(&error), &mut sourcing.subscription_changes, context);
+                upstream.refuse(store_error(&error), &mut sourcing.subscription_changes, context);
                 continue;
             }
             upstream.ask(&self.ask_for(upstream), &mut sourcing.subscription_changes, context);
@@ -383,12 +383,16 @@ impl Stream {
         if self.config.mirror.is_some() {
             sourcing.revoked_from = [sourcing.revoked_from, revoked_from].into_iter().flatten().min();
         }
-        let settled = sourcing.settled();
-        let mut sources: Vec<&mut Upstream> =
-            sourcing.sourcing.iter_mut().filter(|upstream| upstream.role == Role::Source).collect();
-        // A store that can't be read can't be written, either: nothing is taken before it is opened anew.
-        let _ = Positions::new(&self.config, self.store.as_mut()).recover(&mut sources, &settled);
-        Positions::new(&self.config, self.store.as_mut()).keep_all(&sourcing.sourcing);
+        for upstream in &mut sourcing.sourcing {
+            if upstream.role == Role::Source && upstream.standing == Standing::Recorded {
+                upstream.standing = Standing::Unread { is_added: true };
+            }
+        }
+        if sourcing.is_running {
+            let identity = self.identity();
+            // The sources show the first error.
+            let _ = sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context);
+        }
         for upstream in &mut sourcing.sourcing {
             upstream.refuse(error.clone(), &mut sourcing.subscription_changes, context);
         }
@@ -397,17 +401,14 @@ impl Stream {
 
     /// Takes over what an update changes; `old` is the configuration that was in force.
     pub(super) fn update_sourcing(&mut self, old: &StreamConfig, context: &mut StreamContext<'_>) {
+        // Before the start, the first sources of a stream begin here, so that they count as added.
+        self.sourcing.is_running |= configured(old).next().is_none() && configured(&self.config).next().is_some();
         if !self.sourcing.is_running {
-            if configured(old).next().is_none() && configured(&self.config).next().is_some() {
-                // A stream without mirror or sources is not started. One that can't be read takes nothing before it is opened anew.
-                let _ = self.start_sourcing(context);
-            }
             return;
         }
         self.asker().leave_unused(old, &self.config, context);
         let mut sourcing = std::mem::take(&mut self.sourcing);
         let mut before = std::mem::take(&mut sourcing.sourcing);
-        let mut added = BTreeSet::new();
         for (role, source) in configured(&self.config) {
             let index_name = source.index_name();
             let known = before.iter().position(|upstream| upstream.role == role && upstream.index_name == index_name);
@@ -420,20 +421,20 @@ impl Stream {
                     upstream
                 }
                 None => {
-                    added.insert(index_name);
-                    Upstream::new(role, source.clone(), context)
+                    let mut upstream = Upstream::new(role, source.clone(), context);
+                    if role == Role::Source {
+                        upstream.standing = Standing::Unread { is_added: true };
+                    }
+                    upstream
                 }
             });
         }
         for mut upstream in before {
             upstream.stop(&mut sourcing.subscription_changes);
         }
-        let is_new = |upstream: &&mut Upstream| upstream.role == Role::Source && added.contains(&upstream.index_name);
-        let mut sources: Vec<&mut Upstream> = sourcing.sourcing.iter_mut().filter(is_new).collect();
-        // What can't be read now is taken from the start, and found to be there by its message ids at best.
-        let known = self.store.sources();
-        let _ = Positions::new(&self.config, self.store.as_mut()).recover(&mut sources, &known);
-        Positions::new(&self.config, self.store.as_mut()).keep_all(&sourcing.sourcing);
+        let identity = self.identity();
+        // The update holds all the same. The new sources show the error, and try again.
+        let _ = sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context);
         if self.config.mirror.is_none() || !self.config.mirror_direct {
             sourcing.answer_for(None);
         } else if !old.mirror_direct {

@@ -1,14 +1,47 @@
-//! How far each source was taken: as the store has noted, and as the headers of newer messages say.
+//! How far each source was taken: as the store has recorded, and as the headers of messages say that the record does not cover.
+//!
+//! The record has an entry for each source from the moment it is added, with the sequence 0 until it sends a message, and keeps it when
+//! the source is removed. Its entry [`SOURCES_SINCE`] and its stamp say which messages it covers. None of those is ever read for a
+//! position.
 
-use jetstream_api::StreamConfig;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use clock::Timestamp;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
-use store::{Filter, StreamStore, header_value};
+use jetstream_api::{StreamConfig, StreamSource};
+use store::{Filter, SOURCES_SINCE, StreamState, StreamStore, header_value, supersedes};
 use store_format::sources::{SourceEntry, Sources};
 
-use super::request::Role;
+use super::request::{Role, Start};
+use super::start_at;
 use super::upstream::{Progress, Upstream};
 use crate::stream::header_block::text;
+
+/// The positions of removed sources are forgotten when they take more bytes. Their messages may still show them.
+const REMOVED_BYTES_MAX: usize = 1 << 20;
+
+/// What is known of the position of a source.
+///
+/// | From | Event | To |
+/// |---|---|---|
+/// | `Unread` | the record or a message has its position, or it is added, or the guess is its configured start | `Recorded` |
+/// | `Unread` | otherwise | `Guessed` |
+/// | `Guessed` | its consumer begins | `Recorded` |
+/// | `Recorded` | a full disk revokes messages | `Unread` |
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Standing {
+    /// It has yet to be looked up, and the source requests nothing.
+    Unread {
+        /// Whether it starts where its configuration says if nothing is found.
+        is_added: bool,
+    },
+    /// Another server may have taken messages that are gone by now, so it starts at this time.
+    Guessed(Timestamp),
+    /// The store has it.
+    Recorded,
+}
 
 /// What the header of a stored message says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,8 +64,8 @@ impl<'a> Origin<'a> {
         Some(Self { stream: index_name, rules, seq, identity: identity.unwrap_or_default() })
     }
 
-    fn is_of(&self, upstream: &Upstream) -> bool {
-        let mut parts = upstream.index_name.split(' ');
+    fn is_of(&self, index_name: &str) -> bool {
+        let mut parts = index_name.split(' ');
         let is_stream = parts.next() == Some(self.stream);
         is_stream
             && self
@@ -40,6 +73,9 @@ impl<'a> Origin<'a> {
                 .is_none_or(|(filter, destination)| parts.next() == Some(filter) && parts.next() == Some(destination))
     }
 }
+
+/// Sources by their names in the record, with their configurations unless they are removed.
+type Wanted<'a> = BTreeMap<String, Option<&'a StreamSource>>;
 
 /// The positions of sources in a store. Without them, a restart would take messages of a source twice, or leave some out.
 pub(super) struct Positions<'a> {
@@ -52,59 +88,103 @@ impl<'a> Positions<'a> {
         Self { config, store }
     }
 
-    /// Finds out how far each of these sources was taken: as is `known`, or as newer messages say. For a source that is not
-    /// known all messages are looked at, the newest first; one that nothing is found of stays where it is.
+    /// Looks up the positions of the sources that are [`Standing::Unread`], and gives the store its complete record. For a mirror, that
+    /// is the identity of its origin. `identity` is that of the stream itself.
     ///
     /// # Errors
-    /// The store can't be read.
-    pub(super) fn recover(&mut self, sources: &mut [&mut Upstream], known: &Sources) -> Result<(), store::Error> {
-        let mut is_known = vec![false; sources.len()];
-        for (upstream, is_known) in sources.iter_mut().zip(&mut is_known) {
-            let entry = known.entries.iter().find(|entry| entry.name == upstream.index_name.as_bytes());
-            if let Some(SourceEntry { seq, identity, .. }) = entry {
-                upstream.progress.stream_seq = *seq;
-                upstream.progress.identity = text(identity).to_owned();
-                *is_known = true;
+    /// The store can't be read; nothing has changed.
+    pub(super) fn recover(&mut self, sourcing: &mut [Upstream], identity: &str) -> Result<(), store::Error> {
+        let Sources { stamp, entries } = self.store.sources();
+        let had_entries = !entries.is_empty();
+        let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
+        let of_sources = entries.into_iter().filter(|entry| entry.name.contains(&b' '));
+        let mut known: BTreeMap<String, SourceEntry> =
+            of_sources.map(|entry| (text(&entry.name).to_owned(), entry)).collect();
+        let mirror = sourcing.iter().find(|upstream| upstream.role == Role::Mirror);
+        if mirror.is_some() || (sourcing.is_empty() && known.is_empty()) {
+            let entries = Vec::from_iter(mirror.and_then(|mirror| mirror.origin.entry()));
+            if had_entries || !entries.is_empty() {
+                self.store.set_sources(entries);
+            }
+            return Ok(());
+        }
+
+        let state = self.store.state();
+        let mut wanted: Wanted<'_> = known.keys().map(|name| (name.clone(), None)).collect();
+        wanted.extend(sourcing.iter().map(|upstream| (upstream.index_name.clone(), Some(&upstream.config))));
+        for (name, newer) in self.search(wanted, stamp..state.last_seq + 1)? {
+            if known.get(&name).is_none_or(|recorded| supersedes(&newer, recorded)) {
+                known.insert(name, newer);
             }
         }
-        let mut missing: Vec<usize> = (0..sources.len()).collect();
-        let mut filters = self.filters_of(sources, &missing);
-        let mut next = self.store.state().last_seq;
-        while next > 0 && !missing.is_empty() {
-            let Some(message) = self.store.load_previous(&filters, next)? else { break };
-            if message.seq < known.stamp && missing.iter().any(|place| is_known[*place]) {
-                missing.retain(|place| !is_known[*place]);
-                filters = self.filters_of(sources, &missing);
-                continue;
+        let unknown = sourcing.iter().filter(|it| it.is_unread() && !known.contains_key(&it.index_name));
+        let wanted = unknown.map(|upstream| (upstream.index_name.clone(), Some(&upstream.config))).collect();
+        known.append(&mut self.search(wanted, 1..stamp.min(since.unwrap_or(u64::MAX)))?);
+
+        let mut entries = Vec::new();
+        for upstream in sourcing {
+            let mut entry = known.remove(&upstream.index_name);
+            if let Standing::Unread { is_added } = upstream.standing {
+                // Earlier releases also give the sequence 0 to a source of which they know nothing.
+                entry.take_if(|entry| entry.seq == 0 && since.is_none());
+                let time = guess(&upstream.config, &state).filter(|_| entry.is_none() && !is_added);
+                upstream.standing = time.map_or(Standing::Recorded, Standing::Guessed);
+                if time.is_none() {
+                    let name = upstream.index_name.clone().into_bytes();
+                    upstream.progress =
+                        Progress::at(entry.get_or_insert(SourceEntry { name, seq: 0, identity: Vec::new() }));
+                }
             }
-            next = message.seq.saturating_sub(1);
-            let Some(value) = header_value(&message.headers, headers::STREAM_SOURCE) else { continue };
-            let Some(origin) = Origin::parse(text(value)) else { continue };
-            let before = missing.len();
-            missing.retain(|place| {
-                let Some(upstream) = sources.get_mut(*place).filter(|upstream| origin.is_of(upstream)) else {
-                    return true;
-                };
-                upstream.progress.stream_seq = origin.seq;
-                upstream.progress.identity = origin.identity.to_owned();
-                false
-            });
-            if missing.len() < before {
-                filters = self.filters_of(sources, &missing);
-            }
+            entries.extend(entry);
         }
+        let bytes = |entry: &SourceEntry| size_of::<SourceEntry>() + entry.name.len() + entry.identity.len();
+        if known.values().map(bytes).sum::<usize>() > REMOVED_BYTES_MAX {
+            tracing::warn!(
+                "JetStream stream '{}' forgets the positions of {} removed sources",
+                self.config.name,
+                known.len()
+            );
+            known.clear();
+            since = None;
+        }
+        entries.extend(known.into_values());
+        let seq = since.unwrap_or(stamp.max(state.last_seq + 1));
+        entries.push(SourceEntry { name: SOURCES_SINCE.to_vec(), seq, identity: identity.as_bytes().to_vec() });
+        self.store.set_sources(entries);
         Ok(())
     }
 
-    /// Tells the store how far all sources were taken, or which stream a mirror's origin is.
-    pub(super) fn keep_all(&mut self, sourcing: &[Upstream]) {
-        let entry = |upstream: &Upstream| match upstream.role {
-            Role::Mirror => upstream.origin.entry(),
-            Role::Source => Some(upstream.position(upstream.progress.stream_seq)),
-        };
-        let entries: Vec<SourceEntry> = sourcing.iter().filter_map(entry).collect();
-        if !entries.is_empty() || !self.store.sources().entries.is_empty() {
-            self.store.set_sources(entries);
+    /// Returns the position in the newest message of each wanted source, among the messages with these sequences.
+    fn search(
+        &mut self,
+        mut wanted: Wanted<'_>,
+        mut seqs: Range<u64>,
+    ) -> Result<BTreeMap<String, SourceEntry>, store::Error> {
+        let (mut found, mut filters) = (BTreeMap::new(), self.filters_of(&wanted));
+        while seqs.end > seqs.start.max(1) && !wanted.is_empty() {
+            let message = self.store.load_previous(&filters, seqs.end - 1)?;
+            let Some(message) = message.filter(|message| message.seq >= seqs.start) else { break };
+            seqs.end = message.seq;
+            let Some(value) = header_value(&message.headers, headers::STREAM_SOURCE) else { continue };
+            let Some(origin) = Origin::parse(text(value)) else { continue };
+            let names: Vec<String> = wanted.keys().filter(|name| origin.is_of(name)).cloned().collect();
+            for name in &names {
+                let identity = origin.identity.as_bytes().to_vec();
+                found.insert(name.clone(), SourceEntry { name: name.as_bytes().to_vec(), seq: origin.seq, identity });
+                wanted.remove(name);
+            }
+            if !names.is_empty() {
+                filters = self.filters_of(&wanted);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Records where the consumer of a source has begun, if that was a guess. Another guess would be later, and skip more.
+    pub(super) fn keep_guess(&mut self, upstream: &mut Upstream) {
+        if matches!(upstream.standing, Standing::Guessed(_)) {
+            upstream.standing = Standing::Recorded;
+            self.keep(upstream);
         }
     }
 
@@ -127,13 +207,13 @@ impl<'a> Positions<'a> {
     }
 
     /// The subjects under which messages of these sources are stored; none stands for all.
-    fn filters_of(&self, sources: &[&mut Upstream], missing: &[usize]) -> Vec<Filter> {
+    fn filters_of(&self, wanted: &Wanted<'_>) -> Vec<Filter> {
         if self.config.subject_transform.is_some() {
             return Vec::new();
         }
         let mut filters = Vec::new();
-        for upstream in missing.iter().filter_map(|place| sources.get(*place)) {
-            let config = &upstream.config;
+        for config in wanted.values() {
+            let Some(config) = config else { return Vec::new() };
             if config.subject_transforms.is_empty() {
                 filters.push(config.filter_subject.as_str());
             }
@@ -149,6 +229,17 @@ impl<'a> Positions<'a> {
         }
         filters.into_iter().map(|filter| Filter::new(filter.as_bytes())).collect()
     }
+}
+
+/// Where nats-server starts a source without a position, if not where its configuration says: at the time of the last message.
+fn guess(source: &StreamSource, state: &StreamState) -> Option<Timestamp> {
+    let is_later = match start_at(source.opt_start_seq, source.opt_start_time) {
+        Start::Beginning => state.first_seq > 1,
+        Start::Time(time) => time < state.last_time,
+        Start::Seq(_) => false,
+    };
+    // A stream that begins at a later sequence has no last message.
+    (is_later && state.last_seq > 0 && state.last_time != Timestamp::EPOCH).then_some(state.last_time)
 }
 
 #[cfg(test)]

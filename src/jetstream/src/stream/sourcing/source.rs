@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
-use store::StreamStore;
 
+use super::positions::Standing;
 use super::request::Start;
 use super::upstream::Upstream;
 use super::{Stream, is_of_origin, start_at};
@@ -16,21 +16,11 @@ use crate::stream::ingest::{Message, Place, Refused};
 
 impl Upstream {
     /// Where the consumer of a source is to start: behind what was taken, else where the configuration says.
-    ///
-    /// A stream that has been emptied can't know how far it was; nothing is then taken that is older than its last message.
-    pub(super) fn source_start(&self, store: &dyn StreamStore) -> Start {
-        if self.progress.stream_seq > 0 {
-            return Start::Seq(self.progress.stream_seq + 1);
-        }
-        let state = store.state();
-        let last_time = Some(state.last_time).filter(|_| state.last_seq > 0);
-        let source = &self.config;
-        match start_at(source.opt_start_seq, source.opt_start_time) {
-            Start::Time(time) => Start::Time(last_time.map_or(time, |last| time.max(last))),
-            Start::Beginning if state.first_seq > 1 && self.progress.replaced.is_none() => {
-                last_time.map_or(Start::Beginning, Start::Time)
-            }
-            start @ (Start::Beginning | Start::Seq(_)) => start,
+    pub(super) fn source_start(&self) -> Start {
+        match (self.progress.stream_seq, self.standing) {
+            (0, Standing::Guessed(time)) => Start::Time(time),
+            (0, _) => start_at(self.config.opt_start_seq, self.config.opt_start_time),
+            (seq, _) => Start::Seq(seq.saturating_add(1)),
         }
     }
 }

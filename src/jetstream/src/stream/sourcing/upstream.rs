@@ -16,10 +16,12 @@ use subject::SubjectTransform;
 
 use super::SubscriptionChanges;
 use super::origin::{self, Origin};
+use super::positions::Standing;
 use super::request::{self, Asker, Offer, Role, Start, Wanted};
 use super::subscription_change::Listener;
 use crate::environment::StreamContext;
 use crate::input::Input;
+use crate::stream::header_block::text;
 
 /// Requests of one upstream are at least so far apart.
 const REQUEST_PAUSE: Duration = Duration::from_secs(2);
@@ -82,22 +84,27 @@ pub(super) struct Progress {
     is_start: bool,
     /// The last delivery of the consumer.
     consumer_seq: u64,
+    /// The sequence of that delivery in the other stream; 0 before the first. It is below `stream_seq` while the consumer repeats
+    /// what was taken before.
+    delivered_seq: u64,
     /// How many messages are still to come.
     lag: u64,
-    /// The last sequence whose message is durable here, at the least.
-    pub(super) settled_seq: u64,
     /// Which incarnation of the other stream it was; empty if that is unknown.
     pub(super) identity: String,
-    /// The sequence and identity of an earlier stream of the same name, until a message of this one is taken. The store keeps
-    /// them so long, so that a start or a new leader notices the replacement again, and begins with the first message.
-    pub(super) replaced: Option<(u64, String)>,
 }
 
 impl Progress {
+    /// At a position that the store has kept.
+    pub(super) fn at(position: &SourceEntry) -> Self {
+        Self { stream_seq: position.seq, identity: text(&position.identity).to_owned(), ..Self::default() }
+    }
+
     /// Begins again, because the other stream is another one of the same name.
+    ///
+    /// The store keeps the earlier position until a message of this one is taken. So a start or a new leader notices the
+    /// replacement again, and begins with the first message.
     fn start_over(&mut self) {
-        let replaced = self.replaced.take().unwrap_or_else(|| (self.stream_seq, std::mem::take(&mut self.identity)));
-        *self = Self { replaced: Some(replaced), ..Self::default() };
+        *self = Self::default();
     }
 }
 
@@ -155,6 +162,7 @@ pub(super) struct Upstream {
     pub(super) config: StreamSource,
     pub(super) index_name: String,
     pub(super) progress: Progress,
+    pub(super) standing: Standing,
     /// Only mirrors use it.
     pub(super) origin: Origin,
     transforms: Vec<SubjectTransform>,
@@ -180,6 +188,10 @@ impl Upstream {
             index_name: config.index_name(),
             config,
             progress: Progress::default(),
+            standing: match role {
+                Role::Mirror => Standing::Recorded,
+                Role::Source => Standing::Unread { is_added: false },
+            },
             origin: Origin::default(),
             transforms,
             state: State::Resting { due_at: context.now.mono, probe: None },
@@ -241,6 +253,11 @@ impl Upstream {
 
     pub(super) fn is_asking(&self) -> bool {
         matches!(self.state, State::Asking { .. })
+    }
+
+    /// Whether its position has yet to be looked up.
+    pub(super) fn is_unread(&self) -> bool {
+        matches!(self.standing, Standing::Unread { .. })
     }
 
     /// Gives up on what doesn't come: an answer, or messages.
@@ -464,6 +481,7 @@ impl Upstream {
         self.progress.is_start |= stream_seq > self.progress.stream_seq;
         self.progress.stream_seq = stream_seq;
         self.progress.consumer_seq = 0;
+        self.progress.delivered_seq = 0;
         self.heard_at = Some(context.now.mono);
         self.failures = 0;
         self.error = None;
@@ -514,7 +532,9 @@ impl Upstream {
     }
 
     fn open_flow(&mut self, reply: &[u8], position: Position) {
-        let Progress { consumer_seq, stream_seq, .. } = self.progress;
+        let Progress { consumer_seq, stream_seq, delivered_seq, .. } = self.progress;
+        // Some servers ignore the acknowledgement of a message that they have not sent, and then send no more.
+        let stream_seq = if delivered_seq > 0 { delivered_seq } else { stream_seq };
         self.flow.open = Some(FlowRequest { reply: reply.to_vec(), position, consumer_seq, stream_seq });
     }
 
@@ -551,10 +571,13 @@ impl Upstream {
         if ack.consumer != consumer || ack.delivered > 1 {
             return Arrival::Old;
         }
-        let Progress { stream_seq, consumer_seq, .. } = &mut self.progress;
+        let Progress { stream_seq, consumer_seq, delivered_seq, .. } = &mut self.progress;
         let is_next = ack.consumer_seq == *consumer_seq + 1;
         if ack.stream_seq <= *stream_seq {
-            *consumer_seq += u64::from(is_next);
+            if is_next {
+                *consumer_seq = ack.consumer_seq;
+                *delivered_seq = ack.stream_seq;
+            }
             return Arrival::Old;
         }
         let is_adjacent = self.role == Role::Mirror && ack.stream_seq == *stream_seq + 1;
@@ -571,16 +594,10 @@ impl Upstream {
     pub(super) fn advance(&mut self, ack: &AckSubject<'_>) {
         self.progress.stream_seq = ack.stream_seq;
         self.progress.is_start = false;
-        self.progress.replaced = None;
+        self.progress.delivered_seq = ack.stream_seq;
         self.progress.consumer_seq = ack.consumer_seq;
         self.progress.lag = ack.pending.saturating_sub(1);
         self.error = None;
-    }
-
-    /// What the store keeps of it.
-    pub(super) fn position(&self, seq: u64) -> SourceEntry {
-        let (seq, identity) = self.progress.replaced.clone().unwrap_or_else(|| (seq, self.progress.identity.clone()));
-        SourceEntry { name: self.index_name.clone().into_bytes(), seq, identity: identity.into_bytes() }
     }
 
     /// The subject under which a message is stored here, if it is another one.

@@ -1,12 +1,15 @@
 //! Which schedules a stream knows.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use jetstream_api::StreamConfig;
+use disk::{CrashOutcome, SimDisk};
 use jetstream_api::request::PurgeRequest;
-use store::Filter;
+use jetstream_api::{RetentionPolicy, StreamConfig};
+use store::{Durability, FileStore, Filter, StoreConfig, StoreLocation};
 
-use super::Bench;
+use super::{Bench, on, say};
+use crate::input::{Input, InputKind};
 use crate::instant_log::as_leader;
 
 fn at(second: u8, target: &str) -> String {
@@ -104,6 +107,153 @@ fn schedules_continue_after_the_clock_was_ahead() {
         bench.publish("s.after", &every("s.new"), "");
         (0..3).for_each(|_| drop(bench.wait(Duration::from_secs(1))));
         assert_eq!([count(&bench, "s.old"), count(&bench, "s.new")], [4, 3]);
+    };
+    test();
+    as_leader(test);
+}
+
+/// Publishes without waiting for the disk.
+fn publish_unsynced(bench: &mut Bench, subject: &str, headers: &str) -> Option<store::SyncRequest> {
+    let headers = format!("NATS/1.0\r\n{headers}\r\n\r\n");
+    let (subject, headers) = (subject.as_bytes(), headers.as_bytes());
+    let input = Input { kind: InputKind::Publish, subject, reply: b"", headers, payload: b"" };
+    say(bench, |stream, context| stream.handle(&input, context)).1
+}
+
+fn finish(bench: &mut Bench, mut request: Option<store::SyncRequest>) {
+    while let Some(outcome) = request.map(store::SyncRequest::run) {
+        request = say(bench, |stream, context| stream.handle_synced(outcome, context)).1;
+    }
+}
+
+/// Lets time pass and runs the timers, without waiting for the disk.
+fn fire(bench: &mut Bench, seconds: u64) -> Option<store::SyncRequest> {
+    bench.now.wall = bench.now.wall + Duration::from_secs(seconds);
+    say(bench, |stream, context| _ = stream.handle_timer(context).expect("the disk is well")).1
+}
+
+/// A stream on this disk with a schedule that is due in a second.
+fn planned(disk: &SimDisk) -> Bench {
+    let mut bench = on(disk, allow);
+    let request = publish_unsynced(&mut bench, "s.plan", &at(1, "s.due"));
+    finish(&mut bench, request);
+    bench
+}
+
+/// The schedules and their messages after a kill, when all is done.
+fn counts_after_kill(disk: &SimDisk) -> [u64; 2] {
+    let mut bench = on(&disk.after_crash(CrashOutcome::Kept), allow);
+    let request = fire(&mut bench, 5);
+    finish(&mut bench, request);
+    [count(&bench, "s.plan"), count(&bench, "s.due")]
+}
+
+#[test]
+fn a_schedule_that_has_fired_goes_after_a_kill() {
+    let disk = SimDisk::new(1);
+    let _unsynced = fire(&mut planned(&disk), 1);
+    assert_eq!(counts_after_kill(&disk), [0, 1]);
+}
+
+#[test]
+fn a_schedule_that_has_fired_goes_after_a_kill_that_follows_the_state() {
+    let disk = SimDisk::new(1);
+    let (mut bench, mut counts) = (planned(&disk), [9; 2]);
+    bench.now.wall = bench.now.wall + Duration::from_secs(1);
+    say(&mut bench, |stream, context| {
+        stream.handle_timer(context).expect("the disk is well");
+        assert!(stream.checkpoint().expect("the disk is well"));
+        counts = counts_after_kill(&disk);
+    });
+    assert_eq!(counts, [0, 1]);
+}
+
+#[test]
+fn a_state_that_is_written_aside_has_the_latest_schedules() {
+    let disk = SimDisk::new(1);
+    let location = StoreLocation::plain(Arc::new(disk.clone()), "/store/jetstream/A/streams/S".as_ref());
+    let mut bench = Bench::on(allow, |config| {
+        let config = StoreConfig { durability: Durability::Written, ..config };
+        Box::new(FileStore::open(location, config, clock::Timestamp::EPOCH).expect("there is space"))
+    });
+    bench.stream.checkpoint().expect("the disk is well");
+    bench.publish("s.plan", &at(1, "s.due"), "");
+    let mut request = None;
+    say(&mut bench, |stream, context| request = stream.start_maintenance_sync(true, context));
+    finish(&mut bench, request);
+    assert_eq!(counts_after_kill(&disk), [0, 1]);
+}
+
+#[test]
+fn a_schedule_that_follows_a_firing_one_on_its_subject_stays() {
+    let mut bench = planned(&SimDisk::new(1));
+    let request = fire(&mut bench, 1);
+    assert!(publish_unsynced(&mut bench, "s.plan", &at(3, "s.due")).is_none(), "a sync is under way");
+    finish(&mut bench, request);
+    let request = fire(&mut bench, 2);
+    finish(&mut bench, request);
+    assert_eq!([count(&bench, "s.plan"), count(&bench, "s.due")], [0, 2]);
+}
+
+#[test]
+fn a_schedule_fires_again_if_a_full_disk_revokes_its_message() {
+    let disk = SimDisk::new(1);
+    let mut bench = planned(&disk);
+    disk.set_capacity(Some(0));
+    let request = fire(&mut bench, 1);
+    finish(&mut bench, request);
+    assert_eq!(count(&bench, "s.due"), 0);
+    disk.set_capacity(None);
+    let request = fire(&mut bench, 1);
+    finish(&mut bench, request);
+    assert_eq!([count(&bench, "s.plan"), count(&bench, "s.due")], [0, 1]);
+}
+
+fn with_interest() -> Bench {
+    let mut bench = Bench::new(|config| {
+        allow(config);
+        config.retention = RetentionPolicy::Interest;
+    });
+    bench.add_consumer("due", "s.due");
+    bench
+}
+
+#[test]
+fn interest_retention_keeps_a_schedule_until_it_fires() {
+    let test = || {
+        let mut bench = with_interest();
+        bench.publish("s.unwanted", &at(1, "s.due"), "1");
+        bench.add_consumer("all", "s.plan.*");
+        bench.publish("s.plan.acknowledged", &at(2, "s.due"), "2");
+        assert_eq!(bench.take("all").as_deref(), Some("2"));
+        bench.publish("s.plan.left", &at(3, "s.due"), "3");
+        bench.context(|stream, context| assert!(stream.delete_consumer("all", context).expect("no disk")));
+        bench.context(|stream, context| stream.record_no_absent_consumer(context));
+        for payload in ["1", "2", "3"] {
+            bench.wait(Duration::from_secs(1));
+            assert_eq!(bench.take("due").as_deref(), Some(payload));
+        }
+        assert_eq!(count(&bench, ">"), 0);
+    };
+    test();
+    as_leader(test);
+}
+
+#[test]
+fn interest_retention_drops_a_schedule_that_is_cancelled() {
+    let test = || {
+        let mut bench = with_interest();
+        bench.add_consumer("seen", "s.seen");
+        for subject in ["s.unwanted", "s.seen", "s.ended"] {
+            bench.publish(subject, &at(1, "s.due"), "schedule");
+        }
+        assert_eq!((bench.take("seen").as_deref(), count(&bench, ">")), (Some("schedule"), 3));
+        bench.publish("s.unwanted", "", "");
+        bench.publish("s.seen", "", "cancel");
+        bench.publish("s.other", "Nats-Scheduler: s.ended\r\nNats-Schedule-Next: purge", "");
+        assert_eq!(bench.take("seen").as_deref(), Some("cancel"));
+        bench.wait(Duration::from_secs(1));
+        assert_eq!(count(&bench, ">"), 0);
     };
     test();
     as_leader(test);

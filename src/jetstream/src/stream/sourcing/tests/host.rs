@@ -60,8 +60,11 @@ pub(super) struct Host {
 }
 
 fn open(config: &StreamConfig, disk: &SimDisk, log: Option<&mut InstantLog>, now: Now) -> Stream {
-    let location =
-        StoreLocation { disk: Arc::new(disk.clone()), dir: Path::new("/A/streams/S").to_owned(), keys: None };
+    let location = StoreLocation {
+        disk: Arc::new(disk.clone()),
+        dir: Path::new("/store/jetstream/A/streams/S").to_owned(),
+        keys: None,
+    };
     let store: Box<dyn StreamStore> = match log {
         Some(log) => log.elect(),
         None => Box::new(

@@ -2,4 +2,5 @@
 
 mod host;
 mod network;
+mod positions;
 mod scripts;

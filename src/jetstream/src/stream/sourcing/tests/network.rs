@@ -305,3 +305,48 @@ fn a_work_queue_lets_go_of_what_is_stored_elsewhere() {
     }
     assert!(taken > 1500, "{taken} messages");
 }
+
+#[test]
+fn a_work_queue_takes_every_message_once_although_its_workers_remove_them() {
+    for seed in 300..306 {
+        let copy = named("S", r#"{"sources":[{"name":"O"}]}"#);
+        let mut world = World::new(&named("O", r#"{"subjects":["o.>"]}"#), &copy, seed);
+        let mut done = BTreeMap::new();
+        let mut work = |world: &mut World| {
+            for message in world.copy.messages() {
+                done.insert(message.seq, text(&message.payload));
+                let request = MsgDeleteRequest { seq: message.seq, no_erase: true };
+                // On a leader, its removal may be in flight.
+                let _ = world.copy.context(|stream, context| stream.delete_message(request, context).map(drop));
+            }
+        };
+        for _ in 0..3000 {
+            world.act(false);
+            world.tick();
+            work(&mut world);
+        }
+        world.run(0, false);
+        work(&mut world);
+        let published: Vec<String> = (1..=world.published).map(|number| format!("m{number}")).collect();
+        assert_eq!(Vec::from_iter(done.into_values()), published, "seed {seed}");
+        assert!(world.crashes > 0, "seed {seed}");
+    }
+}
+
+/// nats-server answers flow control with its position, whatever the consumer has sent since its reset.
+#[test]
+fn a_work_queue_continues_for_a_source_that_acknowledges_more_than_it_was_sent() {
+    let origin = named("O", r#"{"subjects":["o.>"],"retention":"workqueue"}"#);
+    let mut world = World::new(&origin, &named("S", r#"{"sources":[{"name":"O"}]}"#), 1);
+    world.is_calm = true;
+    (0..50).for_each(|_| world.origin.publish("o.a", "", "job"));
+    // No acknowledgement is wanted of messages that may have left by then.
+    world.origin.sent.clear();
+    for _ in 0..500 {
+        world.tick();
+        for packet in world.packets.iter_mut().filter(|packet| packet.sent.to.starts_with("$JS.FC.")) {
+            "NATS/1.0\r\nNats-Last-Consumer: 20\r\nNats-Last-Stream: 50\r\n\r\n".clone_into(&mut packet.sent.headers);
+        }
+    }
+    assert_eq!((world.origin.messages().len(), world.copy.messages().len()), (0, 50));
+}

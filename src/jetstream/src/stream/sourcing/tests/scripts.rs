@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::fmt::Write as _;
 
 use clock::parse_duration;
-use disk::CrashOutcome;
+use disk::{CrashOutcome, Disk};
 use jetstream_api::request::{CreateConsumerRequest, PurgeRequest};
 use jetstream_api::response::{ConsumerCreated, Response};
 use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, ErrorCode, SequenceInfo, StreamConfig, StreamSourceInfo};
@@ -18,7 +18,7 @@ use crate::instant_log::as_leader;
 /// When messages of scripts were stored, in nanoseconds since 1970: a second before the next.
 const STORED: u64 = 1_600_000_000_000_000_000;
 
-fn run(script: &str) -> String {
+pub(super) fn run(script: &str) -> String {
     let (mut runner, mut out) = (Runner::default(), String::new());
     for line in script.lines().filter(|line| !line.starts_with("  ")) {
         out += line;
@@ -87,6 +87,12 @@ impl Runner {
             "full" => self.host().disk.set_capacity(Some(0)),
             "heal" => self.host().disk.set_capacity(None),
             "crash" => self.host().crash(CrashOutcome::Lost),
+            "lose" => {
+                let disk = &self.host().disk;
+                let (path, _) = disk.files().into_iter().find(|(path, _)| path.ends_with(rest)).expect("a file");
+                disk.remove_file(&path).expect("it is there");
+                disk.sync_dir(path.parent().expect("a directory")).expect("the disk is well");
+            }
             "restart" => self.host().restart(),
             "update" => {
                 let config = named(rest);
