@@ -21,6 +21,7 @@ mod leafnodes;
 mod mesh;
 mod monitoring;
 mod replicated;
+mod responses;
 mod routes;
 mod samples;
 mod system;

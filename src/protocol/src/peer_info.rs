@@ -155,6 +155,9 @@ pub struct PeerInfo {
     /// In the response to a leafnode's CONNECT: the hub grants [`PeerConnect::shares_jetstream`].
     #[serde(skip_serializing_if = "is_default")]
     pub shares_jetstream: bool,
+    /// It knows the mark of messages that a server publishes for a client, and never executes those as requests.
+    #[serde(skip_serializing_if = "is_default")]
+    pub response_mark: bool,
 }
 
 /// Allowed and denied subjects; a blank and a queue group may follow each.
@@ -262,6 +265,9 @@ pub struct PeerConnect {
     /// As in [`PeerInfo`]. Only leafnodes send it, and only in the system account; it is also their request to carry frames.
     #[serde(skip_serializing_if = "is_default")]
     pub implementation: String,
+    /// As in [`PeerInfo`]. Only leafnodes send it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub response_mark: bool,
 }
 
 impl std::fmt::Debug for PeerConnect {

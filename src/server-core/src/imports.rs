@@ -517,7 +517,8 @@ fn reply_in(
         reply: reply.into(),
         terms,
         until: batch.now.mono + terms.threshold,
-        may_command: from.connection.is_none(),
+        // The server publishes an acknowledgement again that has waited for a leader, with the reply subject of its client.
+        may_command: from.connection.is_none() && !message.subject.starts_with(ACK_PREFIX.as_bytes()),
         measured,
         is_batch: false,
     };

@@ -87,6 +87,12 @@ pub enum Traced {
 }
 
 impl InternalDelivery<'_> {
+    /// Whether it may count as a report or a response for this server. Those of other servers do, although they are no requests.
+    #[must_use]
+    pub fn may_inform(&self) -> bool {
+        self.may_command || self.copies.0.is_some_and(|(from, _)| from.ingress.is_some())
+    }
+
     /// A copy that outlives the read.
     #[must_use]
     pub fn to_message(&self) -> InternalMessage {

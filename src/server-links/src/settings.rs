@@ -325,6 +325,7 @@ fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &O
         jetstream: server.jetstream,
         domain: options.jetstream.domain.clone().unwrap_or_default(),
         implementation: server.implementation.clone(),
+        response_mark: true,
         frames: if options.has_clustered_jetstream() { REPLICATION_VERSION } else { 0 },
         ..PeerInfo::default()
     };

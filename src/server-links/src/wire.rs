@@ -304,6 +304,7 @@ impl Wire {
             has_account: self.grammar.has_account,
             has_headers: info.headers && self.view.settings.headers,
             has_traces: info.proto >= PROTOCOL,
+            has_response_mark: info.response_mark,
             line_bytes_max: self.line_bytes_max(),
             ..PeerTraits::default()
         }

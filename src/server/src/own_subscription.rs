@@ -40,7 +40,7 @@ struct Callback<F>(F);
 
 impl<F: Fn(&InternalDelivery<'_>) + Send + Sync> InternalReceiver for Callback<F> {
     fn receive(&self, _: &mut Batch, message: &InternalDelivery<'_>) {
-        if message.may_command {
+        if message.may_inform() {
             self.0(message);
         }
     }

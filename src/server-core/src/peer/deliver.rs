@@ -7,7 +7,6 @@ use account::mqtt_subjects;
 use monitor_api::message_trace::not_delivered;
 use protocol::{PeerMessage, Queues, QueuesBuf, Word};
 use smallvec::SmallVec;
-use subject::subject::token_at;
 
 use super::hand_over_queue::{self, HAND_OVER_PREFIX};
 use super::mqtt_topics::for_leafnode;
@@ -204,17 +203,9 @@ impl Publisher<'_> {
     pub(crate) fn reaches(&self, to: &Destination, subject: &[u8]) -> bool {
         !to.peer.is_closed()
             && (to.import.is_none() || self.import_chain.is_none())
-            && (self.may_command || !is_command(subject))
             && !to.peer.keeps_apart(self.view, self.account, subject)
             && self.ingress.is_none_or(|ingress| ingress.reaches(to, subject))
     }
-}
-
-/// Whether another server would execute a message as a request; see [`Publisher::may_command`].
-fn is_command(subject: &[u8]) -> bool {
-    let is_jetstream =
-        || matches!(token_at(subject, 1), Some(b"API" | b"ACK" | b"FC")) || token_at(subject, 2) == Some(b"API");
-    subject.starts_with(b"$SYS.REQ.") || subject.starts_with(b"$JS.") && is_jetstream()
 }
 
 /// Sends a message to a peer, which must serve `queues`. Returns whether it was queued.
@@ -226,7 +217,7 @@ pub(crate) fn to_peer(
     queues: &Queues,
 ) -> bool {
     let connection = &peer.connection;
-    if from.stalled(batch, connection) {
+    if from.withholds(peer, message.subject) || from.stalled(batch, connection) {
         return false;
     }
     let traced;
@@ -246,6 +237,8 @@ pub(crate) fn to_peer(
         (peer.kind == PeerKind::Gateway).then(|| gateway_reply::prefixed(from, message.reply, batch.now.mono))?
     });
     let Some(sent) = wire_message(from, &message, peer) else { return false };
+    let marked = from.marked(peer, queues);
+    let queues = marked.as_deref().unwrap_or(queues);
     let sent = PeerMessage { reply: reply.as_deref().unwrap_or(message.reply), queues, ..sent };
     let mut line = std::mem::take(&mut batch.peer_line);
     line.clear();

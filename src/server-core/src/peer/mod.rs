@@ -8,6 +8,7 @@ mod hand_over_queue;
 mod ingress;
 mod mqtt_topics;
 mod publisher;
+mod response_mark;
 mod server_queue;
 mod stored_subject;
 
@@ -108,6 +109,8 @@ pub struct PeerTraits {
     pub has_headers: bool,
     /// It supports message traces.
     pub has_traces: bool,
+    /// It knows the mark of messages that must not become requests.
+    pub has_response_mark: bool,
     /// It must not learn the interest of other leafnodes.
     pub is_isolated: bool,
     /// It is on a leafnode connection whose two sides have one JetStream.

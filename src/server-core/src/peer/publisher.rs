@@ -12,7 +12,7 @@ use subject::Shard;
 use super::gateway_reply::{self, GATEWAY_REPLIES};
 use super::hand_over_queue::HAND_OVER_PREFIX;
 use super::mqtt_topics::has_denied_topic;
-use super::{Ingress, Peer, PeerKind, stored_subject};
+use super::{Ingress, Peer, PeerKind, response_mark, stored_subject};
 use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::deliver::{Message, Publisher, deliver};
@@ -122,7 +122,8 @@ impl PeerPublisher {
         message: Message<'_>,
     ) -> Result<(), PublishDenied> {
         let peer = context.peer;
-        if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent)? {
+        let (queues, is_marked) = response_mark::split(sent.queues);
+        if peer.kind != PeerKind::Route && !admit(batch, context, &self.account, sent.subject, queues)? {
             return Ok(());
         }
         let mut unmarked = None;
@@ -134,7 +135,7 @@ impl PeerPublisher {
         if peer.kind.is_leafnode() && has_denied_topic(&message, |stored| denies_topic(context, stored)) {
             return Ok(());
         }
-        let mut ingress = Ingress { queues: Some(sent.queues), named_queues: sent.queues, ..Ingress::plain(peer) };
+        let mut ingress = Ingress { queues: Some(queues), named_queues: queues, ..Ingress::plain(peer) };
         if !sent.origin.is_empty() {
             ingress.origin = sent.origin;
         }
@@ -158,14 +159,15 @@ impl PeerPublisher {
             let Some(subject) = Word::required(subject) else { return Ok(()) };
             message = message.moved_to(subject);
             // The leafnode could not know the queue groups of the new subject.
-            if queue_names(sent.queues).all(|name| name.starts_with(HAND_OVER_PREFIX.as_bytes())) {
+            if queue_names(queues).all(|name| name.starts_with(HAND_OVER_PREFIX.as_bytes())) {
                 ingress.queues = None;
             }
             if let Some(trace) = &trace {
                 trace.mapped(batch.now.wall, subject);
             }
         }
-        let from = Publisher { trace: trace.as_ref(), ..publisher(context, &self.account, &ingress) };
+        let from =
+            Publisher { trace: trace.as_ref(), may_command: !is_marked, ..publisher(context, &self.account, &ingress) };
         let rewritten = (!peer.vouches_for_clients()).then(|| with_true_info(&from, &message)).flatten();
         if let Some((body, header_length)) = &rewritten {
             message = Message { body, header_length: Some(*header_length), ..message };
@@ -276,9 +278,10 @@ fn admit(
     batch: &Batch,
     context: &PeerContext<'_>,
     account: &AccountState,
-    sent: &PeerMessage<'_>,
+    sent_to: &Word,
+    queues: &[u8],
 ) -> Result<bool, PublishDenied> {
-    let subject = gateway_reply::without_prefix(sent.subject);
+    let subject = gateway_reply::without_prefix(sent_to);
     // The next server would remove a second prefix, after the rules have seen the subject with it.
     if gateway_reply::has_prefix(subject) || context.peer.keeps_apart(context.view, account, subject) {
         return Ok(false);
@@ -298,9 +301,9 @@ fn admit(
         if subject.starts_with(RESERVED.as_bytes()) {
             return Ok(false);
         }
-        return Err(PublishDenied(String::from_utf8_lossy(sent.subject).into_owned()));
+        return Err(PublishDenied(String::from_utf8_lossy(sent_to).into_owned()));
     }
-    let mut queues = std::iter::once(None).chain(queue_names(sent.queues).map(Some));
+    let mut queues = std::iter::once(None).chain(queue_names(queues).map(Some));
     Ok(queues.any(|queue| context.may_send.allow_message(subject, queue)))
 }
 

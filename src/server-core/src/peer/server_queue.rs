@@ -82,5 +82,6 @@ pub fn relay(
     let relayed = Message { reply: prefixed.as_deref().unwrap_or(relayed.reply), ..relayed };
     let mut queues = QueuesBuf::default();
     [const { Word::constant(SERVER_QUEUE.as_bytes()) }; 2].into_iter().for_each(|name| queues.push(name));
-    to_peer(batch, &Publisher::server(message.account, view), &relayed, peer, &queues)
+    let from = Publisher { may_command: message.may_command, ..Publisher::server(message.account, view) };
+    to_peer(batch, &from, &relayed, peer, &queues)
 }

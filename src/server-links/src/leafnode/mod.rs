@@ -213,6 +213,7 @@ impl Leafnode {
             uses_hub_jetstream: rules::has_empty_default_domain(&wire.settings.options, &local_account(remote)),
             shares_jetstream: Sharing::with_hub(options, &self.info) != Sharing::Separate,
             implementation: if extension::is_system_remote(options, remote) { implementation } else { String::new() },
+            response_mark: true,
             ..PeerConnect::default()
         };
         if let Some(credentials) = self.credentials.take() {
@@ -259,6 +260,7 @@ impl Leafnode {
             jetstream,
             cluster,
             domain,
+            response_mark: connect.response_mark,
             ..PeerInfo::default()
         });
         self.unwanted.clone_from(&connect.deny_pub);

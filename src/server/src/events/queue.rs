@@ -106,7 +106,8 @@ impl InternalReceiver for ServiceReceiver {
     }
 
     fn receive(&self, _: &mut Batch, message: &InternalDelivery<'_>) {
-        if message.may_command {
+        let is_report = matches!(self.service, Service::Peer(_));
+        if message.may_command || (is_report && message.may_inform()) {
             self.queue.push(self.service, message);
         }
     }

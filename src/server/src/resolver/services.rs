@@ -115,6 +115,9 @@ impl Services {
     fn subscribe(&self, subject: &str, service: Service) -> Option<OwnSubscription> {
         let ((sender, room), queue) = (self.queue.clone(), matches!(service, Service::Pack).then_some("responder"));
         Some(OwnSubscription::new(self.system.as_ref()?, subject, queue, move |message| {
+            if !message.may_command && !matches!(service, Service::Found | Service::Packed) {
+                return;
+            }
             // A large synchronization leaves room for updates.
             let is_busy = room.available_permits() < REQUEST_BYTES_MAX / 2 || sender.capacity() < REQUESTS_MAX / 2;
             let bytes = message.subject.len() + message.reply.len() + message.headers.len() + message.payload.len();
