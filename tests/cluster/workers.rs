@@ -96,3 +96,31 @@ fn requests_end_when_the_only_replica_returns_also_those_that_came_meanwhile() {
         expect_status(&mut client, &reply, "409 Leadership Change");
     }
 }
+
+/// A subscription that follows its request stands for one that another route has delayed.
+#[test]
+fn relayed_requests_that_overtake_the_interest_in_their_inbox_get_their_responses() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
+    let leader = cluster.create_stream(&json!({"name": "S", "allow_direct": true})).unwrap();
+    let consumer = |name: &str| json!({"stream_name": "S", "config": {"durable_name": name}});
+    cluster.api("CONSUMER.CREATE.S.C", &consumer("C")).unwrap();
+    cluster.client(leader).unwrap().ask("S", b"job").unwrap();
+    let mut client = cluster.client(cluster.other_than(leader)).unwrap();
+    let creation = consumer("D").to_string();
+    let requests = [
+        ("CONSUMER.MSG.NEXT.S.C", "1", "job"),
+        ("DIRECT.GET.S", r#"{"seq":1}"#, "job"),
+        ("STREAM.INFO.S", "", "stream_info_response"),
+        ("CONSUMER.CREATE.S.D", &creation, "consumer_create_response"),
+    ];
+    for (index, (request, body, _)) in requests.iter().enumerate() {
+        client.publish(&format!("$JS.API.{request}"), &format!("late.{index}"), &[], body.as_bytes()).unwrap();
+    }
+    // This takes the same way, and follows them.
+    client.expect_api("CONSUMER.CREATE.S.E", &consumer("E"));
+    for (index, (request, _, expected)) in requests.iter().enumerate() {
+        let sid = client.subscribe(&format!("late.{index}")).unwrap();
+        let response = client.next(&sid).unwrap_or_else(|error| panic!("{request}: {error}"));
+        assert!(String::from_utf8_lossy(&response.payload).contains(expected), "{response:?}");
+    }
+}

@@ -42,8 +42,8 @@ pub use reconciler::{
     RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of, retires,
 };
 pub use request::{
-    HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, successors,
-    unavailable,
+    HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, pause_for_interest,
+    successors, unavailable,
 };
 pub use response::{
     ChangeKind, Receipt, Settling, confirms_restore, creation_failure, no_consumer_store, no_stream_store,

@@ -42,6 +42,16 @@ pub fn pause_after(held: Duration) -> Duration {
     (held / 4).clamp(Duration::from_millis(1), Duration::from_millis(40))
 }
 
+/// How long a relayed request waits for the interest in its reply subject. That covers five repetitions of a lost TCP segment.
+const INTEREST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Returns the pause before a server looks again for the interest in the reply subject of a relayed request. `None` once it has
+/// `waited` so long that the client must have gone.
+#[must_use]
+pub fn pause_for_interest(waited: Duration) -> Option<Duration> {
+    (waited < INTEREST_TIMEOUT).then(|| pause_after(waited))
+}
+
 /// How far a request has come. Servers exchange it as JSON.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestState {

@@ -17,7 +17,7 @@ use store::header_value;
 use super::answer::{Answer, Held, Noted, Pending};
 use super::audit::Audit;
 use super::cluster::envelope::{Envelope, Stage};
-use super::cluster::routing::{hold, route_again};
+use super::cluster::routing::{after_interest, hold, lacks_interest, route_again};
 use super::cluster::survey::Surveys;
 use super::context::ApiContext;
 use super::for_account::request_of;
@@ -151,9 +151,10 @@ impl Api {
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let detour = self.response_detour(message, answer.headers.len() + answer.payload.len());
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit, detour };
+        let needs_api_thread = detour.is_some() || lacks_interest(&message.as_delivery());
         match pending {
             // A stream publishes in its own account, which must not receive the response to the system account.
-            Some((owner, receipt)) if detour.is_some() || owner.account().name() != message.account.name.as_str() => {
+            Some((owner, receipt)) if needs_api_thread || owner.account().name() != message.account.name.as_str() => {
                 let context = self.context();
                 let finish = move |result, _: &mut Outputs| {
                     context.requests.complete(move |api, batch| sending.publish(result, held, api, batch));
@@ -225,8 +226,15 @@ impl Sending {
         self.finish(result, &mut outputs);
         for output in outputs.iter() {
             let (headers, payload) = (output.headers(), output.payload());
-            match detour.filter(|_| output.subject == request.reply.as_bytes()) {
+            let is_response = output.subject == request.reply.as_bytes();
+            match detour.filter(|_| is_response) {
                 Some(server) => api.send_response(server, &request, (headers, payload), batch),
+                None if is_response && lacks_interest(&request.as_delivery()) => {
+                    let (headers, payload, bytes) = (headers.to_vec(), payload.to_vec(), output.body.len());
+                    after_interest(&api.context, Arc::clone(&request), bytes, move |api, batch, request| {
+                        api.publish(batch, &request.account, (request.reply.as_bytes(), b""), &headers, &payload);
+                    });
+                }
                 None => _ = api.publish(batch, &request.account, (output.subject, output.reply), headers, payload),
             }
         }

@@ -41,11 +41,12 @@ pub(super) enum Next {
     Dropped(u64),
 }
 
-/// What waits for a leader.
+/// What waits for a leader, or for the interest in a reply subject.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Held {
     Request,
     Ack,
+    Interest,
 }
 
 /// The requests of one kind. No line is empty.
@@ -135,7 +136,7 @@ pub(crate) struct RequestQueue {
     requests_max: usize,
     infos_max: usize,
     /// For each kind of [`Held`].
-    held: [Arc<Shares>; 2],
+    held: [Arc<Shares>; 3],
     /// Bytes of the lines of one kind.
     bytes_max: usize,
 }
@@ -168,7 +169,7 @@ impl RequestQueue {
     /// A queue of the configured lengths.
     pub(crate) fn new(queues: Queues) -> Self {
         let Queues { requests_max, infos_max, bytes_max, .. } = queues;
-        let held = [requests_max, requests_max / 2].map(Shares::new);
+        let held = [requests_max, requests_max / 2, requests_max / 2].map(Shares::new);
         Self { held, waiting: Mutex::default(), arrived: Condvar::new(), requests_max, infos_max, bytes_max }
     }
 

@@ -5,9 +5,10 @@
 //! a leader.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
-use jetstream_node::{ClusterView, Responder, Routing};
+use jetstream_node::{ClusterView, Responder, Routing, pause_for_interest};
 use raft_group::LinkKind;
 use server_core::{Arrival, Batch, InternalDelivery, InternalMessage, relay};
 
@@ -15,6 +16,7 @@ use super::envelope::{Envelope, Stage};
 use super::leafnodes::{self, Entrance};
 use super::pulls;
 use crate::account::JsAccount;
+use crate::api::call::Api;
 use crate::api::context::ApiContext;
 use crate::api::for_account::request_of;
 use crate::api::queue::Held;
@@ -65,6 +67,15 @@ pub(crate) fn route(
         return false;
     }
     if responder == Responder::Anyone || responder == Responder::Server(own) {
+        // The error for a missing stream can return on the link to a leafnode, and needs no interest there.
+        let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());
+        if is_traffic && !has_detour && lacks_interest(message) {
+            let account = account.cloned();
+            after_interest(context, Arc::new(message.to_message()), 0, move |api, batch, request| {
+                route_again(&api.context(), account.as_ref(), batch, request);
+            });
+            return false;
+        }
         // A request that was relayed is remembered by the server that it came from, but one that was held may have come from none.
         if is_pull && (message.arrival != Arrival::Relayed || envelope.is_some_and(|it| it.state.was_held())) {
             copy_pull(context, cluster, batch, message);
@@ -156,6 +167,41 @@ pub(in crate::api) fn hold(
         pulls::remember(context, account, message, None);
     }
     context.requests.push(account, &envelope.around(message).as_delivery());
+}
+
+/// Whether a request was relayed, and its response would reach nobody yet.
+///
+/// A client's server sends the interest to each server directly. If it has no JetStream, it sends the request to any server that
+/// has, which relays it. That way can be the faster one, so the server that responds waits for the interest. A stream responds to
+/// pull requests and direct gets by itself, so these wait before the stream takes them. Other requests are executed at once, to
+/// keep their order, and only their responses wait.
+pub(in crate::api) fn lacks_interest(request: &InternalDelivery<'_>) -> bool {
+    request.arrival == Arrival::Relayed && !request.reply.is_empty() && !request.account.has_receiver(request.reply)
+}
+
+/// Has an API thread run `then`, which holds `bytes`, once the interest has arrived. It is dropped if none arrives, or if too many
+/// wait in the account. Never waits.
+pub(in crate::api) fn after_interest<F>(context: &ApiContext, request: Arc<InternalMessage>, bytes: usize, then: F)
+where
+    F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
+{
+    let bytes = bytes + request.subject.len() + request.reply.len() + request.headers.len() + request.payload.len();
+    look_for_interest(context, request, bytes, Duration::ZERO, then);
+}
+
+fn look_for_interest<F>(context: &ApiContext, request: Arc<InternalMessage>, bytes: usize, waited: Duration, then: F)
+where
+    F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
+{
+    let Some(pause) = pause_for_interest(waited) else { return };
+    let account = request.account.name.clone();
+    context.requests.hold(Held::Interest, &account, (pause, bytes), move |api, batch| {
+        if lacks_interest(&request.as_delivery()) {
+            look_for_interest(&api.context(), request, bytes, waited + pause, then);
+        } else {
+            then(api, batch, &request);
+        }
+    });
 }
 
 /// Whether every server responds to a request of the system account, each through a subscription of its own.
