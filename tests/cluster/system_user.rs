@@ -58,6 +58,28 @@ fn it_steers_through_any_server_and_never_learns_of_the_content() {
 }
 
 #[test]
+fn neither_it_nor_the_monitoring_port_sees_the_oldest_key() {
+    let cluster = start(1);
+    let config = json!({"durable_name": "k", "ack_policy": "explicit", "metadata": {"nats-rs.order_by": "subject"}});
+    cluster.api("CONSUMER.CREATE.S.k", &json!({"stream_name": "S", "config": config})).unwrap();
+    let mut app = cluster.client(cluster.stream_leader("S").unwrap()).unwrap();
+    app.ask("$JS.API.CONSUMER.MSG.NEXT.S.k", b"1").unwrap();
+    assert_eq!(app.expect_api("CONSUMER.INFO.S.k", &Value::Null)["nats_rs"]["oldest_key"]["key"], "s.secret");
+    for index in 0..3 {
+        let has_key = || {
+            let report = cluster.monitor(index, "/jsz?consumers=1")?.to_string();
+            Ok(report.contains("oldest_key").then(|| report.clone()).ok_or(report)?)
+        };
+        let mut texts = vec![retry("the key on a replica", has_key).unwrap()];
+        let mut sys = cluster.client_as(index, "sys").unwrap();
+        for request in ["CONSUMER.INFO.S.k", "CONSUMER.LIST.S"] {
+            texts.push(sys.expect_api(&format!("ACCOUNT.FOR.APP.{request}"), &Value::Null).to_string());
+        }
+        assert!(texts.iter().all(|text| text.contains("oldest_key") && !text.contains("secret")), "{texts:?}");
+    }
+}
+
+#[test]
 fn it_rescues_a_stream() {
     let mut cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     let leader = cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 2})).unwrap();

@@ -6,6 +6,13 @@ use server_core::Batch;
 
 use crate::stream_owner::StreamOwner;
 
+/// Removes what only users of the consumer's account may see: a key is the subject of a message, or a part of it.
+pub(crate) fn hide_subjects(info: &mut ConsumerInfo) {
+    if let Some(oldest) = info.nats_rs.as_mut().and_then(|switches| switches.oldest_key.as_mut()) {
+        oldest.key.clear();
+    }
+}
+
 /// Returns what `describe` says of the consumers that still exist; `None` if the stream does not serve here.
 ///
 /// A description may have to count the consumer's pending messages, which takes long among many subjects. So the stream first

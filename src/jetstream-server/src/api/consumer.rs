@@ -21,7 +21,7 @@ use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::stream::find;
-use crate::consumer_infos::describe_each;
+use crate::consumer_infos::{describe_each, hide_subjects};
 use crate::consumer_replicas::is_replicated;
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
@@ -107,6 +107,9 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let mut list =
         ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline };
     locate(call, &owner, &mut list.consumers);
+    if !call.may_see_subjects() {
+        list.consumers.iter_mut().for_each(hide_subjects);
+    }
     Ok(list.into())
 }
 
@@ -120,7 +123,11 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
     }
     let mut info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
     locate(call, &owner, &mut info);
-    Ok(ConsumerInfoGiven { info: Some(info.ok_or_else(not_found)?) }.into())
+    let mut info = info.ok_or_else(not_found)?;
+    if !call.may_see_subjects() {
+        hide_subjects(&mut info);
+    }
+    Ok(ConsumerInfoGiven { info: Some(info) }.into())
 }
 
 /// A page of unacknowledged messages ends after this many messages or bytes were read, because it occupies an API thread.

@@ -112,6 +112,7 @@ impl Looking<'_> {
         };
         for mut consumer in consumers {
             let Some(config) = consumer.config.take() else { continue };
+            crate::consumer_infos::hide_subjects(&mut consumer);
             consumer.cluster = reported.as_ref().map(|_| of_consumer(&cluster, &config, &info.config));
             // Every consumer is part of its stream's group, also one that reports a single replica.
             if !detail.stream_raft_group.is_empty() && !config.direct {
