@@ -29,8 +29,9 @@ pub(crate) type HttpTls = (Arc<ClientConfig>, ServerName<'static>);
 /// The caller must check a signature on the body: if the response states no length, a body that is cut off looks complete.
 ///
 /// # Errors
-/// `TimedOut`; `InvalidData` for a status other than 200, or a response that is malformed, incomplete or too large; errors of
-/// the lookup, the connection and the TLS handshake.
+/// `InvalidData` if the server works, but is of no use: TLS fails, the status is not 200, or the response is malformed or too
+/// large. Any other kind means that it is unavailable: the lookup or the connection fails, the response is incomplete or late, or
+/// its status says so.
 pub(crate) fn send(
     address: impl ToSocketAddrs,
     tls: Option<HttpTls>,
@@ -81,8 +82,14 @@ async fn exchange(
 }
 
 async fn read_body(response: Response<Incoming>, bytes_max: usize) -> io::Result<Vec<u8>> {
-    if response.status() != StatusCode::OK {
-        return Err(invalid(format!("answered \"{:?} {}\"", response.version(), response.status())));
+    let status = response.status();
+    if status != StatusCode::OK {
+        let text = format!("answered \"{:?} {status}\"", response.version());
+        let is_busy = [StatusCode::REQUEST_TIMEOUT, StatusCode::TOO_MANY_REQUESTS].contains(&status);
+        // These two reject the form of the request.
+        let is_rejected = [StatusCode::NOT_IMPLEMENTED, StatusCode::HTTP_VERSION_NOT_SUPPORTED].contains(&status);
+        let is_unavailable = is_busy || (status.is_server_error() && !is_rejected);
+        return Err(if is_unavailable { io::Error::other(text) } else { invalid(text) });
     }
     let (mut body, mut bytes) = (response.into_body(), Vec::new());
     let has_length = body.size_hint().exact().is_some();
@@ -90,7 +97,7 @@ async fn read_body(response: Response<Incoming>, bytes_max: usize) -> io::Result
         match frame {
             Ok(frame) => bytes.extend_from_slice(&frame.into_data().unwrap_or_default()),
             // Many servers end such a body by closing the socket, without closing TLS first.
-            Err(error) if !has_length && is_unexpected_end(&error) => break,
+            Err(error) if !has_length && kind_of(&error) == Some(io::ErrorKind::UnexpectedEof) => break,
             Err(error) => return Err(broken(&error)),
         }
         if bytes.len() > bytes_max {
@@ -100,14 +107,18 @@ async fn read_body(response: Response<Incoming>, bytes_max: usize) -> io::Result
     Ok(bytes)
 }
 
-fn is_unexpected_end(error: &hyper::Error) -> bool {
-    let source = error.source().and_then(|source| source.downcast_ref::<io::Error>());
-    source.is_some_and(|source| source.kind() == io::ErrorKind::UnexpectedEof)
+fn kind_of(error: &hyper::Error) -> Option<io::ErrorKind> {
+    error.source()?.downcast_ref::<io::Error>().map(io::Error::kind)
 }
 
 /// The text of a `hyper::Error` lacks its cause.
 fn broken(error: &hyper::Error) -> io::Error {
-    invalid(error.source().map_or_else(|| error.to_string(), |source| format!("{error}: {source}")))
+    let text = error.source().map_or_else(|| error.to_string(), |source| format!("{error}: {source}"));
+    if error.is_parse() {
+        invalid(text)
+    } else {
+        io::Error::new(kind_of(error).unwrap_or(io::ErrorKind::UnexpectedEof), text)
+    }
 }
 
 fn invalid(text: String) -> io::Error {
@@ -145,7 +156,7 @@ mod tests {
     fn bodies_end_with_their_length_or_the_connection() {
         assert_eq!(get(WHOLE, false, LONG).unwrap(), b"abc");
         for cut in 0..WHOLE.len() {
-            assert_eq!(get(&WHOLE[..cut], true, LONG).unwrap_err().kind(), io::ErrorKind::InvalidData, "{cut}");
+            assert_eq!(get(&WHOLE[..cut], true, LONG).unwrap_err().kind(), io::ErrorKind::UnexpectedEof, "{cut}");
         }
         assert_eq!(get(WITHOUT_LENGTH, true, LONG).unwrap(), b"abc");
         let unfinished = get(WITHOUT_LENGTH, false, Duration::from_millis(100));

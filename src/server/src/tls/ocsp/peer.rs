@@ -12,7 +12,7 @@ use x509_parser::certificate::X509Certificate;
 
 use super::answer::{self, Answer, Status};
 use super::cache::{AnswerCache, fingerprint};
-use super::responder;
+use super::responder::{self, AskError};
 use crate::tls::peer::certificate_info;
 
 /// Certificates between a client's own and its authority.
@@ -44,7 +44,9 @@ enum Unanswered {
     /// `was_revoked`: by the last answer that was received.
     #[error("Failed OCSP response fetch: {why}")]
     Unreachable { why: String, was_revoked: bool },
-    /// `allow_when_ca_unreachable` does not cover this: the responder has been reached.
+    /// `allow_when_ca_unreachable` covers neither this nor the following: the responder is not known to be down.
+    #[error("Failed OCSP response fetch: {0}")]
+    Unusable(AskError),
     #[error("Failed OCSP response parse: {0}")]
     Invalid(answer::AnswerError),
     #[error("OCSP response not in effectivity window")]
@@ -99,7 +101,7 @@ impl PeerCheck {
 
     fn check_link(&self, certificate: &X509Certificate<'_>, issuer: &X509Certificate<'_>) -> Result<(), String> {
         let responders = answer::responders(certificate);
-        let web: Vec<_> = responders.iter().filter(|url| url.starts_with("http")).collect();
+        let web: Vec<_> = responders.iter().filter(|url| responder::split_scheme(url).is_some()).collect();
         if web.is_empty() {
             return Ok(());
         }
@@ -143,8 +145,9 @@ impl PeerCheck {
         let request = answer::request(certificate, issuer);
         let (mut why, mut invalid) = (String::new(), None);
         for url in responders {
-            match responder::ask(url, &request, self.options.responder_timeout, &self.clock) {
-                Err(error) => why = error.to_string(),
+            match responder::ask(url, &request, &self.roots, self.options.responder_timeout, &self.clock) {
+                Err(AskError::Unreachable(error)) => why = error.to_string(),
+                Err(error @ AskError::Unusable { .. }) => invalid = Some(Unanswered::Unusable(error)),
                 Ok(bytes) => match read(&bytes, Some(self.clock.wall())) {
                     Err(error) => invalid = Some(Unanswered::Invalid(error)),
                     Ok(answer) if !is_current(&answer) => invalid = Some(Unanswered::Outdated),

@@ -193,7 +193,7 @@ impl Staple {
         let request = answer::request(&own, &issuer);
         let mut last = StapleError::NoResponder;
         for url in &self.responders {
-            let answered = responder::ask(url, &request, RESPONDER_TIMEOUT, &self.context.clock)
+            let answered = responder::ask(url, &request, &[], RESPONDER_TIMEOUT, &self.context.clock)
                 .map_err(|error| error.to_string());
             match answered.and_then(|bytes| Ok((self.read(&bytes)?, bytes))) {
                 Ok((answer, bytes)) => {

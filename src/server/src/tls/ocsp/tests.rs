@@ -89,6 +89,33 @@ fn algorithms() -> WebPkiSupportedAlgorithms {
     rustls::crypto::ring::default_provider().signature_verification_algorithms
 }
 
+/// Returns the body of a request.
+fn read_request(socket: &mut impl Read) -> std::io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    while !head.ends_with(b"\r\n\r\n") {
+        let mut byte = [0];
+        socket.read_exact(&mut byte)?;
+        head.extend(byte);
+    }
+    let head = String::from_utf8_lossy(&head);
+    let length = head.lines().find_map(|line| line.strip_prefix("Content-Length: ")?.parse().ok());
+    let mut body = vec![0; length.expect("a length")];
+    socket.read_exact(&mut body)?;
+    Ok(body)
+}
+
+/// Returns the address of a web server that sends `response` to every request, and then closes the connection.
+fn web_server(response: &'static str) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let url = format!("http://{}/ocsp", listener.local_addr().expect("an address"));
+    std::thread::spawn(move || {
+        for mut socket in listener.incoming().flatten() {
+            read_request(&mut socket).and_then(|_| socket.write_all(response.as_bytes())).ok();
+        }
+    });
+    url
+}
+
 /// Answers the given number of requests and then goes away.
 fn respond(
     times: usize,
@@ -101,21 +128,7 @@ fn respond(
     let thread = std::thread::spawn(move || {
         for _ in 0..times {
             let (mut socket, _) = listener.accept().expect("a connection");
-            let mut received = Vec::new();
-            let body = loop {
-                let mut piece = [0; 1024];
-                let count = socket.read(&mut piece).expect("readable");
-                received.extend_from_slice(&piece[..count]);
-                let text = String::from_utf8_lossy(&received).into_owned();
-                let length =
-                    text.split("Content-Length: ").nth(1).and_then(|rest| rest.split("\r\n").next()?.parse().ok());
-                let start = received.windows(4).position(|four| four == b"\r\n\r\n").map(|at| at + 4);
-                if let (Some(length), Some(start)) = (length, start)
-                    && received.len() >= start + usize::min(length, 100_000)
-                {
-                    break received[start..].to_vec();
-                }
-            };
+            let body = read_request(&mut socket).expect("readable");
             counter.fetch_add(1, Ordering::Relaxed);
             let answer = answer(&body);
             let head = format!("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n", answer.len());
@@ -278,10 +291,62 @@ fn a_forged_or_outdated_answer_is_not_taken_for_an_unreachable_responder() {
 }
 
 #[test]
+fn only_a_responder_that_is_down_counts_as_unreachable() {
+    let authority = Authority::new();
+    let mut check = lenient(&authority, &Arc::default(), &Clock::simulated(now()));
+    check.options.responder_timeout = Duration::from_mins(1);
+    let is_admitted = |url: &str| check.check(&[authority.issue(url, |_| ()).0]).is_ok();
+    for down in ["", "HTTP/1.1 503 Service Unavailable\r\n\r\n", "HTTP/1.1 429 Too Many Requests\r\n\r\n"] {
+        assert!(is_admitted(&web_server(down)), "{down}");
+    }
+    for running in
+        ["HTTP/1.1 405 Method Not Allowed\r\n\r\n", "HTTP/1.1 307 Temporary Redirect\r\n\r\n", "hello\r\n\r\n"]
+    {
+        assert!(!is_admitted(&web_server(running)), "{running}");
+    }
+    assert!(!is_admitted("http:///"));
+}
+
+#[test]
+fn a_responder_is_asked_over_https_if_its_certificate_is_trusted() {
+    let (authority, stranger) = (Arc::new(Authority::new()), Arc::new(Authority::new()));
+    for (scheme, issuer, status, is_admitted) in [
+        ("https", &authority, GOOD, true),
+        ("https", &authority, REVOKED, false),
+        ("HTTPS", &authority, REVOKED, false),
+        ("https", &stranger, GOOD, false),
+    ] {
+        let (certificate, key) = issuer.issue("", |params| {
+            params.subject_alt_names = vec![rcgen::SanType::IpAddress([127, 0, 0, 1].into())];
+        });
+        let config = rustls::ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()))
+            .with_safe_default_protocol_versions()
+            .expect("known versions")
+            .with_no_client_auth()
+            .with_single_cert(vec![certificate], key.serialize_der().try_into().expect("a key"))
+            .expect("a pair");
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let url = format!("{scheme}://{}/ocsp", listener.local_addr().expect("an address"));
+        let answering = Arc::clone(&authority);
+        std::thread::spawn(move || -> std::io::Result<()> {
+            let connection = rustls::ServerConnection::new(Arc::new(config)).expect("a session");
+            let mut socket = rustls::StreamOwned::new(connection, listener.accept()?.0);
+            let answer = answering.answer(&read_request(&mut socket)?, status, PAST, SOON);
+            write!(socket, "HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n", answer.len())?;
+            socket.write_all(&answer)?;
+            socket.flush()
+        });
+        let mut check = lenient(&authority, &Arc::default(), &Clock::simulated(now()));
+        check.options.responder_timeout = Duration::from_mins(1);
+        let verdict = check.check(&[authority.issue(&url, |_| ()).0]);
+        assert_eq!(verdict.is_ok(), is_admitted, "{url} {status}: {verdict:?}");
+    }
+}
+
+#[test]
 fn a_revocation_in_the_cache_of_nats_server_outlasts_the_migration() {
     let (authority, folder) = (Authority::new(), tempfile::tempdir().expect("a folder"));
-    // This responder cannot be asked.
-    let chain = [authority.issue("http:///", |_| ()).0];
+    let chain = [authority.issue(&web_server(""), |_| ()).0];
     let check = || lenient(&authority, &cache_in(folder.path()), &Clock::simulated(now())).check(&chain).is_ok();
     assert!(check());
     let request = answer::request(&parse(&chain[0]), &parse(&authority.certificate));
