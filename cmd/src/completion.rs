@@ -71,5 +71,7 @@ fn candidates(named: Named, words: &[OsString]) -> Vec<CompletionCandidate> {
         let global = line.global()?.hurried(PATIENCE);
         runtime::run(global, false, async |invocation| named.list(&line, invocation).await).ok()
     });
-    listed.unwrap_or_default().into_iter().map(CompletionCandidate::new).collect()
+    // Another user may have given a stream the name of a flag.
+    let is_plain = |name: &String| !name.starts_with('-') && !name.contains(human_input::is_unprintable);
+    listed.unwrap_or_default().into_iter().filter(is_plain).map(CompletionCandidate::new).collect()
 }

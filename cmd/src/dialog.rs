@@ -13,6 +13,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::{output, prompt, shell};
 
 use crate::names::{Line, Named};
+use crate::spelling::flags_end;
 use crate::{cli, runtime};
 
 /// Names that are listed at once.
@@ -86,7 +87,12 @@ async fn choose_names(mut arguments: Vec<OsString>, invocation: &Invocation) -> 
         if names.is_empty() {
             return Err(CommandError::message(CommandErrorKind::NotFound, format!("there is no {}", named.noun())));
         }
-        arguments.push(choose(named.noun(), &names).await?.into());
+        let name = choose(named.noun(), &names).await?;
+        // Another user may have given it the name of a flag.
+        if name.starts_with('-') && flags_end(&arguments) == arguments.len() {
+            arguments.push("--".into());
+        }
+        arguments.push(name.into());
     }
     Ok(arguments)
 }
@@ -155,7 +161,7 @@ impl Form {
 
     /// Asks for everything, and adds the answers to the arguments.
     async fn fill(self, mut arguments: Vec<OsString>) -> Result<Vec<OsString>, CommandError> {
-        let given = arguments.len();
+        let given = arguments.clone();
         match self {
             Self::Stream { has_name } => {
                 if !has_name {
@@ -180,8 +186,9 @@ impl Form {
                 return login(arguments).await;
             }
         }
-        let added = arguments.iter().skip(given).map(|word| word.to_string_lossy());
-        if given < arguments.len() {
+        let mut known = given.iter().peekable();
+        let added = arguments.iter().filter(|word| known.next_if_eq(word).is_none()).map(|word| word.to_string_lossy());
+        if given.len() < arguments.len() {
             output::tell(&format!("Added arguments: {}\n", shell::words(added)));
         }
         Ok(arguments)
@@ -211,9 +218,10 @@ async fn setting(question: &Question, arguments: &mut Vec<OsString>) -> Result<b
         if answer.is_empty() || answer == question.default {
             return Ok(false);
         }
-        arguments.push(format!("--{}={answer}", question.flag).into());
+        let at = flags_end(arguments);
+        arguments.insert(at, format!("--{}={answer}", question.flag).into());
         let Err(error) = cli::parse(arguments) else { return Ok(true) };
-        arguments.pop();
+        arguments.remove(at);
         let text = error.to_string();
         output::tell(&format!("{}\n", text.lines().next().unwrap_or_default()));
     }

@@ -22,7 +22,18 @@ const FILES: [(&[&str], &[&str], &str); 5] = [
 
 /// Rewrites the arguments of the program. `root` is [`cli::definition`](crate::cli::definition).
 pub(crate) fn translate(arguments: Vec<OsString>, root: &clap::Command) -> Vec<OsString> {
-    let arguments = early_flags::settle(wait_in_all(top::translate_arguments(previous_context(arguments)), root), root);
+    let mut arguments = previous_context(arguments);
+    let names = arguments.split_off(flags_end(&arguments));
+    [translate_flags(arguments, root), names].concat()
+}
+
+/// The place of `--`, after which no word is a flag, or else the number of words.
+pub(crate) fn flags_end(arguments: &[OsString]) -> usize {
+    arguments.iter().position(|word| word == "--").unwrap_or(arguments.len())
+}
+
+fn translate_flags(arguments: Vec<OsString>, root: &clap::Command) -> Vec<OsString> {
+    let arguments = early_flags::settle(wait_in_all(top::translate_arguments(arguments), root), root);
     // There `--output` never names a form.
     let is_official = crate::cli::personality(&arguments).is_official();
     let is_form = |text: &str| !is_official && is_form(text);
@@ -151,7 +162,8 @@ mod tests {
         assert_eq!(translated("x ctx -- -"), "x ctx -");
         assert_eq!(translated("/bin/nats stream report -o json"), "/bin/nats stream report --consumers json");
         assert_eq!(translated("nats str add A --output json"), "nats str add A --save json");
-        for line in ["x pub wait a --timeout 1s", "x wait server --timeout 1s --deadline 9s"] {
+        for line in ["x pub wait a --timeout 1s", "x wait server --timeout 1s --deadline 9s", "x str add -- --output=f"]
+        {
             assert_eq!(translated(line), line);
         }
         for line in

@@ -49,6 +49,16 @@ fn names_that_are_left_out_are_chosen_from_a_list() {
 }
 
 #[test]
+fn a_chosen_name_does_not_become_a_flag() {
+    let js = JetStream::start();
+    js.run(&["req", "$JS.API.STREAM.CREATE.--help", r#"{"name":"--help"}"#]).succeeds();
+    let mut terminal = js.at_terminal(&["stream", "info"]);
+    answer(&mut terminal, &[("1  --help", "1")]);
+    terminal.wait_for(&["Stream --help, created"]);
+    assert!(terminal.wait_for_end().success(), "{}", terminal.screen());
+}
+
+#[test]
 fn new_streams_and_consumers_are_asked_for_what_they_need() {
     let js = JetStream::start();
     let mut terminal = js.at_terminal(&["stream", "add"]);

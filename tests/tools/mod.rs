@@ -17,5 +17,6 @@ mod service;
 mod streams;
 mod switches;
 mod terminal;
+mod text;
 mod top;
 mod top_sources;

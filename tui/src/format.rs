@@ -61,16 +61,11 @@ pub(crate) fn time_of_day(time: clock::Timestamp) -> String {
 
 /// Replaces control characters, since names come from clients and could otherwise steer the terminal.
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {
-    if text.chars().any(is_unsafe) {
-        Cow::Owned(text.chars().map(|c| if is_unsafe(c) { '\u{fffd}' } else { c }).collect())
+    if text.chars().any(human_input::is_unprintable) {
+        Cow::Owned(text.chars().map(|c| if human_input::is_unprintable(c) { '\u{fffd}' } else { c }).collect())
     } else {
         Cow::Borrowed(text)
     }
-}
-
-/// Control characters, and the marks that turn the direction of the text around them.
-fn is_unsafe(c: char) -> bool {
-    c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 #[cfg(test)]

@@ -144,7 +144,7 @@ async fn serve(args: &ServeArgs, invocation: &mut Invocation) -> Result {
         let record = json!({ "user": user, "accepted": problem.is_none(), "error": problem });
         invocation.output.record(&record, |_| match &problem {
             None => format!("Accepted {user:?}\n"),
-            Some(problem) => format!("Rejected {user:?}: {}\n", cmd_base::output::escaped(problem)),
+            Some(problem) => format!("Rejected {user:?}: {}\n", cmd_base::output::escaped_line(problem)),
         })?;
         invocation.output.flush()?;
     }

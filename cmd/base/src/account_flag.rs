@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
+use crate::shell;
 use crate::system_account::system_error;
 
 /// The flag of commands about one account.
@@ -39,9 +40,9 @@ impl AccountFlag {
     }
 }
 
-/// Returns the words of a command with the `--account` that leads to this JetStream.
-pub fn with_account<'a>(words: &[&'a str], jetstream: &'a JetStream) -> Vec<&'a str> {
-    words.iter().copied().chain(jetstream.other_account().into_iter().flat_map(|id| ["--account", id])).collect()
+/// Returns a command with the `--account` that leads to this JetStream.
+pub fn with_account(command: shell::Command, jetstream: &JetStream) -> shell::Command {
+    command.option("--account", jetstream.other_account().unwrap_or_default())
 }
 
 /// The flags of lists.

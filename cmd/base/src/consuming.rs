@@ -5,13 +5,14 @@ use bytes::Bytes;
 use jetstream_api::api_subjects::AckSubject;
 
 use crate::error::{CommandError, CommandErrorKind};
+use crate::shell;
 
 /// The request of an unknown consumer has no subscriber.
 pub fn unheard(stream: &str, consumer: &str, error: client::Error) -> CommandError {
     if matches!(error, client::Error::NoResponders { .. }) {
         let text = format!("the stream {stream} has no pull consumer {consumer}");
         return CommandError::message(CommandErrorKind::NotFound, text)
-            .hint_command("list the consumers", ["consumer", "ls", stream]);
+            .hint_command("list the consumers", shell::Command::new(["consumer", "ls"]).name(stream));
     }
     error.into()
 }

@@ -203,8 +203,8 @@ impl CommandError {
 
     /// Adds what to do next and the command for it, ready to be pasted into a shell.
     #[must_use]
-    pub fn hint_command<T: AsRef<str>>(self, purpose: &str, words: impl IntoIterator<Item = T>) -> Self {
-        self.hint(format!("{purpose}: {}", shell::command(words)))
+    pub fn hint_command(self, purpose: &str, command: impl Into<shell::Command>) -> Self {
+        self.hint(format!("{purpose}: {}", command.into()))
     }
 
     /// The class of the failure.
@@ -341,18 +341,18 @@ impl From<client::Error> for CommandError {
 /// The command that helps with an error, if it needs a name that the error knows.
 fn command_for(error: &client::Error) -> Option<String> {
     use client::Error;
-    let (purpose, words) = if let Error::ContextCredentials { name } = error {
-        ("edit the context", ["context", "edit", name])
+    let (purpose, verbs, name) = if let Error::ContextCredentials { name } = error {
+        ("edit the context", ["context", "edit"], name.as_str())
     } else if let Error::ContextParse { path, .. } = error {
-        ("edit the context", ["context", "edit", path.file_stem()?.to_str()?])
+        ("edit the context", ["context", "edit"], path.file_stem()?.to_str()?)
     } else if let Error::ObjectUnknown { bucket, .. } = error {
-        ("list the objects", ["object", "ls", bucket])
+        ("list the objects", ["object", "ls"], bucket.as_str())
     } else if let Error::ObjectDamaged { bucket, .. } = error {
-        ("check all objects", ["object", "verify", bucket])
+        ("check all objects", ["object", "verify"], bucket.as_str())
     } else {
         return None;
     };
-    Some(format!("{purpose}: {}", shell::command(words)))
+    Some(format!("{purpose}: {}", shell::Command::new(verbs).name(name)))
 }
 
 /// What to do about a login that a server rejected.

@@ -2,7 +2,7 @@
 
 use client::diagnosis::Finding;
 
-use crate::output::{Block, escaped};
+use crate::output::{Block, escaped, escaped_line};
 
 const COLUMNS: usize = 80;
 /// The findings of one rule, and the facts of one finding, that are shown unless all are wanted.
@@ -49,7 +49,7 @@ pub fn blocks(findings: &[Finding], is_complete: bool) -> Vec<Block> {
             }
             if !finding.command.is_empty() {
                 // In one line, so that it can be pasted.
-                text += &format!("{:INDENT$}{}\n", "    Next:", escaped(&finding.command));
+                text += &format!("{:INDENT$}{}\n", "    Next:", escaped_line(&finding.command));
             }
             blocks.push(Block::Text(text));
         }

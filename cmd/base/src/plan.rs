@@ -8,7 +8,7 @@ use jetstream_api::plan::PlanRequest;
 use crate::change_report::{ChangeReport, Guard};
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
-use crate::output::{Block, escaped};
+use crate::output::{Block, escaped_line};
 use crate::question::Question;
 
 pub use client::quantity::listed;
@@ -70,8 +70,8 @@ impl Plan {
         invocation: &mut Invocation,
     ) -> Result<bool, CommandError> {
         if invocation.output.is_table() {
-            let steps = self.steps.iter().map(|step| format!("  - {}\n", escaped(step)));
-            let warnings = self.warnings.iter().map(|warning| format!("Warning: {}\n", escaped(warning)));
+            let steps = self.steps.iter().map(|step| format!("  - {}\n", escaped_line(step)));
+            let warnings = self.warnings.iter().map(|warning| format!("Warning: {}\n", escaped_line(warning)));
             let text: String = steps.chain(warnings).collect();
             invocation.output.blocks(&[Block::Text(format!("Plan:\n{text}\n"))])?;
             invocation.output.flush()?;

@@ -136,7 +136,7 @@ impl StoredRecord {
 
 impl View for StoredRecord {
     fn view(&self) -> Vec<Block> {
-        vec![Block::sentence(self.lines(Style::default()))]
+        vec![Block::data(self.lines(Style::default()))]
     }
 }
 

@@ -4,6 +4,7 @@ use jetstream_api::ErrorCode;
 
 use crate::error::CommandError;
 use crate::plan::Plan;
+use crate::shell;
 
 /// Returns the plan for cancelling a move to some servers.
 pub fn cancelling<'a>(stream: &str, desired: impl Iterator<Item = &'a str>) -> Plan {
@@ -21,5 +22,6 @@ pub fn not_moving() -> CommandError {
 /// Returns the error for a stream whose replica is being evacuated or removed, which has no origin to return to.
 pub fn not_cancellable(stream: &str) -> CommandError {
     let advice = "an evacuation or removal cannot be cancelled; to give up the new replica, evacuate its server";
-    not_moving().hint_command(advice, ["stream", "cluster", "evacuate", stream, "SERVER"])
+    not_moving()
+        .hint_command(advice, shell::Command::new(["stream", "cluster", "evacuate"]).name(stream).name("SERVER"))
 }

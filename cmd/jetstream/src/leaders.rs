@@ -11,6 +11,7 @@ use cmd_base::invocation::Invocation;
 use cmd_base::plan::{Plan, listed};
 use cmd_base::quantity;
 use cmd_base::question::Question;
+use cmd_base::shell;
 use cmd_base::wait::{ELECTION_MAX, Progress, until};
 use jetstream_api::ClusterInfo;
 use serde_json::json;
@@ -81,9 +82,8 @@ pub(crate) async fn step_down(
             None => format!("{title} has no other current replica"),
         };
         let error = CommandError::message(cmd_base::error::CommandErrorKind::Failed, message);
-        return Err(
-            error.hint_command("show the replicas", with_account(&["stream", "info", asset.stream], &jetstream))
-        );
+        let info = shell::Command::new(["stream", "info"]).name(asset.stream);
+        return Err(error.hint_command("show the replicas", with_account(info, &jetstream)));
     }
     let mut plan = Plan::default();
     plan.step(format!("{} transfers the leadership of {title} to {}", cluster.leader, candidates.join(" or ")));

@@ -324,7 +324,7 @@ impl TreeText {
             let since = self.since_start(time);
             self.text.push_str(&since);
         }
-        self.text.push_str(line);
+        self.text.push_str(&cmd_base::output::escaped_line(line));
         self.text.push('\n');
     }
 

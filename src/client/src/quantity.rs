@@ -69,9 +69,11 @@ pub fn listed<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
     }
 }
 
-/// A text of a user with escapes for its control characters, so that it stays in its line or cell.
+/// A text of a user with escapes for its control characters and direction marks, so that it stays in its line or cell.
 pub fn one_line(text: &str) -> String {
-    text.chars().map(|it| if it.is_control() { it.escape_debug().to_string() } else { it.to_string() }).collect()
+    text.chars()
+        .map(|it| if human_input::is_unprintable(it) { it.escape_debug().to_string() } else { it.to_string() })
+        .collect()
 }
 
 /// A span that was measured, with two units at most: `350µs`, `12.35ms`, `1.50s`, `3m5s`, `2d4h`. Settings are written by

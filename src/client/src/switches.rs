@@ -116,6 +116,13 @@ pub fn oldest_key(info: &ConsumerInfo) -> Option<&OldestKey> {
     info.nats_rs.as_ref()?.oldest_key.as_ref()
 }
 
+/// Names a key and its message. Servers show the key itself only to users of its account.
+#[must_use]
+pub fn key_place(key: &OldestKey) -> String {
+    let name = if key.key.is_empty() { String::new() } else { format!("{:?} ", key.key) };
+    format!("{name}at message {}", key.stream_seq)
+}
+
 /// Returns the oldest key if its message is delivered again and again.
 #[must_use]
 pub fn stuck_key(info: &ConsumerInfo) -> Option<&OldestKey> {

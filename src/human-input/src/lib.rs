@@ -13,5 +13,5 @@ mod time;
 pub use error::Error;
 pub use list::{list, name, word};
 pub use number::{LetterUnits, count, percent, size, size_with};
-pub use text::{TextError, pasted, pem, text, text_bytes};
+pub use text::{TextError, is_unprintable, pasted, pem, text, text_bytes};
 pub use time::{duration, time};

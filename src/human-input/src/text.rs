@@ -20,6 +20,16 @@ pub enum TextError {
     Der,
 }
 
+/// Whether a character changes how the text around it is shown: a control character, a separator of lines or paragraphs, or a mark
+/// of the writing direction. With these, a name could forge output.
+///
+/// Source: Unicode Standard Annex 9, "Directional Formatting Characters".
+#[must_use]
+pub fn is_unprintable(letter: char) -> bool {
+    letter.is_control()
+        || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+}
+
 /// The text of a file without the byte order mark; ends of lines stay as they are.
 ///
 /// # Errors

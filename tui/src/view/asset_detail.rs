@@ -121,7 +121,8 @@ fn switch_line(app: &App, info: &ConsumerInfo, theme: Theme) -> Option<Line<'sta
     let (state, is_raw, mut facts) = (info.nats_rs.as_ref()?, app.settings().is_raw, Vec::new());
     facts.extend(switches::is_ordered(info).then(|| ("active keys ", count(state.active_keys, is_raw))));
     if let Some(key) = &state.oldest_key {
-        facts.push(("oldest ", format!("{} at {}", text(&key.key), key.stream_seq)));
+        let name = if key.key.is_empty() { "key".to_owned() } else { text(&key.key) };
+        facts.push(("oldest ", format!("{name} at {}", key.stream_seq)));
         facts.push(("deliveries ", count(key.deliveries, is_raw)));
     }
     if state.active.iter().any(|name| name == jetstream_api::switches::DEAD_LETTER) {

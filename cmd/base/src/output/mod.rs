@@ -144,7 +144,10 @@ impl Output {
     /// Prints names: one a line for people, a list for programs.
     pub fn show_names<T: AsRef<str> + Serialize>(&mut self, names: &[T]) -> io::Result<()> {
         match self.format {
-            OutputFormat::Table => names.iter().try_for_each(|name| self.text(&format!("{}\n", name.as_ref()))),
+            // Scripts read these, so a name stays as it is unless it would become two.
+            OutputFormat::Table => {
+                names.iter().try_for_each(|name| self.text(&(name.as_ref().replace('\n', "\\n") + "\n")))
+            }
             OutputFormat::Json | OutputFormat::Yaml | OutputFormat::Jsonl => {
                 // Without names, there is no list there either.
                 self.show_list_as(names, |_| Vec::new(), || (!names.is_empty()).then_some(names))
@@ -241,11 +244,12 @@ pub fn harmless(text: &str, style: Style) -> String {
     if style.is_terminal { escaped(text) } else { text.to_owned() }
 }
 
-/// Shows control characters other than line breaks and tabs as escapes, in the form of JSON, so that JSON stays what it is.
+/// Shows direction marks, and control characters other than line breaks and tabs, as escapes. They have the form of JSON, so that
+/// JSON stays what it is.
 ///
 /// For what people read in any case, since pipes often end at a terminal, too.
 pub fn escaped(text: &str) -> String {
-    let is_harmful = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
+    let is_harmful = |c: char| human_input::is_unprintable(c) && !matches!(c, '\n' | '\t');
     if !text.contains(is_harmful) {
         return text.to_owned();
     }
@@ -253,10 +257,14 @@ pub fn escaped(text: &str) -> String {
     text.chars().map(shown).collect()
 }
 
+/// As [`escaped`], and with escapes for line breaks and tabs, so that a user's text stays in its line or cell.
+pub fn escaped_line(text: &str) -> String {
+    escaped(text).replace('\n', "\\n").replace('\t', "\\t")
+}
+
 /// Writes text for people to standard error. Nothing is left to tell where that is closed.
 pub fn tell(text: &str) {
-    let style = Style { is_terminal: io::stderr().is_terminal(), ..Style::default() };
-    io::stderr().write_all(harmless(text, style).as_bytes()).ok();
+    io::stderr().write_all(escaped(text).as_bytes()).ok();
 }
 
 /// Writes tables to standard error, for people who are asked about them.

@@ -5,7 +5,7 @@ use comfy_table::{
     Width,
 };
 
-use super::{Style, escaped, harmless};
+use super::{Style, escaped, escaped_line, harmless};
 
 /// Borders with rounded corners, a line below the heading, none between rows.
 const ROUNDED: TableStyle = TableStyle::new()
@@ -27,6 +27,8 @@ const SERVER_ID_CHARS: usize = 8;
 pub enum Block {
     /// Lines of text.
     Text(String),
+    /// Lines that users have stored, or names for scripts. They reach a pipe as they are.
+    Data(String),
     /// Names and values, aligned.
     Fields(Fields),
     /// Rows and columns.
@@ -65,7 +67,7 @@ impl Fields {
     /// Adds a pair.
     #[must_use]
     pub fn row(mut self, name: &str, value: impl ToString) -> Self {
-        self.rows.push((escaped(name), escaped(&value.to_string())));
+        self.rows.push((escaped_line(name), escaped_line(&value.to_string())));
         self
     }
 
@@ -81,6 +83,7 @@ impl Fields {
         let mut text = heading(self.title.as_deref(), style);
         for (name, value) in &self.rows {
             let padding = " ".repeat(width.saturating_sub(name.chars().count()) + 2);
+            let value = value.replace('\n', &format!("\n{}", " ".repeat(width + 4)));
             text.push_str(&format!("{padding}{name}: {value}\n"));
         }
         text
@@ -101,14 +104,14 @@ impl Table {
     /// Adds a column of texts.
     #[must_use]
     pub fn text(mut self, heading: &str) -> Self {
-        self.columns.push(Column { heading: heading.to_owned(), is_number: false, is_minor: false });
+        self.columns.push(Column { heading: escaped_line(heading), is_number: false, is_minor: false });
         self
     }
 
     /// Adds a column of numbers, which are aligned to the right.
     #[must_use]
     pub fn number(mut self, heading: &str) -> Self {
-        self.columns.push(Column { heading: heading.to_owned(), is_number: true, is_minor: false });
+        self.columns.push(Column { heading: escaped_line(heading), is_number: true, is_minor: false });
         self
     }
 
@@ -121,7 +124,13 @@ impl Table {
 
     /// Adds a row; it has as many cells as there are columns.
     pub fn push(&mut self, cells: impl IntoIterator<Item = String>) {
-        self.rows.push(cells.into_iter().map(|cell| escaped(&cell)).collect());
+        self.rows.push(cells.into_iter().map(|cell| escaped_line(&cell)).collect());
+    }
+
+    /// Adds a row whose last cell has several lines.
+    pub fn push_with_lines(&mut self, cells: impl IntoIterator<Item = String>, lines: &[String]) {
+        let last = lines.iter().map(|line| escaped_line(line)).collect::<Vec<_>>().join("\n");
+        self.rows.push(cells.into_iter().map(|cell| escaped_line(&cell)).chain([last]).collect());
     }
 
     fn render(&self, style: Style) -> String {
@@ -203,9 +212,9 @@ impl Table {
     /// The rows below each other, where they are too wide to stand beside each other.
     fn render_narrow(&self, style: Style) -> String {
         let rows = self.rows.iter().map(|row| {
-            let fields = Fields::default();
-            let named = self.columns.iter().zip(row);
-            named.fold(fields, |fields, (column, cell)| fields.row_if(&column.heading, cell)).render(style)
+            let filled = self.columns.iter().zip(row).filter(|(_, cell)| !cell.is_empty());
+            let rows = filled.map(|(column, cell)| (column.heading.clone(), cell.clone())).collect();
+            Fields { title: None, rows }.render(style)
         });
         heading(self.title.as_deref(), style) + &rows.collect::<Vec<_>>().join("\n")
     }
@@ -258,11 +267,12 @@ fn arrange(columns: &[Span], room: usize) -> Option<Vec<usize>> {
 impl Block {
     /// Lines of text; a final line break is added when it is missing.
     pub fn sentence(text: impl Into<String>) -> Self {
-        let mut text = text.into();
-        if !text.ends_with('\n') {
-            text.push('\n');
-        }
-        Self::Text(text)
+        Self::Text(with_line_end(text.into()))
+    }
+
+    /// The same as [`Block::Data`].
+    pub fn data(text: impl Into<String>) -> Self {
+        Self::Data(with_line_end(text.into()))
     }
 
     /// The form without colours and with everything at its full width, for files.
@@ -273,15 +283,23 @@ impl Block {
     /// The form for an output of this style.
     pub fn render(&self, style: Style) -> String {
         match self {
-            Self::Text(text) => harmless(text, style),
+            Self::Text(text) => escaped(text),
+            Self::Data(text) => harmless(text, style),
             Self::Fields(fields) => fields.render(style),
             Self::Table(table) => table.render(style),
         }
     }
 }
 
+fn with_line_end(mut text: String) -> String {
+    if !text.ends_with('\n') {
+        text.push('\n');
+    }
+    text
+}
+
 fn heading(title: Option<&str>, style: Style) -> String {
-    title.map_or_else(String::new, |title| format!("{}\n\n", bold(&escaped(title), style)))
+    title.map_or_else(String::new, |title| format!("{}\n\n", bold(&escaped_line(title), style)))
 }
 
 /// Bold on a terminal that allows it.

@@ -165,7 +165,7 @@ fn blocks<'a>(rows: impl Iterator<Item = Row<'a>>, title: &str) -> Vec<Block> {
     for Row { step, error } in rows {
         let failed = error.map(|error| format!("failed: {error}"));
         let settings: Vec<String> = step.changes.iter().map(Change::to_text).chain(failed).collect();
-        table.push([step.kind.to_owned(), step.name.clone(), step.action.word().to_owned(), settings.join("\n")]);
+        table.push_with_lines([step.kind.to_owned(), step.name.clone(), step.action.word().to_owned()], &settings);
     }
     vec![Block::Table(table)]
 }

@@ -129,11 +129,13 @@ pub(crate) fn warnings(
             .extend(target_faults(target).iter().map(|fault| format!("warning: the stream {} {fault}", target.name)));
     } else {
         let (name, replicas) = (default_name(&origin.name, consumer), origin.num_replicas.to_string());
-        let mut words = vec!["stream", "add", &name, "--subjects", &filter, "--discard", "new"];
-        words.extend(["--replicas", &replicas].into_iter().filter(|_| origin.num_replicas > 1));
+        let add = shell::Command::new(["stream", "add"])
+            .name(&name)
+            .option("--subjects", &filter)
+            .option("--discard", "new")
+            .option("--replicas", if origin.num_replicas > 1 { &replicas } else { "" });
         warnings.push(format!(
-            "warning: no stream stores {filter}, so dead letters wait in their consumer\nhint: create one: {}",
-            shell::command(words)
+            "warning: no stream stores {filter}, so dead letters wait in their consumer\nhint: create one: {add}"
         ));
     }
     warnings

@@ -148,7 +148,7 @@ pub(super) fn switch_rows(mut fields: Fields, info: &ConsumerInfo) -> Fields {
 }
 
 fn key_text(key: &OldestKey, info: &ConsumerInfo) -> String {
-    let mut text = format!("{:?} at message {}", key.key, key.stream_seq);
+    let mut text = switches::key_place(key);
     text.extend(key.time.zip(info.ts).map(|(time, now)| format!(", {} old", quantity::span(now.since(time)))));
     text += &match key.deliveries {
         0 => ", not delivered yet".to_owned(),

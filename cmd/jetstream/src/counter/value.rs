@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use client::{JetStream, ReadMessage};
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::shell;
 use jetstream_api::headers::{COUNTER_SOURCES, INCREMENT};
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{CounterValue, StreamConfig};
@@ -70,8 +71,8 @@ fn sources_of(value: &Value) -> BTreeMap<String, BTreeMap<String, String>> {
 
 /// Adds how to create a stream for a counter.
 pub(super) fn with_stream_hint(error: CommandError, subject: &str) -> CommandError {
-    let words = ["stream", "add", "COUNTERS", "--allow-counter", "--subjects", subject];
-    error.hint_command("create a stream with counters", words)
+    let add = shell::Command::new(["stream", "add", "COUNTERS", "--allow-counter"]).option("--subjects", subject);
+    error.hint_command("create a stream with counters", add)
 }
 
 /// The stream of a counter.

@@ -165,7 +165,7 @@ impl View for EntryRecord {
         };
         let created = quantity::moment(Timestamp::parse(&self.created));
         let head = format!("{} > {} revision: {} created: {created}", self.bucket, self.key, self.revision);
-        vec![Block::sentence(head), Block::sentence(body_lines(&body, Style::default()))]
+        vec![Block::sentence(head), Block::data(body_lines(&body, Style::default()))]
     }
 }
 

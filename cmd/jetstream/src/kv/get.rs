@@ -3,6 +3,7 @@
 use client::KeyValue;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::shell;
 use jetstream_api::key_value::Operation;
 
 use super::entry::EntryRecord;
@@ -33,8 +34,10 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             None => unknown(&args.bucket, &args.key),
             Some(revision) => {
                 let text = format!("the bucket {} has no value for {} at revision {revision}", args.bucket, args.key);
-                CommandError::message(CommandErrorKind::NotFound, text)
-                    .hint_command("list the stored revisions", ["kv", "history", &args.bucket, &args.key])
+                CommandError::message(CommandErrorKind::NotFound, text).hint_command(
+                    "list the stored revisions",
+                    shell::Command::new(["kv", "history"]).name(&args.bucket).name(&args.key),
+                )
             }
         });
     };
@@ -47,6 +50,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 /// There is no such value.
 pub(super) fn unknown(bucket: &str, key: &str) -> CommandError {
     CommandError::message(CommandErrorKind::NotFound, format!("the bucket {bucket} has no value for {key}"))
-        .hint_command("list the keys", ["kv", "ls", bucket])
-        .hint_command("list earlier values", ["kv", "history", bucket, key])
+        .hint_command("list the keys", shell::Command::new(["kv", "ls"]).name(bucket))
+        .hint_command("list earlier values", shell::Command::new(["kv", "history"]).name(bucket).name(key))
 }

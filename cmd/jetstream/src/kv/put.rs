@@ -31,7 +31,7 @@ pub(super) struct Stored {
 
 impl View for Stored {
     fn view(&self) -> Vec<Block> {
-        vec![Block::sentence(self.text.clone())]
+        vec![Block::data(self.text.clone())]
     }
 }
 

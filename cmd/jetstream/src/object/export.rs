@@ -43,7 +43,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let (mut count, mut bytes) = (0_u64, 0_u64);
     for info in store.list().await? {
         if info.options.as_ref().is_some_and(|options| options.link.is_some()) {
-            invocation.remark(&format!("skipped {}, which is a link", info.name));
+            invocation.remark(&format!("skipped {}, which is a link", cmd_base::output::escaped_line(&info.name)));
             continue;
         }
         count += 1;

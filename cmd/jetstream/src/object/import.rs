@@ -64,7 +64,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             };
             let stored = put_file(&store, &object, path, true, invocation).await?;
             if stored.digest != info.digest {
-                let text = format!("the content of {} differs from what was exported", info.name);
+                let text = format!("the content of {:?} differs from what was exported", info.name);
                 return Err(CommandError::message(CommandErrorKind::Failed, text));
             }
         }

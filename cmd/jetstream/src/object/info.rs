@@ -6,6 +6,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity;
+use cmd_base::shell;
 use jetstream_api::StreamInfo;
 use jetstream_api::object_store::ObjectInfo;
 use serde::Serialize;
@@ -52,7 +53,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 /// There is no such object.
 pub(super) fn unknown(bucket: &str, object: &str) -> CommandError {
     CommandError::message(CommandErrorKind::NotFound, format!("the store {bucket} has no object {object:?}"))
-        .hint_command("list the objects", ["object", "ls", bucket])
+        .hint_command("list the objects", shell::Command::new(["object", "ls"]).name(bucket))
 }
 
 impl StoreStatus {

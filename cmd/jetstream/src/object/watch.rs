@@ -5,7 +5,7 @@ use std::pin::pin;
 use client::ObjectStore;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::harmless;
+use cmd_base::output::escaped_line;
 use cmd_base::quantity;
 
 /// Arguments of the command.
@@ -32,9 +32,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             info = watch.next() => info?,
         };
         let chunks = |count| quantity::counted(count, "chunk");
-        invocation.output.record(&info, |style| {
+        invocation.output.record(&info, |_| {
             let time = info.mtime.map_or_else(String::new, |time| time.to_string());
-            let (name, size) = (harmless(&info.name, style), quantity::bytes(info.size));
+            let (name, size) = (escaped_line(&info.name), quantity::bytes(info.size));
             match info.deleted {
                 true => format!("[{time}] DEL {} > {name}\n", args.bucket),
                 false => format!("[{time}] PUT {} > {name}: {size} in {}\n", args.bucket, chunks(info.chunks as u64)),

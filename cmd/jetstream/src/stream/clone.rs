@@ -7,6 +7,7 @@ use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
+use cmd_base::shell;
 use jetstream_api::{ApiError, StreamConfig, StreamInfo, StreamSource, SubjectTransformConfig};
 
 use super::config_flags::ConfigFlags;
@@ -94,7 +95,10 @@ async fn mirror(
     };
     if wanted.allow_msg_counter {
         let text = format!("the stream {} contains counters, which servers cannot continue in a copy", args.source);
-        let add = ["stream", "add", &args.destination, "--allow-counter", "--source", &args.source];
+        let add = shell::Command::new(["stream", "add"])
+            .name(&args.destination)
+            .flag("--allow-counter")
+            .option("--source", &args.source);
         return Err(
             CommandError::message(CommandErrorKind::Refused, text).hint_command("create a stream with its totals", add)
         );

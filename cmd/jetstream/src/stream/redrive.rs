@@ -8,6 +8,7 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
+use cmd_base::shell;
 use cmd_base::stored_message::StoredRecord;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
@@ -109,7 +110,7 @@ async fn dead_letters(args: &Args, jetstream: &JetStream) -> Result<Option<DeadL
         // Advisories also name the dead letters. Their copies would stay, and return a second time with the next run.
         let Some(consumer) = found.iter().find_map(DeadLetters::first_consumer) else { return Ok(None) };
         return Err(CommandError::usage(format!("the stream {} has dead letters; name their consumer", args.name))
-            .hint_command("for example", ["stream", "redrive", &args.name, consumer])
+            .hint_command("for example", shell::Command::new(["stream", "redrive"]).name(&args.name).name(consumer))
             .hint("use advisories instead with --advisories"));
     }
     if let Some(at) = found.iter().position(|letters| letters.first_consumer().is_some()) {
@@ -138,7 +139,10 @@ fn no_target(info: &ConsumerInfo) -> CommandError {
         format!("no stream of this account and domain stores the dead letters on {filter}"),
     )
     .hint("this command cannot return dead letters from another account or domain; read them there with 'stream cat'")
-    .hint_command("if no stream stores them, they wait", ["consumer", "why", &info.stream_name, &info.name])
+    .hint_command(
+        "if no stream stores them, they wait",
+        shell::Command::new(["consumer", "why"]).name(&info.stream_name).name(&info.name),
+    )
 }
 
 /// Publishes a message once more; whether the stream had it from an earlier call.
@@ -174,7 +178,10 @@ async fn given_up(args: &Args, jetstream: &JetStream) -> Result<BTreeSet<u64>, C
             CommandErrorKind::NotFound,
             "no stream stores the advisories about exceeded delivery limits",
         )
-        .hint_command("store future advisories", ["stream", "add", "ADVISORIES", "--subjects", &first])
+        .hint_command(
+            "store future advisories",
+            shell::Command::new(["stream", "add", "ADVISORIES"]).option("--subjects", &first),
+        )
         .hint("name messages directly with --seq"));
     };
     let mut reader = jetstream.read(&keeper, ReadOptions { filters, ..ReadOptions::default() }).await?;

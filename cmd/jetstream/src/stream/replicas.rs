@@ -11,6 +11,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::plan::{Plan, require_nats_rs};
 use cmd_base::question::Question;
+use cmd_base::shell;
 use cmd_base::stream_move::{cancelling, not_cancellable, not_moving};
 use cmd_base::wait::{ELECTION_MAX, Progress, WaitFlag, is_passing, until};
 use cmd_base::{quantity, run_chosen};
@@ -250,7 +251,7 @@ async fn follow(
     invocation: &Invocation,
 ) -> Result<String, CommandError> {
     let Some(limit) = limit else {
-        let command = cmd_base::shell::command(with_account(&["stream", "info", stream], jetstream));
+        let command = with_account(shell::Command::new(["stream", "info"]).name(stream), jetstream);
         return Ok(format!("; '{command}' shows the progress"));
     };
     until(limit, invocation, async || {

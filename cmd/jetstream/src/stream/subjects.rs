@@ -65,7 +65,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Ok(invocation.output.show_list_as(&rows, blocks, counts)?);
     }
     let names: Vec<&str> = rows.iter().map(|row| row.subject.as_str()).collect();
-    let view = |names: &[&str]| vec![Block::sentence(names.join("\n"))];
+    let view = |names: &[&str]| vec![Block::data(names.join("\n"))];
     Ok(invocation.output.show_list_as(&names, view, counts)?)
 }
 

@@ -1,5 +1,6 @@
 //! Events for people and as CloudEvents.
 
+use cmd_base::output::escaped_line;
 use serde::Serialize;
 use serde_json::Value;
 
@@ -37,14 +38,14 @@ pub(super) fn cloud_event(subject: &str, event: &Value) -> CloudEvent {
 pub(super) fn short(subject: &str, event: &Value) -> String {
     let time = text(event, "/timestamp").and_then(|time| time.split_once('T')).map_or("", |(_, clock)| clock);
     let time = time.get(..8).unwrap_or("        ");
-    format!("{time} {}\n", summary(subject, event).join(" "))
+    escaped_line(&format!("{time} {}", summary(subject, event).join(" "))) + "\n"
 }
 
 /// Several lines with the fields that matter, or the whole JSON of an event that is not known.
 pub(super) fn full(subject: &str, event: &Value) -> String {
     let time = text(event, "/timestamp").unwrap_or_default();
     let id = text(event, "/id").unwrap_or_default();
-    let head = format!("[{time}] [{id}] {}\n\n", title(subject, event));
+    let head = escaped_line(&format!("[{time}] [{id}] {}", title(subject, event))) + "\n\n";
     let fields = fields(subject, event);
     if fields.is_empty() {
         let json = serde_json::to_string_pretty(event).unwrap_or_default();
@@ -52,7 +53,8 @@ pub(super) fn full(subject: &str, event: &Value) -> String {
         return format!("{head}    Subject: {subject}\n{indented}\n");
     }
     let width = fields.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
-    let lines = fields.iter().map(|(name, value)| format!("  {name:>width$}: {value}\n")).collect::<String>();
+    let line = |(name, value): &(String, String)| escaped_line(&format!("  {name:>width$}: {value}")) + "\n";
+    let lines = fields.iter().map(line).collect::<String>();
     format!("{head}{lines}\n")
 }
 

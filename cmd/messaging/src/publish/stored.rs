@@ -4,6 +4,7 @@ use async_nats::HeaderMap;
 use bytes::Bytes;
 use client::JetStream;
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::shell;
 use jetstream_api::headers::{BATCH_COMMIT, BATCH_ID, BATCH_SEQUENCE};
 use jetstream_api::{ApiError, ErrorCode, PubAck};
 
@@ -83,8 +84,10 @@ impl Batch {
                 "the stream {} does not support atomic batches, so the messages were stored one by one",
                 ack.stream
             );
-            return Err(CommandError::message(CommandErrorKind::Failed, text)
-                .hint_command("allow them", ["stream", "edit", &ack.stream, "--allow-batch"]));
+            return Err(CommandError::message(CommandErrorKind::Failed, text).hint_command(
+                "allow them",
+                shell::Command::new(["stream", "edit"]).name(&ack.stream).flag("--allow-batch"),
+            ));
         }
         Ok(ack)
     }

@@ -41,6 +41,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 fn line(pong: &Pong) -> Block {
-    let who = format!("{} {}", pong.identity.name, pong.identity.id);
+    let who = cmd_base::output::escaped_line(&format!("{} {}", pong.identity.name, pong.identity.id));
     Block::sentence(format!("{who:<50} rtt={}", clock::format_duration(Duration::from_nanos(pong.rtt_ns))))
 }

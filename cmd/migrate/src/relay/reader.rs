@@ -147,8 +147,9 @@ impl Reader {
             let Some(got) = response?.filter(|got| got.seq > after) else { break };
             // nats-server restores such subjects from a backup. In a protocol line, one would be read as further words or lines.
             if Word::required(&got.subject).is_none() {
-                let (seq, stream) = (got.seq, &self.stream);
-                let remedy = format!("delete it with 'nats-rs stream rmm {stream} {seq}'");
+                let seq = got.seq;
+                let delete = client::shell::Command::new(["stream", "rmm"]).name(&self.stream).name(&seq.to_string());
+                let remedy = format!("delete it with: {delete}");
                 return Err(failed(format!("the subject of message {seq} is empty or has white space; {remedy}")));
             }
             let (subject, headers, payload) = (Bytes::from(got.subject), got.headers.into(), got.data.into());

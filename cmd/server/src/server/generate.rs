@@ -83,7 +83,7 @@ impl View for Generated {
         for user in &self.users {
             table.push([user.account.clone(), user.user.clone(), user.password.clone()]);
         }
-        let run = shell::command(["serve", "-c", &self.file.to_string_lossy()]);
+        let run = shell::Command::new(["serve"]).option("-c", &self.file.to_string_lossy());
         let store_dir = self.store_dir.as_ref().map_or_else(String::new, |dir| dir.display().to_string());
         let fields = Fields::default()
             .row("File", self.file.display())

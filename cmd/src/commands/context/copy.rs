@@ -2,6 +2,7 @@
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::shell;
 
 use super::add::Changes;
 
@@ -23,7 +24,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if files.names()?.contains(&args.name) {
         let message = format!("context {:?} already exists", args.name);
         return Err(CommandError::message(CommandErrorKind::Refused, message)
-            .hint_command("remove it", ["context", "rm", &args.name]));
+            .hint_command("remove it", shell::Command::new(["context", "rm"]).name(&args.name)));
     }
     args.changes.save(&args.name, &mut context, &files, invocation).await
 }

@@ -166,9 +166,12 @@ pub(super) fn carry_out(
     let dir = place.root.store_dir.to_string_lossy();
     let changer = Changer { root: place.root.clone(), keys: place.keys.clone(), new_key, now: now() };
     let applied = apply(&changer, plan).map_err(|error| {
-        inspect_error(error).hint_command("list the changes made before this error", ["store", "repair", "undo", &dir])
+        inspect_error(error).hint_command(
+            "list the changes made before this error",
+            shell::Command::new(["store", "repair", "undo"]).name(&dir),
+        )
     })?;
-    let undo = shell::command(["store", "repair", "undo", &dir, &applied.undo_id]);
+    let undo = shell::Command::new(["store", "repair", "undo"]).name(&dir).name(&applied.undo_id).to_string();
     Ok(invocation.output.show(&Done { applied, undo })?)
 }
 

@@ -8,6 +8,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
+use cmd_base::shell;
 use jetstream_api::switches::{DEAD_LETTER_KEY, ORDER_BY_KEY};
 use serde::Serialize;
 use serde_json::Value;
@@ -345,7 +346,8 @@ async fn change(
     if is_replicated(&place.root, &entry, &place.keys).map_err(inspect_error)? {
         let message = format!("{stream} is a replica, whose server takes the positions of consumers from its Raft log");
         let sequence = next.unwrap_or(1).to_string();
-        let online = ["consumer", "reset", stream, consumer, "--sequence", &sequence];
+        let online =
+            shell::Command::new(["consumer", "reset"]).name(stream).name(consumer).option("--sequence", &sequence);
         return Err(CommandError::message(CommandErrorKind::Refused, message)
             .hint_command("move the consumer while the cluster runs", online));
     }

@@ -87,7 +87,7 @@ pub(super) fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), Comma
         let names: Vec<String> = entries.into_iter().map(|entry| entry.name).collect();
         return Ok(invocation
             .output
-            .show_list(&names, |names| vec![Block::Text(names.iter().map(|name| format!("{name}\n")).collect())])?);
+            .show_list(&names, |names| vec![Block::Data(names.iter().map(|name| format!("{name}\n")).collect())])?);
     }
     let rows: Result<Vec<Row>, CommandError> = entries.iter().map(|entry| row(&place, entry)).collect();
     Ok(invocation.output.show_list(&rows?, rows_view)?)

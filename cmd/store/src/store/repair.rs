@@ -9,6 +9,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Table, View};
 use cmd_base::quantity;
+use cmd_base::shell;
 use serde::Serialize;
 use store_format::cipher::ServerKey;
 use store_inspect::InspectError;
@@ -122,12 +123,13 @@ fn plan(args: &PlanArgs, invocation: &mut Invocation) -> Result<(), CommandError
     }
     let dir = place.root.store_dir.to_string_lossy();
     Err(match args.plan_file.as_ref().map(|path| path.to_string_lossy()) {
-        Some(path) => {
-            error.hint_command("stop the server, then apply the plan", ["store", "repair", "apply", &dir, &path])
-        }
+        Some(path) => error.hint_command(
+            "stop the server, then apply the plan",
+            shell::Command::new(["store", "repair", "apply"]).name(&dir).name(&path),
+        ),
         None => error.hint_command(
             "write the plan to a file, with which it can be applied",
-            ["store", "repair", "plan", &dir, "--plan-file", "plan.json"],
+            shell::Command::new(["store", "repair", "plan"]).name(&dir).option("--plan-file", "plan.json"),
         ),
     })
 }
@@ -209,7 +211,7 @@ async fn take_back(args: &UndoArgs, invocation: &mut Invocation) -> Result<(), C
         if !is_unknown {
             return inspect_error(error);
         }
-        let list = ["store", "repair", "undo", &place.root.store_dir.to_string_lossy()];
+        let list = shell::Command::new(["store", "repair", "undo"]).name(&place.root.store_dir.to_string_lossy());
         CommandError::new(CommandErrorKind::NotFound, error).hint_command("list the changes that can be undone", list)
     };
     if let Some(loss) = undo_loss(&place.root, id).map_err(failed)? {

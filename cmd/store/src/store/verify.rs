@@ -6,6 +6,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
 use cmd_base::quantity;
+use cmd_base::shell;
 use jetstream_api::{read_stored_consumer, read_stored_stream};
 use serde::Serialize;
 use store_inspect::asset::AssetMeta;
@@ -124,7 +125,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         shows_notes: args.notes,
     };
     invocation.output.show(&verified)?;
-    let plan = ["store", "repair", "plan", &verified.store];
+    let plan = shell::Command::new(["store", "repair", "plan"]).name(&verified.store);
     let is_raft = |found: &Finding| {
         found.severity == Severity::Note || found.file.starts_with("nats-rs/raft") || found.file.ends_with("/mark")
     };

@@ -257,7 +257,7 @@ impl Gauge {
 fn one_line(text: &str) -> String {
     text.chars()
         .map(|c| {
-            if c.is_control() {
+            if human_input::is_unprintable(c) {
                 ' '
             } else if c == '|' {
                 '/'

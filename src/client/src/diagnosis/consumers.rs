@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::{Finding, Observation, Rule, Severity};
 use crate::quantity::{count, counted, date, listed, one_line, span};
+use crate::shell::Command;
 use crate::survey::{LedConsumer, LedStream};
 use crate::switches;
 
@@ -170,7 +171,7 @@ fn waiting_key(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>, is_advancing
         return None;
     }
     let (times, behind) = (counted(key.deliveries, "time"), counted(key.behind, "later message"));
-    let text = format!("has a key that waits: {:?} at message {}, delivered {times}", key.key, key.stream_seq);
+    let text = format!("has a key that waits: {}, delivered {times}", switches::key_place(key));
     let text = if key.behind > 0 { format!("{text}, with at least {behind}") } else { text };
     let advice = if switches::dying(info) > 0 {
         "If 'nats-rs consumer pending' lists that message as a dead letter, the key continues when its copy is stored."
@@ -305,23 +306,33 @@ fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> O
     let filter = switches::dead_letter_filter(&stream.info.config.name, &info.name);
     let streams = now.streams.iter().filter(|it| it.account == stream.account).map(|it| &it.info.config);
     let title = format!("consumer {} > {}", stream.title(), info.name);
-    let (summary, advice, facts, mut words) = match switches::find_target(&filter, streams) {
+    let (summary, advice, facts, next) = match switches::find_target(&filter, streams) {
         Some(target) => {
             let faults = switches::target_faults(target).into_iter().map(|fault| format!("it {fault}"));
             let facts = Some(faults.collect::<Vec<_>>()).filter(|facts| !facts.is_empty())?;
             let summary = format!("{title} has an unsuitable stream for its dead letters: {}", target.name);
-            (summary, "Change that stream, unless this is intended.", facts, vec!["stream", "info", &target.name])
+            (
+                summary,
+                "Change that stream, unless this is intended.",
+                facts,
+                Command::new(["stream", "info"]).name(&target.name),
+            )
         }
         // The error of the waiting dead letters says the same.
         None if switches::dead_letter_error(info).is_some() => return None,
         None => {
             let summary = format!("{title} has dead letters, but no stream of its account stores {filter}");
             let advice = "Create one, unless another account or domain stores them.";
-            (summary, advice, Vec::new(), vec!["consumer", "info", &stream.info.config.name, &info.name])
+            (
+                summary,
+                advice,
+                Vec::new(),
+                Command::new(["consumer", "info"]).name(&stream.info.config.name).name(&info.name),
+            )
         }
     };
-    words.extend(["--account", stream.account_name.as_str()].into_iter().filter(|_| !stream.account_name.is_empty()));
-    Some(Finding::new(Severity::Notice, Rule::Consumer, summary).because(facts).advise(advice).run(words))
+    let next = next.option("--account", &stream.account_name);
+    Some(Finding::new(Severity::Notice, Rule::Consumer, summary).because(facts).advise(advice).run(next))
 }
 
 fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer>) -> Option<Finding> {
@@ -356,10 +367,9 @@ fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer
     let (severity, main) = reasons.iter().filter_map(|it| Some((severity(it)?, it))).min_by_key(|(it, _)| *it)?;
     let summary = format!("consumer {} > {} {}", stream.title(), info.name, main.text);
     let others = reasons.iter().filter(|reason| reason.cause != main.cause).map(|reason| format!("it {}", reason.text));
-    let mut words = vec!["consumer", "why", stream.info.config.name.as_str(), info.name.as_str()];
-    words.extend(["--account", stream.account_name.as_str()].into_iter().filter(|_| !stream.account_name.is_empty()));
+    let next = Command::new(["consumer", "why"]).name(&stream.info.config.name).name(&info.name);
     let finding = Finding::new(severity, Rule::Consumer, summary)
         .because(others)
         .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
-    Some(finding.advise(main.advice).run(words))
+    Some(finding.advise(main.advice).run(next.option("--account", &stream.account_name)))
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::{Finding, LAG_ENTRIES_MAX, LAG_TIME_MAX, Observation, Rule, Scope, Severity};
 use crate::quantity::{bytes, count, counted, listed, span};
+use crate::shell::Command;
 use crate::survey::{MetaGroup, PeerState, PlacedStream, StreamReplica, member_name};
 
 /// What is wrong with a member of a group.
@@ -217,8 +218,9 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         let Some(first) = streams.first() else { continue };
         let (subject, list) = subject(&streams.iter().map(|it| now.title(&it.account, &it.name)).collect::<Vec<_>>());
         let (verb, servers) = (if streams.len() == 1 { "has" } else { "have" }, listed(&offline));
-        let rescue = crate::shell::command(["stream", "cluster", "rescue", &first.name, "--account", &first.account])
-            + &now.domain_flag(&first.domain);
+        let rescue =
+            Command::new(["stream", "cluster", "rescue"]).name(&first.name).option("--account", &first.account);
+        let rescue = now.directed(&rescue.to_string(), &first.domain);
         let (what, advice) = match (offline.is_empty(), has_all) {
             (true, _) => (
                 "no leader".to_owned(),
@@ -305,7 +307,7 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
         let advice = format!(
             "Stop no other server meanwhile. If the lag does not shrink, check the disk and network of {server}."
         );
-        let next = ["raft", "info", &first.name, "--account", &first.account];
+        let next = Command::new(["raft", "info"]).name(&first.name).option("--account", &first.account);
         found.push(
             Finding::new(severity, Rule::Replica, summary)
                 .because(facts)
@@ -353,7 +355,10 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
             let finding = Finding::new(Severity::Critical, Rule::Diverged, summary).because(contents);
             let advice = "Compare the replicas, as a user of its account.";
             found.push(
-                finding.advise(advice).run(["stream", "check", &stream.name, "--hash"]).in_domain(now, &stream.domain),
+                finding
+                    .advise(advice)
+                    .run(Command::new(["stream", "check"]).name(&stream.name).flag("--hash"))
+                    .in_domain(now, &stream.domain),
             );
         }
     }

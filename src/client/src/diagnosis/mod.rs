@@ -165,13 +165,13 @@ impl Finding {
         Self { advice: advice.into(), ..self }
     }
 
-    fn run<'a>(self, words: impl IntoIterator<Item = &'a str>) -> Self {
-        Self { command: shell::command(words), ..self }
+    fn run(self, command: impl Into<shell::Command>) -> Self {
+        Self { command: command.into().to_string(), ..self }
     }
 
     /// Directs the command to a JetStream domain.
     fn in_domain(mut self, now: &Observation, domain: &str) -> Self {
-        self.command += &now.domain_flag(domain);
+        self.command = now.directed(&self.command, domain);
         self
     }
 }

@@ -165,14 +165,10 @@ impl Observation {
         self.survey.servers().iter().find(|(server, _)| server.name == name).map(|(_, jsz)| jsz)
     }
 
-    /// Returns what a command needs at its end to reach a domain from any server; nothing if all servers are in it.
-    pub(super) fn domain_flag(&self, domain: &str) -> String {
+    /// Adds to a command what it needs to reach a domain from any server; nothing if all servers are in it.
+    pub(super) fn directed(&self, command: &str, domain: &str) -> String {
         let has_others = self.scope == Scope::AllServers && self.servers.iter().any(|it| it.info.domain != domain);
-        if has_others && !domain.is_empty() {
-            format!(" --js-domain {}", crate::shell::quoted(domain))
-        } else {
-            String::new()
-        }
+        crate::shell::with_global_option(command, "--js-domain", if has_others { domain } else { "" })
     }
 
     pub(super) fn domain_of<'a>(&'a self, stream: &'a LedStream) -> &'a str {

@@ -12,6 +12,7 @@ use super::{
     EXPIRY_CRITICAL, EXPIRY_WARNING, Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent,
 };
 use crate::quantity::{date, listed, span};
+use crate::shell::Command;
 use crate::survey::PlacedStream;
 
 /// A round trip that takes this much longer than the shortest one was delayed by its server.
@@ -52,7 +53,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             found.push(
                 finding
                     .advise("It takes no clients and leaders until you undrain it.")
-                    .run(["server", "undrain", name]),
+                    .run(Command::new(["server", "undrain"]).name(name)),
             );
         }
         if let Some(varz) = &server.varz {

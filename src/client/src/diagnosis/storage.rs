@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
 use crate::quantity::{bytes, span};
+use crate::shell::Command;
 use crate::survey::{Survey, number};
 
 const MIB: u64 = 1 << 20;
@@ -336,7 +337,7 @@ fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
             let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);
             let finding = Finding::new(Severity::Warning, Rule::Limit, summary)
                 .advise("Delete streams or buckets, or raise max_streams of the account.")
-                .run(["stream", "ls", "--all", "--account", first.account_name.as_str()]);
+                .run(Command::new(["stream", "ls", "--all"]).option("--account", &first.account_name));
             found.push(finding.in_domain(now, now.domain_of(first)));
         }
     }

@@ -6,6 +6,7 @@ use jetstream_api::{DiscardPolicy, StreamConfig, StreamSourceInfo, StreamState};
 
 use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
 use crate::quantity::{counted, span};
+use crate::shell::Command;
 use crate::survey::LedStream;
 
 /// An upstream sends heartbeats, so one that is silent for longer is not connected.
@@ -22,8 +23,7 @@ pub fn full_percent(config: &StreamConfig, state: &StreamState) -> Option<u64> {
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
         let (config, state) = (&stream.info.config, &stream.info.state);
-        let account = ["--account", &stream.account_name].into_iter().filter(|_| !stream.account_name.is_empty());
-        let next = || ["stream", "info", &config.name].into_iter().chain(account.clone());
+        let next = || Command::new(["stream", "info"]).name(&config.name).option("--account", &stream.account_name);
         let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));

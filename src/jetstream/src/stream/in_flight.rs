@@ -191,8 +191,9 @@ pub(super) struct AckText(Vec<u8>);
 
 impl AckText {
     pub(super) fn new(stream: &str, domain: Option<&str>) -> Self {
-        let domain = domain.map(|domain| format!("\"domain\":\"{domain}\",")).unwrap_or_default();
-        Self(format!("{{\"stream\":\"{stream}\",{domain}\"seq\":").into_bytes())
+        let (stream, domain) = (serde_json::Value::from(stream), domain.map(serde_json::Value::from));
+        let domain = domain.map(|domain| format!("\"domain\":{domain},")).unwrap_or_default();
+        Self(format!("{{\"stream\":{stream},{domain}\"seq\":").into_bytes())
     }
 
     /// Acknowledges a message; to nobody if `reply` is empty.

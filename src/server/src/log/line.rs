@@ -78,7 +78,7 @@ impl LineStyle {
 
     /// A whole line with its end. Line breaks and what terminals obey are kept off: one event is one line.
     pub(super) fn line(&self, severity: Severity, text: &str) -> String {
-        let text = text.replace(|letter: char| letter.is_control() && letter != '\t', " ");
+        let text = text.replace(|letter: char| human_input::is_unprintable(letter) && letter != '\t', " ");
         if self.format == LogFormat::Json {
             return self.object(severity, text);
         }

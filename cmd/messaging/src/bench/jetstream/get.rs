@@ -6,6 +6,7 @@ use client::{BenchSample, Connection, Histogram, JetStream};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::shell;
 use indicatif::ProgressBar;
 use jetstream_api::StreamInfo;
 use jetstream_api::request::MsgGetRequest;
@@ -91,7 +92,7 @@ pub(super) async fn run_batches(args: &BatchArgs, invocation: &mut Invocation) -
     if !invocation.jetstream().await?.stream(stream).await?.config.allow_direct {
         let text = format!("the stream {stream} does not allow direct gets");
         return Err(CommandError::message(CommandErrorKind::Failed, text)
-            .hint_command("allow them", ["stream", "edit", stream, "--allow-direct"]));
+            .hint_command("allow them", shell::Command::new(["stream", "edit"]).name(stream).flag("--allow-direct")));
     }
     let total = load.msgs;
     let start = |number: u64, connection: Connection, bar: ProgressBar| {

@@ -112,8 +112,8 @@ pub(super) async fn run(
             .remark("When nats-server runs, restore the replicas of these streams, each as a user of its account:");
     }
     for (account, name, replicas) in &layout.reduced {
-        let command = shell::command(["stream", "edit", name, "--replicas", &replicas.to_string()]);
-        invocation.remark(&format!("  {command}   # account {account}"));
+        let command = shell::Command::new(["stream", "edit"]).name(name).option("--replicas", &replicas.to_string());
+        invocation.remark(&format!("  {command}   # account {}", quantity::one_line(account)));
     }
     Ok(())
 }
