@@ -8,6 +8,7 @@
 mod access;
 mod buffers;
 mod dir_lock;
+mod durable_names;
 mod error;
 mod open_files;
 mod real;
@@ -18,6 +19,7 @@ mod workers;
 pub use access::{Advice, DirEntry, Disk, File, Metadata, OpenMode};
 pub use buffers::Buffers;
 pub use dir_lock::DirLock;
+pub use durable_names::{sync_path, sync_tree};
 pub use error::{Error, Operation, Result};
 pub use open_files::{IdleFile, OpenFiles};
 pub use real::RealDisk;

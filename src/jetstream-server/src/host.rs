@@ -245,6 +245,9 @@ impl JetStream {
     pub(crate) fn recover(&self, options: &Options) -> Result<(), JetStreamError> {
         let clock = &self.context.clock;
         let began = clock.mono();
+        if let Err(error) = store::sync_names(&RealDisk, self.context.directory.root()) {
+            tracing::error!("Cannot sync the store directory, so a power failure may lose files of it: {error}");
+        }
         if let Err(error) = self.context.journal.recover() {
             tracing::error!("Cannot complete the streams and consumers that were created before the crash: {error}");
         }

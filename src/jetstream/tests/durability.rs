@@ -16,7 +16,6 @@ const SUBJECTS: [&str; 3] = ["s.a", "s.b", "s.c"];
 const STEPS: u64 = 80;
 /// Messages that a subject may have where there is a limit.
 const HISTORY: i64 = 3;
-const OUTCOMES: [CrashOutcome; 3] = [CrashOutcome::Lost, CrashOutcome::Kept, CrashOutcome::Mixed(5)];
 
 struct Nobody;
 
@@ -391,11 +390,41 @@ fn what_was_acknowledged_outlives_power_cuts() {
             disk.crash_at(change);
             let witness = drive(&disk, seed);
             let is_kill_only = durability(seed) == Durability::Written;
-            for outcome in OUTCOMES.into_iter().filter(|outcome| !is_kill_only || *outcome == CrashOutcome::Kept) {
+            // With one seed for all crashes, no write would ever be torn.
+            let outcomes = [CrashOutcome::Lost, CrashOutcome::Kept, CrashOutcome::Mixed(seed * 1000 + change)];
+            for outcome in outcomes.into_iter().filter(|outcome| !is_kill_only || *outcome == CrashOutcome::Kept) {
                 let what = format!("seed {seed}, crash at {change} of {changes}, {outcome:?}");
                 check(&disk.after_crash(outcome), seed, &witness, &what);
             }
         }
     }
     assert!(acked > 100, "{acked} acknowledged");
+}
+
+#[test]
+fn a_full_disk_leaves_nothing_of_a_batch_whose_first_block_it_has_taken() {
+    let disk = SimDisk::new(0);
+    let (config, now) = (config(0), Timestamp::from_nanos(1_000_000_000));
+    let local = store::StoreConfig { block_len: 300, ..store_config(&config, false, Durability::Synced) };
+    let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/A/streams/D"));
+    let store = Box::new(FileStore::open(location, local, now).expect("a new disk"));
+    let parts = StreamParts { config, created: Timestamp::EPOCH, account: "A".to_owned(), domain: None, store };
+    let mut driver = Driver::new(Stream::open(parts, now).expect("a new disk"), 0);
+    for place in 1..=6 {
+        let mut headers = vec![("Nats-Batch-Id", "b".to_owned()), ("Nats-Batch-Sequence", place.to_string())];
+        headers.extend((place == 6).then(|| ("Nats-Batch-Commit", "1".to_owned())));
+        driver.publish("s.a", "part", &headers);
+    }
+    assert!(disk.files().iter().any(|(_, bytes)| !bytes.is_empty()), "the first block is written");
+    disk.set_capacity(Some(0));
+    driver.context(|stream, _, context| assert!(stream.start_sync(context).is_none()));
+    disk.heal();
+    driver.store_one("s.a", "after", &[]);
+    driver.context(|stream, _, context| {
+        let request = stream.start_sync(context).expect("a message waits");
+        stream.handle_synced(request.run(), context);
+    });
+    let last = driver.stream.last_seq();
+    let exists = |seq: &u64| driver.stream.message(&MsgGetRequest { seq: *seq, ..MsgGetRequest::default() }).is_ok();
+    assert_eq!(Vec::from_iter((1..=last).filter(exists)), [last]);
 }

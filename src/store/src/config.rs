@@ -19,6 +19,8 @@ pub struct StoreConfig {
     pub allows_ttl: bool,
     /// Whether messages may be schedules, so that their state is written.
     pub allows_schedules: bool,
+    /// Whether messages may belong to atomic batches, of which a crash must leave all or nothing.
+    pub allows_batches: bool,
     /// When a change counts as durable.
     pub durability: Durability,
     /// The longest record. Only a store in memory that never becomes a replica may exceed [`RECORD_LEN_MAX`]: files and
@@ -87,6 +89,7 @@ impl StoreConfig {
             is_compressed: false,
             allows_ttl: false,
             allows_schedules: false,
+            allows_batches: false,
             durability: Durability::Synced,
             record_len_max: RECORD_LEN_MAX,
             cache_len_max: CACHE_LEN_MAX,

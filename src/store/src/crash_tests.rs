@@ -290,12 +290,13 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
         disk.crash_at(crash_at);
         let witness = run(&location(&disk, cipher), config, seed);
         let mixed = (0..3).map(|n| CrashOutcome::Mixed(seed * 1_000_003 + crash_at * 7 + n));
-        for outcome in [CrashOutcome::Kept, CrashOutcome::Lost].into_iter().chain(mixed) {
+        for outcome in [CrashOutcome::Killed, CrashOutcome::Lost].into_iter().chain(mixed) {
             let after = disk.after_crash(outcome);
+            crate::sync_names(&after, Path::new("/data")).expect("the disk works");
             let trace = witness.trace.join("\n");
             let what = format!("{trace}\nseed {seed}, stop at {crash_at} of {changes}, {outcome:?}");
             let mut witness = witness_copy(&witness);
-            if is_lazy && outcome != CrashOutcome::Kept {
+            if is_lazy && outcome != CrashOutcome::Killed {
                 witness.forget_unsynced();
             }
             recover(&after, config, cipher, witness, &what);
@@ -328,6 +329,15 @@ fn recover(disk: &SimDisk, config: &StoreConfig, cipher: Option<Cipher>, mut wit
     let limits = config.limits;
     let is_limited = limits.msgs_max.is_some() || limits.msgs_per_subject_max.is_some();
     assert!(is_limited || live.iter().all(|seq| store.catalog().is_live(*seq)), "{what}");
+    if !is_limited {
+        let after = location(&disk.after_crash(CrashOutcome::Lost), cipher);
+        let mut found = FileStore::open(after, config.clone(), now).expect("every crash point recovers");
+        witness.check(&mut found, &format!("{what}, after a later power cut"));
+        assert!(
+            live.iter().chain([&appended.seq]).all(|seq| found.catalog().is_live(*seq)),
+            "{what}: a later power cut takes what was found"
+        );
+    }
     store.stop().expect("the disk works");
     let state = store.state();
     let mut again = open();

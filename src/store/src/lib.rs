@@ -59,7 +59,9 @@ pub use consumer::{
     ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite, SwitchChange,
 };
 pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, LastActive};
-pub use directory::{CLUSTER_DIRECTORIES, Deletion, DirectoryKeys, FoundAsset, KeptStream, Label, StoreDirectory};
+pub use directory::{
+    CLUSTER_DIRECTORIES, Deletion, DirectoryKeys, FoundAsset, KeptStream, Label, StoreDirectory, sync_names,
+};
 pub use error::{Error, Refusal, Result};
 pub use expiry::message_ttl;
 pub use file::{CATCH_UP, FileBacking, FileStore, SOURCES_SINCE, StoreKeys, StoreLocation};

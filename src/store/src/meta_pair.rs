@@ -376,6 +376,8 @@ impl MetaPair {
             (Ok(None), Some(keys)) => {
                 let (key, file) = keys.generate(&self.key_name)?;
                 self.disk.replace(&self.path(KEY), &file)?;
+                // The journal would make a lost directory again with its sealed metadata, but it does not have the key.
+                self.disk.sync_dir(parent(&self.dir))?;
                 self.keep_key_copy()?;
                 Some(key)
             }
@@ -443,6 +445,10 @@ pub(crate) fn create_dir(disk: &dyn Disk, dir: &Path, durability: Durability) ->
 }
 
 /// Makes a directory and its parents; those that are new are durable on return.
+///
+/// One that exists counts as durable. A start has synced those that it found ([`sync_names`](crate::sync_names)), and a new one is
+/// removed if its sync fails. The exception are the directories of a stream that is created without a sync: its store syncs them
+/// before anything relies on them.
 pub(crate) fn create_dir_durably(disk: &dyn Disk, dir: &Path) -> Result<()> {
     if dir.as_os_str().is_empty() || disk.exists(dir)? {
         return Ok(());
@@ -452,7 +458,8 @@ pub(crate) fn create_dir_durably(disk: &dyn Disk, dir: &Path) -> Result<()> {
         create_dir_durably(disk, parent)?;
     }
     disk.create_dir_all(dir)?;
-    parent.map_or(Ok(()), |parent| Ok(disk.sync_dir(parent)?))
+    let synced = parent.map_or(Ok(()), |parent| disk.sync_dir(parent));
+    Ok(synced.inspect_err(|_| _ = disk.remove_dir(dir))?)
 }
 
 fn is_json(bytes: &[u8]) -> bool {
@@ -486,7 +493,7 @@ mod tests {
 
     fn written(keys: Option<StoreKeys>) -> (SimDisk, MetaPair) {
         let disk = SimDisk::new(1);
-        disk.create_dir_all(Path::new(DIR)).expect("an empty disk");
+        create_dir_durably(&disk, Path::new(DIR)).expect("an empty disk");
         let pair = pair(&disk, keys);
         pair.write(b"{\"name\":\"S\"}").expect("there is space");
         (disk, pair)

@@ -62,20 +62,26 @@ impl SnapshotWrite {
         let bytes = self.snapshot.encode(&Hasher::named(&self.stream), self.key.as_ref());
         let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
         if self.is_first {
-            self.disk.create_dir_all(&self.dir)?;
-            // A replica is created without a sync. From now on its log no longer rebuilds it.
-            for name in [META, SUM] {
-                match self.disk.open(&self.stream_dir.join(name), OpenMode::Read) {
-                    Err(error) if error.is_not_found() => {}
-                    file => file?.sync_data()?,
-                }
-            }
-            let of_stream = self.stream_dir.ancestors().take(OWN_DEPTH);
-            for above in of_stream.chain(self.dir.ancestors().skip(1).take(OWN_DEPTH)) {
-                self.disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
-            }
+            sync_new_replica(&*self.disk, &self.stream_dir, &self.dir)?;
         }
         self.disk.replace(&self.dir.join(SNAPSHOT), &bytes)?;
         Ok(bytes.len() as u64)
     }
+}
+
+/// Makes the directories and the metadata of a replica durable, before it gets a snapshot of its own or of its leader.
+///
+/// A replica is created without a sync, because its log rebuilds it. With a snapshot that ends. `own_dir` is where the snapshot is.
+pub(crate) fn sync_new_replica(disk: &dyn Disk, stream_dir: &Path, own_dir: &Path) -> Result<()> {
+    disk.create_dir_all(own_dir)?;
+    for name in [META, SUM] {
+        match disk.open(&stream_dir.join(name), OpenMode::Read) {
+            Err(error) if error.is_not_found() => {}
+            file => file?.sync_data()?,
+        }
+    }
+    for above in stream_dir.ancestors().take(OWN_DEPTH).chain(own_dir.ancestors().skip(1).take(OWN_DEPTH)) {
+        disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
+    }
+    Ok(())
 }

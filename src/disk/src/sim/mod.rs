@@ -29,8 +29,10 @@ use state::State;
 pub enum CrashOutcome {
     /// All of it is gone: the harshest power cut.
     Lost,
-    /// All of it is there: the process died, the machine did not.
+    /// All of it is there, and durable: the process died, and the system has written everything since.
     Kept,
+    /// All of it is there, and as unsynced as before: the process has just died, and a power cut may follow.
+    Killed,
     /// Every change is kept, lost or torn by the dice of this seed, in any order that the rules of [`Disk`] allow.
     Mixed(u64),
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use clock::Rng;
 
 use super::bytes::Inode;
-use super::names::{self, NameChange, Names, Node};
+use super::names::{self, Directories, NameChange, Names, Node};
 use super::{CrashOutcome, Fault};
 use crate::access::{DirEntry, OpenMode};
 use crate::error::{Error, Operation, Result};
@@ -38,8 +38,7 @@ pub(super) struct State {
     pub(super) rng: Rng,
     inodes: BTreeMap<u64, Inode>,
     names: Names,
-    durable_names: Names,
-    unsynced_names: Vec<NameChange>,
+    directories: Directories,
     pub(super) locks: BTreeSet<u64>,
     pub(super) faults: Vec<Fault>,
     pub(super) capacity: Option<u64>,
@@ -60,8 +59,7 @@ impl State {
             rng: Rng::seeded(seed),
             inodes: BTreeMap::new(),
             names: Names::new(),
-            durable_names: Names::new(),
-            unsynced_names: Vec::new(),
+            directories: Directories::default(),
             locks: BTreeSet::new(),
             faults: Vec::new(),
             capacity: None,
@@ -77,13 +75,16 @@ impl State {
     }
 
     pub(super) fn insert_durable(&mut self, path: &Path, bytes: &[u8]) {
-        for dir in path.ancestors().skip(1).filter(|dir| !names::is_root(dir)) {
-            self.names.insert(dir.to_owned(), Node::Dir);
-            self.durable_names.insert(dir.to_owned(), Node::Dir);
+        let dirs: Vec<&Path> = path.ancestors().skip(1).filter(|dir| !names::is_root(dir)).collect();
+        for dir in dirs.into_iter().rev() {
+            if self.names.get(dir) != Some(&Node::Dir) {
+                self.change_names(NameChange::Insert(dir.to_owned(), Node::Dir));
+            }
+            self.directories.sync_name(dir);
         }
         let inode = self.add_inode(Inode::durable(bytes));
-        self.names.insert(path.to_owned(), Node::File(inode));
-        self.durable_names.insert(path.to_owned(), Node::File(inode));
+        self.change_names(NameChange::Insert(path.to_owned(), Node::File(inode)));
+        self.directories.sync_name(path);
     }
 
     fn add_inode(&mut self, inode: Inode) -> u64 {
@@ -246,12 +247,11 @@ impl State {
     }
 
     pub(super) fn change_names(&mut self, change: NameChange) {
-        change.apply(&mut self.names);
-        self.unsynced_names.push(change);
+        self.directories.change(change, &mut self.names);
     }
 
     pub(super) fn sync_names(&mut self, dir: &Path) {
-        names::sync(dir, &mut self.unsynced_names, &mut self.durable_names);
+        self.directories.sync(dir);
     }
 
     pub(super) fn list(&self, path: &Path, operation: Operation) -> Result<Vec<DirEntry>> {
@@ -283,19 +283,19 @@ impl State {
     pub(super) fn after_crash(&self, outcome: CrashOutcome) -> Self {
         let mut rng = match outcome {
             CrashOutcome::Mixed(seed) => Rng::seeded(seed),
-            CrashOutcome::Lost | CrashOutcome::Kept => Rng::seeded(0),
+            CrashOutcome::Lost | CrashOutcome::Kept | CrashOutcome::Killed => Rng::seeded(0),
         };
         let mut after = Self::new(rng.next_u64());
         after.names = match outcome {
-            CrashOutcome::Lost => self.durable_names.clone(),
-            CrashOutcome::Kept => self.names.clone(),
-            CrashOutcome::Mixed(_) => names::mixed(&self.unsynced_names, &self.durable_names, &mut rng),
+            CrashOutcome::Lost => self.directories.after_lost(),
+            CrashOutcome::Kept | CrashOutcome::Killed => self.names.clone(),
+            CrashOutcome::Mixed(_) => self.directories.after_mixed(&mut rng),
         };
-        names::drop_unreachable(&mut after.names);
         for (number, inode) in &self.inodes {
             let survivor = match outcome {
                 CrashOutcome::Lost => inode.after_lost(),
                 CrashOutcome::Kept => inode.after_kept(),
+                CrashOutcome::Killed => inode.clone(),
                 CrashOutcome::Mixed(_) => inode.after_mixed(&mut rng),
             };
             after.inodes.insert(*number, survivor);
@@ -308,8 +308,12 @@ impl State {
                 Node::Dir => None,
             })
             .collect();
-        after.inodes.retain(|number, _| named.contains(number));
-        after.durable_names = after.names.clone();
+        if outcome == CrashOutcome::Killed {
+            after.directories = self.directories.clone();
+        } else {
+            after.inodes.retain(|number, _| named.contains(number));
+            after.directories = Directories::with_durable(&after.names);
+        }
         after.next_inode = self.next_inode;
         after.began = self.began.saturating_add(RUN_LEN);
         after

@@ -299,6 +299,7 @@ impl World {
         let log_trust = log_trust.expect("the disk works");
         let journal = CreationJournal::new(Arc::new(disk.clone()), Path::new("/data"));
         let directory = StoreDirectory::with_journal(&journal, Path::new("/data"), None);
+        store::sync_names(disk, Path::new("/data")).expect("the disk works");
         journal.recover().expect("the disk works");
         assert!(directory.sweep().is_empty(), "the disk works");
         let mut found_logs = BTreeMap::<_, Vec<_>>::new();

@@ -520,7 +520,7 @@ fn read_config(name: &str, json: &[u8]) -> Result<StreamConfig, LocalFault> {
 
 /// What the stream's configuration decides for all replicas, with the rest as this server has it.
 pub(crate) fn configured(local: &StoreConfig, config: &StreamConfig) -> StoreConfig {
-    let StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, .. } =
+    let StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, allows_batches, .. } =
         store_config(config, false, local.durability);
-    StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, ..local.clone() }
+    StoreConfig { limits, is_compressed, allows_ttl, allows_schedules, allows_batches, ..local.clone() }
 }

@@ -72,3 +72,23 @@ fn a_crash_leaves_the_old_replica_or_the_new_one_and_the_next_transfer_succeeds(
     }
     assert!(outcomes.iter().all(|count| *count > 50), "{outcomes:?}");
 }
+
+#[test]
+fn a_new_replica_that_was_created_without_syncs_is_durable_when_its_transfer_is_installed() {
+    let case = Case::new(0, 24);
+    let (leader_disk, mut leader) = case.create();
+    case.run(&mut leader, &mut Rng::seeded(0), &mut 0, false).unwrap();
+    let index = snapshot(&mut leader).unwrap().index;
+    let bytes = FileStore::read_snapshot(&case.location(&leader_disk), "S").unwrap().unwrap().replica;
+    let held = leader.store_mut().hold_snapshot(bytes).unwrap();
+    let disk = SimDisk::new(0);
+    case.directory(&disk).with_durability(Durability::Written).create_stream("A", "S", b"{}").unwrap();
+    transfer(&held, &case, &disk, &case.local()).unwrap();
+
+    let disk = disk.after_crash(CrashOutcome::Lost);
+    let found = case.directory(&disk).stream("A", "S").unwrap().expect("its directory is durable");
+    assert_eq!(found.meta, Ok(b"{}".to_vec()));
+    let mut applied = case.open(&disk).unwrap();
+    assert_eq!(applied.last().index, index);
+    case.check(&mut applied);
+}

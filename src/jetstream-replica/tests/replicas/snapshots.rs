@@ -38,7 +38,7 @@ impl Case {
         Self { seed, is_encrypted: seed % 4 == 3, log, models }
     }
 
-    fn directory(&self, disk: &SimDisk) -> StoreDirectory {
+    pub(crate) fn directory(&self, disk: &SimDisk) -> StoreDirectory {
         let keys = DirectoryKeys { cipher: Cipher::ChaCha, current: ServerKey::new("key"), previous: None };
         StoreDirectory::new(Arc::new(disk.clone()), Path::new("/data"), self.is_encrypted.then_some(keys))
     }

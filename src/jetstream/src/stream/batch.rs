@@ -1,7 +1,7 @@
 //! Atomic batches: messages that are stored together or not at all.
 //!
 //! They wait in memory until the last one comes. What is stored is made durable by one sync, so that nobody sees a part of
-//! it; after a crash in between, [`Stream::recover`] takes the part away.
+//! it; after a crash in between, the store removes the part when it is opened.
 //!
 //! Source: ADR-50, batch publishing.
 
@@ -297,7 +297,9 @@ impl Stream {
         for (place, (mut message, mut extra)) in checked.into_iter().enumerate() {
             if place + 1 == count {
                 message.reply = reply;
-                extra.get_or_insert_default().ack_tail = batch_tail(id, count as u64);
+                let extra = extra.get_or_insert_default();
+                extra.ack_tail = batch_tail(id, count as u64);
+                extra.batch_first = Some(first);
                 if commit == BatchCommit::EndOfBatch {
                     header_block::add(message.headers.to_mut(), headers::BATCH_COMMIT, b"1");
                 }
@@ -313,7 +315,7 @@ impl Stream {
 
     /// Removes what was stored of a batch that can't be stored as a whole. Its ids go too, or the publisher's next attempt
     /// would be refused as a duplicate of messages that are not there.
-    fn take_back(&mut self, first: u64) {
+    pub(super) fn take_back(&mut self, first: u64) {
         self.in_flight.purge(|seq, _| seq >= first);
         self.dedupe.revoke_from(first);
         self.store.revoke_message_ids(first);

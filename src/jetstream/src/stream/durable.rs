@@ -224,7 +224,13 @@ impl Stream {
         self.dedupe.revoke_from(from.max(self.durable_seq + 1));
         self.counters.retain(|_, counter| counter.seq < from);
         let refusal = store_error(error);
+        // The disk may have taken the beginning of a batch, in the block before.
+        let torn_batch = self.in_flight.batch_across(from);
         self.refuse_in_flight(from, &refusal, context);
+        if let Some(first) = torn_batch {
+            self.counters.retain(|_, counter| counter.seq < first);
+            self.take_back(first);
+        }
         let revoked_from = Some(from).filter(|from| *from > 0);
         self.restart_sourcing(revoked_from, &refusal, context);
         self.answer_postponed(context);

@@ -34,6 +34,8 @@ pub(super) struct Extra {
     pub(super) ended_schedule: Vec<u8>,
     /// The last sequence on its subject before it; for republishing.
     pub(super) previous_seq: u64,
+    /// The first sequence of the atomic batch that it ends.
+    pub(super) batch_first: Option<u64>,
     /// The fast batch that it is part of.
     pub(super) fast_batch: Option<FastPlace>,
 }
@@ -100,6 +102,12 @@ impl InFlight {
     /// Takes the first entry if it is durable; its texts stay until [`InFlight::forget_done`].
     pub(super) fn pop_durable(&mut self, durable: Position) -> Option<Entry> {
         self.entries.pop_front_if(|first| first.position <= durable)
+    }
+
+    /// Returns the first sequence of an atomic batch that begins before `seq` and includes it.
+    pub(super) fn batch_across(&self, seq: u64) -> Option<u64> {
+        let later = self.entries.iter().filter(|entry| entry.seq >= seq);
+        later.filter_map(|entry| entry.extra.as_ref()?.batch_first).find(|first| *first < seq)
     }
 
     /// Takes the first entry that has to do with messages from `seq` on, if there is one.

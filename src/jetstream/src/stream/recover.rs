@@ -2,13 +2,12 @@
 
 use clock::Timestamp;
 use jetstream_api::ApiError;
-use store::{Removal, StoredMessage, StreamStore};
+use store::StreamStore;
 
 use super::Stream;
 use super::dedupe::Dedupe;
-use super::header_block::{Fields, text};
+use super::header_block::Fields;
 use super::ingest::{record_follow_ups, store_error};
-use jetstream_api::headers::parse_number;
 
 /// Messages that are read for their ids when a stream is opened. Where there are more, they are read when the first message with
 /// an id comes, since most streams get none.
@@ -28,12 +27,8 @@ impl Dedupe {
 }
 
 impl Stream {
-    /// Reads message ids of the window, and schedules that the store doesn't know. Takes away what a crash has left of an atomic batch.
+    /// Reads message ids of the window, and schedules that the store doesn't know.
     pub(super) fn recover(&mut self, now: Timestamp) -> Result<(), store::Error> {
-        // A log never has a part of a batch.
-        if self.config.allow_atomic && !self.rounds.are_held() {
-            remove_cut_batch(self.store.as_mut(), self.last.seq, &mut self.loaded)?;
-        }
         let identity = self.identity();
         if let Err(error) = self.store.read_positions(identity.as_bytes()) {
             let (account, name) = (self.consumers.account(), &self.config.name);
@@ -146,33 +141,4 @@ impl Stream {
         self.follow_removals();
         Ok(())
     }
-}
-
-/// Removes the messages of a batch at the end of the stream whose last message is missing. No client has seen them, and
-/// if they stayed, consumers would get a part of a batch that was to be stored as a whole or not at all.
-fn remove_cut_batch(
-    store: &mut dyn StreamStore,
-    last_seq: u64,
-    loaded: &mut StoredMessage,
-) -> Result<(), store::Error> {
-    let mut seq = last_seq;
-    let mut wanted: Option<(Vec<u8>, u64)> = None;
-    while seq > 0 && store.load_seq_into(seq, loaded)? {
-        let batch = Fields::read(&loaded.headers).batch;
-        let place = parse_number(text(batch.sequence)).unwrap_or(0);
-        let is_part = match &wanted {
-            None => !batch.id.is_empty() && batch.commit.is_none() && place > 0,
-            Some((id, before)) => batch.id == id && place == *before,
-        };
-        if !is_part {
-            break;
-        }
-        wanted = Some((batch.id.to_vec(), place - 1));
-        store.remove(seq, Removal::Tombstone)?;
-        seq -= 1;
-        if place == 1 {
-            break;
-        }
-    }
-    Ok(())
 }

@@ -29,6 +29,7 @@ pub fn store_config(config: &StreamConfig, is_encrypted: bool, durability: Durab
         // Markers have a time to live themselves.
         allows_ttl: config.allow_msg_ttl || !config.subject_delete_marker_ttl.is_zero(),
         allows_schedules: config.allow_msg_schedules,
+        allows_batches: config.allow_atomic,
         durability: if config.persist_mode == PersistMode::Async { Durability::Written } else { durability },
         ..defaults
     }

@@ -142,6 +142,7 @@ impl Shared {
     /// Returns an unused name in the quarantine.
     fn quarantine_path(&self, path: &Path, offset: u64) -> disk::Result<PathBuf> {
         self.disk.create_dir_all(&self.quarantine)?;
+        disk::sync_path(&*self.disk, &self.quarantine)?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let mut copy = 0;
         loop {

@@ -48,7 +48,12 @@ impl<B: Backing> BlockStore<B> {
         // What a leader has accepted is stored.
         let limits = Limits { refuses_new: self.config.limits.refuses_new && !is_applying, ..self.config.limits };
         self.admits(message, &limits, Ahead::default())?;
+        let blocks_before = self.catalog.blocks().len();
         self.make_room(len)?;
+        if self.config.allows_batches {
+            let is_in_new_block = self.catalog.blocks().len() > blocks_before;
+            super::batches::prepare_append(self, (headers, seq), is_in_new_block)?;
+        }
         let has_ttl = self.catalog.push_message(&self.config.name, &record);
         self.side.add(&record, has_ttl && self.config.allows_ttl);
         self.usage.stored(len as u64);

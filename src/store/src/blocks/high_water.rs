@@ -21,13 +21,21 @@ pub(super) struct HighWaterWriter {
     first_block: u64,
     /// The sequence below which blocks are being purged.
     purging_below: u64,
+    /// Up to this sequence, every sync is followed by a mark.
+    followed_seq: u64,
 }
 
 impl HighWaterWriter {
     /// Whether the durable sequence has advanced by `interval`. A younger stream only has to double, so that its first message
     /// is recorded at once.
     pub(super) fn is_due(&self, durable_seq: u64, interval: u64) -> bool {
-        durable_seq >= self.seq.saturating_add(self.seq.clamp(1, interval.max(1)))
+        let step = if self.seq < self.followed_seq { 1 } else { self.seq.clamp(1, interval.max(1)) };
+        durable_seq >= self.seq.saturating_add(step)
+    }
+
+    /// Makes a mark due as soon as this sequence is durable.
+    pub(super) fn follow_up_to(&mut self, seq: u64) {
+        self.followed_seq = seq;
     }
 
     pub(super) fn is_behind(&self, durable_seq: u64) -> bool {

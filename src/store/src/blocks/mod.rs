@@ -9,6 +9,7 @@
 
 mod append;
 mod backing;
+mod batches;
 mod block;
 mod catalog;
 mod chains;
@@ -41,6 +42,7 @@ use clock::Timestamp;
 use crate::filter::Filter;
 
 pub use backing::{Backing, NoBacking};
+pub(crate) use batches::remove_torn_batches;
 pub(crate) use block::{Block, Edge};
 pub(crate) use catalog::Catalog;
 pub use catalog::MessageReader;

@@ -1,12 +1,14 @@
 //! Power cuts at every operation of the disk: what was durable is there, and nothing that never was.
 
+use std::path::Path;
+
 use clock::Rng;
 use disk::{CrashOutcome, SimDisk};
 use store_format::consumer::ConsumerState;
 use store_format::consumer_switches::SwitchState;
 
 use super::FileConsumerStore;
-use super::tests::{apply, keys, location, sync};
+use super::tests::{apply, keys, location, maintain, sync};
 use crate::fixtures::{CrashCount, seeds};
 use crate::{AckPolicy, ConsumerStore, ConsumerStoreConfig, Delivery, Position, StateWrite, StoreKeys, SwitchChange};
 
@@ -127,6 +129,27 @@ fn recover(disk: &SimDisk, keys: Option<StoreKeys>, config: ConsumerStoreConfig,
     assert_eq!(store.state(), &state, "{what}: after a clean stop");
 }
 
+/// Continues after a kill, with new files `o.dat`. A power cut at any later time must take nothing that was confirmed.
+fn continue_after_kill(disk: &SimDisk, keys: Option<&StoreKeys>, config: ConsumerStoreConfig, what: &str) {
+    // As a server does when it starts.
+    disk::sync_tree(disk, Path::new("/"), 0).expect("the disk works");
+    let Ok((mut store, _)) = FileConsumerStore::open(location(disk, keys.cloned()), config) else { return };
+    let check_durable = |store: &FileConsumerStore, when: &str| {
+        let after = disk.after_crash(CrashOutcome::Lost);
+        let (found, _) = FileConsumerStore::open(location(&after, keys.cloned()), config).expect("opens");
+        assert_eq!(told(found.state()), told(store.state()), "{what}: a power cut {when}");
+    };
+    // A repeated acknowledgement changes nothing, and is confirmed at once.
+    check_durable(&store, "after the start");
+    for _ in 0..2 {
+        maintain(&mut store, None).expect("the disk works");
+        let next = store.state().delivered.stream_seq + 1;
+        store.update_starting(next).expect("healthy");
+        sync(&mut store).expect("the disk works");
+        check_durable(&store, "after the next change");
+    }
+}
+
 fn crash_everywhere(keys: Option<&StoreKeys>, config: ConsumerStoreConfig, seed: u64, count: &mut CrashCount) {
     let disk = SimDisk::new(seed);
     run(&disk, keys.cloned(), config, seed);
@@ -137,6 +160,8 @@ fn crash_everywhere(keys: Option<&StoreKeys>, config: ConsumerStoreConfig, seed:
         disk.crash_at(crash_at);
         let witness = run(&disk, keys.cloned(), config, seed);
         let mixed = (0..3).map(|n| CrashOutcome::Mixed(seed * 1_000_003 + crash_at * 7 + n));
+        let killed = disk.after_crash(CrashOutcome::Killed);
+        continue_after_kill(&killed, keys, config, &format!("seed {seed}, killed at {crash_at} of {changes}"));
         for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain(mixed) {
             let after = disk.after_crash(outcome);
             let what = format!("seed {seed}, stop at {crash_at} of {changes}, {outcome:?}");
@@ -238,4 +263,30 @@ fn a_change_after_a_torn_frame_stays_lost_when_that_frame_is_written_again() {
     let after = disk.after_crash(CrashOutcome::Lost);
     let (store, _) = FileConsumerStore::open(location(&after, None), config).expect("it opens");
     assert_eq!(store.state().delivered.stream_seq, 2);
+}
+
+#[test]
+fn a_log_that_is_the_only_copy_of_the_state_stays_until_there_is_another() {
+    let config = ConsumerStoreConfig::new(AckPolicy::Explicit);
+    let before = SimDisk::new(1);
+    let mut store = FileConsumerStore::create(location(&before, None), config, META).expect("there is space");
+    store.update_starting(5).expect("healthy");
+    store.stop().expect("there is space");
+    let floor = store.state().delivered.stream_seq;
+    assert!(before.flip(&location(&before, None).dir.join("o.dat"), 0, 0xff));
+    for point in 1.. {
+        let disk = before.after_crash(CrashOutcome::Kept);
+        let (mut store, _) = FileConsumerStore::open(location(&disk, None), config).expect("it has a second copy");
+        disk.crash_at(disk.changes() + point);
+        store.update_starting(9).expect("healthy");
+        let is_done = sync(&mut store).is_ok();
+        for outcome in [CrashOutcome::Lost, CrashOutcome::Kept] {
+            let opened = FileConsumerStore::open(location(&disk.after_crash(outcome), None), config);
+            let (found, _) = opened.unwrap_or_else(|error| panic!("{point} {outcome:?}: {error}"));
+            assert!(found.state().delivered.stream_seq >= floor, "{point} {outcome:?}");
+        }
+        if is_done {
+            break;
+        }
+    }
 }

@@ -158,6 +158,10 @@ struct Log {
     /// Whether the file was closed with unsynced content that no client waits for.
     is_closed_unsynced: bool,
     is_dir_unsynced: bool,
+    /// Whether it lacks the time of the `o.dat` that was found: a crash came before that was recorded, or the store is a copy.
+    lacks_state_file_time: bool,
+    /// Whether the file that was found cannot be continued, and has changes that `o.dat` lacks.
+    is_only_copy: bool,
 }
 
 /// Reads a consumer's state without changing anything, and where it came from. `key` opens what is sealed.
@@ -259,6 +263,13 @@ impl FileConsumerStore {
         store.log.is_torn = found.is_torn && store.log.tail.is_some();
         // The process that has created the log may have been killed before it synced the name.
         store.log.is_dir_unsynced = store.log.tail.is_some();
+        store.log.lacks_state_file_time = found.lacks_state_file_time;
+        let is_log_ahead = found.is_state_file_old && found.recovery != ConsumerRecovery::StateFile;
+        store.log.is_only_copy = is_log_ahead && store.log.tail.is_none();
+        if is_log_ahead && config.durability == Durability::Synced {
+            // Nor may it have synced the last changes. A client that repeats one changes nothing, and gets its confirmation at once.
+            store.disk().open(&store.location.log_path(), OpenMode::Read)?.sync_data()?;
+        }
         if is_sealing && store.is_state_file_old {
             // The log names the metadata that is about to change; from here on the state does not need it.
             store.fold()?;
@@ -326,6 +337,11 @@ impl FileConsumerStore {
         self.state.switches.is_some()
     }
 
+    /// Whether a new log must be durable before it replaces the one that is there.
+    fn needs_log(&self) -> bool {
+        self.has_switches() || self.log.is_only_copy
+    }
+
     fn commit(&mut self, change: &Change) -> Result<Position> {
         self.ledger.check_healthy()?;
         let had_switches = self.has_switches();
@@ -359,7 +375,7 @@ impl FileConsumerStore {
             _ if self.log.has_dropped => self.fold(),
             Some(tail) if tail.len > LOG_LEN_MAX => self.fold(),
             Some(tail) => self.continue_log(tail),
-            None if self.has_switches() => self.fold(),
+            None if self.needs_log() => self.fold(),
             None => self.begin_log(),
         }
     }
@@ -519,7 +535,7 @@ impl FileConsumerStore {
             return Ok(None);
         }
         if self.log.tail.is_none() {
-            if self.has_switches() {
+            if self.needs_log() {
                 return self.fold().map(|()| None);
             }
             self.begin_log()?;
@@ -548,6 +564,11 @@ impl FileConsumerStore {
         (self.has_state_file, self.is_name_unsynced) = (true, true);
         self.is_state_file_old = self.ledger.assigned() != written.position;
         self.fold_pace = None;
+        if self.log.lacks_state_file_time {
+            // Once the log has the time of this file, it fits an earlier one only by its time. So that must not return.
+            self.sync_name()?;
+            self.log.lacks_state_file_time = false;
+        }
         self.record_state_file(FileStamp { checksum: written.checksum, modified })?;
         if !self.is_state_file_old && !self.ledger.is_syncing() {
             self.log.close_unsynced();

@@ -23,6 +23,8 @@ pub(super) struct Found {
     pub(super) config: Option<ConsumerStoreConfig>,
     /// Whether the log has bytes after its last valid frame.
     pub(super) is_torn: bool,
+    /// Whether the log continues from `o.dat`, and knows only its checksum.
+    pub(super) lacks_state_file_time: bool,
 }
 
 pub(super) fn recover(
@@ -52,24 +54,52 @@ pub(super) fn recover(
         Some(mut log) if continues(&log, stamp, meta) => {
             let is_corrected = !log.head.has_wall_times && correct_times(location, &mut log.state)?;
             let is_state_file_old = is_corrected || stamp.is_none_or(|stamp| log.is_ahead_of(stamp));
+            let lacks_state_file_time = stamp.is_some_and(|stamp| !log.state_files.contains(&stamp));
             let Replayed { head, state, tail, .. } = log;
             let config = Some(head.config);
             let recovery = ConsumerRecovery::Log;
             let tail = Some(tail).filter(|_| head.has_wall_times);
-            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail, config, is_torn })
+            Ok(Found {
+                state,
+                recovery,
+                has_state_file,
+                is_state_file_old,
+                tail,
+                config,
+                is_torn,
+                lacks_state_file_time,
+            })
         }
         Some(mut log) if is_second_copy(&log, stamp, meta, read.is_ok()) => {
             if !log.head.has_wall_times {
                 correct_times(location, &mut log.state)?;
             }
             let (state, recovery) = (log.state, ConsumerRecovery::SecondCopy);
-            Ok(Found { state, recovery, has_state_file, is_state_file_old: true, tail: None, config: None, is_torn })
+            Ok(Found {
+                state,
+                recovery,
+                has_state_file,
+                is_state_file_old: true,
+                tail: None,
+                config: None,
+                is_torn,
+                lacks_state_file_time: false,
+            })
         }
         Some(_) | None => {
             let file = format!("{}/{STATE}", location.name);
             let (state, is_state_file_old) = read.map_err(|source| Error::Format { file, source })?;
             let recovery = ConsumerRecovery::StateFile;
-            Ok(Found { state, recovery, has_state_file, is_state_file_old, tail: None, config: None, is_torn })
+            Ok(Found {
+                state,
+                recovery,
+                has_state_file,
+                is_state_file_old,
+                tail: None,
+                config: None,
+                is_torn,
+                lacks_state_file_time: false,
+            })
         }
     }
 }

@@ -40,7 +40,9 @@ impl StoreDirectory {
         for (part, names) in [(JETSTREAM, self.list(&self.root.join(JETSTREAM))?), (OWN, own.collect())] {
             let (from, to) = (self.root.join(part), target.join(part));
             create_dir_durably(&*self.disk, &from)?;
-            create_dir_durably(&*self.disk, &to)?;
+            // A killed process may have left the target without a sync, and this comes before `sync_names`.
+            self.disk.create_dir_all(&to)?;
+            disk::sync_path(&*self.disk, &to)?;
             for name in names {
                 self.disk.move_tree(&from.join(&name), &to.join(&name))?;
             }

@@ -144,7 +144,11 @@ impl StoreDirectory {
         let own = (self.own_stream_dir(account, stream), aside.own_stream_dir(account, stream));
         for (from, to) in [own, (self.streams_dir(account).join(stream), aside.streams_dir(account).join(stream))] {
             if let (true, Some(from_dir), Some(to_dir)) = (self.disk.exists(&from)?, from.parent(), to.parent()) {
-                create_dir_durably(&*self.disk, to_dir)?;
+                // A stream that was created without a sync may never have had one.
+                disk::sync_tree(&*self.disk, &from, 0)?;
+                // Streams that are moved at the same time share directories, whose syncs may be under way.
+                self.disk.create_dir_all(to_dir)?;
+                disk::sync_path(&*self.disk, to_dir)?;
                 self.disk.move_tree(&from, &to)?;
                 self.disk.sync_dir(to_dir)?;
                 self.disk.sync_dir(from_dir)?;

@@ -9,11 +9,13 @@ mod deleted;
 mod fresh_start;
 mod guard;
 mod labels;
+mod names;
 mod replica;
 mod sweep;
 
 pub use deleted::{Deletion, KeptStream};
 pub use labels::{CLUSTER_DIRECTORIES, Label};
+pub use names::sync_names;
 pub use sweep::is_unmade;
 
 use std::collections::BTreeSet;
@@ -22,6 +24,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::Disk;
+use parking_lot::Mutex;
 use store_format::cipher::{Cipher, ServerKey};
 
 use crate::config::Durability;
@@ -66,6 +69,7 @@ pub struct StoreDirectory {
     keys: Option<Arc<DirectoryKeys>>,
     durability: Durability,
     journal: Option<Arc<CreationJournal>>,
+    creating_accounts: Arc<Mutex<()>>,
 }
 
 /// A stream or consumer that was found.
@@ -83,7 +87,8 @@ impl StoreDirectory {
     /// The directory that a configuration names as `store_dir`.
     #[must_use]
     pub fn new(disk: Arc<dyn Disk>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
-        Self { disk, root: root.into(), keys: keys.map(Arc::new), durability: Durability::Synced, journal: None }
+        let (root, keys, creating_accounts) = (root.into(), keys.map(Arc::new), Arc::default());
+        Self { disk, root, keys, durability: Durability::Synced, journal: None, creating_accounts }
     }
 
     /// Returns the directory of a journal. Its new streams and consumers are durable after [`CreationJournal::commit`].
@@ -272,8 +277,7 @@ impl StoreDirectory {
         }
         self.clear_own(account, stream)?;
         // Also for a stream that is not synced: the next one of the account takes these directories as durable.
-        create_dir_durably(&*self.disk, &self.streams_dir(account))?;
-        create_dir_durably(&*self.disk, &self.root.join(OWN).join(account).join(STREAMS))?;
+        self.create_account_dirs(account)?;
         if let Err(error) = self.stream_meta(account, stream).create(meta, &[MSGS], self.journal.as_deref()) {
             // What is half there would take the name.
             let _ = self.delete_stream(account, stream);
@@ -456,6 +460,9 @@ impl StoreDirectory {
             return Err(Error::AlreadyThere { name: stream.to_owned() });
         }
         self.clear_own(account, stream)?;
+        self.create_account_dirs(account)?;
+        // It may have been made without syncs.
+        disk::sync_tree(&*self.disk, &staged.root, 0)?;
         let (from, own) = (staged.own_stream_dir(account, stream), self.own_stream_dir(account, stream));
         create_dir_durably(&*self.disk, &own)?;
         for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS] {
@@ -465,7 +472,6 @@ impl StoreDirectory {
         }
         self.disk.sync_dir(&own)?;
         let streams = self.streams_dir(account);
-        create_dir_durably(&*self.disk, &streams)?;
         self.disk.move_tree(&staged.stream_location(account, stream).dir, &location.dir)?;
         self.disk.sync_dir(&streams)?;
         self.discard(staged)?;

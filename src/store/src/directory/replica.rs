@@ -17,6 +17,7 @@ impl StoreDirectory {
         check_name(account)?;
         check_name(stream)?;
         let (pair, own) = (self.stream_meta(account, stream), self.own_stream_dir(account, stream));
+        self.create_account_dirs(account)?;
         create_dir_durably(&*self.disk, &pair.dir.join(MSGS))?;
         match pair.read()? {
             Ok(found) if found.json == meta && !found.is_restored && found.is_plain == self.keys.is_none() => {

@@ -25,6 +25,7 @@ use super::sources_copy::before_damage;
 use super::state_files::StateFiles;
 use crate::blocks::{Backing, SideFiles};
 use crate::error::{Error, Result};
+use crate::meta_pair::create_dir_durably;
 use crate::permit::Permit;
 use crate::snapshot_write::SnapshotWrite;
 use crate::staged::{Staged, sealed};
@@ -83,6 +84,8 @@ pub struct FileBacking {
     closed_unsynced: Vec<PathBuf>,
     open_files: Arc<OpenFiles>,
     pub(super) is_dir_unsynced: bool,
+    /// Whether the stream's directory and metadata may have been created without a sync.
+    pub(super) is_creation_unsynced: bool,
     pub(super) evidence: Evidence,
     /// Where the next frame of `message-ids` belongs.
     pub(super) message_ids_end: u64,
@@ -109,6 +112,7 @@ impl FileBacking {
             closed_unsynced: Vec::new(),
             open_files,
             is_dir_unsynced: false,
+            is_creation_unsynced: false,
             evidence,
             message_ids_end: 0,
             empty_in_state: None,
@@ -168,13 +172,7 @@ impl FileBacking {
             }
         }
         self.disk().remove_tree(&old)?;
-        if !self.disk().exists(&self.msgs_dir())? {
-            self.disk().create_dir_all(&self.msgs_dir())?;
-            self.disk().sync_dir(dir)?;
-            let parent = dir.parent().filter(|parent| !parent.as_os_str().is_empty());
-            parent.map_or(Ok(()), |parent| self.disk().sync_dir(parent))?;
-        }
-        Ok(())
+        create_dir_durably(self.disk(), &self.msgs_dir())
     }
 
     /// Rotates the keys if a previous one is configured.
@@ -642,10 +640,13 @@ impl Backing for FileBacking {
     }
 
     fn take_unsynced(&mut self) -> Option<SyncRequest> {
-        let (files, closed) = (std::mem::take(&mut self.unsynced), std::mem::take(&mut self.closed_unsynced));
+        let (files, mut closed) = (std::mem::take(&mut self.unsynced), std::mem::take(&mut self.closed_unsynced));
         let is_dir_unsynced = std::mem::take(&mut self.is_dir_unsynced);
-        let dirs = if is_dir_unsynced { vec![self.msgs_dir()] } else { Vec::new() };
+        let mut dirs = if is_dir_unsynced { vec![self.msgs_dir()] } else { Vec::new() };
         let has_work = !files.is_empty() || !closed.is_empty() || !dirs.is_empty();
+        if has_work && std::mem::take(&mut self.is_creation_unsynced) {
+            super::open::add_creation(&self.location.dir, &mut closed, &mut dirs);
+        }
         has_work.then(|| SyncRequest::new(Arc::clone(&self.location.disk), files, dirs).with_closed(closed))
     }
 
@@ -673,6 +674,8 @@ impl Backing for FileBacking {
     fn request_snapshot(&mut self, snapshot: StoreSnapshot, is_first: bool) -> Result<Option<SnapshotWrite>> {
         let (disk, dir) = (Arc::clone(&self.location.disk), super::snapshot::dir_of(&self.location)?);
         let (stream, key, permit) = (self.stream.clone(), self.stream_key.as_deref().cloned(), Permit::default());
+        // The first snapshot syncs that and more.
+        self.is_creation_unsynced = false;
         let (stream_dir, blocks) = (self.location.dir.clone(), self.take_unsynced());
         Ok(Some(SnapshotWrite { disk, dir, stream_dir, stream, key, blocks, snapshot, is_first, permit }))
     }

@@ -107,7 +107,7 @@ impl Evidence {
         let slot = mark.encode(&self.hasher);
         let file = match disk.open(&path, OpenMode::Write) {
             Err(error) if error.is_not_found() => {
-                disk.create_dir_all(place)?;
+                create_place(disk, place)?;
                 let file = disk.open(&path, OpenMode::WriteOrCreate)?;
                 // Both slots take their room now, so that a full disk is in the way of neither.
                 let slots = if mark.offset() == 0 { [slot, vec![0; SLOT_LEN]] } else { [vec![0; SLOT_LEN], slot] };
@@ -152,8 +152,17 @@ impl Evidence {
         stamps: &[BlockStamp],
     ) -> Result<(), disk::Error> {
         let Some(place) = &self.place else { return Ok(()) };
-        disk.create_dir_all(place)?;
+        create_place(disk, place)?;
         let file = disk.open(&place.join(BLOCK_STAMPS), OpenMode::CreateOrEmpty)?;
         file.write_all_at(&block_stamps::encode(state_checksum, stamps, &self.hasher), 0)
     }
+}
+
+/// Makes our directory of a stream that another server has created. Consumers take it for durable once it exists.
+fn create_place(disk: &dyn Disk, place: &Path) -> Result<(), disk::Error> {
+    if disk.exists(place)? {
+        return Ok(());
+    }
+    disk.create_dir_all(place)?;
+    disk::sync_path(disk, place)
 }

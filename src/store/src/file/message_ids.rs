@@ -32,7 +32,7 @@ impl FileBacking {
         let (disk, place) = (self.disk(), path.parent().unwrap_or(&path));
         let file = match disk.open(&path, OpenMode::Write) {
             Err(error) if error.is_not_found() => {
-                disk.create_dir_all(place)?;
+                crate::meta_pair::create_dir_durably(disk, place)?;
                 disk.open(&path, OpenMode::WriteOrCreate)?
             }
             opened => opened?,

@@ -96,6 +96,8 @@ impl FileStore {
 }
 
 #[cfg(test)]
+mod batch_tests;
+#[cfg(test)]
 mod conversion_tests;
 #[cfg(test)]
 mod damage_tests;

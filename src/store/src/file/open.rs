@@ -1,6 +1,7 @@
 //! Opening a stream's directory: from its written state if that fits the blocks, else from the blocks.
 
 use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
 
 use clock::Timestamp;
 use disk::OpenMode;
@@ -13,10 +14,11 @@ use store_format::record::Record;
 use super::backing::FileBacking;
 use super::recovery::{Recovery, Survey};
 use super::{FileStore, StoreLocation};
-use crate::blocks::{Backing, Block, BlockStore, Books, Edge, MissingBlocks};
+use crate::blocks::{Backing, Block, BlockStore, Books, Edge, MissingBlocks, remove_torn_batches};
 use crate::config::{Durability, StoreConfig};
 use crate::error::{Error, Result};
 use crate::expiry::{ExpiryQueue, message_ttl};
+use crate::meta_pair::{META, SUM};
 use crate::per_subject::{SubjectIndex, SubjectShare};
 use crate::witness::{proven_last, witnesses};
 
@@ -39,12 +41,17 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     let high_water = backing.read_high_water();
     let index = backing.read_index();
     index.iter().for_each(|index| backing.heed_state(index));
+    // The first state follows the first sync.
+    backing.is_creation_unsynced = index.is_none();
     let fit = index.as_ref().map_or(Ok(Fit::Not), |index| fit_of(&backing, index, &numbers))?;
     if fit != Fit::Whole && config.durability == Durability::Written {
         // The next state or snapshot vouches for them. After a power failure, their messages would be lost all the same.
         let unvouched = numbers.partition_point(|number| index.as_ref().is_some_and(|it| *number < it.last_block));
         backing.record_inherited(&numbers[unvouched..]);
     }
+    // Without syncs, the high-water mark may reach the device before the blocks.
+    let marked = high_water.as_ref().filter(|_| config.durability == Durability::Synced).map(|mark| mark.seq);
+    let durable_seq = marked.max(index.as_ref().map(|index| index.last_seq)).unwrap_or(0);
     let Found { mut store, known, missing, is_complete } = match index {
         Some(index) if fit == Fit::Whole => from_index(backing, config, index),
         index => from_blocks(backing, config, &numbers, (index.as_ref(), high_water.as_ref()), fit),
@@ -62,18 +69,43 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     if has_keys {
         store.start_reforming()?;
     }
+    if store.config().allows_batches {
+        let has_hole = has_hole(&store);
+        remove_torn_batches(&mut store, durable_seq, has_hole)?;
+    }
     Ok((store, missing))
+}
+
+/// Whether damaged bytes have zeros up to the end of a sector, as a power failure leaves where it keeps a later write and loses an
+/// earlier one. What cannot be read is no such hole.
+fn has_hole(store: &FileStore) -> bool {
+    const SECTOR_LEN: u64 = 512;
+    let backing = store.backing();
+    store.lost().places.iter().any(|&(number, offset, len)| {
+        let len = ((offset + len) / SECTOR_LEN * SECTOR_LEN).saturating_sub(offset);
+        let mut bytes = vec![0; usize::try_from(len).unwrap_or(0)];
+        let file = backing.disk().open(&backing.block_path(number), OpenMode::Read);
+        let is_read = file.and_then(|file| file.read_exact_at(&mut bytes, offset)).is_ok();
+        is_read && bytes.rchunks(SECTOR_LEN as usize).any(|sector| sector.iter().all(|byte| *byte == 0))
+    })
 }
 
 /// The store of a stream whose directory has just been made: there is nothing to be looked for.
 pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<FileStore> {
     let stream_key = stream_key(&location, &config.name)?;
     let mut backing = FileBacking::new(location, &config.name, stream_key);
+    backing.is_creation_unsynced = config.durability == Durability::Written;
     backing.begin_unmade(1);
     let blocks = VecDeque::from([Block::empty(1, Edge::default())]);
     let mut store = BlockStore::from_books(config, backing, Books { blocks, ..Books::default() });
     store.take_side_files(None, None);
     Ok(store)
+}
+
+/// Adds the files and directories of a stream's creation in `dir` to those of a sync, whose blocks would be lost without them.
+pub(super) fn add_creation(dir: &Path, files: &mut Vec<PathBuf>, dirs: &mut Vec<PathBuf>) {
+    files.extend([META, SUM].map(|name| dir.join(name)));
+    dirs.extend(dir.ancestors().take(2).filter(|dir| !dir.as_os_str().is_empty()).map(Path::to_owned));
 }
 
 /// Syncs the blocks after the last sequence that is known to be durable. A killed server may have only written them, and from now

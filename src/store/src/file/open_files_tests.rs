@@ -26,7 +26,7 @@ fn config(durability: Durability) -> StoreConfig {
 
 fn location(disk: &SimDisk, number: u64) -> StoreLocation {
     let dir = PathBuf::from(format!("/js/jetstream/A/streams/S{number}"));
-    disk.create_dir_all(&dir.join(MSGS)).expect("the disk works");
+    crate::meta_pair::create_dir_durably(disk, &dir.join(MSGS)).expect("the disk works");
     StoreLocation::plain(Arc::new(disk.clone()), &dir)
 }
 

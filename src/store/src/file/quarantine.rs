@@ -22,6 +22,7 @@ impl FileBacking {
         let Some(place) = own_place(&self.location.dir) else { return Ok(false) };
         let place = place.join(QUARANTINE);
         self.disk().create_dir_all(&place)?;
+        disk::sync_path(self.disk(), &place)?;
         let mut copy = 1;
         while self.disk().exists(&place.join(format!("{number}-{copy}.blk")))? {
             copy += 1;

@@ -17,7 +17,7 @@ use super::snapshot::dir_of;
 use crate::blocks::{Backing, Parsed, verify_block};
 use crate::error::{Error, Result};
 use crate::meta_pair::create_dir_durably;
-use crate::snapshot_write::SNAPSHOT;
+use crate::snapshot_write::{SNAPSHOT, sync_new_replica};
 use crate::staged::sealed;
 use crate::staging::{Base, Origin};
 
@@ -147,6 +147,7 @@ impl StagedFiles {
     pub(crate) fn put_snapshot(&self, snapshot: &StoreSnapshot) -> Result<()> {
         let bytes = snapshot.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
         let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
+        sync_new_replica(self.disk(), &self.location.dir, &dir_of(&self.location)?)?;
         self.disk().sync_dir(&self.staged().msgs_dir())?;
         self.disk().sync_dir(&self.stored().msgs_dir())?;
         Ok(self.disk().replace(&self.dir().join(SNAPSHOT), &bytes)?)

@@ -65,12 +65,14 @@ impl Model {
         Ok(done)
     }
 
-    fn check(&self, disk: &SimDisk, is_sealed: bool, case: &str) {
+    fn check(&self, disk: &SimDisk, is_sealed: bool, case: &str) -> Content {
         let (journal, directory) = open(disk, is_sealed);
+        crate::sync_names(disk, Path::new(ROOT)).expect("the disk works");
         journal.recover().expect("the disk works");
         assert!(directory.sweep().is_empty(), "{case}");
         let found = content(&directory);
         assert!((&found ^ &self.acknowledged).is_subset(&self.uncertain), "{case}: {found:?} instead of {self:?}");
+        found
     }
 }
 
@@ -128,6 +130,10 @@ fn a_crash_at_any_point_leaves_what_was_acknowledged() {
             for outcome in [CrashOutcome::Lost, CrashOutcome::Kept].into_iter().chain(mixed) {
                 model.check(&disk.after_crash(outcome), is_sealed, &format!("{is_sealed} {crash_at} {outcome:?}"));
             }
+            // What a start has found after a kill, clients may rely on.
+            let (killed, case) = (disk.after_crash(CrashOutcome::Killed), format!("{is_sealed} {crash_at} killed"));
+            let found = Model { acknowledged: model.check(&killed, is_sealed, &case), ..Model::default() };
+            found.check(&killed.after_crash(CrashOutcome::Lost), is_sealed, &format!("{case}, then without power"));
             if is_done && !disk.is_crashed() {
                 assert!(crash_at > 100 && disk.contents(Path::new("/data/nats-rs/creations")).is_none());
                 break;
@@ -223,4 +229,17 @@ fn a_synced_stream_survives_in_an_account_whose_first_stream_is_not_synced() {
     directory.create_stream("A", "S", b"{}").expect("the disk works");
     let after = disk.after_crash(CrashOutcome::Lost);
     assert!(after.contents(Path::new("/data/jetstream/A/streams/S/meta.inf")).is_some());
+}
+
+#[test]
+fn a_stream_that_is_created_without_syncs_is_durable_with_its_first_state() {
+    let disk = new_disk();
+    let directory = open(&disk, false).1.with_durability(crate::Durability::Written);
+    let location = directory.create_stream("A", "S", FIRST).expect("there is space");
+    let config = StoreConfig { durability: crate::Durability::Written, ..StoreConfig::new("S") };
+    let mut store = FileStore::create(location, config).expect("there is space");
+    store.append(NewMessage { subject: b"s", headers: b"", payload: b"it" }, Timestamp::EPOCH).expect("there is space");
+    assert!(store.checkpoint().expect("the disk works"));
+    let model = Model { acknowledged: ["S:1", "S message"].map(str::to_owned).into(), ..Model::default() };
+    model.check(&disk.after_crash(CrashOutcome::Lost), false, "after a checkpoint");
 }

@@ -1,0 +1,142 @@
+//! Keeps atomic batches whole across a crash: a start removes what is left of one that was not completely written.
+//!
+//! A batch has consecutive sequences, and one sync makes it durable. It is *torn* if a crash has taken one of its records before
+//! that. No client has seen it then. But a batch that was acknowledged may lack messages too, which were deleted or damaged since,
+//! and its other messages must stay. So a missing record counts as torn only if the files show that it was never written, and
+//! neither the written state nor the high-water mark has it as durable.
+//!
+//! Source: ADR-50, batch publishing.
+
+use store_format::SequenceSet;
+
+use super::{Backing, BlockStore};
+use crate::config::Durability;
+use crate::error::Result;
+use crate::message::header_value;
+use crate::state::Removal;
+
+const ID_HEADER: &str = "Nats-Batch-Id";
+const SEQUENCE_HEADER: &str = "Nats-Batch-Sequence";
+const COMMIT_HEADER: &str = "Nats-Batch-Commit";
+
+/// A message of a batch.
+struct Part {
+    /// The ID of the batch, and the sequence of its first message. Publishers may use an ID again.
+    batch: (Vec<u8>, u64),
+    is_last: bool,
+}
+
+/// Prepares for a message that is about to be appended as `seq`. `is_in_new_block`: a block was begun for it.
+///
+/// The block before is synced, because nothing would show that a power failure has taken its last records and kept the next block.
+/// The high-water mark follows each batch, so that later damage to it is not taken for a tear.
+pub(super) fn prepare_append<B: Backing>(
+    store: &mut BlockStore<B>,
+    (headers, seq): (&[u8], u64),
+    is_in_new_block: bool,
+) -> Result<()> {
+    let is_synced = !B::IS_VOLATILE && store.config.durability == Durability::Synced;
+    if !is_synced || header_value(headers, ID_HEADER).is_none() {
+        return Ok(());
+    }
+    store.high_water.follow_up_to(seq);
+    if is_in_new_block
+        && let Some(request) = store.backing.take_unsynced()
+        && let Err(error) = request.run().result
+    {
+        store.ledger.poison(error.to_string());
+        return Err(error.into());
+    }
+    Ok(())
+}
+
+/// Removes the torn batches of a store that has just been opened. This precedes the limits, under which their messages would push
+/// out acknowledged ones.
+///
+/// Everything up to `durable_seq` is known to have been synced. `has_hole`: damaged bytes have a sector that was never written.
+pub(crate) fn remove_torn_batches<B: Backing>(
+    store: &mut BlockStore<B>,
+    durable_seq: u64,
+    has_hole: bool,
+) -> Result<()> {
+    let mut doomed = SequenceSet::new();
+    let mut reported = SequenceSet::new();
+    for (first, last) in torn_sequences(store, durable_seq, has_hole).ranges() {
+        let before = first.saturating_sub(1);
+        let head = part_at(store, before)?.filter(|part| !part.is_last && has_next_block(store, before));
+        let rest = part_at(store, last + 1)?.filter(|part| part.batch.1 <= last);
+        for (part, seq) in [(head, before), (rest, last + 1)] {
+            let Some(part) = part else { continue };
+            for member in members(store, &part, seq)? {
+                doomed.insert(member);
+                // If the hole is reported, it may be damage after all.
+                if store.lost.seqs.contains(first) {
+                    reported.insert(member);
+                }
+            }
+        }
+    }
+    if doomed.is_empty() {
+        return Ok(());
+    }
+    // In ascending order, so that the start after another crash finds the message beside the tear.
+    for seq in doomed.iter() {
+        store.remove(seq, Removal::Tombstone)?;
+    }
+    store.record_lost(&reported);
+    match store.sync_now() {
+        Err(error) if !error.is_disk_full() => Err(error),
+        Ok(_) | Err(_) => Ok(()),
+    }
+}
+
+/// Returns the sequences whose records a crash may have kept from being written, and the one after the last.
+fn torn_sequences<B: Backing>(store: &BlockStore<B>, durable_seq: u64, has_hole: bool) -> SequenceSet {
+    let (lost, last) = (&store.lost.seqs, store.catalog.last().seq);
+    // The sequences of a torn end stay used, so their tombstones are owed.
+    let owed = || store.debts.tombstones.iter().map(|(seq, _)| *seq);
+    // Without syncs, a power failure can also take an end that the high-water mark has, which is reported as lost.
+    let is_end_lost = store.config.durability == Durability::Written && owed().any(|seq| seq == last);
+    let mut torn = SequenceSet::new();
+    for seq in owed().filter(|seq| !lost.contains(*seq)) {
+        torn.insert(seq);
+    }
+    for (first, end) in lost.ranges().filter(|(_, end)| has_hole || (is_end_lost && *end == last)) {
+        torn.insert_range(first, end);
+    }
+    torn.remove_below(durable_seq.saturating_add(1));
+    torn.insert(last + 1);
+    torn
+}
+
+/// Whether the record after this message would be in a block that exists. One that was removed had only deleted messages.
+fn has_next_block<B: Backing>(store: &BlockStore<B>, seq: u64) -> bool {
+    let blocks = store.catalog.blocks();
+    let Some(index) = store.catalog.live_index(seq) else { return false };
+    let Some((block, next)) = blocks.get(index).zip(blocks.get(index + 1)) else { return true };
+    block.is_damaged || block.last.seq > seq || next.number == block.number + 1
+}
+
+/// Returns the messages of the batch to which `part`, at the sequence `known`, belongs.
+fn members<B: Backing>(store: &mut BlockStore<B>, part: &Part, known: u64) -> Result<Vec<u64>> {
+    let (mut members, mut next) = (Vec::new(), part.batch.1);
+    while let Some(seq) = store.catalog.next_live_seq(next) {
+        if part_at(store, seq)?.is_some_and(|other| other.batch == part.batch) {
+            members.push(seq);
+        } else if seq > known {
+            break;
+        }
+        next = seq + 1;
+    }
+    Ok(members)
+}
+
+fn part_at<B: Backing>(store: &mut BlockStore<B>, seq: u64) -> Result<Option<Part>> {
+    let message = if store.catalog.is_live(seq) { store.reader().load_seq(seq)? } else { None };
+    let Some(message) = message else { return Ok(None) };
+    let header = |name| header_value(&message.headers, name);
+    let place = header(SEQUENCE_HEADER).and_then(|text| str::from_utf8(text).ok()?.parse::<u64>().ok());
+    let first = place.and_then(|place| seq.checked_sub(place.checked_sub(1)?));
+    let batch = header(ID_HEADER).filter(|id| !id.is_empty()).map(<[u8]>::to_vec).zip(first);
+    Ok(batch.map(|batch| Part { batch, is_last: header(COMMIT_HEADER).is_some() }))
+}

@@ -1,0 +1,35 @@
+//! Makes the names in a store directory durable, where their existence does not prove that.
+
+use std::path::Path;
+
+use disk::{Disk, sync_path, sync_tree};
+
+use super::{JETSTREAM, OWN, STREAMS, StoreDirectory};
+use crate::error::Result;
+use crate::meta_pair::create_dir_durably;
+
+/// Operators may link accounts, streams and the directories of a stream to other disks.
+const LINK_DEPTH: usize = 4;
+
+/// Makes every name in a store directory durable, and the path to it. A process calls this once, before it relies on any file.
+///
+/// The process before may have been killed between a rename and its sync, and nats-server syncs no directory at all. This one cannot
+/// see that. It would acknowledge changes that rely on such a name, and a power failure could take them even much later.
+///
+/// # Errors
+/// The first directory that cannot be synced. All others are.
+pub fn sync_names(disk: &dyn Disk, store_dir: &Path) -> Result<()> {
+    let [streams, own] = [JETSTREAM, OWN].map(|part| sync_tree(disk, &store_dir.join(part), LINK_DEPTH));
+    let path = sync_path(disk, store_dir).or_else(|error| if error.is_not_found() { Ok(()) } else { Err(error) });
+    Ok(streams.and(own).and(path)?)
+}
+
+impl StoreDirectory {
+    /// Makes the directories that the streams of an account share, durably. Without the lock, a second creation could find one
+    /// whose sync is still under way.
+    pub(super) fn create_account_dirs(&self, account: &str) -> Result<()> {
+        let _creating = self.creating_accounts.lock();
+        create_dir_durably(&*self.disk, &self.streams_dir(account))?;
+        create_dir_durably(&*self.disk, &self.root.join(OWN).join(account).join(STREAMS))
+    }
+}
