@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::account_limits::Settings;
 use crate::listing::{InfoArgs, ListArgs, show_change, show_planned};
 use crate::location::{OperatorArgs, StoreArgs};
-use crate::store::{Entity, Store, failure, free_path, read_seed, read_token, refused};
+use crate::store::{Entity, Store, failure, free_path, read_seed, read_token, refused, rename_durably};
 use crate::{Result, mappings, overview, resolver, revocations, sharing, signing_keys};
 
 pub(crate) const PUSH_HINT: &str = "apply it with 'nats-rs auth account push'";
@@ -240,7 +240,7 @@ fn rename(target: &AccountArgs, name: &str, invocation: &mut Invocation) -> Resu
     account.path = old.with_file_name(format!("{name}.jwt"));
     account.claims["name"] = json!(name);
     store.save_account(&mut account)?;
-    fs::rename(directory.join(&target.account), directory.join(name))
+    rename_durably(&directory.join(&target.account), &directory.join(name))
         .and_then(|()| fs::remove_file(path.with_file_name(format!("{}.jwt", target.account))))
         .map_err(|error| failure(&old, error))?;
     show_change(

@@ -273,7 +273,9 @@ impl Store {
         let (directory, name) = (self.operator.path.with_file_name("removed"), path.file_name().unwrap_or_default());
         let names = (now()..).map(|seconds| directory.join(format!("{}.{seconds}", name.display())));
         let target = names.into_iter().find(|path| !path.exists()).expect("the directory is finite");
-        create_directory(&directory).and_then(|()| fs::rename(path, &target)).map_err(|error| failure(path, error))?;
+        create_directory(&directory)
+            .and_then(|()| rename_durably(path, &target))
+            .map_err(|error| failure(path, error))?;
         Ok(target)
     }
 }
@@ -382,9 +384,15 @@ pub(crate) fn write_private(path: &Path, content: &str) -> Result {
         let mut file = File::options().write(true).create_new(true).mode(0o600).open(&temporary)?;
         file.write_all(content.as_bytes())?;
         file.sync_all()?;
-        fs::rename(&temporary, path)
+        rename_durably(&temporary, path)
     };
     write().inspect_err(|_| drop(fs::remove_file(&temporary))).map_err(|error| failure(path, error))
+}
+
+/// Moves a name so that a power failure does not undo it. Its directories may be new, and a seed has no other copy.
+pub(crate) fn rename_durably(from: &Path, to: &Path) -> io::Result<()> {
+    fs::rename(from, to)?;
+    disk::sync_path(&disk::RealDisk, to.parent().unwrap_or(to)).map_err(|error| error.source)
 }
 
 fn create_directory(path: &Path) -> io::Result<()> {

@@ -291,6 +291,7 @@ fn replace(target: &Path, complete: &Path) -> std::io::Result<()> {
     let mut old = target.as_os_str().to_owned();
     old.push(REPLACED);
     let old = PathBuf::from(old);
+    File::open(complete)?.sync_all()?;
     let is_there = target.exists();
     if is_there {
         if old.exists() {
@@ -301,7 +302,7 @@ fn replace(target: &Path, complete: &Path) -> std::io::Result<()> {
     }
     std::fs::rename(complete, target)?;
     let parent = target.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    File::open(parent)?.sync_all()?;
+    disk::sync_path(&disk::RealDisk, parent).map_err(|error| error.source)?;
     if is_there { std::fs::remove_dir_all(&old) } else { Ok(()) }
 }
 

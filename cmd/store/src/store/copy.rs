@@ -91,7 +91,10 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     progress.clear();
     let text =
         serde_json::to_vec_pretty(&manifest).map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
+    // The manifest says that the copy is complete.
+    disk::sync_tree(&RealDisk, &target, 0).map_err(failed)?;
     RealDisk.replace(&target.join(MANIFEST), &text).map_err(failed)?;
+    disk::sync_path(&RealDisk, &target).map_err(failed)?;
     Ok(invocation.output.show(&manifest)?)
 }
 

@@ -24,6 +24,8 @@ pub(super) fn hold(root: &StoreRoot, is_server_stopped: bool) -> Result<DirLock,
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
     store::check_level(&root.disk, &root.store_dir, Level::SUPPORTED)
         .map_err(|error| CommandError::new(CommandErrorKind::Refused, error))?;
+    store::sync_names(&*root.disk, &root.store_dir)
+        .map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     // Otherwise the next server would create again what this command removes.
     journal(root).recover().map_err(|error| CommandError::new(CommandErrorKind::Failed, error))?;
     Ok(held)

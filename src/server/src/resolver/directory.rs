@@ -98,6 +98,10 @@ impl Directory {
             file.sync_data()?;
         }
         fs::rename(temporary, path)?;
+        if !is_new && !is_cache {
+            // Otherwise a power failure could undo a revocation.
+            File::open(&self.options.dir)?.sync_all()?;
+        }
         if is_new && is_cache {
             self.oldest_first.push_back(key.clone());
         }
@@ -116,7 +120,7 @@ impl Directory {
         if self.oldest_first.len() > self.files.len() {
             self.oldest_first.retain(|other| other.as_str() != key);
         }
-        Ok(())
+        if self.options.is_cache { Ok(()) } else { File::open(&self.options.dir)?.sync_all() }
     }
 
     /// Makes the content of a file durable.

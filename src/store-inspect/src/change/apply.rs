@@ -366,6 +366,7 @@ impl Changer {
             disk.create_dir_all(&staging.join(dir))?;
         }
         self.fold_copied(from, &staging)?;
+        disk::sync_tree(disk, &staging, 0)?;
         journal.move_path(&staging, &self.root.stream_dir(&asset.account, &asset.stream))
     }
 }

@@ -368,11 +368,12 @@ fn take_back(root: &StoreRoot, dir: &Path, step: &Step) -> Result<()> {
                 Some(name) => {
                     let bytes = root.disk.read(&dir.join(name), BLOCK_FILE_LEN_MAX)?;
                     root.disk.create_dir_all(path.parent().unwrap_or(&path))?;
-                    Ok(root.disk.replace(&path, &bytes)?)
+                    root.disk.replace(&path, &bytes)?;
                 }
-                None if root.disk.exists(&path)? => Ok(root.disk.remove_file(&path)?),
-                None => Ok(()),
+                None if root.disk.exists(&path)? => root.disk.remove_file(&path)?,
+                None => return Ok(()),
             }
+            Ok(disk::sync_path(root.disk.as_ref(), path.parent().unwrap_or(&path))?)
         }
     }
 }
@@ -380,6 +381,7 @@ fn take_back(root: &StoreRoot, dir: &Path, step: &Step) -> Result<()> {
 fn move_path(root: &StoreRoot, from: &Path, to: &Path) -> Result<()> {
     let target = to.parent().unwrap_or(to);
     root.disk.create_dir_all(target)?;
+    disk::sync_path(root.disk.as_ref(), target)?;
     root.disk.rename(from, to)?;
     root.disk.sync_dir(target)?;
     Ok(root.disk.sync_dir(from.parent().unwrap_or(from))?)
