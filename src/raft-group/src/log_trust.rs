@@ -106,13 +106,14 @@ pub struct LogTrust {
     record: Record,
     position_at_start: u64,
     cause: Option<DataLossCause>,
+    has_other_history: bool,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Record {
     server: ServerId,
     incarnation: Incarnation,
-    /// The incarnation in which the server got its ID.
+    /// The incarnation in which the server got its ID, or has found that it had another history than its cluster.
     first_incarnation: Incarnation,
     /// Logs that an earlier incarnation created are untrusted.
     trusted_since: Incarnation,
@@ -188,7 +189,10 @@ impl LogTrust {
         record.unsynced_on = (!start.syncs_entries).then_some(start.machine_boot);
         record.untrusted.retain(|peer| logs.contains_key(peer));
         disk.create_dir_all(directory)?;
-        let log_trust = Self { disk, path, record, position_at_start: log.synced_position(), cause };
+        // Without its directory, the server would lose its ID and its log.
+        disk::sync_path(&*disk, directory)?;
+        let log_trust =
+            Self { disk, path, record, position_at_start: log.synced_position(), cause, has_other_history: false };
         log_trust.store()?;
         Ok(log_trust)
     }
@@ -211,6 +215,12 @@ impl LogTrust {
         self.cause
     }
 
+    /// Whether this incarnation has found that a quorum has another history than one of its logs.
+    #[must_use]
+    pub fn has_other_history(&self) -> bool {
+        self.has_other_history
+    }
+
     /// Whether a log may have lost a vote or an acknowledged entry.
     #[must_use]
     pub fn distrusts(&self, log: &LogIdentity) -> bool {
@@ -222,7 +232,7 @@ impl LogTrust {
     /// Whether a log was created under the present server ID.
     ///
     /// A server that has lost its ID is in no membership. That must not count as evidence for deleting the replicas
-    /// that it had under the old ID.
+    /// that it had under the old ID. The same holds for those that it has got in a history which the cluster has lost.
     #[must_use]
     pub fn has_created(&self, log: &LogIdentity) -> bool {
         log.incarnation >= self.record.first_incarnation
@@ -287,7 +297,13 @@ impl LogTrust {
         }
         for trust_record in trust_records {
             match *trust_record {
-                TrustRecord::Untrusted(peer, _) => _ = self.record.untrusted.insert(peer),
+                TrustRecord::Untrusted(peer, cause) => {
+                    self.record.untrusted.insert(peer);
+                    if cause == DataLossCause::OtherHistory {
+                        self.record.first_incarnation = self.record.incarnation;
+                        self.has_other_history = true;
+                    }
+                }
                 TrustRecord::Closed(stream, group) => {
                     _ = self.record.closed.insert(stream, group.max(self.closed(stream)))
                 }

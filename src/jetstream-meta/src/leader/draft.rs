@@ -19,19 +19,35 @@ const ENTRY_BYTES: usize = 1 << 20;
 /// The largest change, which is nearly all configuration.
 const CHANGE_BYTES_MAX: usize = 32 << 20;
 
+/// A leader skips up to this many numbers before its first stream or group.
+///
+/// Servers that were restored from images would otherwise assign the numbers again that they have forgotten. A server that returns
+/// with the lost history would take its replica of one stream for a member of another one.
+const NUMBERS_SKIPPED_MAX: u64 = 1 << 24;
+
 pub(super) struct Draft {
     pub(super) metadata: ClusterMetadata,
     /// About how many groups each server leads.
     pub(super) leads: BTreeMap<ServerId, u64>,
     pub(super) rng: Rng,
+    /// The lowest number that this leader gives to a stream or group.
+    first_number: u64,
     subjects: Subjects,
     /// Entries that are not proposed yet.
     entries: VecDeque<EntryWriter>,
 }
 
 impl Draft {
-    pub(super) fn new(metadata: ClusterMetadata, rng: Rng) -> Self {
-        Self { metadata, leads: BTreeMap::new(), rng, subjects: Subjects::default(), entries: VecDeque::new() }
+    pub(super) fn new(metadata: ClusterMetadata, mut rng: Rng) -> Self {
+        let first_number = metadata.last_number().saturating_add(rng.below(NUMBERS_SKIPPED_MAX));
+        Self {
+            metadata,
+            leads: BTreeMap::new(),
+            rng,
+            first_number,
+            subjects: Subjects::default(),
+            entries: VecDeque::new(),
+        }
     }
 
     /// Runs a decision that needs the subjects of `account`, and returns its result and changes without adopting them.
@@ -43,7 +59,8 @@ impl Draft {
     ) -> (T, ClusterMetadata, Vec<Change>) {
         let none = Sublist::new();
         let subjects = account.map_or(&none, |account| self.subjects.of(&self.metadata, account));
-        let mut planner = Planner::new(self.metadata.clone(), context, &mut self.leads, &mut self.rng);
+        let mut planner =
+            Planner::new(self.metadata.clone(), self.first_number, context, &mut self.leads, &mut self.rng);
         (decide(&mut planner, subjects), planner.metadata, planner.changes)
     }
 

@@ -459,6 +459,8 @@ impl Meta {
                     .take_fetched(&snapshot)
                     .expect("the group installs only the snapshot that it was given");
                 self.replica.install_received(snapshot, metadata)?;
+                // After a restore from images, the same revision may have other contents.
+                self.shown.revision = None;
                 self.discovery.has_metadata = true;
                 None
             }

@@ -37,6 +37,8 @@ pub(crate) struct Planner<'a> {
     pub(crate) metadata: ClusterMetadata,
     pub(crate) changes: Vec<Change>,
     pub(crate) plan: Plan,
+    /// The lowest number of a new stream or group.
+    first_number: u64,
     /// About how many groups each server leads.
     leads: &'a mut BTreeMap<ServerId, u64>,
     context: Context<'a>,
@@ -46,11 +48,12 @@ pub(crate) struct Planner<'a> {
 impl<'a> Planner<'a> {
     pub(crate) fn new(
         metadata: ClusterMetadata,
+        first_number: u64,
         context: Context<'a>,
         leads: &'a mut BTreeMap<ServerId, u64>,
         rng: &'a mut Rng,
     ) -> Self {
-        Self { metadata, changes: Vec::new(), plan: Plan::default(), leads, context, rng }
+        Self { metadata, changes: Vec::new(), plan: Plan::default(), first_number, leads, context, rng }
     }
 
     pub(crate) fn change(&mut self, change: Change) {
@@ -139,7 +142,7 @@ impl<'a> Planner<'a> {
 
     /// Returns a number that no stream or group has. The caller stores it before it asks again.
     fn next_group(&self) -> GroupId {
-        GroupId(self.metadata.last_number().saturating_add(1))
+        GroupId(self.metadata.last_number().saturating_add(1).max(self.first_number))
     }
 
     fn next_stream(&self) -> StreamId {

@@ -237,26 +237,39 @@ fn the_meta_group_waits_for_a_server_that_only_the_older_copy_lists() {
 
 #[test]
 fn metadata_of_another_history_is_replaced_after_most_servers_were_restored_from_images() {
-    let mut network = Network::running(3, 14);
-    network.pass(SECOND);
-    let images = [0, 1].map(|at| {
-        let files = &network.servers[at].files;
-        (files.disk.after_crash(disk::CrashOutcome::Kept), files.log.clone())
-    });
-    (0..3).for_each(|number| _ = network.create(config(&format!("LOST{number}"), 1)).unwrap());
-    network.pass(SECOND);
-    (0..3).for_each(|at| network.kill(at));
-    for (at, (disk, log)) in images.into_iter().enumerate() {
-        network.servers[at].files = Files { disk: disk.into(), log, ..Files::empty() };
-        network.start(at);
+    let restart = |network: &mut Network, servers: &[usize]| {
+        network.pass(SECOND);
+        servers.iter().for_each(|at| network.kill(*at));
+        servers.iter().for_each(|at| network.start(*at));
+        network.leader();
+    };
+    // How often all servers restart in the history that is lost, and in the one that continues.
+    for (lost_restarts, new_restarts) in [(0, 0), (1, 1), (3, 0)] {
+        let mut network = Network::running(3, 14);
+        network.pass(SECOND);
+        let images = [0, 1].map(|at| {
+            let files = &network.servers[at].files;
+            (files.disk.after_crash(disk::CrashOutcome::Kept), files.log.clone())
+        });
+        (0..lost_restarts).for_each(|_| restart(&mut network, &[0, 1, 2]));
+        network.create(config("LOST", 1)).unwrap();
+        let lost = network.record("LOST").id;
+        network.pass(SECOND);
+        (0..3).for_each(|at| network.kill(at));
+        for (at, (disk, log)) in images.into_iter().enumerate() {
+            network.servers[at].files = Files { disk: disk.into(), log, ..Files::empty() };
+            network.start(at);
+        }
+        network.create(config("NEW", 1)).unwrap();
+        assert_ne!(network.record("NEW").id, lost, "the logs of one stream would pass for those of the other");
+        (0..new_restarts).for_each(|_| restart(&mut network, &[0, 1]));
+        network.start(2);
+        network.until("its own metadata", |it| it.process(2).metadata.is_some());
+        network.servers[2].files.followed = 0;
+        network.until("the other history", |it| it.process(2).meta.metadata().find(ACCOUNT, "NEW").is_some());
+        network.settle();
+        assert_eq!(network.metadata().stream_count(), 1);
     }
-    network.create(config("NEW", 1)).unwrap();
-    network.start(2);
-    network.until("its own metadata", |it| it.process(2).metadata.is_some());
-    network.servers[2].files.followed = 0;
-    network.until("the other history", |it| it.process(2).meta.metadata().find(ACCOUNT, "NEW").is_some());
-    network.settle();
-    assert_eq!(network.metadata().stream_count(), 1);
 }
 
 /// Changes `S` while the servers `stale` are down, and rescues the meta group from their metadata. Then all servers run.

@@ -106,6 +106,9 @@ pub trait LocalState {
     /// Whether those logs show that this server [has taken part](raft_group::LogTrust::has_taken_part) in the stream.
     fn has_own_logs(&self, assignment: &Assignment) -> bool;
 
+    /// See [`LogTrust::has_other_history`](raft_group::LogTrust::has_other_history).
+    fn has_other_history(&self) -> bool;
+
     /// Whether the Raft log of this server can no longer be written.
     fn has_log_failed(&self) -> bool;
 

@@ -198,8 +198,10 @@ impl Reconciliation {
         // server, and this may be the only copy. Without evidence it stops, and the next stage decides about its files.
         let record = self.record().filter(|record| record.created == running.created);
         let dropped = self.metadata.find_dropped(&self.name.0, &self.name.1, running.created);
+        // A history that the cluster has lost may have moved the stream here, and its present servers lack those messages.
+        let has_moved = |it: &StreamRecord| it.releases_unseen(own) && !local.has_other_history();
         let is_deleted = dropped.is_some_and(|it| it.releases(own))
-            || record.is_some_and(|it| it.releases_unseen(own) || is_deleted_early(it, own));
+            || record.is_some_and(|it| has_moved(it) || is_deleted_early(it, own));
         let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
         self.has_stopped = !is_deleted;
         self.actions.push_back(if is_deleted {

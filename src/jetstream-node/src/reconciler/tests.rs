@@ -22,6 +22,7 @@ struct Server {
     has_logs: bool,
     /// Other streams with logs.
     logged: Vec<StreamId>,
+    has_other_history: bool,
     has_log_failed: bool,
     /// The action that fails.
     fails: &'static str,
@@ -68,6 +69,10 @@ impl LocalState for Server {
 
     fn has_own_logs(&self, _: &Assignment) -> bool {
         self.has_logs
+    }
+
+    fn has_other_history(&self) -> bool {
+        self.has_other_history
     }
 
     fn has_log_failed(&self) -> bool {
@@ -429,4 +434,16 @@ fn offered_files_keep_their_place_until_the_cluster_refuses_them() {
     assert_eq!(server.reconcile(&other), "Offer");
     server.reconciler.handle_offer_response(name(), Err(ErrorCode::StreamNameExist.error()));
     assert_eq!(server.reconcile(&other), "SetAside Create");
+}
+
+#[test]
+fn a_replica_that_a_lost_history_has_moved_here_is_kept_as_an_orphan() {
+    let mut record = record(5, &[2, 3, 4]);
+    let reported = raft_group::CommittedMembership { group: GroupId(5), membership: Default::default() };
+    Arc::make_mut(&mut record.assignment).reported = Some(reported);
+    let elsewhere = listing(record);
+    assert_eq!(Server::with_replica(5).reconcile(&elsewhere), "Delete RemoveLogs");
+    let mut server = Server { has_other_history: true, has_logs: false, ..Server::with_replica(5) };
+    assert_eq!(server.reconcile(&elsewhere), "Stop");
+    assert!(matches!(server.idle(), Some(Idle::Orphan(_))));
 }

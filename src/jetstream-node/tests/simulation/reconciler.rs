@@ -121,6 +121,10 @@ impl LocalState for Local<'_> {
         logs.is_some_and(|logs| self.process.log_trust.has_taken_part(assignment, logs))
     }
 
+    fn has_other_history(&self) -> bool {
+        self.process.log_trust.has_other_history()
+    }
+
     fn has_log_failed(&self) -> bool {
         self.process.has_log_failed
     }

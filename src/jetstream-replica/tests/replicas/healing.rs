@@ -530,8 +530,9 @@ fn elect_again(trio: &mut Trio) {
 #[test]
 fn a_replica_with_another_history_is_set_aside_and_rebuilt() {
     // The messages and the elections that only the second server remembers, and the messages of the others after their restore.
-    for (lost, elections, new) in [(8, 0, 3), (3, 0, 8), (1, 0, 0), (8, 1, 3), (3, 1, 8), (8, 3, 3), (2, 3, 8)] {
-        let case = format!("{lost} lost, {elections} elections, {new} new");
+    let cases = [(8, 0, 3), (3, 0, 8), (1, 0, 0), (8, 1, 3), (3, 1, 8), (8, 3, 3), (2, 3, 8)];
+    for ((lost, elections, new), restarts) in cases.into_iter().flat_map(|case| [(case, false), (case, true)]) {
+        let case = format!("{lost} lost, {elections} elections, {new} new, {restarts}");
         let mut trio = Trio::new(config(""));
         trio.publish(2);
         trio.pass(Duration::from_millis(200));
@@ -547,6 +548,11 @@ fn a_replica_with_another_history_is_set_aside_and_rebuilt() {
         }
         trio.leader();
         trio.publish(new);
+        if restarts {
+            [0, 2].into_iter().for_each(|at| trio.cut_power(at));
+            [0, 2].into_iter().for_each(|at| trio.start(at));
+            trio.leader();
+        }
         trio.start(1);
         trio.wait_until(|trio| trio.counts.distrusts[1] > 0);
         assert_eq!(trio.wait_until_equal().messages.len() as u64, 2 + new, "{case}");
@@ -560,8 +566,8 @@ fn a_replica_with_another_history_is_set_aside_and_rebuilt() {
     }
 }
 
-#[test]
-fn a_restored_quorum_keeps_a_copy_of_its_history_if_a_compacted_log_of_a_later_term_wins() {
+/// Restores two servers, which then store 3 messages. The second one returns with more elections and 100 compacted messages.
+fn elect_after_a_restore(clock_lag: Duration) -> Trio {
     let mut trio = Trio::new(config(""));
     trio.publish(2);
     trio.pass(Duration::from_millis(200));
@@ -571,14 +577,31 @@ fn a_restored_quorum_keeps_a_copy_of_its_history_if_a_compacted_log_of_a_later_t
     trio.publish(100);
     trio.pass(Duration::from_millis(200));
     trio.stop(1);
+    trio.clock_lag = clock_lag;
     for (at, disk, log) in images {
         (trio.servers[at].disk, trio.servers[at].log) = (disk, log);
         trio.start(at);
     }
     trio.publish(3);
-    // The log with the latest term wins, and one member that lacks its entries proves nothing.
     [0, 2].into_iter().for_each(|at| trio.stop(at));
     [1, 2].into_iter().for_each(|at| trio.start(at));
+    trio
+}
+
+#[test]
+fn a_lost_history_wins_no_election_although_it_has_had_more() {
+    let mut trio = elect_after_a_restore(Duration::ZERO);
+    trio.start(0);
+    assert_ne!(trio.leader(), 1);
+    trio.wait_until(|trio| trio.counts.distrusts[1] > 0);
+    assert_eq!(trio.wait_until_equal().messages.len(), 5);
+    assert!(trio.servers[1].disk.exists(Path::new("/data/nats-rs/set-aside/1/jetstream/A/streams/S")).unwrap());
+}
+
+#[test]
+fn a_restored_quorum_whose_clocks_went_back_keeps_a_copy_of_its_history_if_a_compacted_log_wins() {
+    let mut trio = elect_after_a_restore(Duration::from_secs(3600));
+    // The log with the latest term wins, and one member that lacks its entries proves nothing.
     assert_eq!(trio.leader(), 1);
     trio.start(0);
     assert_eq!(trio.wait_until_equal().messages.len(), 102);

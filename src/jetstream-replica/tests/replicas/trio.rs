@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use clock::{Moment, Now, Rng};
+use clock::{Moment, Now, Rng, Timestamp};
 use disk::{CrashOutcome, SimDisk};
 use jetstream::{Delivered, Input, InputKind, Outputs, StreamContext};
 use jetstream_api::{StorageType, StreamConfig};
@@ -81,8 +81,8 @@ pub(crate) struct Trio {
     rng: Rng,
 }
 
-fn start_log_trust(disk: &SimDisk, log: &MemoryLog, rng: &mut Rng) -> (LogTrust, Liveness) {
-    let start = Start { time: START, syncs_entries: true, machine_boot: 0 };
+fn start_log_trust(disk: &SimDisk, log: &MemoryLog, time: Timestamp, rng: &mut Rng) -> (LogTrust, Liveness) {
+    let start = Start { time, syncs_entries: true, machine_boot: 0 };
     let log_trust = LogTrust::start(Arc::new(disk.clone()), Path::new("/raft"), log, start, rng).expect("it works");
     let liveness = Liveness::new(log_trust.server(), log_trust.incarnation(), Moment::default());
     (log_trust, liveness)
@@ -98,7 +98,7 @@ impl Trio {
         let mut rng = Rng::seeded(1);
         let servers = [0, 1, 2].map(|seed| {
             let (disk, log) = (SimDisk::new(seed), MemoryLog::simulated());
-            let (log_trust, liveness) = start_log_trust(&disk, &log, &mut rng);
+            let (log_trust, liveness) = start_log_trust(&disk, &log, START, &mut rng);
             Server { disk, log, replica: None, log_trust, liveness }
         });
         let bootstrap_server =
@@ -194,9 +194,9 @@ impl Trio {
     }
 
     pub(crate) fn start(&mut self, at: usize) {
-        let server = &mut self.servers[at];
+        let (now, server) = (self.now(), &mut self.servers[at]);
         server.log.reopen();
-        (server.log_trust, server.liveness) = start_log_trust(&server.disk, &server.log, &mut self.rng);
+        (server.log_trust, server.liveness) = start_log_trust(&server.disk, &server.log, now.wall, &mut self.rng);
         self.open(at);
     }
 

@@ -210,6 +210,10 @@ impl LocalState for Local<'_> {
         self.pass.cluster.node.has_own_logs(assignment)
     }
 
+    fn has_other_history(&self) -> bool {
+        self.pass.cluster.node.log_trust().has_other_history()
+    }
+
     fn has_log_failed(&self) -> bool {
         matches!(self.pass.cluster.node.health_problem(), Some(HealthProblem::LogFailed(_)))
     }

@@ -8,7 +8,7 @@
 //!
 //! - A member rejects an append that begins within its committed entries, or names one of them with another term.
 //! - Its first response in this term has a commit index beyond the first entry of the term, which is all that the leader
-//!   has sent it. The restored servers have forgotten their votes too, so both histories may use the same term.
+//!   has sent it. With older builds, both histories may use the same term.
 //!
 //! A leader that has committed an entry of its term has a quorum, and notifies the member. A leader that a quorum
 //! contradicts is wrong itself. Until one of these holds, the member counts for nothing and keeps its files.
@@ -16,11 +16,18 @@
 //! A leader that has compacted its log cannot compare it. But if a quorum lacks entries that were committed before its
 //! election, those members were restored, and may have continued without it. They are notified too, so that they set
 //! their stores aside before its snapshot replaces them.
+//!
+//! All this compares terms, and the restored servers would count up to the same ones as the lost history. After one more
+//! election, the returning server's entries would pass for the leader's own; and if the lost history had more elections, that
+//! server would win the next one. So a candidate that has restarted takes its term from the time of its start, see
+//! [`skip_forgotten_terms`].
+
+use raft::eraftpb::MessageType;
 
 use super::RaftGroup;
 use super::driver::Driver;
 use crate::codec::COUNTER_MAX;
-use crate::ids::{LogIndex, LogPoint, PeerId, ServerId, StreamId};
+use crate::ids::{Incarnation, LogIndex, LogPoint, PeerId, ServerId, StreamId};
 use crate::log_trust::DataLossCause;
 use crate::membership::Member;
 use crate::message::{Body, Message, RaftMessage};
@@ -133,6 +140,26 @@ impl RaftGroup {
         let response = RaftMessage { from: message.to, to: message.from, body, ..*message };
         driver.outputs.push_back(Output::Send(server, Message::Raft(response)));
         true
+    }
+}
+
+/// Raises the term of a peer that has just won its pre-vote to the start of its server, in milliseconds since 1970, if its log is
+/// from an earlier incarnation.
+///
+/// Raft allows a candidate any higher term. This one is above all that the log may have forgotten by a restore, unless the clock has
+/// gone back, and is then still another one. Neither the vote nor the requests have left the raft crate yet. A planned change of
+/// leader has no pre-vote, so its successor has the next term.
+pub(super) fn skip_forgotten_terms(driver: &mut Driver, own: Incarnation) {
+    let (is_resumed, raft) = (driver.identity().incarnation != own, &mut driver.node.raft);
+    let (term, term_min) = (raft.term, own.0 / 1_000_000);
+    if !is_resumed || term >= term_min {
+        return;
+    }
+    raft.term = term_min;
+    for message in &mut raft.msgs {
+        if message.get_msg_type() == MessageType::MsgRequestVote && message.term == term {
+            message.term = term_min;
+        }
     }
 }
 

@@ -20,7 +20,7 @@ use clock::{Moment, Rng};
 
 use self::driver::{Driver, ELECTION_TICKS};
 use self::election::Election;
-use self::history::OTHER_HISTORY;
+use self::history::{OTHER_HISTORY, skip_forgotten_terms};
 use self::leader::{RaftLeader, wake_followers};
 pub use self::timeline::{Commits, Lag};
 use crate::assignment::Assignment;
@@ -544,8 +544,13 @@ impl RaftGroup {
                 self.election.step_in();
             }
         }
+        let is_pre_vote = matches!(message.body, Body::Vote { is_pre_vote: true, .. });
+        let was_pre_candidate = self.driver.node.raft.state == raft::StateRole::PreCandidate;
         // It fails only for responses from peers that are no longer members.
         let _ = self.driver.node.step(translate::to_raft(message));
+        if is_pre_vote && was_pre_candidate && self.driver.node.raft.state == raft::StateRole::Candidate {
+            skip_forgotten_terms(&mut self.driver, context.servers.incarnation());
+        }
         self.record_role();
         match &mut self.leader {
             Some(leader) => {
