@@ -9,6 +9,9 @@ use crate::liveness::LeaderEligibility;
 
 const MIB: u64 = 1 << 20;
 
+/// A new stream and its first consumer take about so many files and directories.
+const INODES_MIN: u64 = 20;
+
 /// A sync that takes longer makes the disk slow.
 const SYNC_MAX: Duration = Duration::from_secs(1);
 
@@ -43,6 +46,9 @@ pub enum HealthProblem {
         /// The reserve.
         reserve_mib: u64,
     },
+    /// The file system can create hardly any more files.
+    #[error("the disk of the store directory has no inodes left; delete files, or use a file system with more")]
+    NoInodes,
     /// A sync has taken more than a second, and much longer than on the other servers.
     #[error("the disk of the store directory takes more than 1s for a sync")]
     DiskSlow,
@@ -96,6 +102,7 @@ impl DiskSpace {
 pub struct HealthMonitor {
     /// The reserve, while less than that is free.
     lacking_reserve: Option<u64>,
+    lacks_inodes: bool,
     slow_until: Option<Moment>,
     /// The longest recent sync of the other servers, and until when it counts.
     others_sync: (Duration, Moment),
@@ -109,6 +116,12 @@ impl HealthMonitor {
         let reserve = space.reserve_bytes();
         let needed = if self.lacking_reserve.is_some() { reserve + reserve / 4 } else { reserve };
         self.lacking_reserve = (space.free_bytes < needed).then_some(reserve);
+    }
+
+    /// Takes how many more files can be created; `None` if the file system has no such limit.
+    pub fn handle_inodes(&mut self, free: Option<u64>) {
+        let needed = if self.lacks_inodes { 2 * INODES_MIN } else { INODES_MIN };
+        self.lacks_inodes = free.is_some_and(|free| free < needed);
     }
 
     /// Takes the last sync, or the one under way, of each other live server; zero if it is idle. It precedes [`Self::handle_period`].
@@ -146,6 +159,8 @@ impl HealthMonitor {
     pub fn health_problem(&self) -> Option<HealthProblem> {
         if let Some(reserve) = self.lacking_reserve {
             Some(HealthProblem::DiskFull { reserve_mib: reserve / MIB })
+        } else if self.lacks_inodes {
+            Some(HealthProblem::NoInodes)
         } else if self.slow_until.is_some_and(|until| self.now < until) {
             Some(HealthProblem::DiskSlow)
         } else {
@@ -259,6 +274,17 @@ mod tests {
             assert_eq!(health_monitor.health_problem(), None, "one late pulse proves nothing");
             health_monitor.handle_period(at(3), Duration::ZERO, offsets);
             assert_eq!(health_monitor.health_problem(), is_off.then_some(HealthProblem::ClockOff), "{offsets:?}");
+        }
+    }
+
+    #[test]
+    fn a_server_without_inodes_leads_nothing_until_it_has_enough_again() {
+        let mut health_monitor = HealthMonitor::default();
+        for (free, is_short) in [(None, false), (Some(20), false), (Some(0), true), (Some(39), true), (Some(40), false)]
+        {
+            health_monitor.handle_inodes(free);
+            assert_eq!(health_monitor.health_problem(), is_short.then_some(HealthProblem::NoInodes), "{free:?}");
+            assert_eq!(health_monitor.eligibility().avoids_leadership, is_short);
         }
     }
 }

@@ -48,11 +48,12 @@ impl Health {
         self.state.lock().health_monitor.health_problem()
     }
 
-    pub(crate) fn handle_space(&self, space: DiskSpace) {
+    pub(crate) fn handle_space(&self, space: DiskSpace, free_inodes: Option<u64>) {
         let mut state = self.state.lock();
         let before = state.health_monitor.eligibility();
         state.free_bytes = space.free_bytes;
         state.health_monitor.handle_space(space);
+        state.health_monitor.handle_inodes(free_inodes);
         if state.health_monitor.eligibility() != before {
             drop(state);
             self.wake();

@@ -457,7 +457,7 @@ impl Node {
     pub(crate) fn measure_space(&self) -> DiskSpace {
         let space = disk_space(&self.logs.directory);
         self.logs.is_exhausted.store(space.is_exhausted(), Ordering::Relaxed);
-        self.health.handle_space(space);
+        self.health.handle_space(space, free_inodes(&self.logs.directory));
         space
     }
 }
@@ -480,6 +480,19 @@ pub fn disk_space(path: &Path) -> DiskSpace {
         total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
         free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
     })
+}
+
+/// Returns how many more files the file system of a directory can have; `None` without such a limit.
+fn free_inodes(directory: &Path) -> Option<u64> {
+    let stat = disk::wait_for(|| rustix::fs::statvfs(directory)).ok().filter(|stat| stat.f_files > 0)?;
+    // Some network file systems always report none, so only an attempt shows it.
+    if stat.f_favail == 0 {
+        let probe = directory.join("inode-probe");
+        let created = RealDisk.open(&probe, disk::OpenMode::WriteOrCreate).map(drop);
+        let _ = RealDisk.remove_file(&probe);
+        return created.is_err_and(|error| error.is_disk_full()).then_some(0);
+    }
+    Some(stat.f_favail)
 }
 
 /// Returns a hash of the operating system's boot ID. Without one, every start counts as a restart of the machine.

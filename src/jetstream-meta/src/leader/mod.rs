@@ -2,6 +2,7 @@
 
 mod candidates;
 mod draft;
+mod failed_starts;
 mod offers;
 mod recoveries;
 mod replies;
@@ -18,6 +19,7 @@ use raft_group::{LinkKind, Message, Report, ServerId, StreamId};
 use subject::Sublist;
 
 use self::draft::Draft;
+use self::failed_starts::FailedStarts;
 use self::offers::{Offers, Refusals};
 use self::recoveries::QuorumRecoveries;
 use self::replies::Replies;
@@ -52,6 +54,7 @@ pub(crate) struct MetaLeader {
     recoveries_due: Moment,
     offers: Offers,
     refusals: Refusals,
+    failed_starts: FailedStarts,
     /// When a request first had to wait for the streams of a new server.
     offers_awaited_at: Option<Moment>,
     watch: Watch,
@@ -69,6 +72,7 @@ impl MetaLeader {
             recoveries_due: now,
             offers: Offers::default(),
             refusals: Refusals::default(),
+            failed_starts: FailedStarts::default(),
             offers_awaited_at: None,
             watch: Watch::new(now),
             has_server_events: true,
@@ -178,6 +182,9 @@ impl MetaLeader {
                     self.draft.decide(context, |planner| planner.finish_restore(&record));
                 }
                 StreamReport::Failed(error) => {
+                    if is_bootstrap_server && self.failed_starts.try_another(&mut self.draft, context, &record) {
+                        continue;
+                    }
                     let has_not_served = match record.phase {
                         Phase::Restoring | Phase::Bootstrapping { is_empty: true } => true,
                         Phase::Running => record.is_standalone && self.replies.is_new(stream),
@@ -256,6 +263,7 @@ impl MetaLeader {
             self.replies.awaited().into_iter().for_each(|stream| self.review_waiting(context, stream));
             self.offers.expire(now);
             self.refusals.expire(now);
+            self.failed_starts.expire(&self.draft.metadata);
         }
         if now >= self.recoveries_due {
             self.recoveries_due = now + RECOVERY_TICK;

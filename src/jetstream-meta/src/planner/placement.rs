@@ -170,7 +170,7 @@ impl Planner<'_> {
     }
 
     /// Chooses the live server that bootstraps a new group, and so leads it first.
-    pub(super) fn choose_bootstrap_server(&mut self, servers: &[ServerId]) -> Option<BootstrapServer> {
+    pub(crate) fn choose_bootstrap_server(&mut self, servers: &[ServerId]) -> Option<BootstrapServer> {
         let rank =
             |it: &BootstrapServer| (!self.is_willing(it.server), self.leads.get(&it.server).copied().unwrap_or(0));
         let bootstrap_server = servers.iter().filter_map(|server| self.incarnation_of(*server)).min_by_key(rank)?;

@@ -102,6 +102,8 @@ pub(crate) struct Shared {
     pub(crate) responses: BTreeMap<RequestId, Result<Done, ApiError>>,
     /// Streams whose store cannot be made.
     pub(crate) failing: BTreeSet<String>,
+    /// Servers that can make no store.
+    pub(crate) failing_servers: BTreeSet<ServerId>,
     /// The servers that have rescued the meta group without a request.
     pub(crate) rescues: Vec<ServerId>,
 }
@@ -255,7 +257,7 @@ impl Process {
             }
             return;
         };
-        if shared.failing.contains(record.name()) {
+        if shared.failing.contains(record.name()) || shared.failing_servers.contains(&own) {
             let error = jetstream_api::ErrorCode::StreamCreate.because("no store");
             return self.meta.report(stream, StreamReport::Failed(error));
         }

@@ -215,6 +215,18 @@ fn a_stream_whose_store_cannot_be_made_is_dropped() {
 }
 
 #[test]
+fn replicated_streams_are_created_although_one_server_can_make_no_store() {
+    let mut network = Network::running(3, 8);
+    let failing = network.process(2).id();
+    network.shared.failing_servers.insert(failing);
+    for name in ["A", "B", "C", "D", "E", "F"] {
+        network.create(config(name, 3)).unwrap();
+        assert_eq!(network.reported(name), [0, 1, 2]);
+        assert_ne!(network.stream_leader(name), Some(2));
+    }
+}
+
+#[test]
 fn a_restore_reserves_the_name_until_its_server_reports_or_restarts() {
     let mut network = Network::running(3, 9);
     let restore = |name| Request::Restore(stream_request(config(name, 3)));

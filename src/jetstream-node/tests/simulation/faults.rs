@@ -40,7 +40,7 @@ impl World {
             3 if is_running && self.profile.syncs_entries && self.oracle.memory_streams.is_empty() => {
                 let (ahead, disk) = (self.between(1, 25), &self.servers[slot].files.disk);
                 disk.crash_at(disk.changes() + ahead);
-                "power failure within a disk operation"
+                "kill or power failure within a disk operation"
             }
             4 if self.cut_all_power() => "power failure of all",
             5 if is_running => {
@@ -141,6 +141,11 @@ impl World {
             return "failed sync of the log";
         }
         server.is_disk_bad = true;
+        if kind == 2 && skip == 0 {
+            let (operation, path_part) = (Operation::CreateDir, "streams/".to_owned());
+            server.files.disk.add_fault(Fault { operation, path_part, skip, times: u64::MAX, kind: FaultKind::Full });
+            return "disk without inodes";
+        }
         if kind == 2 {
             server.files.disk.set_capacity(Some(0));
             return "full disk";
@@ -212,7 +217,15 @@ impl World {
         if self.has_crashed(slot) { self.finish_crash(slot) } else { self.kill(slot) }
     }
 
+    /// Ends a process whose disk has stopped in the middle of an operation. After a kill, the next process finds names and bytes
+    /// that are not durable, and a later power failure takes them unless it syncs them.
     pub(crate) fn finish_crash(&mut self, slot: usize) {
+        if self.one_in(2) {
+            self.log_line(format_args!("s{slot} is killed within a disk operation"));
+            self.kill(slot);
+            self.servers[slot].files.disk = self.servers[slot].files.disk.after_crash(CrashOutcome::Killed);
+            return;
+        }
         self.log_line(format_args!("s{slot} loses its power"));
         self.cut_power(slot);
     }
