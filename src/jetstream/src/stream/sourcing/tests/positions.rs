@@ -105,6 +105,6 @@ fn a_full_disk_takes_a_position_back_as_far_as_its_messages() {
 
 #[test]
 fn a_source_that_is_ahead_acknowledges_what_it_was_sent() {
-    let said = run(&format!("{EMPTIED}crash\npass 300ms\naccept\nmessage o 2 1 9 two\nflow $JS.FC.O.C2.a"));
+    let said = run(&format!("{EMPTIED}restart\npass 300ms\naccept\nmessage o 2 1 9 two\nflow $JS.FC.O.C2.a"));
     assert!(said.ends_with("[NATS/1.0 | Nats-Last-Consumer: 1 | Nats-Last-Stream: 2]\n"), "{said}");
 }
