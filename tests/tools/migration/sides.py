@@ -140,6 +140,14 @@ class Side:
 
         return (await until(f"a complete response to {path}", attempt))[key]
 
+    async def wait_until_empty(self):
+        """In a cluster, the meta leader lists the streams, and may apply a deletion after the stream's leader has confirmed it."""
+        async def is_empty():
+            if names := (await self.api("STREAM.NAMES"))["streams"]:
+                print(f"{self.name} still lists {names}")
+            return not names
+        await until(f"the deletion of the streams of {self.name}", is_empty)
+
     async def state(self, stream):
         return (await self.api(f"STREAM.INFO.{stream}"))["state"]
 

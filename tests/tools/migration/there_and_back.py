@@ -255,7 +255,7 @@ async def main(workspace):
         await load.wait_for_acks(old)
         (await tool.run_until("Fencing", "cutover")).kill()
         await tool.run("rollback")
-        assert not (await new.api("STREAM.NAMES"))["streams"]
+        await new.wait_until_empty()
         await load.wait_for_acks(old)
         (await tool.run_until("Estimated", *start)).kill()
         following = await tool.run_until("The target is current", *start)
@@ -291,7 +291,8 @@ async def main(workspace):
     load.is_publishing = False
     await asyncio.gather(*publishers)
     await tool.run("finish", "--delete-source")
-    assert await returning.wait() == 0 and not (await new.api("STREAM.NAMES"))["streams"]
+    assert await returning.wait() == 0, await returning.stdout.read()
+    await new.wait_until_empty()
     await load.check(old)
     repeats = {" > ".join(key): sum(counts.values()) - len(counts) for key, counts in load.processed.items()}
     print(f"acknowledged: {dict(load.acks_by_side)}; no responders: {len(load.rejected)}; repeated deliveries: {repeats}")
