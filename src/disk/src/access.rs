@@ -9,6 +9,7 @@ use clock::Timestamp;
 
 use crate::error::{Error, Operation, Result};
 use crate::open_files::OpenFiles;
+use crate::unreadable::read_past_damage;
 
 /// How a file is opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,6 +64,14 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// The old name is missing, or the new one is a directory that is not empty.
     fn rename(&self, from: &Path, to: &Path) -> Result<()>;
 
+    /// Gives a file a second name.
+    ///
+    /// # Errors
+    /// The new name is taken or on another file system, or the file system has no hard links.
+    fn link(&self, from: &Path, _to: &Path) -> Result<()> {
+        Err(Error::new(Operation::Rename, from, io::ErrorKind::Unsupported.into()))
+    }
+
     /// Removes a file's name; its bytes go when the last handle is closed.
     ///
     /// # Errors
@@ -107,8 +116,12 @@ pub trait Disk: fmt::Debug + Send + Sync {
     fn list_dirs(&self, path: &Path) -> Result<Vec<String>> {
         let mut dirs = Vec::new();
         for DirEntry { name, is_dir } in self.list(path)? {
-            // A link that leads nowhere is none, and neither is what is removed meanwhile.
-            if is_dir || self.metadata(&path.join(&name)).is_ok_and(|found| found.is_dir) {
+            let leads_to_dir = || match self.metadata(&path.join(&name)) {
+                Err(error) if error.is_device_fault() => Err(error),
+                // A link that leads nowhere is none, and neither is what is removed meanwhile.
+                found => Ok(found.is_ok_and(|found| found.is_dir)),
+            };
+            if is_dir || leads_to_dir()? {
                 dirs.push(name);
             }
         }
@@ -155,10 +168,22 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// # Errors
     /// Missing, failing, or longer than `len_max` (then the kind is [`io::ErrorKind::FileTooLarge`]).
     fn read(&self, path: &Path, len_max: u64) -> Result<Vec<u8>> {
+        let file = self.open(path, OpenMode::Read)?;
+        let mut bytes = vec![0; limited_len(&*file, len_max)?];
+        let got = file.read_up_to(&mut bytes, 0)?;
+        bytes.truncate(got);
+        Ok(bytes)
+    }
+
+    /// As [`Disk::read`], for a file whose reader notices damage: see [`read_past_damage`].
+    ///
+    /// # Errors
+    /// As there, but not for pages that the device cannot return.
+    fn read_past_damage(&self, path: &Path, len_max: u64) -> Result<Vec<u8>> {
         self.read_into(path, len_max, Vec::new())
     }
 
-    /// As [`Disk::read`], into the memory of `buffer`, whatever is in it.
+    /// As [`Disk::read_past_damage`], into the memory of `buffer`, whatever is in it.
     ///
     /// # Errors
     /// As there; the buffer is gone then.
@@ -167,12 +192,12 @@ pub trait Disk: fmt::Debug + Send + Sync {
         let len = limited_len(&*file, len_max)?;
         let mut bytes = if buffer.capacity() == 0 { vec![0; len] } else { buffer };
         bytes.resize(len, 0);
-        let got = file.read_up_to(&mut bytes, 0)?;
+        let got = read_past_damage(&*file, &mut bytes, 0)?.len;
         bytes.truncate(got);
         Ok(bytes)
     }
 
-    /// As [`Disk::read`], but asks the device for one piece at a time, so that the syncs of others never wait for more.
+    /// As [`Disk::read_past_damage`], but asks the device for one piece at a time, so that the syncs of others never wait for more.
     ///
     /// # Errors
     /// As there.
@@ -181,7 +206,7 @@ pub trait Disk: fmt::Debug + Send + Sync {
         let (mut bytes, mut done) = (vec![0; limited_len(&*file, len_max)?], 0);
         file.advise(Advice::NoReadAhead);
         for piece in bytes.chunks_mut(piece_len.max(1)) {
-            let got = file.read_up_to(piece, done as u64)?;
+            let got = read_past_damage(&*file, piece, done as u64)?.len;
             done += got;
             if got < piece.len() {
                 break;
@@ -226,26 +251,12 @@ pub trait Disk: fmt::Debug + Send + Sync {
     /// Removes a directory with everything in it; one that is missing is no error. Of a link to a directory the directory is
     /// emptied and the link removed; what links in it lead to stays.
     ///
+    /// Where open files keep a name, the emptied directory may stay under a hidden one: see [`crate::remove_left_open`].
+    ///
     /// # Errors
     /// Anything but a missing name; then part of the tree may be gone.
     fn remove_tree(&self, path: &Path) -> Result<()> {
-        let entries = match self.list(path) {
-            Ok(entries) => entries,
-            Err(error) if error.is_not_found() => return Ok(()),
-            Err(error) => return Err(error),
-        };
-        for entry in entries {
-            let child = path.join(&entry.name);
-            if entry.is_dir {
-                self.remove_tree(&child)?;
-            } else {
-                self.remove_file(&child)?;
-            }
-        }
-        match self.remove_dir(path) {
-            Err(error) if error.source.kind() == io::ErrorKind::NotADirectory => self.remove_file(path),
-            removed => removed,
-        }
+        crate::removal::remove_tree(self, path)
     }
 
     /// Moves a directory with everything in it to a place where nothing is, also to another file system. There it arrives in
@@ -399,6 +410,21 @@ pub trait File: fmt::Debug + Send + Sync {
     /// No space, or the device fails; part of the bytes may have been written.
     fn write_all_at(&self, bytes: &[u8], offset: u64) -> Result<()> {
         self.write_all_vectored_at(&[bytes], offset)
+    }
+
+    /// As [`File::write_all_at`], if nothing after `offset` is needed any more. The file is cut there if the device fails: a write
+    /// to a part of an unreadable page fails for as long as the file has that page.
+    ///
+    /// # Errors
+    /// As there.
+    fn write_end_at(&self, bytes: &[u8], offset: u64) -> Result<()> {
+        match self.write_all_at(bytes, offset) {
+            Err(error) if error.is_device_fault() => {
+                self.set_len(offset)?;
+                self.write_all_at(bytes, offset)
+            }
+            written => written,
+        }
     }
 
     /// Writes all slices one after another at `offset`, continuing after short writes and interruptions.

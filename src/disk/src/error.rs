@@ -4,6 +4,8 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use rustix::io::Errno;
+
 /// The result of a file operation.
 pub type Result<T> = std::result::Result<T, Error>;
 
@@ -110,6 +112,12 @@ impl Error {
     pub fn is_disk_full(&self) -> bool {
         is_out_of_files(&self.source)
             || matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+    }
+
+    /// Whether the device cannot return or take the bytes, or the file system has found a wrong checksum.
+    #[must_use]
+    pub fn is_device_fault(&self) -> bool {
+        matches!(Errno::from_io_error(&self.source), Some(Errno::IO | Errno::BADMSG))
     }
 
     /// Whether somebody else holds the lock.

@@ -12,7 +12,9 @@ mod durable_names;
 mod error;
 mod open_files;
 mod real;
+mod removal;
 mod sim;
+mod unreadable;
 mod waits;
 mod workers;
 
@@ -23,6 +25,8 @@ pub use durable_names::{sync_path, sync_tree};
 pub use error::{Error, Operation, Result};
 pub use open_files::{IdleFile, OpenFiles};
 pub use real::RealDisk;
+pub use removal::remove_left_open;
 pub use sim::{CrashOutcome, Fault, FaultKind, SimDisk};
+pub use unreadable::{FILLER, Salvaged, read_past_damage, unreadable_reads};
 pub use waits::{ClosedAside, Diskless, assert_may_wait, hanging_for, hangs, may_wait, wait_for};
 pub use workers::work_in_order;

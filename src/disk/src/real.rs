@@ -64,6 +64,10 @@ impl Disk for RealDisk {
         wait_for(|| fs::rename(from, to)).map_err(|source| Error::new(Operation::Rename, from, source))
     }
 
+    fn link(&self, from: &Path, to: &Path) -> Result<()> {
+        wait_for(|| fs::hard_link(from, to)).map_err(|source| Error::new(Operation::Rename, from, source))
+    }
+
     fn remove_file(&self, path: &Path) -> Result<()> {
         wait_for(|| fs::remove_file(path)).map_err(|source| Error::new(Operation::Remove, path, source))
     }

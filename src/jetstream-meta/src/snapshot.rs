@@ -88,7 +88,7 @@ impl MetaFiles {
     /// Reads the snapshot. A damaged one counts as missing, and is kept under another name.
     pub(crate) fn read(&self, supported: Level) -> Result<Option<SnapshotFile>, Error> {
         let path = self.directory.join(SNAPSHOT);
-        let file = match self.disk.read(&path, FILE_BYTES_MAX) {
+        let file = match self.disk.read_past_damage(&path, FILE_BYTES_MAX) {
             Ok(file) => file,
             Err(error) if error.is_not_found() => return Ok(None),
             Err(error) => return Err(error.into()),

@@ -20,6 +20,8 @@ pub(crate) struct LoggedLosses {
     misplaced: u64,
     /// Blocks of which was told that they got their names back.
     renamed_blocks: u64,
+    /// The block of which was told that it cannot be read.
+    failing_block: Option<u64>,
     /// Whether it was told that the disk is full.
     is_full: bool,
 }
@@ -49,6 +51,12 @@ impl LoggedLosses {
                 "JetStream stream '{account} > {name}': restored the names of {} block files that had each other's names",
                 lost.renamed_blocks
             );
+        }
+        let failing_block = lost.read_failure.as_ref().map(|(number, _)| *number);
+        if failing_block != std::mem::replace(&mut self.failing_block, failing_block)
+            && let Some((_, reason)) = &lost.read_failure
+        {
+            tracing::error!("JetStream stream '{account} > {name}' cannot read its messages: {reason}");
         }
         let lack = stream.obstacle();
         if lack.is_some() != std::mem::replace(&mut self.is_full, lack.is_some()) {

@@ -4,6 +4,7 @@
 //! alone. A second copy covers damage, and distinguishes it from a wrong key: if neither copy can be opened and they differ,
 //! they are replaced. The entries cannot be read then, so the server's replicas are untrusted and are rebuilt from the others.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use disk::Disk;
@@ -41,7 +42,15 @@ impl LogKey {
         let wrong_key = || LogKeyError::WrongKey { path: paths[0].clone() };
         let mut files = Vec::new();
         for path in &paths {
-            files.push(if disk.exists(path)? { Some(disk.read(path, FILE_LEN_MAX).unwrap_or_default()) } else { None });
+            files.push(match disk.read(path, FILE_LEN_MAX) {
+                Err(error) if error.is_not_found() => None,
+                Err(error) if error.is_device_fault() || error.source.kind() == ErrorKind::FileTooLarge => {
+                    tracing::warn!("A copy of the key of the Raft log is damaged: {error}");
+                    Some(Vec::new())
+                }
+                // After any other error the file may be good, and a new key would make the log unreadable.
+                read => Some(read?),
+            });
         }
         let is_new = files.iter().all(Option::is_none);
         let Some(keys) = keys else { return if is_new { Ok(None) } else { Err(wrong_key()) } };

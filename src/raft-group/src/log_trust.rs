@@ -349,7 +349,7 @@ impl LogTrust {
 impl Record {
     /// Returns `None` if the file is missing or damaged.
     fn load(disk: &dyn Disk, path: &Path) -> Result<Option<Self>> {
-        let bytes = match disk.read(path, FILE_BYTES_MAX) {
+        let bytes = match disk.read_past_damage(path, FILE_BYTES_MAX) {
             Err(error) if error.is_not_found() => return Ok(None),
             read => read?,
         };

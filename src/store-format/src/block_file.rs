@@ -11,7 +11,8 @@ pub struct BlockFile {
     pub plain: Vec<u8>,
     /// Whether the file is compressed.
     pub is_compressed: bool,
-    /// Whether its compressed form is damaged. `plain` is what could be saved then, which may be all of it.
+    /// Whether its compressed form is damaged, or a [length](crate::lengths) was. `plain` is what could be saved then, which may be
+    /// all of it.
     pub is_damaged: bool,
 }
 

@@ -12,7 +12,7 @@
 //! | `o.dat` | [`consumer`] |
 //! | the state that replicas exchange | [`stream_state`] |
 //! | `high-water`, `block-stamps`, `message-ids`, `mark`, which are ours alone | [`high_water`], [`block_stamps`], [`message_ids`], [`snapshot`] |
-//! | `inventory`, which is ours too | [`inventory`] |
+//! | `inventory`, `lengths/N`, which are ours too | [`inventory`], [`lengths`] |
 //! | `thw.db`, `sched.db`, `sources.db` | [`ttl`], [`schedule`], [`sources`] |
 
 pub mod block_file;
@@ -28,6 +28,7 @@ pub mod high_water;
 pub mod home;
 pub mod index;
 pub mod inventory;
+pub mod lengths;
 pub mod message_ids;
 pub mod meta;
 pub mod record;

@@ -20,9 +20,9 @@ pub const RECORD_LEN_MIN: usize = 30;
 /// The longest record that is written or believed, 32 MiB.
 pub const RECORD_LEN_MAX: usize = 32 << 20;
 
-const FIXED_LEN: usize = 22;
+pub(crate) const FIXED_LEN: usize = 22;
 const HEADER_LEN_LEN: usize = 4;
-const HAS_HEADERS: u32 = 1 << 31;
+pub(crate) const HAS_HEADERS: u32 = 1 << 31;
 const ERASED: u64 = 1 << 63;
 const TOMBSTONE: u64 = 1 << 62;
 /// Sequences use the bits below the two flags.

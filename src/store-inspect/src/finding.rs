@@ -26,6 +26,8 @@ pub enum FindingKind {
     TailUnused,
     /// A block's compressed form is damaged.
     BlockCompression,
+    /// The length of a subject or of headers differs from its second copy.
+    LengthDamaged,
     /// A block's key file is missing or cannot be opened.
     BlockKey,
     /// A block that the index lists is missing.

@@ -229,6 +229,8 @@ fn stream_of(subject: impl Fn(u64) -> String, payload: &[u8]) -> (SimDisk, Store
     store.stop().expect("there is space");
     let damaged = disk.clone();
     let flip = move |subject: &str, mask: u8| {
+        // As in a store that nats-server has written.
+        damaged.remove_tree(Path::new("/js/nats-rs/A/streams/S/lengths")).expect("the disk works");
         let path = Path::new("/js/jetstream/A/streams/S/msgs/1.blk");
         let bytes = damaged.contents(path).expect("it is there");
         let whole = [&[subject.len() as u8, 0], subject.as_bytes()].concat();
@@ -268,6 +270,17 @@ fn a_damaged_length_of_a_subject_is_found_by_what_the_index_knows() {
     flip("order.22", 8);
     disk.remove_file(&location.dir.join("msgs/index.db")).expect("it was written");
     assert_eq!(found(&disk), misplaced(12));
+}
+
+#[test]
+fn a_damaged_length_is_found_by_its_second_copy() {
+    let (disk, location, _) = stream_of(|_| "orders.17".to_owned(), b"{}");
+    assert!(disk.flip(&location.dir.join("msgs/1.blk"), 20, 1));
+    let (root, scope) = StoreRoot::find(Arc::new(disk.clone()), Path::new("/js")).expect("a store");
+    let entry = root.stream(&scope).expect("there is one");
+    let seen = verify_stream(&root, &entry, &KeyRing::default(), Depth::Full, &mut |_| {}).expect("reads");
+    let news = seen.findings.into_iter().filter(|finding| finding.severity != Severity::Note);
+    assert_eq!(news.map(|finding| (finding.kind, finding.lost)).collect::<Vec<_>>(), [(FindingKind::LengthDamaged, 0)]);
 }
 
 #[test]

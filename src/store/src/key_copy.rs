@@ -42,7 +42,8 @@ fn copy_path(dir: &Path, of_stream: &str, ending: &str) -> Option<PathBuf> {
 pub fn is_damaged(file: &[u8], copy: &[u8]) -> bool {
     let has_right_len = Cipher::ALL.iter().any(|cipher| cipher.key_file_len() == file.len());
     let equal = file.iter().zip(copy).skip(NONCE_LEN_MAX).filter(|(now, before)| now == before).count();
-    !has_right_len || equal >= EQUAL_BYTES_MIN || file.iter().all(|byte| *byte == 0)
+    let is_blank = [0, disk::FILLER].iter().any(|blank| file.iter().all(|byte| byte == blank));
+    !has_right_len || equal >= EQUAL_BYTES_MIN || is_blank
 }
 
 #[cfg(test)]

@@ -116,7 +116,7 @@ impl MetaPair {
     }
 
     fn read_file(&self, path: &Path, len_max: u64) -> Result<Option<Vec<u8>>> {
-        match self.disk.read(path, len_max) {
+        match self.disk.read_past_damage(path, len_max) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.is_not_found() => Ok(None),
             // A file that is longer than any fits nothing.
@@ -411,7 +411,7 @@ impl MetaPair {
     fn write_unsynced(&self, path: &Path, bytes: &[u8]) -> Result<()> {
         self.create_dir_of(path)?;
         let file = self.disk.open(path, OpenMode::WriteOrCreate)?;
-        file.write_all_at(bytes, 0)?;
+        file.write_end_at(bytes, 0)?;
         Ok(file.set_len(bytes.len() as u64)?)
     }
 

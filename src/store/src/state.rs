@@ -39,13 +39,15 @@ pub struct Lost {
     pub bytes: u64,
     /// Where the damage is: block number, offset in the plain block, length.
     pub places: Vec<(u64, u64, u64)>,
-    /// Messages that are there, but on another subject than they were stored on: its length was damaged, which no checksum
-    /// covers. The scrub finds them.
+    /// Messages that are there, but on another subject than they were stored on: its length was damaged, and has no second
+    /// copy. The scrub finds them.
     pub misplaced: SequenceSet,
     /// Damaged blocks that were rewritten without the damage; their old files are kept beside the store.
     pub mended_blocks: u64,
     /// Files of blocks that had the numbers of others, and got their own back. No message is lost by that.
     pub renamed_blocks: u64,
+    /// The block that could not be read last, and why, until it can. Its messages are not lost, but out of reach.
+    pub read_failure: Option<(u64, String)>,
 }
 
 /// At most this many places of damage are remembered.

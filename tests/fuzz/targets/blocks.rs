@@ -2,6 +2,7 @@
 
 use store_format::checksum::Hasher;
 use store_format::compression;
+use store_format::lengths::{Lengths, summary};
 use store_format::record::{Record, RecordFault};
 use store_format::scan::{BlockPart, Scanner};
 
@@ -59,6 +60,24 @@ fn check_cuts(block: &[u8]) {
     let Ok((_, len)) = Record::read(block, &hasher()) else { return };
     for cut in 0..len.min(256) {
         assert_eq!(Record::read(&block[..cut], &hasher()), Err(RecordFault::Frame), "cut at {cut}");
+    }
+}
+
+/// The first byte says how many bytes are the runs of a file of lengths. The rest is a block.
+pub fn run_lengths(input: &[u8]) {
+    let Some((runs, block)) = input.split_first().and_then(|(len, rest)| rest.split_at_checked(usize::from(*len)))
+    else {
+        return;
+    };
+    let _ = (Lengths::decode(input, &hasher(), None), summary(block, usize::MAX));
+    let summed = [b"NRLS\x01\x00".as_slice(), runs].concat();
+    let file = [summed.as_slice(), &hasher().checksum(&[&summed])].concat();
+    Lengths::decode(&file, &hasher(), None).expect("its checksum is right").restore(&mut block.to_vec());
+    let (lengths, mut changed) = (Lengths::of(block), block.to_vec());
+    assert!(!lengths.restore(&mut changed), "a block has its own lengths");
+    if Record::frame(block).is_ok() {
+        changed[20] ^= 1;
+        assert!(lengths.restore(&mut changed) && changed == block, "a length comes back");
     }
 }
 

@@ -58,6 +58,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "advisory", run: operations::run_advisory, words: operations::WORDS },
     Target { name: "manifest", run: operations::run_manifest, words: operations::WORDS },
     Target { name: "block", run: blocks::run_block, words: &[] },
+    Target { name: "lengths", run: blocks::run_lengths, words: &[] },
     Target { name: "compression", run: blocks::run_compression, words: &[] },
     Target { name: "index", run: state_files::run_index, words: &[] },
     Target { name: "meta", run: state_files::run_meta, words: &[] },

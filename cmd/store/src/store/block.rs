@@ -168,6 +168,7 @@ fn fault_text(fault: BlockFault) -> &'static str {
         BlockFault::KeyMissing => "key file missing",
         BlockFault::KeyUnusable => "key file unusable",
         BlockFault::Compression => "compressed form damaged",
+        BlockFault::Length => "length damaged",
     }
 }
 

@@ -2,6 +2,8 @@
 
 use clock::Rng;
 
+use crate::unreadable::PAGE_LEN;
+
 #[derive(Clone, Debug)]
 enum ByteChange {
     Write { offset: usize, bytes: Vec<u8> },
@@ -40,6 +42,10 @@ fn write_into(to: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     }
 }
 
+fn touches(page: usize, offset: usize, len: usize) -> bool {
+    len > 0 && offset < page + PAGE_LEN && page < offset.saturating_add(len)
+}
+
 /// One file without its name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Inode {
@@ -47,11 +53,13 @@ pub(super) struct Inode {
     durable: Vec<u8>,
     unsynced: Vec<ByteChange>,
     stamp: i64,
+    /// Where the pages start that the device cannot return.
+    unreadable: Vec<usize>,
 }
 
 impl Inode {
     pub(super) fn durable(bytes: &[u8]) -> Self {
-        Self { seen: bytes.to_vec(), durable: bytes.to_vec(), unsynced: Vec::new(), stamp: 0 }
+        Self { seen: bytes.to_vec(), durable: bytes.to_vec(), ..Self::default() }
     }
 
     pub(super) fn seen(&self) -> &[u8] {
@@ -63,10 +71,12 @@ impl Inode {
     }
 
     pub(super) fn write(&mut self, offset: usize, bytes: &[u8], stamp: i64) {
+        self.unreadable.retain(|page| !touches(*page, offset, bytes.len()));
         self.change(ByteChange::Write { offset, bytes: bytes.to_vec() }, stamp);
     }
 
     pub(super) fn set_len(&mut self, len: usize, stamp: i64) {
+        self.unreadable.retain(|page| *page < len);
         self.change(ByteChange::SetLen(len), stamp);
     }
 
@@ -103,6 +113,21 @@ impl Inode {
         offset < self.seen.len()
     }
 
+    pub(super) fn make_unreadable(&mut self, offset: usize) -> bool {
+        self.unreadable.extend((offset < self.seen.len()).then_some(offset - offset % PAGE_LEN));
+        offset < self.seen.len()
+    }
+
+    pub(super) fn fails_to_read(&self, offset: usize, len: usize) -> bool {
+        self.unreadable.iter().any(|page| touches(*page, offset, len))
+    }
+
+    /// A write to a part of a page reads the rest first.
+    pub(super) fn fails_to_write(&self, offset: usize, len: usize) -> bool {
+        let covers = |page: usize| offset <= page && page + PAGE_LEN <= offset.saturating_add(len);
+        self.unreadable.iter().any(|page| touches(*page, offset, len) && !covers(*page))
+    }
+
     pub(super) fn after_lost(&self) -> Self {
         self.left_with(&self.durable)
     }
@@ -113,7 +138,8 @@ impl Inode {
 
     /// What a crash leaves: other bytes under the same time.
     fn left_with(&self, bytes: &[u8]) -> Self {
-        Self { stamp: self.stamp, ..Self::durable(bytes) }
+        let unreadable = self.unreadable.iter().copied().filter(|page| *page < bytes.len()).collect();
+        Self { stamp: self.stamp, unreadable, ..Self::durable(bytes) }
     }
 
     pub(super) fn after_mixed(&self, rng: &mut Rng) -> Self {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use super::FaultKind;
 use super::bytes::Inode;
 use super::state::State;
 use crate::access::{File, OpenMode};
@@ -80,10 +81,14 @@ impl File for SimFile {
         let mut state = self.state();
         state.check(Operation::Read, &self.path)?;
         let wanted = self.transfer(&mut state, Operation::Read, buffer.len())?;
-        let seen = self.inode(&mut state, Operation::Read)?.seen();
+        let inode = self.inode(&mut state, Operation::Read)?;
+        let seen = inode.seen();
         let start = usize::try_from(offset).unwrap_or(usize::MAX).min(seen.len());
         let available = seen.get(start..).unwrap_or_default();
         let count = wanted.min(available.len());
+        if inode.fails_to_read(start, count) {
+            return Err(Error::new(Operation::Read, &self.path, FaultKind::Device.to_error()));
+        }
         if let (Some(target), Some(source)) = (buffer.get_mut(..count), available.get(..count)) {
             target.copy_from_slice(source);
         }
@@ -106,6 +111,9 @@ impl File for SimFile {
             return Err(self.error(Operation::Write, io::ErrorKind::StorageFull));
         }
         bytes.truncate(wanted.min(room));
+        if inode.fails_to_write(start, bytes.len()) {
+            return Err(Error::new(Operation::Write, &self.path, FaultKind::Device.to_error()));
+        }
         inode.write(start, &bytes, stamp);
         doom.finish(Operation::Write, &self.path).map(|()| bytes.len())
     }
@@ -154,5 +162,6 @@ impl Drop for SimFile {
         if self.holds_lock.load(Ordering::Relaxed) {
             self.state().locks.remove(&self.inode);
         }
+        self.state().drop_handle(self.inode);
     }
 }

@@ -9,6 +9,7 @@
 mod bytes;
 mod file;
 mod names;
+mod open_names;
 mod state;
 
 use std::io;
@@ -125,6 +126,18 @@ impl SimDisk {
         self.state().inode_at_mut(path).is_some_and(|inode| inode.flip(offset, mask))
     }
 
+    /// Makes the page with the byte at `offset` unreadable, until it is cut off or overwritten as a whole.
+    ///
+    /// Returns whether there was such a byte.
+    pub fn make_unreadable(&self, path: &Path, offset: usize) -> bool {
+        self.state().inode_at_mut(path).is_some_and(|inode| inode.make_unreadable(offset))
+    }
+
+    /// Lets a removed file keep a hidden name in its directory until it is closed, as on NFS and FUSE.
+    pub fn keep_names_of_open_files(&self) {
+        self.state().open_names.is_on = true;
+    }
+
     /// Adds a rule by which operations fail. Rules are tried in the order they were added.
     pub fn add_fault(&self, fault: Fault) {
         self.state().faults.push(fault);
@@ -191,6 +204,7 @@ impl Disk for SimDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> Result<Arc<dyn File>> {
         let mut state = self.state();
         let inode = state.open(path, mode)?;
+        state.add_handle(inode);
         drop(state);
         let counted = self.open_files.count_one();
         Ok(Arc::new(SimFile::new(Arc::clone(&self.state), counted, inode, path, mode)))
@@ -208,11 +222,23 @@ impl Disk for SimDisk {
         doomed.finish(Operation::Rename, from)
     }
 
+    fn link(&self, from: &Path, to: &Path) -> Result<()> {
+        let mut state = self.state();
+        let doomed = state.begin_change(Operation::Rename, from)?;
+        state.check_rename(from, to)?;
+        if state.node(to, Operation::Rename).is_ok() {
+            return Err(Error::new(Operation::Rename, from, io::Error::from(io::ErrorKind::AlreadyExists)));
+        }
+        let node = state.node(from, Operation::Rename)?;
+        state.change_names(NameChange::Insert(to.to_owned(), node));
+        doomed.finish(Operation::Rename, from)
+    }
+
     fn remove_file(&self, path: &Path) -> Result<()> {
         let mut state = self.state();
         let doomed = state.begin_change(Operation::Remove, path)?;
         match state.node(path, Operation::Remove)? {
-            Node::File(_) => state.change_names(NameChange::Remove(path.to_owned())),
+            Node::File(inode) => state.unlink(path, inode)?,
             Node::Dir => {
                 return Err(Error::new(Operation::Remove, path, io::Error::from(io::ErrorKind::IsADirectory)));
             }

@@ -8,6 +8,7 @@ use clock::Rng;
 
 use super::bytes::Inode;
 use super::names::{self, Directories, NameChange, Names, Node};
+use super::open_names::OpenNames;
 use super::{CrashOutcome, Fault};
 use crate::access::{DirEntry, OpenMode};
 use crate::error::{Error, Operation, Result};
@@ -40,6 +41,7 @@ pub(super) struct State {
     names: Names,
     directories: Directories,
     pub(super) locks: BTreeSet<u64>,
+    pub(super) open_names: OpenNames,
     pub(super) faults: Vec<Fault>,
     pub(super) capacity: Option<u64>,
     pub(super) short_transfers: bool,
@@ -61,6 +63,7 @@ impl State {
             names: Names::new(),
             directories: Directories::default(),
             locks: BTreeSet::new(),
+            open_names: OpenNames::default(),
             faults: Vec::new(),
             capacity: None,
             short_transfers: false,
@@ -315,6 +318,7 @@ impl State {
             after.directories = Directories::with_durable(&after.names);
         }
         after.next_inode = self.next_inode;
+        after.open_names.is_on = self.open_names.is_on;
         after.began = self.began.saturating_add(RUN_LEN);
         after
     }

@@ -392,7 +392,7 @@ impl World {
         server.ids.clear();
     }
 
-    /// Flips a bit in a file, truncates it or deletes it. Blocks also rot while the server runs.
+    /// Flips a bit in a file, truncates it, deletes it, or makes a page of it unreadable. Blocks also rot while the server runs.
     fn damage_file(&mut self, slot: usize) -> &'static str {
         let (part, name) = [
             (".blk", "damaged block"),
@@ -411,13 +411,13 @@ impl World {
         let Some((path, bytes)) = self.pick(disk.files().into_iter().filter(is_target)) else {
             return "damage without a file";
         };
-        let (kind, offset) = (self.below(4), self.below(bytes.len()));
-        // The checksum of nats-server's records does not cover the length of the headers.
+        let (kind, offset) = (self.below(6), self.below(bytes.len()));
+        // The checksum of nats-server's records does not cover the length of the headers, and a power failure may take its second copy.
         let is_length = bytes[offset + 1..].windows(8).take(4).any(|text| text == b"NATS/1.0");
         let offset = if is_length && kind < 2 { offset + 4 } else { offset };
         self.log_line(format_args!("s{slot} {} at {offset} of {}, kind {kind}", path.display(), bytes.len()));
         self.servers[slot].is_disk_bad = true;
-        if kind > 0 || part != ".blk" {
+        if !matches!(kind, 0 | 4) || part != ".blk" {
             self.kill(slot);
             disk.crash_at(u64::MAX);
         }
@@ -428,9 +428,10 @@ impl World {
         match kind {
             0 | 1 => _ = disk.flip(&path, offset, 1 << self.below(8)),
             2 => disk.insert(&path, &bytes[..offset]),
-            _ => drop(disk.remove_file(&path)),
+            3 => drop(disk.remove_file(&path)),
+            _ => _ = disk.make_unreadable(&path, offset),
         }
-        name
+        if kind > 3 { "unreadable sector" } else { name }
     }
 
     /// Whether a server that `slot` will reach at once remembers more of its log than the image holds.

@@ -154,6 +154,8 @@ impl World {
             events: BTreeMap::new(),
             scheduled: 0,
         };
+        // One server has its store on NFS.
+        world.servers[1].files.disk.keep_names_of_open_files();
         world.schedule(0, Event::Client);
         world
     }

@@ -16,6 +16,7 @@ mod sizes;
 mod snapshots;
 mod time;
 mod trio;
+mod unreadable;
 
 /// How many seeds a test runs.
 fn seeds(usual: u64) -> u64 {

@@ -20,11 +20,11 @@ impl JetStream {
     ///
     /// Also returns warnings: messages lost to damage, orphans, and other servers that are missing.
     pub fn health(&self, asked: &HealthzOptions) -> (JetStreamHealth, Vec<HealthFinding>) {
-        let mut warnings = Vec::new();
+        let mut warnings = Vec::from_iter(disk_warning());
         let cluster = self.cluster().map(|cluster| &**cluster);
         if let Some(cluster) = cluster {
             let status = cluster.meta_status().unwrap_or_default();
-            warnings = cluster_warnings(cluster, &status, asked);
+            warnings.extend(cluster_warnings(cluster, &status, asked));
             let excess = self.context().usage.excess(self.context().settings().room);
             warnings.extend(excess.map(|text| HealthFinding::new(HealthFindingKind::JetStream, text)));
             if let Some(fault) = meta_fault(cluster, &status) {
@@ -51,6 +51,14 @@ impl JetStream {
         batch.flush();
         (health, warnings)
     }
+}
+
+/// Unreadable sectors may also hit files whose loss nothing else shows, such as the latest acknowledgements of a consumer.
+fn disk_warning() -> Option<HealthFinding> {
+    let count = disk::unreadable_reads();
+    let text =
+        format!("JetStream has met unreadable sectors in {count} reads since its start; the log names the files");
+    (count > 0).then(|| HealthFinding::new(HealthFindingKind::JetStream, text))
 }
 
 fn meta_fault(cluster: &Cluster, status: &MetaStatus) -> Option<String> {
@@ -178,6 +186,10 @@ impl Search<'_> {
         let mut warn_of = |lost: &store::Lost| {
             if lost.bytes > 0 || !lost.seqs.is_empty() {
                 warnings.push(stream_fault(account.name(), owner.name(), &jetstream_node::describe_loss(lost)));
+            }
+            if let Some((_, reason)) = &lost.read_failure {
+                let what = format!("cannot read its messages: {reason}");
+                warnings.push(stream_fault(account.name(), owner.name(), &what));
             }
         };
         let mut missing = account.missing_consumers(owner.name());

@@ -27,6 +27,7 @@ const BAD: Status = "408 Bad Request";
 const MALFORMED: Status = "408 Malformed Request";
 const NOT_FOUND: Status = "404 Message Not Found";
 const NO_RESULTS: Status = "404 No Results";
+/// A read has failed, or a replica is being repaired. The message may exist.
 const UNAVAILABLE: Status = "503";
 
 /// How far the answer to a batch is.
@@ -205,7 +206,7 @@ impl DirectGets<'_> {
     /// The sequence to begin at; 0 if none is asked for.
     fn start_of(&mut self, request: &MsgGetRequest) -> Result<u64, Status> {
         match request.start_time {
-            Some(time) => self.store.seq_from_time(time).map_err(|error| status_of(&error, NOT_FOUND)),
+            Some(time) => self.store.seq_from_time(time).map_err(|_| UNAVAILABLE),
             None => Ok(request.seq),
         }
     }
@@ -219,7 +220,7 @@ impl DirectGets<'_> {
         let mut seq = self.start_of(request)?;
         let filters = [Filter::new(request.next_by_subj.as_bytes())];
         let bytes_max = bytes_max(request, context);
-        let pending = self.store.count_matches(&filters, seq).map_err(|error| status_of(&error, NOT_FOUND))?;
+        let pending = self.store.count_matches(&filters, seq).map_err(|_| UNAVAILABLE)?;
         let mut progress = Progress { pending, ..Progress::default() };
         while progress.sent < u64::try_from(request.batch).unwrap_or(0) {
             if !is_found(self.store.load_next_into(&filters, seq, self.loaded))? {
@@ -246,7 +247,7 @@ impl DirectGets<'_> {
     ) -> Result<(), Status> {
         let mut to = request.up_to_seq;
         if let Some(time) = request.up_to_time {
-            let behind = self.store.seq_from_time(time).map_err(|error| status_of(&error, NO_RESULTS))?;
+            let behind = self.store.seq_from_time(time).map_err(|_| UNAVAILABLE)?;
             if behind <= self.store.state().first_seq {
                 return Err(NO_RESULTS);
             }
@@ -264,7 +265,7 @@ impl DirectGets<'_> {
         let mut seqs = match self.store.multi_last(&filters, to, MULTI_MAX) {
             Ok(seqs) => seqs,
             Err(store::Error::TooManyResults { .. }) => return Err("413 Too Many Results"),
-            Err(error) => return Err(status_of(&error, NOT_FOUND)),
+            Err(_) => return Err(UNAVAILABLE),
         };
         seqs.retain(|seq| *seq >= request.seq);
         if seqs.is_empty() {
@@ -357,13 +358,8 @@ fn bytes_max(request: &MsgGetRequest, context: &StreamContext<'_>) -> usize {
     }
 }
 
-/// The status for a read that has failed. A replica that is being repaired must not claim that a message does not exist.
-fn status_of(error: &store::Error, otherwise: Status) -> Status {
-    if matches!(error, store::Error::Missing { .. }) { UNAVAILABLE } else { otherwise }
-}
-
 fn is_found(loaded: store::Result<bool>) -> Result<bool, Status> {
-    loaded.or_else(|error| if status_of(&error, NOT_FOUND) == UNAVAILABLE { Err(UNAVAILABLE) } else { Ok(false) })
+    loaded.map_err(|_| UNAVAILABLE)
 }
 
 fn send_status(reply: &[u8], status: Status, context: &mut StreamContext<'_>) {

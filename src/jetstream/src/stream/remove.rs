@@ -125,15 +125,16 @@ impl Stream {
     /// The message that a request of `STREAM.MSG.GET` names.
     ///
     /// # Errors
-    /// 10003 if the request says too much or too little, 10037 if there is no such message.
+    /// 10003 if the request says too much or too little, 10037 if there is no such message, 10077 if it cannot be read.
     pub fn message(&mut self, request: &MsgGetRequest) -> Result<StoredMessage, ApiError> {
         let MsgGetRequest { seq, last_by_subj, next_by_subj, start_time, .. } = request;
         request.check_single()?;
         let has_next = !next_by_subj.is_empty();
         let none = || ErrorCode::NoMessageFound.error();
         // While a replica fetches damaged messages from its peers, it cannot tell which ones exist.
-        let failed = |error| {
-            if matches!(error, store::Error::Missing { .. }) { ErrorCode::ClusterNotAvail.error() } else { none() }
+        let failed = |error| match error {
+            store::Error::Missing { .. } => ErrorCode::ClusterNotAvail.error(),
+            error => ErrorCode::StreamStoreFailed.because(error),
         };
         let seq = match start_time {
             Some(time) => self.store.seq_from_time(*time).map_err(failed)?,

@@ -67,6 +67,13 @@ impl Schedules {
         self.subjects.insert(seq, subject.to_vec());
     }
 
+    /// Lets a schedule wait, because a message that it needs cannot be read. The store reports why.
+    fn retry(&mut self, seq: u64, now: Timestamp) {
+        if let Some(subject) = self.subjects.get(&seq).cloned() {
+            self.put_off(&subject, now + RETRY_PAUSE);
+        }
+    }
+
     /// Sets the next time of a schedule that is there.
     fn put_off(&mut self, subject: &[u8], due_at: Timestamp) {
         if let Some((_, seq)) = self.by_subject.get(subject).copied() {
@@ -337,7 +344,11 @@ impl Stream {
             let schedule = match self.store.load_seq(seq) {
                 // It stays due until the replica is repaired.
                 Err(store::Error::Missing { .. }) => return,
-                loaded => loaded.ok().flatten(),
+                Err(_) => {
+                    self.publishing.schedules.retry(seq, context.now.wall);
+                    continue;
+                }
+                Ok(schedule) => schedule,
             };
             let published = schedule.and_then(|schedule| self.run_schedule(&schedule, due_at, context));
             if published.is_none() {
@@ -366,6 +377,10 @@ impl Stream {
         // Without a message on the source, the schedule's own content is published.
         let source = match source.map(|source| self.store.load_last(&Filter::new(source))) {
             Some(Err(store::Error::Missing { .. })) => return Some(()),
+            Some(Err(_)) => {
+                self.publishing.schedules.retry(message.seq, context.now.wall);
+                return Some(());
+            }
             loaded => loaded.and_then(Result::ok).flatten(),
         };
         let content = source.as_ref().unwrap_or(message);

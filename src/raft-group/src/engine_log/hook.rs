@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use disk::{Disk, File, OpenMode};
+use disk::{Disk, File, OpenMode, read_past_damage};
 use parking_lot::Mutex;
 use raft_engine::env::{FileSystem, Handle, Permission, WriteExt};
 
@@ -169,10 +169,22 @@ pub(super) fn copy_tail(from: &dyn File, offset: u64, to: &dyn File, target_offs
     let mut buffer = vec![0; length.min(CHUNK_BYTES) as usize];
     for done in (0..length).step_by(CHUNK_BYTES as usize) {
         let chunk = &mut buffer[..(length - done).min(CHUNK_BYTES) as usize];
-        from.read_exact_at(chunk, offset + done)?;
-        to.write_all_at(chunk, target_offset + done)?;
+        let read = read_past_damage(from, chunk, offset + done)?;
+        to.write_all_at(&chunk[..read.len], target_offset + done)?;
     }
     to.sync_all()
+}
+
+/// Whether the device returns a file from `offset` to its end.
+pub(super) fn is_readable(file: &dyn File, offset: u64) -> disk::Result<bool> {
+    let length = file.len()?;
+    let mut buffer = vec![0; length.saturating_sub(offset).min(CHUNK_BYTES) as usize];
+    for at in (offset..length).step_by(CHUNK_BYTES as usize) {
+        if read_past_damage(file, &mut buffer, at)?.unreadable_len > 0 {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 pub(super) struct Hook(pub(super) Arc<Shared>);
@@ -200,7 +212,7 @@ pub(super) struct Cursor {
 fn is_blank(file: &dyn File, mut offset: u64) -> disk::Result<bool> {
     let mut buffer = vec![0; 64 << 10];
     loop {
-        let count = file.read_up_to(&mut buffer, offset)?;
+        let count = read_past_damage(file, &mut buffer, offset)?.len;
         if count == 0 || buffer[..count] != ZEROS[..count] {
             return Ok(count == 0);
         }
@@ -307,7 +319,7 @@ impl Handle for LogFile {
 impl Read for Cursor {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         admit_read(self.file.name, self.offset)?;
-        let count = self.file.file.read_up_to(buffer, self.offset).map_err(io::Error::other)?;
+        let count = read_past_damage(&*self.file.file, buffer, self.offset).map_err(io::Error::other)?.len;
         self.offset += count as u64;
         Ok(count)
     }

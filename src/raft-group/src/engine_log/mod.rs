@@ -26,7 +26,7 @@ use raft::eraftpb;
 use raft_engine::internals::LogQueue;
 use raft_engine::{Command, Config, Engine, LogBatch, MessageExt, ReadableSize, RecoveryMode};
 
-use self::hook::{Hook, Shared, copy_tail};
+use self::hook::{Hook, Shared, copy_tail, is_readable};
 pub use self::old_files::BetweenWrites;
 pub use self::purger::{PurgeContext, Purger, Urgency};
 use self::scan::Found;
@@ -229,6 +229,10 @@ fn list_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
 fn check_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
     let mut files = list_files(shared)?;
     let mut bytes = [0; RECORD_BYTES];
+    if !is_readable(&*shared.record, 0)? {
+        // A write to a part of an unreadable page would fail too. Beside log files, an empty record counts as damaged.
+        shared.record.set_len(0)?;
+    }
     let is_new = shared.record.read_up_to(&mut bytes, 0)? == 0 && files.iter().all(Vec::is_empty);
     let spans = synced::decode(&bytes);
     *shared.spans.lock() = spans.unwrap_or_default();
@@ -254,6 +258,11 @@ fn check_files(shared: &Shared) -> disk::Result<[Vec<FileName>; 2]> {
             let synced = if name.number == span.end.0 { span.end.1 } else { 0 };
             if file.len()? < synced {
                 shared.record_loss(DataLossCause::LogTruncated)?;
+            }
+            // `synced` may lag, so unreadable bytes after its position are not known to be a torn tail.
+            if !is_readable(&*file, synced)? {
+                shared.record_loss(DataLossCause::FileDamaged)?;
+                continue;
             }
             // Write the unsynced tail again. After a failed sync, the page cache may return data that the device never
             // received, and another sync alone would not write it.

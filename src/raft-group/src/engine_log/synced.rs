@@ -53,7 +53,7 @@ pub(super) fn encode(spans: &[Span; 2]) -> Vec<u8> {
 /// Whether the file has more fields than this build knows, under a right checksum.
 pub(super) fn is_newer(file: &dyn disk::File) -> disk::Result<bool> {
     let mut bytes = [0; FILE_BYTES_MAX];
-    let len = file.read_up_to(&mut bytes, 0)?;
+    let len = disk::read_past_damage(file, &mut bytes, 0)?.len;
     Ok(len > RECORD_BYTES && bytes.get(..len).is_some_and(|bytes| checked(bytes).is_ok()))
 }
 

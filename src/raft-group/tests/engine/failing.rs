@@ -1,9 +1,9 @@
 //! The real disk, with a switch that makes the next sync of a log file fail, and counts of what is done to log files.
 
 use std::io::IoSlice;
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::sync::{Arc, Mutex};
 
 use disk::{DirEntry, Disk, Error, File, Metadata, OpenFiles, OpenMode, Operation, RealDisk, Result};
 
@@ -11,6 +11,8 @@ use disk::{DirEntry, Disk, Error, File, Metadata, OpenFiles, OpenMode, Operation
 pub(crate) struct Switches {
     pub(crate) fails_next_sync: AtomicBool,
     pub(crate) is_full: AtomicBool,
+    /// A file, and the start of a page in it that can be neither read nor written until it is cut off.
+    pub(crate) unreadable: Mutex<Option<(PathBuf, u64)>>,
     pub(crate) syncs: AtomicU64,
     pub(crate) written_bytes: AtomicU64,
     pub(crate) read_bytes: AtomicU64,
@@ -26,7 +28,8 @@ impl Disk for FailingDisk {
     fn open(&self, path: &Path, mode: OpenMode) -> Result<Arc<dyn File>> {
         let file = RealDisk.open(path, mode)?;
         let is_log = path.extension().is_some_and(|extension| extension == "raftlog");
-        Ok(if is_log { Arc::new(FailingFile(file, self.0.clone())) } else { file })
+        let is_unreadable = self.0.unreadable.lock().unwrap().as_ref().is_some_and(|(bad, _)| bad == path);
+        Ok(if is_log || is_unreadable { Arc::new(FailingFile(file, self.0.clone())) } else { file })
     }
 
     fn rename(&self, from: &Path, to: &Path) -> Result<()> {
@@ -62,12 +65,26 @@ impl Disk for FailingDisk {
     }
 }
 
+impl FailingFile {
+    fn check_page(&self, operation: Operation, offset: u64, len: usize) -> Result<()> {
+        const EIO: i32 = 5;
+        let is_hit =
+            |(path, page): &(PathBuf, u64)| path == self.path() && offset < page + 4096 && *page < offset + len as u64;
+        if self.1.unreadable.lock().unwrap().as_ref().is_some_and(is_hit) {
+            return Err(Error::new(operation, self.path(), std::io::Error::from_raw_os_error(EIO)));
+        }
+        Ok(())
+    }
+}
+
 impl File for FailingFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> Result<usize> {
+        self.check_page(Operation::Read, offset, buffer.len())?;
         self.0.read_at(buffer, offset).inspect(|count| _ = self.1.read_bytes.fetch_add(*count as u64, SeqCst))
     }
 
     fn write_vectored_at(&self, slices: &[IoSlice<'_>], offset: u64) -> Result<usize> {
+        self.check_page(Operation::Write, offset, slices.iter().map(|slice| slice.len()).sum())?;
         if self.1.is_full.load(SeqCst) {
             return Err(Error::new(Operation::Write, self.path(), std::io::ErrorKind::StorageFull.into()));
         }
@@ -89,6 +106,7 @@ impl File for FailingFile {
     }
 
     fn set_len(&self, len: u64) -> Result<()> {
+        self.1.unreadable.lock().unwrap().take_if(|(path, page)| path == self.path() && len <= *page);
         self.0.set_len(len)
     }
 

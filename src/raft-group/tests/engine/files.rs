@@ -168,6 +168,34 @@ fn a_full_disk_stops_the_log_and_loses_nothing() {
 }
 
 #[test]
+fn an_unreadable_page_is_evidence_and_the_log_continues_before_it() {
+    for (file, page) in [(Some(0), 4096), (Some(1), 0), (Some(2), 4096), (Some(3), 0), (None, 0)] {
+        let place = Place::filled();
+        let path = file.map_or_else(|| place.root.path().join("synced"), |file| place.files("raftlog").remove(file));
+        *place.switches.unreadable.lock().unwrap() = Some((path, page));
+        let (loss, last) = place.recover();
+        assert!(loss.is_some() && (last < 28) == file.is_some(), "{page} of {file:?}: {loss:?}, {last}");
+        place.open().write(&[append(1, last + 1)]).unwrap();
+        assert_eq!(place.recover(), (None, last + 1), "{page} of {file:?}");
+    }
+}
+
+#[test]
+fn an_unreadable_page_after_the_recorded_position_is_no_torn_tail() {
+    let place = Place::filled();
+    let record = place.root.path().join("synced");
+    let before = fs::read(&record).unwrap();
+    let log = place.open();
+    (29..=33).for_each(|index| log.write(&[append(1, index)]).unwrap());
+    drop(log);
+    fs::write(&record, before).unwrap();
+    let path = place.files("raftlog").pop().unwrap();
+    let page = (fs::metadata(&path).unwrap().len() - 1) / 4096 * 4096;
+    *place.switches.unreadable.lock().unwrap() = Some((path, page));
+    assert_eq!(place.recover().0, Some(DataLossCause::FileDamaged));
+}
+
+#[test]
 fn a_torn_tail_is_harmless_and_kept() {
     let place = Place::filled();
     place.edit(3, |bytes| bytes.extend(b"half of a batch that was never synced"));

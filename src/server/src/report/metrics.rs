@@ -94,6 +94,7 @@ fn add_losses(metrics: &mut Exposition, labels: &[(&str, &str)], counts: &ScrubC
         ("scrubbed_bytes", "Bytes of stores verified in the background", count(&counts.bytes)),
         ("scrub_rounds", "Number of times all stores were verified in the background", count(&counts.rounds)),
         ("mended_blocks", "Blocks damaged on disk that were rewritten from memory", count(&counts.mended)),
+        ("unreadable_reads", "Reads of JetStream's files that met unreadable sectors", disk::unreadable_reads() as f64),
     ];
     for (name, help, value) in counters {
         metrics.add(&format!("natsrs_{name}"), help, MetricKind::Counter, labels, value);

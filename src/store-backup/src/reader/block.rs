@@ -15,6 +15,8 @@ pub enum BlockFault {
     KeyUnusable,
     /// Its compressed form is damaged; the bytes are what could be saved.
     Compression,
+    /// The length of a subject or of headers is damaged in its file; the bytes have it from its second copy.
+    Length,
 }
 
 /// The content of a block.

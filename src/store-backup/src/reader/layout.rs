@@ -289,7 +289,7 @@ pub fn list_or_none(disk: &dyn Disk, dir: &Path) -> Result<Vec<disk::DirEntry>> 
 
 /// A file's bytes; `None` if it is missing.
 pub fn read_or_none(disk: &dyn Disk, path: &Path, len_max: u64) -> Result<Option<Vec<u8>>> {
-    match disk.read(path, len_max) {
+    match disk.read_past_damage(path, len_max) {
         Ok(bytes) => Ok(Some(bytes)),
         Err(error) if error.is_not_found() => Ok(None),
         Err(error) => Err(error.into()),

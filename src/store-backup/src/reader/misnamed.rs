@@ -38,7 +38,7 @@ impl StreamReader {
 
     /// A block's file with its compression undone, if it isn't encrypted.
     fn block_file(&self, number: u64) -> Result<Option<Vec<u8>>> {
-        match self.disk().read(&self.path(&format!("msgs/{number}.blk")), BLOCK_FILE_LEN_MAX) {
+        match self.disk().read_past_damage(&self.path(&format!("msgs/{number}.blk")), BLOCK_FILE_LEN_MAX) {
             Ok(file) if compression::is_compressed(&file) => Ok(Some(compression::decompress(&file).unwrap_or(file))),
             Ok(file) => Ok(Some(file)),
             Err(error) if error.is_not_found() => Ok(None),

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{Disk, OpenMode};
-use store::rules::{Evidence, Witness, witnesses};
+use store::rules::{Evidence, LengthFiles, Witness, witnesses};
 use store_format::block_file::BlockFile;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::cipher::AssetKey;
@@ -223,7 +223,9 @@ impl StreamReader {
         }
         let file = BlockFile::unpack(file, &self.hasher(number));
         (block.plain, block.is_compressed) = (file.plain, file.is_compressed);
-        block.fault = file.is_damaged.then_some(BlockFault::Compression);
+        let key = self.state_key().ok().flatten().cloned();
+        let is_restored = LengthFiles::new(self.disk(), &self.dir, self.name(), key).restore(number, &mut block.plain);
+        block.fault = file.is_damaged.then_some(BlockFault::Compression).or(is_restored.then_some(BlockFault::Length));
         Ok(block)
     }
 
@@ -321,7 +323,7 @@ impl StreamReader {
         let file = self.disk.open(&self.path(&format!("msgs/{number}.blk")), OpenMode::Read)?;
         let mut tail = [0; CHECKSUM_LEN];
         let Some(offset) = file.len()?.checked_sub(CHECKSUM_LEN as u64) else { return Ok(Some(tail)) };
-        file.read_exact_at(&mut tail, offset)?;
+        disk::read_past_damage(&*file, &mut tail, offset)?;
         match self.block_key(number)? {
             BlockKey::Open(opened) => opened.key.apply_keystream(&mut tail, offset),
             BlockKey::Bad => return Ok(None),

@@ -151,7 +151,10 @@ fn plan_stream(
             _ if extent == Extent::All && finding.severity == Severity::Note => {}
             // Under another name no checksum fits: everything would be thrown away.
             _ if is_renamed && finding.kind != FindingKind::MetaName => {}
-            FindingKind::RecordDamaged | FindingKind::TailTorn | FindingKind::BlockCompression => {
+            FindingKind::RecordDamaged
+            | FindingKind::TailTorn
+            | FindingKind::BlockCompression
+            | FindingKind::LengthDamaged => {
                 wants_index = true;
                 if !blocks_done.contains(&block) {
                     blocks_done.push(block);

@@ -455,7 +455,7 @@ impl Check<'_> {
         let whole = |finding: Finding| Finding { block: Some(seen.number), ..finding };
         let mut found = Vec::new();
         if let Some(fault) = seen.fault {
-            let is_exact = seen.is_listed;
+            let is_exact = seen.is_listed || fault == BlockFault::Length;
             if !is_exact {
                 missing = bounds.all_of(seen, picture);
                 reported.iter().for_each(|run| _ = take_within(&mut missing, *run));
@@ -470,6 +470,12 @@ impl Check<'_> {
                     },
                     "the block cannot be read; a server that rebuilds its index deletes it, or does not load the stream",
                     "restore the key file; otherwise 'store repair plan' sets the block aside",
+                ),
+                BlockFault::Length => (
+                    FindingKind::LengthDamaged,
+                    "the length of a subject or of headers is damaged",
+                    "nats-rs reads it from its second copy; nats-server misreads the message or drops it",
+                    REPAIR,
                 ),
                 BlockFault::Compression => (
                     FindingKind::BlockCompression,

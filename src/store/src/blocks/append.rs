@@ -137,6 +137,7 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn rotate(&mut self) -> Result<()> {
         let Some(full) = self.catalog.blocks().back().map(|block| block.number) else { return Ok(()) };
         self.write_tail()?;
+        super::keep_tail_lengths(&self.catalog, &mut self.backing);
         let next = self.create_next(full + 1)?;
         self.catalog.add_block(next, &self.config, &self.ledger, B::IS_VOLATILE);
         self.debts.unsealed.push_back(full);

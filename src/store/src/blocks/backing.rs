@@ -186,6 +186,13 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     /// Says that a block will be read soon. A hint, which nothing waits for.
     fn read_ahead(&self, _number: u64) {}
 
+    /// Keeps a second copy of the lengths in the written part of the current block, which the checksums of its records do not
+    /// cover. It does not wait for the device, and does nothing if the block has not changed.
+    fn keep_tail_lengths(&mut self, _plain: &[u8]) {}
+
+    /// The same for any block, unless its copy is up to date.
+    fn renew_lengths(&self, _number: u64, _plain: &[u8]) {}
+
     /// Whether a block is not encrypted as configured.
     ///
     /// # Errors

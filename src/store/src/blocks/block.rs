@@ -198,6 +198,11 @@ impl Block {
         self.first.seq <= seq && seq <= self.last.seq && !self.deleted.contains(seq)
     }
 
+    /// Its plain bytes, if they are in memory and have no damage.
+    pub(crate) fn intact_bytes(&self) -> Option<&[u8]> {
+        self.content.as_ref().filter(|_| !self.is_damaged).map(Content::bytes)
+    }
+
     /// Drops the content but for where messages are, and what their subjects look like if `has_subjects`. Returns its memory.
     pub(crate) fn unload(&mut self, has_subjects: bool) -> Option<Vec<u8>> {
         let content = self.content.take()?;

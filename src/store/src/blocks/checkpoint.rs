@@ -70,6 +70,7 @@ impl<B: Backing> BlockStore<B> {
     /// start then notices that the existing one is outdated.
     fn present_state(&mut self) -> Result<Option<(Index, SideFiles)>> {
         self.ensure_loaded(self.catalog.last_index())?;
+        super::keep_tail_lengths(&self.catalog, &mut self.backing);
         let deletions: u64 = self.catalog.blocks().iter().map(|block| sequence_set::encoded_len(&block.deleted)).sum();
         if deletions > INDEX_DELETIONS_LEN_MAX {
             return Ok(None);

@@ -22,6 +22,7 @@ impl<B: Backing> BlockStore<B> {
         if self.high_water.is_behind(self.visible_last()) {
             self.record_high_water(false);
         }
+        super::keep_tail_lengths(&self.catalog, &mut self.backing);
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
             return Ok(true);
         }

@@ -56,7 +56,7 @@ pub(crate) struct Parsed {
     /// The highest sequence of a message, erased or skipped record, with its time.
     pub(crate) highest: Option<(u64, Timestamp)>,
     pub(crate) damage: Vec<Damage>,
-    /// Whether the file's compressed form is damaged, also if all records could be had.
+    /// Whether the file's compressed form or a length in it is damaged, also if all records could be had.
     pub(crate) has_damaged_form: bool,
     /// What the messages come to if all of them are live.
     pub(crate) whole: Whole,
@@ -498,7 +498,7 @@ impl Content {
         let subject_at = |place| self.subject_of_index(place);
         let has_subjects = has_subjects || self.chains.is_some();
         let subjects = has_subjects.then(|| SubjectHashes::new(self.offsets.len(), subject_at)).flatten();
-        Places::new(self.offsets.iter().map(|offset| (self.slot_at(*offset).seq, *offset)), subjects)
+        Places::new(self.offsets.iter().map(|offset| (self.slot_at(*offset).seq, *offset)), subjects, &self.bytes)
     }
 }
 

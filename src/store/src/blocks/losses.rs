@@ -11,6 +11,15 @@ pub(super) struct Losses(Option<Box<Lost>>);
 
 static NONE: LazyLock<Lost> = LazyLock::new(Lost::default);
 
+impl Losses {
+    /// Forgets that a block could not be read, if `is_over` accepts its number.
+    pub(super) fn forget_read_failure(&mut self, is_over: impl Fn(u64) -> bool) {
+        if let Some(lost) = &mut self.0 {
+            lost.read_failure.take_if(|(number, _)| is_over(*number));
+        }
+    }
+}
+
 impl From<Lost> for Losses {
     fn from(lost: Lost) -> Self {
         Self((lost != *NONE).then(|| Box::new(lost)))

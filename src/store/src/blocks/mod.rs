@@ -365,6 +365,7 @@ impl<B: Backing> BlockStore<B> {
         if B::IS_VOLATILE {
             return;
         }
+        keep_tail_lengths(&self.catalog, &mut self.backing);
         self.catalog.drop_contents(&self.ledger, self.backing.written_len());
         self.backing.close_idle();
     }
@@ -391,5 +392,13 @@ impl<B: Backing> BlockStore<B> {
     /// See [`MessageReader::ensure_loaded`].
     fn ensure_loaded(&mut self, index: usize) -> Result<()> {
         self.reader().ensure_loaded(index)
+    }
+}
+
+/// Calls [`Backing::keep_tail_lengths`]. That is due before the last block leaves the memory, and before a state or a snapshot
+/// relies on its file.
+fn keep_tail_lengths(catalog: &Catalog, backing: &mut impl Backing) {
+    if let Some(plain) = catalog.blocks().back().filter(|block| !block.is_empty()).and_then(Block::intact_bytes) {
+        backing.keep_tail_lengths(plain);
     }
 }

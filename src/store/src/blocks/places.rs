@@ -1,9 +1,13 @@
 //! [`Places`]: where the messages of a block are, while its content is not in memory.
 
+use store_format::lengths::summary;
+
 use super::subject_hashes::SubjectHashes;
 
 /// So many bytes lie between two records whose offsets are kept, or a single record.
 const ANCHOR_DISTANCE: u32 = 2048;
+/// How much is read of a block for a single record at first.
+pub(super) const PART_LEN: usize = 4096;
 
 /// Sequences, where they are roughly and, if searches by subject are likely, hashes of subjects.
 #[derive(Debug)]
@@ -22,6 +26,12 @@ struct Anchor {
     /// How far it is behind the first one.
     gap: u32,
     offset: u32,
+    /// The summary of the lengths in the records up to the next anchor, which their checksums do not cover.
+    lengths: u32,
+}
+
+fn lengths_in(part: &[u8]) -> u32 {
+    summary(part.get(..PART_LEN).unwrap_or(part), ANCHOR_DISTANCE as usize)
 }
 
 impl Places {
@@ -29,6 +39,7 @@ impl Places {
     pub(super) fn new(
         messages: impl ExactSizeIterator<Item = (u64, u32)> + Clone,
         subjects: Option<SubjectHashes>,
+        block: &[u8],
     ) -> Option<Self> {
         let count = u32::try_from(messages.len()).ok()?;
         let (first, _) = messages.clone().next()?;
@@ -36,7 +47,8 @@ impl Places {
         let mut last = first;
         for (seq, offset) in messages.clone() {
             if anchors.last().is_none_or(|anchor| offset - anchor.offset >= ANCHOR_DISTANCE) {
-                anchors.push(Anchor { gap: u32::try_from(seq - first).ok()?, offset });
+                let lengths = lengths_in(block.get(offset as usize..).unwrap_or_default());
+                anchors.push(Anchor { gap: u32::try_from(seq - first).ok()?, offset, lengths });
             }
             last = seq;
         }
@@ -82,9 +94,18 @@ impl Places {
 
     /// Where to read to find the record of a message: it starts there or a little behind.
     pub(crate) fn offset_before(&self, seq: u64) -> Option<u32> {
+        self.anchor_before(seq).map(|anchor| anchor.offset)
+    }
+
+    /// Whether the lengths of subjects and headers are unchanged in `part`, which was read at [`Places::offset_before`].
+    pub(crate) fn has_same_lengths(&self, seq: u64, part: &[u8]) -> bool {
+        self.anchor_before(seq).is_some_and(|anchor| anchor.lengths == lengths_in(part))
+    }
+
+    fn anchor_before(&self, seq: u64) -> Option<&Anchor> {
         let gap = seq.checked_sub(self.first)?;
         let behind = self.anchors.partition_point(|anchor| u64::from(anchor.gap) <= gap);
-        self.anchors.get(behind.checked_sub(1)?).map(|anchor| anchor.offset)
+        self.anchors.get(behind.checked_sub(1)?)
     }
 
     /// The sequences from `from` on, ascending.
@@ -110,7 +131,7 @@ mod tests {
         let subjects: Vec<String> = seqs.iter().map(|seq| format!("s.{}", seq % 7)).collect();
         let hashes = SubjectHashes::new(seqs.len(), |place| subjects[place as usize].as_bytes());
         let messages: Vec<(u64, u32)> = seqs.iter().copied().zip((0..).map(|place: u32| place * RECORD_LEN)).collect();
-        Places::new(messages.iter().copied(), hashes).expect("there are messages")
+        Places::new(messages.iter().copied(), hashes, &[]).expect("there are messages")
     }
 
     #[test]
@@ -137,7 +158,7 @@ mod tests {
 
     #[test]
     fn nothing_has_no_places() {
-        assert!(Places::new([].into_iter(), None).is_none());
-        assert!(Places::new([(1, 0), (u64::MAX, 9)].into_iter(), None).is_none());
+        assert!(Places::new([].into_iter(), None, &[]).is_none());
+        assert!(Places::new([(1, 0), (u64::MAX, 9)].into_iter(), None, &[]).is_none());
     }
 }

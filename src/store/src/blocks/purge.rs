@@ -121,6 +121,7 @@ impl<B: Backing> BlockStore<B> {
         self.usage.removed_many(self.catalog.msgs(), self.catalog.bytes());
         self.catalog.clear(last);
         self.side.clear();
+        self.lost.forget_read_failure(|_| true);
         self.ledger.revoke_from(0);
         self.maintenance.rewriting = None;
     }

@@ -5,7 +5,7 @@ use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 
 use super::compaction::last_placeholder;
-use super::{Backing, BlockStore, Doomed, Edge};
+use super::{Backing, Block, BlockStore, Doomed, Edge};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Removal;
@@ -93,6 +93,9 @@ impl<B: Backing> BlockStore<B> {
         }
         self.save_for_holds(index);
         self.catalog.overwrite(index, seq, &erased);
+        if let Some(plain) = self.catalog.blocks().get(index).and_then(Block::intact_bytes) {
+            self.backing.renew_lengths(number, plain);
+        }
         Ok(!is_tombstone_synced)
     }
 

@@ -150,6 +150,7 @@ impl<B: Backing> BlockStore<B> {
             // The block in which a snapshot ends is never rewritten.
             self.rotate()?;
         }
+        super::keep_tail_lengths(&self.catalog, &mut self.backing);
         let tail = self.catalog.tail().filter(|_| B::IS_VOLATILE);
         let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
         let (missing, lost) = (self.missing().cloned().unwrap_or_default(), self.lost.seqs.clone());

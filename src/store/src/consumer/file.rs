@@ -88,7 +88,7 @@ impl ConsumerLocation {
     }
 
     pub(super) fn read(&self, path: &Path) -> Result<Option<Vec<u8>>> {
-        match self.disk.read(path, FILE_LEN_MAX) {
+        match self.disk.read_past_damage(path, FILE_LEN_MAX) {
             Ok(bytes) => Ok(Some(bytes)),
             Err(error) if error.is_not_found() => Ok(None),
             Err(error) => Err(error.into()),

@@ -94,7 +94,7 @@ impl StoreDirectory {
     /// # Errors
     /// See [`StoreDirectory::stream`].
     pub fn label(&self, account: &str, stream: &str, label: Label) -> Result<Option<String>> {
-        match self.disk.read(&label.path(&self.root, account, stream), LABEL_LEN_MAX) {
+        match self.disk.read_past_damage(&label.path(&self.root, account, stream), LABEL_LEN_MAX) {
             Err(error) if error.is_not_found() => Ok(None),
             read => Ok(Some(String::from_utf8_lossy(&read?).into_owned())),
         }

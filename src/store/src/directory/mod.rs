@@ -31,7 +31,7 @@ use crate::config::Durability;
 use crate::consumer::{CONSUMER_META, ConsumerLocation, FileConsumerStore};
 use crate::consumer_store::ConsumerStoreConfig;
 use crate::error::{Error, Result};
-use crate::file::{Evidence, HIGH_WATER, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation};
+use crate::file::{Evidence, HIGH_WATER, LENGTHS, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation};
 use crate::journal::CreationJournal;
 use crate::key_copy::STREAM_KEY;
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
@@ -399,6 +399,7 @@ impl StoreDirectory {
             return Ok(());
         }
         self.remove_own_dir(&own.join(OWN_CONSUMERS), &format!("{account}.{stream}"))?;
+        self.disk.remove_tree(&own.join(LENGTHS))?;
         // The new stream has neither the sequences nor the message ids of the old one.
         for file in
             [SNAPSHOT, OWN_META, STREAM_KEY, HIGH_WATER, MESSAGE_IDS, OLD_MESSAGE_IDS].map(|name| own.join(name))
@@ -465,7 +466,7 @@ impl StoreDirectory {
         disk::sync_tree(&*self.disk, &staged.root, 0)?;
         let (from, own) = (staged.own_stream_dir(account, stream), self.own_stream_dir(account, stream));
         create_dir_durably(&*self.disk, &own)?;
-        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS] {
+        for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, LENGTHS] {
             if self.disk.exists(&from.join(part))? {
                 self.disk.rename(&from.join(part), &own.join(part))?;
             }

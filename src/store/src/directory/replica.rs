@@ -28,7 +28,8 @@ impl StoreDirectory {
             Err(_) => {
                 create_dir_durably(&*self.disk, &own.join(QUARANTINE))?;
                 let key = pair.dir.join("meta.key");
-                self.disk.replace(&own.join(QUARANTINE).join(STREAM_KEY), &self.disk.read(&key, u64::MAX)?)?;
+                let bytes = self.disk.read_past_damage(&key, u64::MAX)?;
+                self.disk.replace(&own.join(QUARANTINE).join(STREAM_KEY), &bytes)?;
                 self.disk.remove_file(&key)?;
             }
         }
@@ -45,9 +46,14 @@ impl StoreDirectory {
             Err(error) if error.is_not_found() => Vec::new(),
             entries => entries?,
         };
-        let has_bytes = |name: &str| self.disk.metadata(&dir.join(MSGS).join(name)).is_ok_and(|found| found.len > 0);
-        Ok(blocks.iter().any(|entry| entry.name.ends_with(".blk") && has_bytes(&entry.name))
-            || !self.list(&dir.join(super::CONSUMERS))?.is_empty())
+        for entry in blocks.iter().filter(|entry| entry.name.ends_with(".blk")) {
+            match self.disk.metadata(&dir.join(MSGS).join(&entry.name)) {
+                Ok(found) if found.len > 0 => return Ok(true),
+                Err(error) if !error.is_not_found() => return Err(error.into()),
+                Ok(_) | Err(_) => {}
+            }
+        }
+        Ok(!self.list(&dir.join(super::CONSUMERS))?.is_empty())
     }
 
     /// Removes a stream's snapshot, durably. Its files are those of a stream with one replica from then on.

@@ -9,7 +9,6 @@ use store_format::block_file::BlockFile;
 use store_format::block_stamps::BlockStamp;
 use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::cipher::AssetKey;
-use store_format::compression;
 use store_format::high_water::HighWater;
 use store_format::index::Index;
 use store_format::message_ids::{KeptMessageIds, MessageId};
@@ -172,7 +171,8 @@ impl FileBacking {
             }
         }
         self.disk().remove_tree(&old)?;
-        create_dir_durably(self.disk(), &self.msgs_dir())
+        create_dir_durably(self.disk(), &self.msgs_dir())?;
+        Ok(disk::remove_left_open(self.disk(), dir)?)
     }
 
     /// Rotates the keys if a previous one is configured.
@@ -195,7 +195,7 @@ impl FileBacking {
         let blocks = self.list_blocks()?.into_iter().map(|number| (self.key_path(number), self.key_context(number)));
         let mut written = 0;
         for (path, context) in blocks.chain([(self.location.dir.join(META_KEY), self.stream.clone())]) {
-            let file = match self.disk().read(&path, KEY_FILE_LEN_MAX) {
+            let file = match self.disk().read_past_damage(&path, KEY_FILE_LEN_MAX) {
                 Ok(file) => file,
                 Err(error) if error.is_not_found() => continue,
                 Err(error) => return Err(error.into()),
@@ -225,7 +225,7 @@ impl FileBacking {
     /// The key of a block as it is on disk.
     pub(super) fn read_block_key(&self, number: u64) -> Result<Option<AssetKey>> {
         let refused = || Error::Key { file: format!("{MSGS}/{number}.key") };
-        let file = match self.disk().read(&self.key_path(number), KEY_FILE_LEN_MAX) {
+        let file = match self.disk().read_past_damage(&self.key_path(number), KEY_FILE_LEN_MAX) {
             Ok(file) => file,
             Err(error) if error.is_not_found() => return Ok(None),
             Err(error) if error.source.kind() == std::io::ErrorKind::FileTooLarge => return Err(refused()),
@@ -240,39 +240,9 @@ impl FileBacking {
         self.disk().read_ahead(&self.block_path(number));
     }
 
-    /// A block's file decrypted but as compressed as it is.
-    pub(super) fn read_decrypted(&self, number: u64) -> Result<Vec<u8>> {
-        self.decrypt(number, self.disk().read_into(&self.block_path(number), FILE_LEN_MAX, self.buffers.take())?)
-    }
-
-    /// As [`Self::read_whole_block`], for work that must not delay clients.
-    pub(super) fn read_block_in_pieces(&self, number: u64, piece_len: usize) -> Result<BlockFile> {
-        let bytes = self.disk().read_in_pieces(&self.block_path(number), FILE_LEN_MAX, piece_len)?;
-        Ok(BlockFile::unpack(self.decrypt(number, bytes)?, &Hasher::for_block(&self.stream, number)))
-    }
-
-    fn decrypt(&self, number: u64, mut bytes: Vec<u8>) -> Result<Vec<u8>> {
-        if let Some(key) = self.block_key(number)? {
-            key.apply_keystream(&mut bytes, 0);
-        }
-        Ok(bytes)
-    }
-
-    /// The last bytes of a block's file, decrypted; zeros if it is shorter.
-    pub(super) fn read_tail<const N: usize>(&self, number: u64) -> Result<[u8; N]> {
-        let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
-        let mut tail = [0; N];
-        let Some(offset) = file.len()?.checked_sub(N as u64) else { return Ok(tail) };
-        file.read_exact_at(&mut tail, offset)?;
-        if let Some(key) = self.block_key(number)? {
-            key.apply_keystream(&mut tail, offset);
-        }
-        Ok(tail)
-    }
-
     /// The state that was written at the last clean stop, if it can be read and is whole. The blocks have all of it, too.
     pub(super) fn read_index(&self) -> Option<Index> {
-        let file = self.disk().read(&self.msgs_dir().join(INDEX), FILE_LEN_MAX).ok()?;
+        let file = self.disk().read_past_damage(&self.msgs_dir().join(INDEX), FILE_LEN_MAX).ok()?;
         let hasher = Hasher::named(&self.stream);
         let index = Index::decode(&file, &hasher, self.stream_key.as_deref());
         // A store that is being encrypted may still have a plain one.
@@ -305,20 +275,12 @@ impl FileBacking {
 
     /// The expiries that were written at the last clean stop, if they are there and whole.
     pub(super) fn read_expiries(&self) -> Result<Option<Expiries>> {
-        match self.disk().read(&self.msgs_dir().join(EXPIRIES), FILE_LEN_MAX) {
-            Ok(file) => Ok(Expiries::decode(&file).ok()),
-            Err(error) if error.is_not_found() => Ok(None),
-            Err(error) => Err(error.into()),
-        }
+        Ok(self.read_unchecked(&self.msgs_dir().join(EXPIRIES))?.and_then(|file| Expiries::decode(&file).ok()))
     }
 
     /// The schedules and the positions of sources that were written with the state, if they are there and whole.
     pub(super) fn read_side_files(&self) -> Result<(Option<Schedules>, Option<Sources>)> {
-        let read = |path: PathBuf| match self.disk().read(&path, FILE_LEN_MAX) {
-            Ok(file) => Ok(Some(file)),
-            Err(error) if error.is_not_found() => Ok(None),
-            Err(error) => Err(Error::from(error)),
-        };
+        let read = |path: PathBuf| self.read_unchecked(&path);
         let schedules = read(self.msgs_dir().join(SCHEDULES))?;
         let sources = read(self.location.dir.join(SOURCES))?;
         Ok((
@@ -339,26 +301,10 @@ impl FileBacking {
         }
     }
 
-    /// Whether a block's file claims to be compressed.
-    pub(super) fn has_compressed_head(&self, number: u64) -> Result<bool> {
-        let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
-        let mut head = [0; 8];
-        let got = file.read_up_to(&mut head, 0)?;
-        if let Some(key) = self.block_key(number)? {
-            key.apply_keystream(&mut head, 0);
-        }
-        Ok(head.get(..got).is_some_and(compression::is_compressed))
-    }
-
     /// The length of a block's file.
     pub(super) fn block_len(&self, number: u64) -> Result<usize> {
         let len = self.disk().metadata(&self.block_path(number))?.len;
         Ok(usize::try_from(len).unwrap_or(usize::MAX))
-    }
-
-    /// The plain bytes of a block, whichever is the current one.
-    pub(super) fn read_whole_block(&self, number: u64) -> Result<BlockFile> {
-        Ok(BlockFile::unpack(self.read_decrypted(number)?, &Hasher::for_block(&self.stream, number)))
     }
 
     fn current_file(&mut self) -> Result<Arc<dyn File>> {
@@ -516,13 +462,14 @@ impl Backing for FileBacking {
         }
         let mut plain = self.read_decrypted(number)?;
         plain.truncate(self.current.written_len());
-        Ok(BlockFile { plain, ..BlockFile::default() })
+        let is_damaged = self.length_files().restore(number, &mut plain);
+        Ok(BlockFile { plain, is_compressed: false, is_damaged })
     }
 
     fn read_part(&mut self, number: u64, offset: u64, len: usize) -> Result<Option<Vec<u8>>> {
         let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
         let mut bytes = vec![0; len];
-        let got = file.read_up_to(&mut bytes, offset)?;
+        let got = disk::read_past_damage(&*file, &mut bytes, offset)?.len;
         bytes.truncate(got);
         // Without keys there is nothing to decrypt; a block that is encrypted all the same doesn't prove true.
         if self.location.keys.is_some()
@@ -534,7 +481,7 @@ impl Backing for FileBacking {
     }
 
     fn replace_block(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
-        self.put_block(number, bytes.to_vec())
+        self.put_block(number, bytes.to_vec()).inspect(|()| self.renew_lengths(number, bytes))
     }
 
     fn replace_all(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
@@ -562,12 +509,13 @@ impl Backing for FileBacking {
         }
         self.disk().rename(&new, &self.msgs_dir())?;
         self.disk().sync_dir(dir)?;
-        self.disk().remove_tree(&old)?;
+        // The old files are closed first, because some file systems do not remove open ones.
         self.unsynced.clear();
         self.closed_unsynced.clear();
         self.is_dir_unsynced = false;
         self.current = CurrentBlock::new(number, key, bytes.len());
-        Ok(())
+        self.length_files().retain(&[]);
+        Ok(self.disk().remove_tree(&old)?)
     }
 
     fn overwrite(&mut self, number: u64, offset: u64, bytes: &[u8]) -> Result<bool> {
@@ -603,6 +551,7 @@ impl Backing for FileBacking {
 
     fn remove_block(&mut self, number: u64) -> Result<()> {
         self.remove_if_there(&self.block_path(number))?;
+        self.length_files().remove(number);
         if self.location.keys.is_some() {
             // A block that outlives its key in a crash would look like damage.
             self.disk().sync_dir(&self.msgs_dir())?;
@@ -692,6 +641,18 @@ impl Backing for FileBacking {
         self.read_block_ahead(number);
     }
 
+    fn keep_tail_lengths(&mut self, plain: &[u8]) {
+        let written = plain.get(..self.current.written_len()).unwrap_or(plain);
+        let end = written.last_chunk().copied();
+        if end.is_some() && end != self.current.lengths_end && self.length_files().write(self.current.number, written) {
+            self.current.lengths_end = end;
+        }
+    }
+
+    fn renew_lengths(&self, number: u64, plain: &[u8]) {
+        self.length_files().renew(number, plain);
+    }
+
     fn needs_encryption(&self, number: u64) -> Result<bool> {
         Ok(!self.current.is_to_be_made && self.is_to_convert(number)?)
     }
@@ -765,7 +726,7 @@ impl Backing for FileBacking {
     }
 
     fn seal_block(&mut self, number: u64, plain: &[u8]) -> Result<()> {
-        self.put_block(number, sealed(plain))
+        self.put_block(number, sealed(plain)).inspect(|()| self.renew_lengths(number, plain))
     }
 
     fn stage_block(
@@ -777,6 +738,7 @@ impl Backing for FileBacking {
     ) -> Result<Option<SyncRequest>> {
         let block = Staged::Block { plain: plain.to_vec(), is_compressed, key: self.block_key(number)? };
         let file = (self.block_path(number), block);
+        self.renew_lengths(number, plain);
         Ok(Some(sync.unwrap_or_else(|| self.nothing_to_sync()).staging(vec![file])))
     }
 

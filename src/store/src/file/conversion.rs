@@ -35,7 +35,10 @@ impl FileBacking {
     pub(super) fn convert(&mut self, number: u64) -> Result<()> {
         let (Some(keys), Some(waiting)) = (&self.location.keys, self.waiting_keys()) else { return Ok(()) };
         let (key, key_file) = keys.generate(&self.key_context(number))?;
-        let mut bytes = self.read_decrypted(number)?;
+        let mut bytes = match self.disk().read(&self.block_path(number), FILE_LEN_MAX) {
+            Err(error) if error.is_device_fault() => return Ok(()),
+            read => self.decrypt(number, read?)?,
+        };
         if !self.is_readable(&bytes, number) {
             return Ok(());
         }
@@ -72,8 +75,8 @@ impl FileBacking {
         for entry in entries {
             let path = waiting.join(&entry.name);
             let Some(number) = entry.name.strip_suffix(".key").and_then(|number| number.parse().ok()) else { continue };
-            let file = self.disk().read(&path, KEY_FILE_LEN_MAX)?;
-            let block = match self.disk().read(&self.block_path(number), FILE_LEN_MAX) {
+            let file = self.disk().read_past_damage(&path, KEY_FILE_LEN_MAX)?;
+            let block = match self.disk().read_past_damage(&self.block_path(number), FILE_LEN_MAX) {
                 Ok(block) => block,
                 Err(error) if error.is_not_found() => {
                     self.disk().remove_file(&path)?;

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use disk::{File, IdleFile};
+use store_format::checksum::Checksum;
 use store_format::cipher::AssetKey;
 
 /// The file grows by whole pages.
@@ -31,6 +32,8 @@ pub(super) struct CurrentBlock {
     /// Where the file ends: what lies behind the written bytes is zero.
     filled_len: usize,
     short_writes: u32,
+    /// The checksum of the last record whose lengths have their second copy.
+    pub(super) lengths_end: Option<Checksum>,
     /// Whether it was never written to and has no file yet.
     pub(super) is_to_be_made: bool,
 }

@@ -59,7 +59,7 @@ impl Evidence {
 
     fn read_mark(&mut self, disk: &dyn Disk) -> Option<HighWater> {
         let path = self.place.as_ref()?.join(HIGH_WATER);
-        let mark = HighWater::decode(&disk.read(&path, high_water::FILE_LEN).ok()?, &self.hasher)?;
+        let mark = HighWater::decode(&disk.read_past_damage(&path, high_water::FILE_LEN).ok()?, &self.hasher)?;
         self.count = mark.count.wrapping_add(1);
         Some(mark)
     }
@@ -141,7 +141,7 @@ impl Evidence {
     /// What the blocks looked like when the state with these last bytes was written.
     pub(super) fn read_stamps(&self, disk: &dyn Disk, state_checksum: Checksum) -> Option<Vec<BlockStamp>> {
         let path = self.place.as_ref()?.join(BLOCK_STAMPS);
-        block_stamps::decode(&disk.read(&path, BLOCK_STAMPS_LEN_MAX).ok()?, state_checksum, &self.hasher)
+        block_stamps::decode(&disk.read_past_damage(&path, BLOCK_STAMPS_LEN_MAX).ok()?, state_checksum, &self.hasher)
     }
 
     /// Notes what the blocks look like. Not synced: a torn file has a wrong checksum and counts for nothing.

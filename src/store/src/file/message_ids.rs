@@ -37,7 +37,7 @@ impl FileBacking {
             }
             opened => opened?,
         };
-        file.write_all_at(&frame, self.message_ids_end)?;
+        file.write_end_at(&frame, self.message_ids_end)?;
         if is_synced {
             file.sync_data()?;
             disk.sync_dir(place)?;
@@ -69,7 +69,7 @@ impl FileBacking {
 
     fn read_message_ids_of(&mut self, name: &str) -> Vec<MessageIds> {
         let path = self.message_ids_path(name);
-        let file = path.and_then(|path| self.disk().read(&path, FILE_LEN_MAX).ok()).unwrap_or_default();
+        let file = path.and_then(|path| self.disk().read_past_damage(&path, FILE_LEN_MAX).ok()).unwrap_or_default();
         let (bodies, end) = message_ids::frames(&file, &message_ids::hasher(self.stream()));
         self.message_ids_end = end;
         let decode = |body: &[u8]| match &self.stream_key {

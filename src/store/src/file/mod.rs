@@ -8,11 +8,13 @@ mod conversion;
 mod current_block;
 mod evidence;
 mod keys;
+mod lengths;
 mod message_ids;
 mod names;
 mod open;
 mod positions;
 mod quarantine;
+mod reading;
 mod recovery;
 mod snapshot;
 pub(crate) mod sources_copy;
@@ -30,6 +32,8 @@ pub use backing::{FileBacking, own_place};
 pub use evidence::Evidence;
 pub(crate) use evidence::HIGH_WATER;
 pub use keys::StoreKeys;
+pub(crate) use lengths::LENGTHS;
+pub use lengths::LengthFiles;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use open::books_of;
 pub use positions::SOURCES_SINCE;
@@ -104,10 +108,13 @@ mod damage_tests;
 #[cfg(test)]
 mod evidence_tests;
 #[cfg(test)]
+mod lengths_tests;
+#[cfg(test)]
 mod maintenance_tests;
 #[cfg(test)]
 mod open_files_tests;
 #[cfg(test)]
+mod open_names_tests;
 mod positions_tests;
 #[cfg(test)]
 mod purge_tests;
@@ -115,3 +122,5 @@ mod purge_tests;
 mod side_tests;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod unreadable_tests;

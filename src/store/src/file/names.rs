@@ -44,7 +44,7 @@ impl FileBacking {
 
     /// Takes a file away that is a copy of a block which is there, once it is kept elsewhere; whether it did.
     fn set_copy_aside(&self, number: u64, original: u64) -> Result<bool> {
-        let file = self.disk().read(&self.block_path(original), FILE_LEN_MAX)?;
+        let file = self.disk().read_past_damage(&self.block_path(original), FILE_LEN_MAX)?;
         let resident = BlockFile::unpack(file, &Hasher::for_block(self.stream(), original));
         let note = format!("{{\"block\":{number},\"copy_of\":{original}}}\n");
         if !begins_as(&resident.plain, self.stream(), original) || !self.keep_damaged(number, &note)? {
@@ -68,7 +68,8 @@ impl FileBacking {
                 continue;
             }
             let mut head = vec![0; HEAD_LEN];
-            let len = self.disk().open(&self.block_path(number), OpenMode::Read)?.read_up_to(&mut head, 0)?;
+            let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
+            let len = disk::read_past_damage(&*file, &mut head, 0)?.len;
             head.truncate(len);
             if compression::is_compressed(&head) {
                 head = compression::salvage(&head).0;
@@ -89,7 +90,7 @@ impl FileBacking {
     }
 
     fn home_of(&self, number: u64, numbers: &[u64]) -> Result<Option<u64>> {
-        let file = self.disk().read(&self.block_path(number), FILE_LEN_MAX)?;
+        let file = self.disk().read_past_damage(&self.block_path(number), FILE_LEN_MAX)?;
         let plain =
             if compression::is_compressed(&file) { compression::decompress(&file).unwrap_or(file) } else { file };
         if begins_as(&plain, self.stream(), number) {

@@ -38,6 +38,7 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     if renamed + copies > 0 {
         numbers = backing.list_blocks()?;
     }
+    backing.length_files().retain(&numbers);
     let high_water = backing.read_high_water();
     let index = backing.read_index();
     index.iter().for_each(|index| backing.heed_state(index));
@@ -144,7 +145,7 @@ pub(super) fn stream_key(location: &StoreLocation, stream: &str) -> Result<Optio
     const META_KEY: &str = "meta.key";
     const META_KEY_LEN_MAX: u64 = 1024;
     let refused = || Error::Key { file: META_KEY.to_owned() };
-    let file = match location.disk.read(&location.dir.join(META_KEY), META_KEY_LEN_MAX) {
+    let file = match location.disk.read_past_damage(&location.dir.join(META_KEY), META_KEY_LEN_MAX) {
         Ok(file) => file,
         Err(error) if error.is_not_found() => return Ok(None),
         Err(error) => return Err(error.into()),
@@ -166,12 +167,15 @@ enum Fit {
 }
 
 fn fit_of(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<Fit> {
-    if numbers.last() != Some(&index.last_block)
-        || index.last_checksum == [0; CHECKSUM_LEN] && backing.block_len(index.last_block)? > 0
-        || backing.read_tail(index.last_block)? != index.last_checksum
-        // Nothing can be appended to a compressed block; it is not the last one of a store that was stopped in order.
-        || backing.has_compressed_head(index.last_block)?
-    {
+    if numbers.last() != Some(&index.last_block) {
+        return Ok(Fit::Not);
+    }
+    let is_same_end = match has_same_end(backing, index) {
+        // The state may be all that knows which messages were there.
+        Err(Error::Disk(error)) if error.is_device_fault() => are_untouched(backing, &[index.last_block])?,
+        is_same => is_same?,
+    };
+    if !is_same_end {
         return Ok(Fit::Not);
     }
     let is_whole = index.blocks.iter().map(|block| block.number).eq(numbers.iter().copied());
@@ -180,6 +184,33 @@ fn fit_of(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<Fit> 
         false if backing.read_stamps().is_some() => Fit::End,
         false => Fit::Not,
     })
+}
+
+/// Whether the last block ends as a state says.
+fn has_same_end(backing: &FileBacking, index: &Index) -> Result<bool> {
+    Ok((index.last_checksum != [0; CHECKSUM_LEN] || backing.block_len(index.last_block)? == 0)
+        && backing.read_tail(index.last_block)? == index.last_checksum
+        // Nothing can be appended to a compressed block; it is not the last one of a store that was stopped in order.
+        && !backing.has_compressed_head(index.last_block)?)
+}
+
+/// Whether blocks look to the file system as they did when the state was written. Of a state that another server wrote it is not
+/// known how they looked; then they must be older than it.
+pub(super) fn are_untouched(backing: &FileBacking, numbers: &[u64]) -> Result<bool> {
+    let (written_at, stamps) = (backing.index_time()?, backing.read_stamps());
+    for number in numbers {
+        let now = backing.block_stamp(*number)?;
+        let is_untouched = match &stamps {
+            Some(stamps) => {
+                stamps.binary_search_by_key(number, |stamp| stamp.number).is_ok_and(|at| stamps.get(at) == Some(&now))
+            }
+            None => now.modified < written_at.nanos(),
+        };
+        if !is_untouched {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// A store as it was read from its files.
@@ -265,7 +296,7 @@ fn from_blocks(
         Some(block) => {
             let (number, len) = (block.number, block.raw_len.unwrap_or(0));
             // What is not on disk as it is in memory cannot be appended to.
-            block.is_damaged |= backing.has_compressed_head(number)?;
+            block.is_damaged = block.is_damaged || backing.has_compressed_head(number)?;
             backing.turn_to(number, len)?;
             if books.has_zero_tail && !block.is_damaged {
                 backing.cut_to_written()?;
@@ -316,32 +347,18 @@ fn survey_blocks(
 
 /// Whether a state that was written while the store went on still holds for the blocks below its last one: they are all
 /// there, nothing has touched them since, and its last record is where it was. What came later is behind that record.
-///
-/// Blocks are untouched if they look to the file system as they did then. Of a state that another server wrote it is
-/// not known how they looked; then they must be older than it.
 fn vouches(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<bool> {
     if !numbers.contains(&index.last_block) {
         return Ok(false);
     }
-    let written_at = backing.index_time()?;
     let earlier: Vec<u64> = numbers.iter().copied().filter(|number| *number < index.last_block).collect();
     let mut listed = index.blocks.iter().filter(|entry| entry.number < index.last_block);
     let is_listed = |number: &u64| index.blocks.binary_search_by_key(number, |entry| entry.number).is_ok();
     if !earlier.iter().all(is_listed) || !listed.all(|entry| entry.msgs() == 0 || earlier.contains(&entry.number)) {
         return Ok(false);
     }
-    let stamps = backing.read_stamps();
-    for number in earlier {
-        let now = backing.block_stamp(number)?;
-        let is_untouched = match &stamps {
-            Some(stamps) => {
-                stamps.binary_search_by_key(&number, |stamp| stamp.number).is_ok_and(|at| stamps.get(at) == Some(&now))
-            }
-            None => now.modified < written_at.nanos(),
-        };
-        if !is_untouched {
-            return Ok(false);
-        }
+    if !are_untouched(backing, &earlier)? {
+        return Ok(false);
     }
     if index.last_checksum == [0; CHECKSUM_LEN] {
         return Ok(true);

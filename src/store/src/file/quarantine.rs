@@ -5,7 +5,7 @@ use std::path::Path;
 use disk::Disk;
 use store_format::cipher::AssetKey;
 
-use super::backing::{FILE_LEN_MAX, FileBacking, MSGS, own_place};
+use super::backing::{FILE_LEN_MAX, FileBacking, KEY_FILE_LEN_MAX, MSGS, own_place};
 use crate::error::{Error, Result};
 
 /// The directory of damaged blocks, in that of ours for the stream.
@@ -28,17 +28,21 @@ impl FileBacking {
             copy += 1;
         }
         let block = self.block_path(number);
-        if self.disk().exists(&block)? {
-            make_room(self.disk(), &place, self.disk().metadata(&block)?.len)?;
+        if let Ok(found) = self.disk().metadata(&block) {
+            make_room(self.disk(), &place, found.len)?;
         }
         for (path, kind) in [(self.key_path(number), "key"), (block, "blk")] {
-            if self.disk().exists(&path)? {
-                let bytes = self.disk().read(&path, FILE_LEN_MAX)?;
-                self.disk().replace(&place.join(format!("{number}-{copy}.{kind}")), &bytes)?;
-            }
+            keep_file(self.disk(), &path, &place.join(format!("{number}-{copy}.{kind}")))?;
         }
         self.disk().replace(&place.join(format!("{number}-{copy}.json")), note.as_bytes())?;
         Ok(true)
+    }
+
+    /// Whether [`FileBacking::replace_damaged_key`] has kept a key of this block that the device could not return.
+    pub(super) fn had_unreadable_key(&self, number: u64) -> bool {
+        let path = own_place(&self.location.dir).map(|place| place.join(QUARANTINE).join(format!("{number}-1.key")));
+        let kept = path.and_then(|path| self.disk().read_past_damage(&path, KEY_FILE_LEN_MAX).ok());
+        kept.is_some_and(|key| !key.is_empty() && key.iter().all(|byte| *byte == disk::FILLER))
     }
 
     /// Removes the copies of all blocks; durable on return.
@@ -80,6 +84,24 @@ impl FileBacking {
         let (key, file) = keys.generate(&self.key_context(number))?;
         self.disk().replace(&self.key_path(number), &file)?;
         Ok(key)
+    }
+}
+
+/// Copies a file, if it exists. One that the device cannot return is kept itself where that is possible, under a second name: the
+/// fault may pass, and a copy would lack the bytes for good.
+fn keep_file(disk: &dyn Disk, from: &Path, to: &Path) -> disk::Result<()> {
+    let read = match disk.read(from, FILE_LEN_MAX) {
+        Err(error) if error.is_device_fault() => {
+            if disk.link(from, to).is_ok() {
+                return Ok(());
+            }
+            disk.read_past_damage(from, FILE_LEN_MAX)
+        }
+        read => read,
+    };
+    match read {
+        Err(error) if error.is_not_found() || error.is_device_fault() => Ok(()),
+        read => disk.replace(to, &read?),
     }
 }
 

@@ -8,6 +8,7 @@
 
 use std::collections::VecDeque;
 
+use disk::OpenMode;
 use store_format::SequenceSet;
 use store_format::checksum::Hasher;
 use store_format::high_water::HighWater;
@@ -16,7 +17,7 @@ use store_format::record::{RECORD_LEN_MIN, Record, SEQUENCE_MAX};
 use store_format::scan::{ends_within_record, highest_believable, written_to_end};
 
 use super::backing::FileBacking;
-use super::open::{Owed, record_expiries};
+use super::open::{Owed, are_untouched, record_expiries};
 use crate::blocks::{Block, Books, Content, Damage, Edge, MissingBlocks, Parsed, Tally};
 use crate::config::{Limits, StoreConfig};
 use crate::error::{Error, Result};
@@ -33,6 +34,8 @@ pub(super) struct Survey {
     tally: Option<Tally>,
     /// Damaged messages at its end that were not torn when they were written.
     written: u64,
+    /// The most messages that can have been at its end, if the device cannot return that; otherwise 0.
+    unreadable: u64,
 }
 
 impl Survey {
@@ -57,7 +60,8 @@ impl Survey {
         }
         parsed.has_damaged_form = file.is_damaged;
         let written = written_tail(backing, number, &parsed)?;
-        Ok(Some(Self { number, parsed, tally, written }))
+        let unreadable = unreadable_tail(backing, number, &parsed)?;
+        Ok(Some(Self { number, parsed, tally, written, unreadable }))
     }
 }
 
@@ -89,6 +93,8 @@ pub(super) struct Recovery<'a> {
     cached_len: usize,
     /// Whether zeros were cut off the last block.
     has_zero_tail: bool,
+    /// The block in which the stream ends, if the device cannot return that end.
+    unreadable_end: Option<u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -168,6 +174,7 @@ impl<'a> Recovery<'a> {
             suspects: Vec::new(),
             cached_len: 0,
             has_zero_tail: false,
+            unreadable_end: None,
         }
     }
 
@@ -178,7 +185,13 @@ impl<'a> Recovery<'a> {
 
     /// Takes the next lower block. Returns its memory if it is not kept.
     pub(super) fn take_block(&mut self, survey: Survey) -> Option<Vec<u8>> {
-        let Survey { number, mut parsed, tally, written } = survey;
+        let Survey { number, mut parsed, tally, mut written, unreadable } = survey;
+        // An unreadable end of the stream is not a torn write: its messages may be acknowledged, and their sequences must stay used.
+        if unreadable > 0 && self.blocks.iter().all(|later| later.last.seq == 0) {
+            written = written.max(unreadable);
+            self.unreadable_end = Some(number);
+            self.lost.is_upper_bound = true;
+        }
         // What is appended next would come behind zeros, where other servers don't look.
         self.has_zero_tail |= self.blocks.is_empty() && parsed.cut_zero_tail();
         for (seq, time) in &parsed.tombstones {
@@ -225,6 +238,8 @@ impl<'a> Recovery<'a> {
     fn record_damage(&mut self, number: u64, parsed: &Parsed, written: u64) {
         for damage in &parsed.damage {
             let is_tail = damage.offset + damage.len == parsed.content.bytes().len();
+            // Tombstones may follow it.
+            let is_unreadable_end = self.unreadable_end == Some(number) && damage.before_seq.is_none();
             let bytes = parsed.content.bytes().get(damage.offset..damage.offset + damage.len).unwrap_or_default();
             self.suspects.push(Suspect {
                 is_cut: damage.before_seq.is_none() && !damage.is_zero && ends_within_record(bytes),
@@ -233,7 +248,7 @@ impl<'a> Recovery<'a> {
                 last: damage.before_seq.map(|before| before - 1),
                 block: number,
                 hints: hints_in_damage(parsed.content.bytes(), damage),
-                written: if is_tail { written } else { 0 },
+                written: if is_tail || is_unreadable_end { written } else { 0 },
                 offset: damage.offset,
                 len: damage.len,
             });
@@ -305,6 +320,9 @@ impl<'a> Recovery<'a> {
         for suspect in &self.suspects {
             if suspect.last.is_none() && suspect.highest() > last.seq {
                 last.seq = suspect.highest();
+            }
+            if self.unreadable_end == Some(suspect.block) {
+                last.seq = last.seq.max(suspect.written_to());
             }
         }
         let mut owed = self.report_lost(last);
@@ -451,6 +469,28 @@ fn written_tail(backing: &FileBacking, number: u64, parsed: &Parsed) -> Result<u
         key.apply_keystream(&mut on_disk, damage.offset as u64);
     }
     Ok(written_to_end(damaged, &on_disk, damage.offset, &Hasher::for_block(backing.stream(), number)))
+}
+
+/// The most messages that fit into the damage at a block's end, if the device cannot return some of those bytes, or the block's
+/// key; otherwise 0.
+fn unreadable_tail(backing: &FileBacking, number: u64, parsed: &Parsed) -> Result<u64> {
+    let is_tail = |damage: &&Damage| damage.before_seq.is_none() && !damage.is_zero;
+    let mut count = 0;
+    for damage in parsed.damage.iter().filter(is_tail) {
+        let file = backing.disk().open(&backing.block_path(number), OpenMode::Read)?;
+        let mut bytes = vec![0; damage.len];
+        let salvaged = disk::read_past_damage(&*file, &mut bytes, damage.offset as u64)?;
+        if salvaged.unreadable_len > 0
+            || (damage.len == parsed.content.bytes().len() && backing.had_unreadable_key(number))
+        {
+            // Space that was filled ahead held no message.
+            let used_len = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
+            count += (used_len / RECORD_LEN_MIN).max(1) as u64;
+        }
+    }
+    // A state that was written after the last change knows the messages exactly.
+    let is_listed = || backing.read_index().is_some_and(|index| index.last_block >= number);
+    Ok(if count > 0 && is_listed() && are_untouched(backing, &[number])? { 0 } else { count })
 }
 
 /// The sequences that damaged bytes speak of, going by the lengths in them.

@@ -33,7 +33,7 @@ impl FileStore {
     pub fn read_snapshot(location: &StoreLocation, stream: &str) -> Result<Option<StoreSnapshot>> {
         let dir = dir_of(location)?;
         StagedFiles::new(location.clone(), stream).finish_installation()?;
-        let file = match location.disk.read(&dir.join(SNAPSHOT), u64::MAX) {
+        let file = match location.disk.read_past_damage(&dir.join(SNAPSHOT), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(None),
             read => read?,
         };
@@ -106,10 +106,11 @@ impl FileBacking {
         if !is_whole && !salvages {
             return Err(unfit("the last block does not end as it did"));
         }
-        if !is_whole && has_tail {
+        if (!is_whole || tail.is_damaged) && has_tail {
             self.keep_damaged(last, &format!("{{\"block\":{last},\"damaged_bytes\":[],\"lost_in_stream\":[]}}\n"))?;
             damaged.push(last);
         }
+        self.length_files().retain(&numbers);
         if self.disk().exists(&self.msgs_dir().join(INDEX))? {
             // It is from the last clean stop, and would describe blocks that change without it.
             self.remove_state()?;
@@ -127,7 +128,7 @@ impl FileBacking {
             }
             return Ok((dead, damaged));
         }
-        let is_replaced = tail.is_compressed || !is_whole;
+        let is_replaced = tail.is_compressed || tail.is_damaged || !is_whole;
         if is_replaced {
             self.replace_block(last, kept)?;
         }

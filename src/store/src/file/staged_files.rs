@@ -112,6 +112,7 @@ impl StagedFiles {
 
     pub(crate) fn put_block(&self, number: u64, plain: Vec<u8>, is_compressed: bool) -> Result<()> {
         let staged = self.staged();
+        self.stored().length_files().write(number, &plain);
         let mut bytes = if is_compressed { sealed(&plain) } else { plain };
         match &self.location.keys {
             Some(keys) => {
@@ -163,7 +164,7 @@ impl StagedFiles {
     /// Moves the files of an installation that has begun to their places. It can be repeated after a crash at any point.
     pub(super) fn finish_installation(&self) -> Result<()> {
         let (disk, staged, mut stored) = (self.disk(), self.staged(), self.stored());
-        let snapshot = match disk.read(&self.dir().join(INSTALLING), u64::MAX) {
+        let snapshot = match disk.read_past_damage(&self.dir().join(INSTALLING), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(()),
             read => read?,
         };

@@ -1,13 +1,13 @@
 //! [`StateFiles`]: the state of a store as files, put in their places at once, or written aside while the store goes on.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use store_format::block_stamps::BlockStamp;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::index::Index;
 use store_format::sources::Sources;
 
-use super::backing::{EXPIRIES, FileBacking, INDEX, SCHEDULES, SOURCES};
+use super::backing::{EXPIRIES, FILE_LEN_MAX, FileBacking, INDEX, SCHEDULES, SOURCES};
 use super::sources_copy::keep;
 use crate::blocks::SideFiles;
 use crate::error::{Error, Result};
@@ -28,6 +28,20 @@ pub(super) struct StateFiles {
 }
 
 impl FileBacking {
+    /// Reads a file of the state that has no checksum; `None` if it is missing. If the device cannot return a part, it is empty:
+    /// that is invalid, while the rest might pass for entries.
+    pub(super) fn read_unchecked(&self, path: &Path) -> Result<Option<Vec<u8>>> {
+        match self.disk().read(path, FILE_LEN_MAX) {
+            Err(error) if error.is_not_found() => Ok(None),
+            Err(error) if error.is_device_fault() => {
+                // This read logs the damage. If the device cannot even open the file, that is an error.
+                self.disk().read_past_damage(path, FILE_LEN_MAX)?;
+                Ok(Some(Vec::new()))
+            }
+            read => Ok(Some(read?)),
+        }
+    }
+
     fn state_files(&self, index: &Index, side: &SideFiles) -> Result<StateFiles> {
         let SideFiles { expiries, schedules, sources } = side;
         let mut files = Vec::new();

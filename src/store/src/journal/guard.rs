@@ -47,6 +47,10 @@ impl Disk for CreationJournal {
         self.disk.rename(from, to)
     }
 
+    fn link(&self, from: &Path, to: &Path) -> Result<()> {
+        self.disk.link(from, to)
+    }
+
     fn remove_file(&self, path: &Path) -> Result<()> {
         self.before_replacing(path)?;
         self.disk.remove_file(path)

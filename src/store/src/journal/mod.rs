@@ -289,7 +289,7 @@ fn failed_before(dir: &Path) -> disk::Error {
 }
 
 fn read(disk: &dyn Disk, path: &Path) -> Result<Option<Vec<u8>>> {
-    match disk.read(path, READ_LEN_MAX) {
+    match disk.read_past_damage(path, READ_LEN_MAX) {
         Err(error) if error.is_not_found() => Ok(None),
         read => read.map(Some),
     }

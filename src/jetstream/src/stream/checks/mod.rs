@@ -179,7 +179,7 @@ impl Checks<'_> {
             return Err(ErrorCode::MessageSchedulesDisabled.error());
         }
         // A subject without messages passes: the schedule may have ended by itself.
-        let last = self.store.load_last(&Filter::new(scheduler)).ok().flatten();
+        let last = self.store.load_last(&Filter::new(scheduler)).map_err(|error| store_error(&error))?;
         let is_schedule = last.is_none_or(|last| !Fields::read(&last.headers).schedule.pattern.is_empty());
         if is_schedule { Ok(()) } else { Err(invalid()) }
     }

@@ -23,6 +23,7 @@ use crate::instant_log::{InstantLog, as_leader};
 use crate::outputs::Outputs;
 
 mod clock_jumps;
+mod failing_reads;
 mod keys;
 mod large;
 mod limits;

@@ -7,13 +7,12 @@ use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MAX, Record, RecordFault, RecordKind};
 
 use super::MessageReader;
+use crate::blocks::places::PART_LEN;
 use crate::blocks::{Backing, Edge};
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 /// A message this close behind the last one goes on with it: then a whole block is worth reading.
 pub(super) const NEAR: u64 = 64;
-/// How much is read of a block for a single record at first.
-const PART_LEN: usize = 4096;
 /// At most this many parts are read for a single record: tombstones may lie before it.
 const PARTS_MAX: usize = 8;
 /// From so many messages of a block on, all of it is worth reading.
@@ -54,11 +53,20 @@ impl<B: Backing> MessageReader<'_, B> {
         take: &mut impl FnMut(&Record<'_>, usize) -> T,
     ) -> Result<Option<T>> {
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
-        let Some(before) = block.places.as_ref().and_then(|places| places.offset_before(seq)) else { return Ok(None) };
+        let Some(places) = &block.places else { return Ok(None) };
+        let Some(before) = places.offset_before(seq) else { return Ok(None) };
         let (number, mut offset, mut wanted) = (block.number, u64::from(before), PART_LEN);
         let hasher = Hasher::for_block(&self.config.name, number);
-        for _ in 0..PARTS_MAX {
-            let Some(bytes) = self.backing.read_part(number, offset, wanted)? else { return Ok(None) };
+        for part in 0..PARTS_MAX {
+            let bytes = match self.backing.read_part(number, offset, wanted) {
+                Ok(Some(bytes)) => bytes,
+                // Loading the block meets the same failure, and records or repairs it.
+                Ok(None) | Err(Error::Disk(_)) => return Ok(None),
+                Err(error) => return Err(error),
+            };
+            if part == 0 && !places.has_same_lengths(seq, &bytes) {
+                return Ok(None);
+            }
             let start = start_of(&bytes, seq);
             let rest = bytes.get(start..).unwrap_or_default();
             match Record::read(rest, &hasher) {

@@ -89,13 +89,21 @@ impl<B: Backing> MessageReader<'_, B> {
         Ok(())
     }
 
-    /// Reads and verifies a block; one that is gone has nothing in it.
+    /// Reads and verifies a block; one that is gone has nothing in it, so its messages are reported as lost.
     fn parse_block(&mut self, number: u64) -> Result<Parsed> {
         let file = match self.backing.read_block(number) {
             Ok(file) => file,
             Err(Error::Disk(error)) if error.is_not_found() => BlockFile::default(),
-            Err(error) => return Err(error),
+            // The file cannot be opened, and other replicas have its messages.
+            Err(Error::Disk(error)) if error.is_device_fault() && self.repair.is_some() => {
+                BlockFile { is_damaged: true, ..BlockFile::default() }
+            }
+            Err(error) => {
+                self.lost.read_failure = Some((number, error.to_string()));
+                return Err(error);
+            }
         };
+        self.lost.forget_read_failure(|failed| failed == number);
         let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.config.name, number));
         Ok(Parsed { has_damaged_form: file.is_damaged, ..parsed })
     }
@@ -216,6 +224,9 @@ impl<B: Backing> MessageReader<'_, B> {
                 let is_new_damage = (is_short || !parsed.damage.is_empty()) && !block.is_damaged;
                 let differs = parsed.has_damaged_form || (is_new_damage && found != content.bytes());
                 block.content = Some(content);
+                if let Some(plain) = block.intact_bytes() {
+                    self.backing.renew_lengths(number, plain);
+                }
                 Ok((len, differs.then_some(parsed)))
             }
             (Ok(parsed), None) => {
@@ -225,6 +236,10 @@ impl<B: Backing> MessageReader<'_, B> {
                 }
                 let has_subjects = self.catalog.is_searched_by_subject();
                 if let Some(block) = self.catalog.blocks.get_mut(index) {
+                    // Other programs write blocks without a second copy of the lengths.
+                    if let Some(plain) = block.intact_bytes() {
+                        self.backing.renew_lengths(number, plain);
+                    }
                     block.unload(has_subjects);
                 }
                 Ok((len, None))

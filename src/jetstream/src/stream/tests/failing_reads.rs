@@ -1,0 +1,80 @@
+//! A read that fails is never taken for a message that does not exist.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use disk::{Fault, FaultKind, Operation, SimDisk};
+use jetstream_api::ErrorCode;
+use jetstream_api::request::MsgGetRequest;
+use store::{FileStore, StoreLocation};
+
+use super::Bench;
+use crate::environment::StreamContext;
+use crate::input::{Input, InputKind};
+use crate::stream::Stream;
+
+/// Acts, completes the syncs, and returns the headers of what was sent.
+fn act(bench: &mut Bench, act: impl FnOnce(&mut Stream, &mut StreamContext<'_>)) -> Vec<String> {
+    let sent = bench.context(|stream, context| {
+        act(stream, context);
+        while let Some(sync) = stream.start_sync(context) {
+            stream.handle_synced(sync.run(), context);
+        }
+    });
+    sent.into_iter().map(|(_, headers, _)| headers).collect()
+}
+
+fn handle(bench: &mut Bench, kind: InputKind, subject: &str, (headers, payload): (&str, &str)) -> Vec<String> {
+    let (subject, headers, payload) = (subject.as_bytes(), headers.as_bytes(), payload.as_bytes());
+    act(bench, |stream, context| stream.handle(&Input { kind, subject, reply: b"reply", headers, payload }, context))
+}
+
+/// A stream with one message on `s.a`, whose block cannot be opened.
+fn failing(headers: &str) -> (SimDisk, Bench) {
+    let disk = SimDisk::new(1);
+    let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/S"));
+    let mut bench = Bench::on(
+        |config| (config.allow_direct, config.allow_msg_schedules, config.allow_rollup_hdrs) = (true, true, true),
+        |config| Box::new(FileStore::open(location, config, clock::Timestamp::EPOCH).expect("there is space")),
+    );
+    handle(&mut bench, InputKind::Publish, "s.a", (headers, "body"));
+    bench.stream.store.drop_caches();
+    let (operation, kind) = (Operation::Open, FaultKind::TooManyFiles);
+    disk.add_fault(Fault { operation, path_part: ".blk".to_owned(), skip: 0, times: u64::MAX, kind });
+    (disk, bench)
+}
+
+#[test]
+fn gets_report_the_failure() {
+    let (_, mut bench) = failing("");
+    let requests = [
+        r#"{"seq":1}"#,
+        r#"{"last_by_subj":"s.a"}"#,
+        r#"{"seq":1,"batch":2}"#,
+        r#"{"multi_last":["s.a"]}"#,
+        r#"{"start_time":"2020-01-01T00:00:00Z"}"#,
+    ];
+    for request in requests {
+        let sent = handle(&mut bench, InputKind::DirectGet, "$JS.API.DIRECT.GET.S", ("", request));
+        assert_eq!(sent, ["NATS/1.0 503\r\n\r\n"], "{request}");
+    }
+    let error = bench.stream.message(&MsgGetRequest { seq: 1, ..MsgGetRequest::default() }).expect_err("it fails");
+    assert_eq!(error.err_code, ErrorCode::StreamStoreFailed.error().err_code);
+}
+
+#[test]
+fn a_schedule_waits_until_it_can_be_read() {
+    let schedule = "NATS/1.0\r\nNats-Schedule: @at 2026-01-01T00:00:01Z\r\nNats-Schedule-Target: s.done\r\n\r\n";
+    let (disk, mut bench) = failing(schedule);
+    let wait = |bench: &mut Bench| {
+        bench.now.wall = bench.now.wall + Duration::from_secs(2);
+        act(bench, |stream, context| _ = stream.handle_timer(context));
+        bench.stream.store.state().last_seq
+    };
+    assert_eq!(wait(&mut bench), 1);
+    let due_at = bench.stream.publishing.schedules.next_deadline(1, bench.now.wall);
+    assert!(due_at > Some(bench.now.wall), "it is tried again after a pause");
+    disk.heal();
+    assert_eq!(wait(&mut bench), 2);
+}
