@@ -30,7 +30,6 @@ fn filled(is_encrypted: bool) -> (SimDisk, FileStore, Vec<StoredMessage>) {
         store.append(NewMessage { subject: b"orders.17", headers, payload }, Timestamp::EPOCH).expect("there is space");
     }
     store.sync_now().expect("there is space");
-    store.drop_caches();
     let messages = all(&mut store);
     (disk, store, messages)
 }
@@ -69,6 +68,9 @@ fn damaged_lengths_are_restored_after_a_stop_and_after_a_kill() {
 fn a_message_that_is_read_without_its_block_is_checked_too() {
     for seq in [71, 72] {
         let (disk, mut store, messages) = filled(false);
+        // Reading the later blocks pushes the first one out of the cache.
+        store.drop_caches();
+        all(&mut store);
         assert!(store.catalog().blocks()[0].places.is_some());
         flip(&disk, seq);
         assert_eq!(store.load_seq(seq).expect("the disk works").as_ref(), messages.get(seq as usize - 1));
