@@ -31,6 +31,12 @@ impl Directory {
     /// Lists the files, and reads none.
     pub(super) fn open(options: &FolderResolverOptions) -> io::Result<Self> {
         DirBuilder::new().recursive(true).mode(DIRECTORY_MODE).create(&options.dir)?;
+        // A pushed JWT is only as durable as the path to it.
+        if !options.is_cache
+            && let Err(error) = disk::sync_path(&disk::RealDisk, Path::new(&options.dir))
+        {
+            tracing::warn!("A power failure may lose the account JWTs in {}: {error}", options.dir);
+        }
         let mut files = BTreeMap::new();
         for entry in fs::read_dir(&options.dir)? {
             let name = entry?.file_name();
@@ -98,10 +104,6 @@ impl Directory {
             file.sync_data()?;
         }
         fs::rename(temporary, path)?;
-        if !is_new && !is_cache {
-            // Otherwise a power failure could undo a revocation.
-            File::open(&self.options.dir)?.sync_all()?;
-        }
         if is_new && is_cache {
             self.oldest_first.push_back(key.clone());
         }
@@ -120,7 +122,7 @@ impl Directory {
         if self.oldest_first.len() > self.files.len() {
             self.oldest_first.retain(|other| other.as_str() != key);
         }
-        if self.options.is_cache { Ok(()) } else { File::open(&self.options.dir)?.sync_all() }
+        Ok(())
     }
 
     /// Makes the content of a file durable.
