@@ -14,7 +14,7 @@ use crate::trio::Trio;
 
 fn purge(trio: &mut Trio, filter: &str) {
     let request = PurgeRequest { filter: filter.to_owned(), ..PurgeRequest::default() };
-    trio.lead(|leader, context| leader.stream().purge(&request, context)).unwrap();
+    trio.lead(|leader, context| leader.stream().purge(&request, context)).expect("the leader purges");
 }
 
 /// Returns the first entry that a server's log has.
@@ -55,8 +55,9 @@ fn directory(trio: &Trio, at: usize) -> StoreDirectory {
 /// Counts the messages and consumers that a server's files have without their log.
 fn filed(trio: &Trio, at: usize) -> (u64, usize) {
     let directory = directory(trio, at);
-    let store = FileStore::open(directory.stream_location("A", "S"), StoreConfig::new("S"), START).unwrap();
-    (store.state().msgs, directory.consumers("A", "S").unwrap().len())
+    let store =
+        FileStore::open(directory.stream_location("A", "S"), StoreConfig::new("S"), START).expect("the store opens");
+    (store.state().msgs, directory.consumers("A", "S").expect("the consumers are listed").len())
 }
 
 #[test]

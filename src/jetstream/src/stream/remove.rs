@@ -132,9 +132,12 @@ impl Stream {
         let has_next = !next_by_subj.is_empty();
         let none = || ErrorCode::NoMessageFound.error();
         // While a replica fetches damaged messages from its peers, it cannot tell which ones exist.
-        let failed = |error| match error {
-            store::Error::Missing { .. } => ErrorCode::ClusterNotAvail.error(),
-            error => ErrorCode::StreamStoreFailed.because(error),
+        let failed = |error| {
+            if matches!(error, store::Error::Missing { .. }) {
+                ErrorCode::ClusterNotAvail.error()
+            } else {
+                ErrorCode::StreamStoreFailed.because(error)
+            }
         };
         let seq = match start_time {
             Some(time) => self.store.seq_from_time(*time).map_err(failed)?,

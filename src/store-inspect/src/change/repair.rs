@@ -242,7 +242,15 @@ fn plan_stream(
         let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
         plan.push(Action::RebuildIndex { asset: asset.clone() }, does, loss_text(&lost, ""));
     }
-    let kept = findings.iter().filter(|found| found.kind == FindingKind::BlockKept && extent == Extent::All);
+    if extent == Extent::All {
+        plan_restoring(plan, entry, findings);
+    }
+}
+
+/// Plans to put back the messages that the kept copies of blocks still have.
+fn plan_restoring(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
+    let asset = AssetRef::stream(&entry.account, &entry.name);
+    let kept = findings.iter().filter(|found| found.kind == FindingKind::BlockKept);
     for finding in kept {
         let (block, messages) = (finding.block.unwrap_or_default(), messages_text(&finding.sequences));
         let copy = finding.file.rsplit('/').next().and_then(|name| name.strip_suffix(".blk")).unwrap_or_default();

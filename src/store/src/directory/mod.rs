@@ -31,7 +31,9 @@ use crate::config::Durability;
 use crate::consumer::{CONSUMER_META, ConsumerLocation, FileConsumerStore};
 use crate::consumer_store::ConsumerStoreConfig;
 use crate::error::{Error, Result};
-use crate::file::{Evidence, HIGH_WATER, LENGTHS, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation};
+use crate::file::{
+    Evidence, HIGH_WATER, LENGTHS, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation,
+};
 use crate::journal::CreationJournal;
 use crate::key_copy::STREAM_KEY;
 use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};

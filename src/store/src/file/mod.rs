@@ -115,6 +115,7 @@ mod maintenance_tests;
 mod open_files_tests;
 #[cfg(test)]
 mod open_names_tests;
+#[cfg(test)]
 mod positions_tests;
 #[cfg(test)]
 mod purge_tests;
