@@ -43,7 +43,7 @@ fn purged_messages_leave_the_log_also_if_no_block_is_emptied_or_a_server_restart
 fn filled() -> Trio {
     let mut trio = Trio::new(config(""));
     trio.lead(|leader, context| leader.add_consumer(consumer("C", r#""ack_policy":"explicit""#), START, context))
-        .unwrap();
+        .expect("the consumer is valid");
     trio.publish(5);
     trio
 }

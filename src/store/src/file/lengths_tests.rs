@@ -39,7 +39,7 @@ fn all(store: &mut FileStore) -> Vec<StoredMessage> {
 }
 
 fn flip(disk: &SimDisk, seq: u64) {
-    let field = if seq % 2 == 0 { HEADERS_LEN_AT } else { SUBJECT_LEN_AT };
+    let field = if seq.is_multiple_of(2) { HEADERS_LEN_AT } else { SUBJECT_LEN_AT };
     assert!(disk.flip(&block((seq - 1) / 100 + 1), (seq as usize - 1) % 100 * 80 + field, 1));
 }
 
