@@ -278,11 +278,11 @@ fn two_clusters_with_gateways_share_one_jetstream() {
     assert_eq!(api(&west[1], "STREAM.NAMES", &Value::Null)["streams"], json!(["S"]));
 
     // With a wrong password in the URL, a server has replication links to the other cluster, but no gateway for its clients.
-    // With another size of the pool, it lacks the route by which responses come from the server that the other cluster has dialled.
+    // With an account that only it pins, it lacks the route by which responses come from the server that the other cluster has dialled.
     let config = std::fs::read_to_string(restarted.config_path()).unwrap();
     let mistakes = [
         ("g:secret@", "g:wrong@", "has no gateway to west"),
-        ("cluster { name", "cluster { pool_size: 2, name", "has no route to E"),
+        ("cluster { name", "cluster { accounts: [\"$G\"], name", "has no route to E"),
     ];
     for (right, wrong, reason) in mistakes {
         restarted.kill().unwrap();

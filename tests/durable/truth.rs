@@ -64,10 +64,31 @@ pub(crate) fn assert_stream_whole(api: &mut Api, stream: &Value) {
         let parts = ["subject", "time", "hdrs", "data"].map(|part| found[part].as_str().unwrap_or_default());
         assert_eq!(digest(&parts.join("\n")), message[1], "{name}: {found}");
     }
+    let mut listed = api.request(&format!("CONSUMER.LIST.{name}"), &Value::Null);
+    for info in listed["consumers"].as_array_mut().into_iter().flatten() {
+        let mut recorded = stream["consumers"].as_array().into_iter().flatten();
+        if let Some(recorded) = recorded.find(|it| it["name"] == info["name"]) {
+            undo_reading_ahead(info, recorded);
+        }
+    }
     let consumers = |list: &Value| -> BTreeSet<String> {
         list["consumers"].as_array().into_iter().flatten().map(|it| facts(it, CONSUMER_FACTS).to_string()).collect()
     };
-    assert_eq!(consumers(&api.request(&format!("CONSUMER.LIST.{name}"), &Value::Null)), consumers(stream), "{name}");
+    assert_eq!(consumers(&listed), consumers(stream), "{name}");
+}
+
+/// With order by key, a consumer scans on for further keys as soon as it is opened. That may only raise these two numbers.
+fn undo_reading_ahead(info: &mut Value, recorded: &Value) {
+    if recorded["config"]["metadata"]["nats-rs.order_by"].is_null() {
+        return;
+    }
+    for pointer in ["/delivered/stream_seq", "/nats_rs/active_keys"] {
+        if let (Some(now), Some(then)) = (info.pointer_mut(pointer), recorded.pointer(pointer))
+            && now.as_u64() > then.as_u64()
+        {
+            now.clone_from(then);
+        }
+    }
 }
 
 /// Replicas that are rebuilt from the others would hide that a server cannot read its own files.

@@ -50,11 +50,8 @@ impl Cluster {
     pub(crate) fn check_routes(&self, accounts: &JsAccounts, view: &ServerView, now: Timestamp) -> Result<(), String> {
         let (own, metadata) = (self.node.id(), self.metadata());
         let own_cluster = metadata.server(own).map(|own| &own.info.cluster);
-        let neighbours: Vec<_> = metadata
-            .servers()
-            .filter(|server| server.id != own && Some(&server.info.cluster) == own_cluster && self.is_live(server.id))
-            .map(|server| &server.info.name)
-            .collect();
+        let neighbours: Vec<_> =
+            metadata.servers().filter(|server| server.id != own && Some(&server.info.cluster) == own_cluster).collect();
         for (name, account) in accounts {
             let interest = &account.state().interest;
             for record in metadata.streams_of(name).filter(|record| record.phase != Phase::Restoring) {
@@ -66,10 +63,14 @@ impl Cluster {
                 let missing = if Some(&info.cluster) == own_cluster {
                     (!interest.has_route_to(&info.name, subjects, now)).then_some(("route", &info.name))
                 } else if let Some(gateways) = gateways {
-                    if gateways.to(&info.cluster).is_some_and(|it| interest.has_arrived(&it, subjects, now)) {
+                    if let Some(gateway) =
+                        gateways.to(&info.cluster).filter(|it| interest.has_arrived(it, subjects, now))
+                    {
                         // The response enters this cluster at the server that the leader has dialled, which may be any.
-                        let unrouted = neighbours.iter().find(|server| !interest.has_route_to(server, &[], now));
-                        unrouted.map(|server| ("route", *server))
+                        // Right after a start, a server that was not heard yet may well be running.
+                        let running = neighbours.iter().filter(|server| gateway.is_new(now) || self.is_live(server.id));
+                        let mut names = running.map(|server| &server.info.name);
+                        names.find(|name| !interest.has_route_to(name, &[], now)).map(|name| ("route", name))
                     } else {
                         Some(("gateway", &info.cluster))
                     }

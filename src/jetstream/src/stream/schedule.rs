@@ -41,7 +41,7 @@ pub(super) struct Schedules {
     /// The subjects whose schedules the store does not know yet, if it receives them one by one.
     changed: Option<BTreeSet<Vec<u8>>>,
     /// The search for schedules that are not known yet. None fires until it has ended.
-    pub(super) scan: Option<ScheduleScan>,
+    pub(super) scan: Option<Box<ScheduleScan>>,
     /// The latest time from which a schedule may have got its next time.
     planned_at: Timestamp,
     /// After the wall clock was set back: the schedules before this sequence have got their new times.

@@ -27,8 +27,8 @@ pub(super) struct ScheduleScan {
 
 impl ScheduleScan {
     /// Begins the search, when an update allows schedules; `None` if the stream never had a message.
-    pub(super) fn up_to(last_seq: u64) -> Option<Self> {
-        (last_seq > 0).then_some(Self { next_seq: 1, last_seq, not_before: Timestamp::EPOCH })
+    pub(super) fn up_to(last_seq: u64) -> Option<Box<Self>> {
+        (last_seq > 0).then(|| Box::new(Self { next_seq: 1, last_seq, not_before: Timestamp::EPOCH }))
     }
 
     /// When it continues; `None` while the next message is not durable, and so cannot be read.
@@ -40,7 +40,9 @@ impl ScheduleScan {
 impl Stream {
     /// Reads the next messages.
     pub(super) fn scan_schedules(&mut self, now: Timestamp) {
-        let Some(mut scan) = self.publishing.schedules.scan.filter(|scan| scan.not_before <= now) else { return };
+        let Some(mut scan) = self.publishing.schedules.scan.clone().filter(|scan| scan.not_before <= now) else {
+            return;
+        };
         let (mut loaded, mut bytes) = (std::mem::take(&mut self.loaded), 0);
         while bytes < BYTES_PER_TURN {
             let Ok(is_found) = self.store.load_next_into(&[], scan.next_seq, &mut loaded) else {

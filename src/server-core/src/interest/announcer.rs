@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::Duration;
 
 use account::{AccountName, PeerRules};
 use clock::Timestamp;
@@ -12,9 +11,6 @@ use super::{Interest, InterestKey, Matches};
 use crate::batch::Batch;
 use crate::peer::{Peer, PeerKind};
 use crate::subscription::{Receiver, Subscription};
-
-/// How long a route or gateway may take to bring the interest of the other server.
-const NEW_PEER_AGE_MAX: Duration = Duration::from_secs(5);
 
 /// Which peers learn of a subject that this server wants without a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -176,7 +172,7 @@ impl Interest {
             self.matches(subject.as_bytes(), &mut matches);
             matches.remote.iter().any(|found| Arc::ptr_eq(&found.destination.peer, from))
         };
-        now.since(from.connection.start) >= NEW_PEER_AGE_MAX || subjects.iter().all(is_wanted)
+        !from.is_new(now) || subjects.iter().all(is_wanted)
     }
 
     /// The route that carries this account to the server with a hash.

@@ -14,9 +14,11 @@ mod stored_subject;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 
 use account::{ImportedStream, PeerRules};
 use arc_swap::ArcSwap;
+use clock::Timestamp;
 use protocol::{Word, WordBuf};
 
 use crate::connection::Connection;
@@ -123,6 +125,9 @@ pub struct PeerTraits {
     pub line_bytes_max: usize,
 }
 
+/// How long a route or gateway may take to bring the interest of the other server.
+const NEW_PEER_AGE_MAX: Duration = Duration::from_secs(5);
+
 /// A connection to another server after its handshake.
 #[derive(Debug)]
 pub struct Peer {
@@ -149,6 +154,12 @@ impl Peer {
         let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
         let (pings, is_other_domain, is_closed) = Default::default();
         Arc::new(Self { connection, kind, traits, may_receive, origin, pings, is_other_domain, is_closed })
+    }
+
+    /// Whether the connection is so young that its interest, or other connections of a start, may still be on their way.
+    #[must_use]
+    pub fn is_new(&self, now: Timestamp) -> bool {
+        now.since(self.connection.start) < NEW_PEER_AGE_MAX
     }
 
     /// Stops deliveries to it at once; removing its interest takes longer.
