@@ -9,11 +9,11 @@ use std::time::{Duration, SystemTime};
 
 use nkeys::KeyPair;
 use serde_json::json;
-use support::{FaultSwitches, Launch, ReservedPort};
+use support::ReservedPort;
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, launch, on_both, other, start};
+use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
 
 #[test]
 fn claims_services_and_the_takeover_of_a_directory() {
@@ -172,12 +172,8 @@ fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()
         keys.iter().map(|key| (key, imports.clone())).chain([(&shared, exports), (&operator.system, json!({}))]);
     let (resolver, requests) =
         account_server(pages.map(|(key, claims)| (key.public_key(), operator.account(key, claims))).collect());
-    let (faults, prepared) = FaultSwitches::install_in(Launch::new(OURS));
-    let server = launch(prepared, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
-    // The timeout of a fetch is fixed, and a busy machine would exceed it. A long run has the machine to itself.
-    if !test_size::is_long() {
-        faults.set(0, "stopped", true);
-    }
+    // The timeout of a fetch is fixed, and a busy machine would exceed it, so this test runs alone.
+    let server = start(OURS, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
     // The first accounts have two users.
     let users: Vec<_> = keys[..20].iter().chain(&keys).map(|key| user(key, json!({}))).collect();
     let mut clients =
