@@ -14,7 +14,7 @@ impl Level {
     /// key and dead letters.
     pub const SECOND: Self = Self(2);
 
-    /// Adds the positions of a stream's sources.
+    /// Adds the first time of creation of an undeleted stream.
     pub const THIRD: Self = Self(3);
 
     /// The highest level that this build reads and writes.
