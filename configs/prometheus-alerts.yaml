@@ -1,11 +1,13 @@
 # Alert rules for /metrics of nats-rs. Add this file to rule_files in prometheus.yml.
 # The durations and thresholds are starting points. 'nats-rs doctor' names the cause of most alerts, and the label
-# 'runbook' a section of docs/runbooks.md.
+# 'runbook' a section of docs/runbooks.md. Patterns match the names of /metrics and of /metrics?prefix=nats, which the Helm
+# values request.
 groups:
   - name: nats-rs
     rules:
       - alert: NatsUnhealthy
-        expr: gnatsd_healthz_status > 0
+        expr: |
+          {__name__=~"(gnatsd|nats)_healthz_status"} > 0
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} fails its health check"}
@@ -60,7 +62,9 @@ groups:
         labels: {severity: warning, runbook: a-log-or-store-is-damaged}
         annotations: {summary: "{{ $labels.instance }} has lost {{ $value }} messages to disk damage"}
       - alert: NatsStorageNearlyFull
-        expr: gnatsd_varz_jetstream_stats_storage / gnatsd_varz_jetstream_config_max_storage > 0.9
+        expr: |
+          {__name__=~"(gnatsd|nats)_varz_jetstream_stats_storage"}
+          / {__name__=~"(gnatsd|nats)_varz_jetstream_config_max_storage"} > 0.9
         for: 10m
         labels: {severity: warning, runbook: a-disk-fills}
         annotations: {summary: "{{ $labels.instance }} uses more than 90% of its max_file_store"}
@@ -72,9 +76,9 @@ groups:
       - alert: NatsConsumerStuck
         # Only the leader knows the backlog. The maxima drop the labels that change with it.
         expr: |
-          max by (account, stream_name, consumer_name) (jetstream_consumer_num_pending{is_consumer_leader="true"}) > 0
+          max by (account, stream_name, consumer_name) ({__name__=~"(jetstream|nats)_consumer_num_pending", is_consumer_leader="true"}) > 0
           and
-          max by (account, stream_name, consumer_name) (changes(jetstream_consumer_ack_floor_stream_seq[10m])) == 0
+          max by (account, stream_name, consumer_name) (changes({__name__=~"(jetstream|nats)_consumer_ack_floor_stream_seq"}[10m])) == 0
         for: 10m
         labels: {severity: warning, runbook: a-consumer-is-stuck}
         annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} has a backlog and does not advance"}
@@ -85,8 +89,8 @@ groups:
         annotations: {summary: "{{ $labels.stream_name }} > {{ $labels.consumer_name }} cannot store its dead letters"}
       - alert: NatsMirrorBroken
         expr: |
-          jetstream_stream_mirror_active_duration_ns{is_stream_leader="true"} < 0
-          or jetstream_stream_mirror_active_duration_ns{is_stream_leader="true"} > 30e9
+          {__name__=~"(jetstream|nats)_stream_mirror_active_duration_ns", is_stream_leader="true"} < 0
+          or {__name__=~"(jetstream|nats)_stream_mirror_active_duration_ns", is_stream_leader="true"} > 30e9
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.stream_name }} receives nothing from {{ $labels.mirror_name }}"}

@@ -27,13 +27,11 @@ RUN packaging/build --static --output /packages
 FROM scratch AS packages
 COPY --from=build-static /packages /
 
-# Health checks that were written for nats:alpine use the wget and nc of BusyBox.
+# Health checks that were written for nats:alpine use wget and nc. Those of Debian's BusyBox lack `-T` and `-z`.
 FROM debian:bookworm-slim AS base
 RUN apt-get update \
- && apt-get install --yes --no-install-recommends busybox ca-certificates tzdata \
- && rm -rf /var/lib/apt/lists/* \
- && ln -s /bin/busybox /usr/local/bin/wget \
- && ln -s /bin/busybox /usr/local/bin/nc
+ && apt-get install --yes --no-install-recommends ca-certificates netcat-openbsd tzdata wget \
+ && rm -rf /var/lib/apt/lists/*
 
 # As in the official images, there is no USER, so that the server can write to volumes that root owns. There is no
 # HEALTHCHECK either: it would fail for every configuration without the monitoring port.

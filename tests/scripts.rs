@@ -72,9 +72,11 @@ fn a_sample_of_mqtt_links_and_clusters_works_in_operator_mode() {
 
 #[test]
 fn the_package_can_be_installed_used_and_removed() {
-    let probe = "command -v dpkg-deb && command -v ip && unshare --mount --net true";
+    let probe = "command -v dpkg-deb && command -v ip && command -v nc.openbsd && command -v wget && unshare --mount --net true";
     if !Command::new("sh").args(["-c", probe]).output().is_ok_and(|output| output.status.success()) {
-        return support::skip("it needs root, dpkg and iproute2. To use sudo, run tests/package/run PROGRAM");
+        return support::skip(
+            "it needs root, dpkg, iproute2, netcat-openbsd and wget. To use sudo, run tests/package/run PROGRAM",
+        );
     }
     succeed(Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/package/run")).arg(support::nats_rs()));
 }

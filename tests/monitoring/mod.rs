@@ -18,5 +18,6 @@ mod own_endpoints;
 mod reference;
 mod secrets;
 mod secure;
+mod shipped;
 mod sides;
 mod troubled;

@@ -182,16 +182,6 @@ fn the_metrics_reference_is_current() {
         let missing: Vec<_> = current.lines().filter(|line| !page.contains(line)).collect();
         assert!(page == current, "the metrics reference is not current; it lacks {missing:#?}. {MARKER}");
     }
-
-    let configs = concat!(env!("CARGO_MANIFEST_DIR"), "/../configs");
-    let [alerts, dashboard] = ["prometheus-alerts.yaml", "grafana-dashboard.json"]
-        .map(|name| fs::read_to_string(format!("{configs}/{name}")).unwrap());
-    serde_json::from_str::<serde_json::Value>(&dashboard).unwrap();
-    for word in (alerts + &dashboard).split(|letter: char| !letter.is_alphanumeric() && letter != '_') {
-        let is_metric = ["natsrs_", "gnatsd_", "jetstream_"].iter().any(|start| word.starts_with(start));
-        let word = family(&metrics, word);
-        assert!(!is_metric || metrics.contains_key(word), "an alert or the dashboard uses the unknown metric {word}");
-    }
 }
 
 #[test]

@@ -100,6 +100,15 @@ print("- run it without arguments, with a health check and a second container", 
 run("nats-rs health").expect_exit(1)
 first = serve()
 run("nats-rs --timeout 60s health").expect_exit()
+# These are the programs of this system, from the same packages as those of the stage `base`.
+for package in "netcat-openbsd", "wget":
+    check(re.search(f"apt-get install .* {package} ", Path("packaging/Dockerfile").read_text()), f"the image lacks {package}")
+for command in "nc -z", "nc -z -w 60":
+    run(f"{command} 127.0.0.1 4222").expect_exit()
+    run(f"{command} 127.0.0.1 4223").expect_exit(1)
+for command in "wget -q -T 60 --spider", "wget --no-verbose --timeout=60 --tries=1 --spider", "wget -qO-":
+    run(f"{command} http://127.0.0.1:8222/healthz").expect_exit()
+    run(f"{command} http://127.0.0.1:8222/missing").expect_exit(8)
 second = serve("-c nats-server.conf -p 4223 -m 8223 --cluster nats://127.0.0.1:6223 "
                "--routes nats-route://ruser:T0pS3cr3t@127.0.0.1:6222")
 wait_for("a route", lambda: monitor(8222, "/varz")["remotes"] == 1)
