@@ -23,6 +23,10 @@ fn names_the_causes(implementation: Implementation) {
     until(&cluster, "app", "doctor --interval 1ms", 4, |report| {
         has_finding(report, "consumer", "S > c is paused") && has_finding(report, "unread", "servers")
     });
+    let line = format!("doctor --interval 1ms --http http://127.0.0.1:{}", cluster.server(0).http_port());
+    until(&cluster, "app", &line, 4, |report| {
+        report["servers"] == json!(["N1"]) && has_finding(report, "unread", "the other servers of the cluster")
+    });
     for (user, account) in [("app", ""), ("sys", " --account APP")] {
         let line = format!("consumer why S c --interval 1ms{account}");
         until(&cluster, user, &line, 4, |why| why["reasons"][0]["cause"] == "paused");

@@ -57,10 +57,9 @@ impl Diagnoser {
                 });
                 Findings { diagnosis: diagnosis.map_err(|error| error.to_string()), is_partial: false }
             }
-            Self::Http(source, earlier) => match reports(source).await {
-                Ok(reports) => {
-                    let is_partial = reports.varz.as_ref().is_some_and(|varz| varz.cluster.port != 0);
-                    let now = Observation::new(Scope::OneServer, vec![reports], Vec::new());
+            Self::Http(source, earlier) => match observe_port(source).await {
+                Ok(now) => {
+                    let is_partial = now.is_part_of_cluster();
                     let diagnosis = diagnose(&now, earlier.as_deref());
                     *earlier = Some(Box::new(now));
                     Findings { diagnosis: Ok(diagnosis), is_partial }
@@ -71,14 +70,18 @@ impl Diagnoser {
     }
 }
 
-async fn reports(source: &HttpSource) -> Result<ServerReports, Error> {
+/// Observes one server through its monitoring port.
+///
+/// # Errors
+/// `/varz` cannot be read. Any other report that is missing becomes a finding.
+pub async fn observe_port(source: &HttpSource) -> Result<Observation, Error> {
     let varz: Varz = source.get("/varz").await?;
     let path = format!("{}&disk=1", jsz_path(&AssetDepth::Consumers.options().unwrap_or_default()));
     let jsz = source.get::<Jsz>(&path).await;
     let health = source.get_whatever_status::<Healthz>("/healthz?details=1").await;
     let leafz = source.get::<Leafz>("/leafz").await;
     let errors = [jsz.as_ref().err(), health.as_ref().err(), leafz.as_ref().err()];
-    Ok(ServerReports {
+    let reports = ServerReports {
         info: ServerInfo { name: varz.identity.server_name.clone(), ..ServerInfo::default() },
         unread: errors.into_iter().flatten().map(ToString::to_string).collect(),
         varz: Some(varz),
@@ -86,7 +89,8 @@ async fn reports(source: &HttpSource) -> Result<ServerReports, Error> {
         leafz: leafz.ok(),
         jsz: jsz.ok(),
         ..ServerReports::default()
-    })
+    };
+    Ok(Observation::new(Scope::OneServer, vec![reports], Vec::new()))
 }
 
 /// Diagnoses until the receiver is gone.

@@ -37,7 +37,7 @@ mod warnings;
 pub use account::AccountSource;
 pub use conn::{AssetDepth, Query, Sample, Source};
 pub use error::Error;
-pub use findings::Findings;
+pub use findings::{Findings, observe_port};
 pub use http::HttpSource;
 pub use input::{Action, Key};
 pub use logins::Logins;

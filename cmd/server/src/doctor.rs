@@ -1,8 +1,10 @@
 //! `nats-rs doctor`.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use client::diagnosis::{Diagnosis, Examiner, Severity, diagnose, observe_account};
+use client::{Connection, TlsFiles};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::findings::{self, wrapped};
@@ -10,13 +12,21 @@ use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
 use cmd_base::quantity::{counted, listed};
 use cmd_base::system_account::{is_outside, no_answer, system_error};
+use monitor_api::Varz;
 use serde::Serialize;
+use tui::{HttpSource, observe_port};
 
 const LONG_ABOUT: &str = "Find what is wrong with servers, streams and consumers
 
 Queries all servers twice through the system account, and lists the problems, worst first, each with its evidence and the next command. It changes nothing. For any other user, it checks only the streams and consumers of that user's account, and reports the rest as not checked.
 
+With --http, it checks one server through its monitoring port, which needs no login. It does that by itself for a single server on this host that has the default ports and no users.
+
 Exit status 4 means that there is a critical finding or a warning, or that something could not be read.";
+
+/// The ports of the packaged configuration.
+const DEFAULT_CLIENT_PORT: u16 = 4222;
+const DEFAULT_MONITORING_URL: &str = "http://127.0.0.1:8222";
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -38,15 +48,29 @@ pub(crate) struct Examination {
     /// Time between the two queries; a longer one gives better rates; 0: one query, which also reports passing states
     #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "500ms")]
     interval: Duration,
+    /// Check only one server, through the monitoring port at this URL
+    #[arg(long, value_name = "URL")]
+    http: Option<String>,
+    /// Trusted authorities for the monitoring port
+    #[arg(long, value_name = "FILE", requires = "http")]
+    cacert: Option<PathBuf>,
 }
 
 impl Examination {
     /// Diagnoses all that the user can see.
     pub(crate) async fn diagnose(&self, invocation: &Invocation) -> Result<Diagnosis, CommandError> {
+        if let Some(url) = &self.http {
+            let files = TlsFiles { authorities: self.cacert.clone(), ..TlsFiles::default() };
+            let port = HttpSource::new(url, &files, invocation.timeout()).map_err(CommandError::usage_of)?;
+            return self.diagnose_port(&port).await;
+        }
         let jetstream = invocation.jetstream().await?;
         let mut diagnosis = match Examiner::new(jetstream.connection().clone()).examine(self.interval).await {
             Ok(diagnosis) => diagnosis.ok_or_else(no_answer)?,
             Err(error) if is_outside(&error) => {
+                if let Some(port) = port_of_open_server(jetstream.connection()).await {
+                    return self.diagnose_port(&port).await;
+                }
                 let earlier = observe_account(&jetstream).await.map_err(|failure| {
                     // Without a quorum, the account's own error is the more useful one.
                     if failure.is_leaderless() { failure.into() } else { system_error(error) }
@@ -59,6 +83,47 @@ impl Examination {
         diagnosis.expect_servers(self.expect.unwrap_or(0));
         Ok(diagnosis)
     }
+
+    async fn diagnose_port(&self, port: &HttpSource) -> Result<Diagnosis, CommandError> {
+        let mut earlier = None;
+        if !self.interval.is_zero() {
+            earlier = Some(observe_port(port).await.map_err(port_error)?);
+            tokio::time::sleep(self.interval).await;
+        }
+        let now = observe_port(port).await.map_err(port_error)?;
+        let mut diagnosis = diagnose(&now, earlier.as_ref());
+        diagnosis.expect_whole_cluster(&now);
+        diagnosis.expect_servers(self.expect.unwrap_or(0));
+        Ok(diagnosis)
+    }
+}
+
+/// Returns the monitoring port of a single server on this host that has no users, and so none in its system account.
+///
+/// A user who had to log in gets only that account's findings. In a cluster, the account's view has all streams, and the port
+/// only those of one server.
+async fn port_of_open_server(connection: &Connection) -> Option<HttpSource> {
+    let info = connection.client().server_info();
+    let is_local = info.client_ip.parse::<std::net::IpAddr>().is_ok_and(|address| address.is_loopback());
+    if !is_local || info.auth_required || info.port != DEFAULT_CLIENT_PORT {
+        return None;
+    }
+    let port = HttpSource::new(DEFAULT_MONITORING_URL, &TlsFiles::default(), connection.timeout()).ok()?;
+    // Without that port, the caller reports the server as not checked.
+    let varz: Varz = port.get("/varz").await.ok()?;
+    (varz.identity.server_id == info.server_id && varz.cluster.port == 0).then_some(port)
+}
+
+fn port_error(error: tui::Error) -> CommandError {
+    let kind = if matches!(error, tui::Error::Unreachable { .. }) {
+        CommandErrorKind::Unreachable
+    } else if matches!(error, tui::Error::TimedOut { .. }) {
+        CommandErrorKind::Timeout
+    } else {
+        CommandErrorKind::Failed
+    };
+    CommandError::new(kind, error)
+        .hint("--http takes the monitoring port, which `http: 8222` in the configuration opens")
 }
 
 /// Returns what a diagnosis covers, such as `3 servers, 1 stream and 2 consumers`.

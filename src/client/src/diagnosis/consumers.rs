@@ -294,7 +294,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         let before = earlier.and_then(|earlier| earlier.stream(stream));
         for consumer in stream.consumers.iter().filter(|consumer| consumer.is_led) {
             let before = before.and_then(|before| before.consumer(&consumer.info.name));
-            let findings = stuck(stream, consumer, before).into_iter().chain(unfit_target(now, stream, &consumer.info));
+            let findings =
+                stuck(now, stream, consumer, before).into_iter().chain(unfit_target(now, stream, &consumer.info));
             found.extend(findings.map(|it| it.in_domain(now, now.domain_of(stream))));
         }
     }
@@ -331,11 +332,16 @@ fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> O
             )
         }
     };
-    let next = next.option("--account", &stream.account_name);
+    let next = next.option("--account", now.account_to_name(stream));
     Some(Finding::new(Severity::Notice, Rule::Consumer, summary).because(facts).advise(advice).run(next))
 }
 
-fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer>) -> Option<Finding> {
+fn stuck(
+    now: &Observation,
+    stream: &LedStream,
+    consumer: &LedConsumer,
+    before: Option<&LedConsumer>,
+) -> Option<Finding> {
     let (info, config) = (&consumer.info, consumer.info.config.as_ref().filter(|config| !config.sourcing)?);
     let reasons = reasons(&stream.info, info, before.map(|before| &before.info), stream.now);
     let delivered = info.delivered.last_active.filter(|_| info.num_redelivered == 0);
@@ -371,5 +377,5 @@ fn stuck(stream: &LedStream, consumer: &LedConsumer, before: Option<&LedConsumer
     let finding = Finding::new(severity, Rule::Consumer, summary)
         .because(others)
         .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
-    Some(finding.advise(main.advice).run(next.option("--account", &stream.account_name)))
+    Some(finding.advise(main.advice).run(next.option("--account", now.account_to_name(stream))))
 }

@@ -198,6 +198,16 @@ impl Diagnosis {
         self.findings.iter().filter(|finding| finding.severity == severity).count()
     }
 
+    /// Adds a finding if the observation lacks the other servers of a cluster.
+    pub fn expect_whole_cluster(&mut self, now: &Observation) {
+        if now.is_part_of_cluster() {
+            let summary = "not checked: the other servers of the cluster".to_owned();
+            let finding = Finding::new(Severity::Warning, Rule::Unread, summary);
+            self.findings.push(finding.advise("Log in as a user of the system account, without --http."));
+            self.findings.sort_by_key(|finding| (finding.severity, finding.rule));
+        }
+    }
+
     /// Adds a finding unless this many servers have responded. Nothing else shows that a leafnode or a whole cluster is gone.
     pub fn expect_servers(&mut self, expected: usize) {
         if self.servers.len() < expected {

@@ -135,6 +135,13 @@ impl Observation {
         &self.placed
     }
 
+    /// Whether it has only one server, which is configured for a cluster.
+    #[must_use]
+    pub fn is_part_of_cluster(&self) -> bool {
+        let mut reports = self.servers.iter().filter_map(|server| server.varz.as_ref());
+        self.scope == Scope::OneServer && reports.any(|varz| varz.cluster.port != 0)
+    }
+
     /// Whether a server of this name responded, or is a member of a meta group.
     #[must_use]
     pub fn knows(&self, server: &str) -> bool {
@@ -169,6 +176,12 @@ impl Observation {
     pub(super) fn directed(&self, command: &str, domain: &str) -> String {
         let has_others = self.scope == Scope::AllServers && self.servers.iter().any(|it| it.info.domain != domain);
         crate::shell::with_global_option(command, "--js-domain", if has_others { domain } else { "" })
+    }
+
+    /// Returns the value of `--account` for a command about a stream, or nothing if the command needs none. That flag needs a
+    /// system user, which a server whose clients use the global account seldom has.
+    pub(super) fn account_to_name<'a>(&self, stream: &'a LedStream) -> &'a str {
+        if self.scope == Scope::OneServer && stream.account == "$G" { "" } else { &stream.account_name }
     }
 
     pub(super) fn domain_of<'a>(&'a self, stream: &'a LedStream) -> &'a str {

@@ -337,7 +337,7 @@ fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
             let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);
             let finding = Finding::new(Severity::Warning, Rule::Limit, summary)
                 .advise("Delete streams or buckets, or raise max_streams of the account.")
-                .run(Command::new(["stream", "ls", "--all"]).option("--account", &first.account_name));
+                .run(Command::new(["stream", "ls", "--all"]).option("--account", now.account_to_name(first)));
             found.push(finding.in_domain(now, now.domain_of(first)));
         }
     }

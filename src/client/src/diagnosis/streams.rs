@@ -23,7 +23,8 @@ pub fn full_percent(config: &StreamConfig, state: &StreamState) -> Option<u64> {
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
         let (config, state) = (&stream.info.config, &stream.info.state);
-        let next = || Command::new(["stream", "info"]).name(&config.name).option("--account", &stream.account_name);
+        let next =
+            || Command::new(["stream", "info"]).name(&config.name).option("--account", now.account_to_name(stream));
         let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
