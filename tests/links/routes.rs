@@ -202,6 +202,11 @@ fn permissions_limit_imports_and_exports_and_can_be_reloaded() {
         assert_eq!(delivered(&on_a, &on_b, &["out.1", "out.2"]), ["out.2"]);
         assert_eq!(delivered(&on_a, &wide, &[]), ["out.2"; 2]);
         sids.iter().for_each(|sid| wide.unsubscribe(sid));
+        if a.is_ours() {
+            on_b.publish_with("in.2", &["Nats-Trace-Dest: in.1"], "x");
+            a.await_log("Publish Violation - Subject \"in.1\"");
+            assert_eq!(delivered(&on_b, &on_a, &["in.2"]), ["in.2"]);
+        }
         a.reload(&[&block("in.2", "out.2")]);
         eventually("imports", ["in.1"], || delivered(&on_b, &on_a, &["in.1", "in.2"]));
         eventually("exports", ["out.1"], || delivered(&on_a, &on_b, &["out.1", "out.2"]));

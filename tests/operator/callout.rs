@@ -236,7 +236,10 @@ fn the_service_sees_the_certificate_of_a_client() {
         let request =
             service.respond(|request| response(request, (&issuer, json!({})), (&issuer, json!({"aud": "APP"}))))?;
         let tls = &request["nats"]["client_tls"];
-        assert_eq!((&tls["version"], &tls["verified_chains"][0][0]), (&json!("1.3"), &json!(ann.certificate_pem)));
+        assert_eq!(
+            (&tls["version"], &tls["verified_chains"]),
+            (&json!("1.3"), &json!([[ann.certificate_pem, authority.certificate_pem()]]))
+        );
         client.accepted().map(drop)
     });
 }

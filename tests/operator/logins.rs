@@ -1,12 +1,12 @@
 //! Which users are accepted, and with which rights.
 
 use nkeys::KeyPair;
-use serde_json::json;
+use serde_json::{Value, json};
 use support::{Peer, ReservedPort, Stream};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, User, account_keys, base64, merged, now, sign, user};
-use crate::operator::{PATIENCE, eventually, on_both, other, start};
+use crate::operator::{OURS, PATIENCE, eventually, on_both, other, start};
 
 #[test]
 fn valid_and_invalid_claims() {
@@ -136,6 +136,51 @@ fn permissions_templates_and_limits() {
         assert!(!Client::login(&server, &of_scope(json!({"tags": ["not:c"]})))?.may_publish("anything")?);
         assert_eq!(outcome(&server, &of_scope(json!({"tags": ["team:a"]})))?, REJECTED);
         assert_eq!(outcome(&server, &of_scope(json!({"tags": ["not:c"], "subs": -1})))?, REJECTED);
+        Ok(())
+    });
+}
+
+#[test]
+fn events_and_connz_show_a_jwt_unless_it_is_a_bearer_token() {
+    on_both(|implementation| {
+        let (operator, [a, scoped]) = (Operator::new(), account_keys());
+        let scope = json!({"kind": "user_scope", "key": scoped.public_key(), "template": {"bearer_token": true}});
+        let account = [operator.account(&a, json!({"signing_keys": [scope]}))];
+        let server = start(implementation, &operator.config("resolver: MEMORY", &account))?;
+        let mut admin = operator.admin(&server)?;
+        admin
+            .run(&format!("SUB $SYS.ACCOUNT.{0}.CONNECT 1\r\nSUB $SYS.ACCOUNT.{0}.DISCONNECT 2\r\n", a.public_key()))?;
+        let mut of_event = || -> support::Result<Value> {
+            Ok(serde_json::from_slice::<Value>(&admin.0.read_message()?.payload).unwrap()["client"].take())
+        };
+        let of_scope = json!({"issuer_account": a.public_key(), "subs": 0, "payload": 0});
+        let users = [(&a, json!({}), false), (&a, json!({"bearer_token": true}), true), (&scoped, of_scope, true)];
+        // nats-server shows bearer tokens in its events.
+        for (issuer, claims, is_secret) in
+            users.into_iter().filter(|(.., is_secret)| implementation == OURS || !is_secret)
+        {
+            let user = user(issuer, claims);
+            let (client, mut connected) = (Client::login(&server, &user)?, of_event()?);
+            let listed = |state: &str| -> support::Result<Value> {
+                let connz = server.monitor(&format!("/connz?auth=1&state={state}&cid={}", connected["id"]))?.json()?;
+                Ok(connz["connections"][0].clone())
+            };
+            let open = listed("open")?;
+            drop(client);
+            let disconnected = of_event()?;
+            eventually("the closed connection", || Ok(listed("closed")?.is_object()))?;
+            let closed = listed("closed")?;
+            for shown in [connected.take(), open, disconnected, closed] {
+                assert!(shown.is_object());
+                assert_eq!(shown["jwt"].as_str(), (!is_secret).then_some(user.jwt.as_str()), "{shown}");
+            }
+        }
+        admin.run("UNSUB 2\r\nSUB $SYS.SERVER.*.CLIENT.AUTH.ERR 3\r\n")?;
+        for is_secret in [false, true].into_iter().filter(|is_secret| implementation == OURS || !is_secret) {
+            let expired = user(&a, json!({"exp": 1, "bearer_token": is_secret}));
+            assert_eq!(outcome(&server, &expired)?, REJECTED);
+            assert_eq!(String::from_utf8_lossy(&admin.0.read_message()?.payload).contains(&expired.jwt), !is_secret);
+        }
         Ok(())
     });
 }

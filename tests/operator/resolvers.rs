@@ -9,11 +9,11 @@ use std::time::{Duration, SystemTime};
 
 use nkeys::KeyPair;
 use serde_json::json;
-use support::ReservedPort;
+use support::{FaultSwitches, Launch, ReservedPort};
 
 use crate::operator::client::{ACCEPTED, Client, REJECTED, outcome};
 use crate::operator::tokens::{Operator, account_keys, merged, now, sign, user};
-use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, on_both, other, start};
+use crate::operator::{FULL, OURS, THEIRS, cluster, eventually, launch, on_both, other, start};
 
 #[test]
 fn claims_services_and_the_takeover_of_a_directory() {
@@ -128,6 +128,8 @@ fn a_login_succeeds_although_the_first_lookup_of_its_account_is_lost() -> suppor
 }
 
 /// Serves JWTs by the last part of the path; returns its configuration line, and counts the requests for each key.
+///
+/// It redirects from `/moved/` to `/jwt/`.
 fn account_server(pages: HashMap<String, String>) -> (String, Arc<Mutex<HashMap<String, usize>>>) {
     let (listener, requests) = (TcpListener::bind("127.0.0.1:0").unwrap(), Arc::new(Mutex::new(HashMap::new())));
     let (address, seen) = (listener.local_addr().unwrap(), Arc::clone(&requests));
@@ -135,6 +137,10 @@ fn account_server(pages: HashMap<String, String>) -> (String, Arc<Mutex<HashMap<
         for mut socket in listener.incoming().flatten() {
             let request: String =
                 BufReader::new(&socket).lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
+            if let Some((key, _)) = request.strip_prefix("GET /moved/").and_then(|rest| rest.split_once(' ')) {
+                let _ = socket.write_all(format!("HTTP/1.0 302 X\r\nLocation: ../jwt/{key}\r\n\r\n").as_bytes());
+                continue;
+            }
             let key = request.strip_prefix("GET /jwt/").and_then(|rest| rest.split(' ').next()).unwrap_or("?");
             let body = pages.get(key).map_or("", String::as_str);
             let status = if !body.is_empty() || key.is_empty() { 200 } else { 404 };
@@ -151,8 +157,8 @@ fn an_account_server_must_return_the_requested_account() {
         let (operator, [a, unknown, swapped]) = (Operator::new(), account_keys());
         let pages = [(&a, &a), (&swapped, &a), (&operator.system, &operator.system)]
             .map(|(path, key)| (path.public_key(), operator.account(key, json!({}))));
-        let server =
-            start(implementation, &format!("operator: {:?}\n{}", operator.jwt, account_server(pages.into()).0))?;
+        let resolver = account_server(pages.into()).0.replace("/jwt/", "/moved/");
+        let server = start(implementation, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
         for (key, expected) in [(&a, ACCEPTED), (&unknown, REJECTED), (&swapped, REJECTED)] {
             assert_eq!(outcome(&server, &user(key, json!({})))?, expected);
         }
@@ -172,8 +178,12 @@ fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()
         keys.iter().map(|key| (key, imports.clone())).chain([(&shared, exports), (&operator.system, json!({}))]);
     let (resolver, requests) =
         account_server(pages.map(|(key, claims)| (key.public_key(), operator.account(key, claims))).collect());
-    // The timeout of a fetch is fixed, and a busy machine would exceed it, so this test runs alone.
-    let server = start(OURS, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
+    let (faults, prepared) = FaultSwitches::install_in(Launch::new(OURS));
+    // The timeout of a fetch is fixed, and a busy machine would exceed it. A long run has the machine to itself.
+    if !test_size::is_long() {
+        faults.set(0, "stopped", true);
+    }
+    let server = launch(prepared, &format!("operator: {:?}\n{resolver}", operator.jwt))?;
     // The first accounts have two users.
     let users: Vec<_> = keys[..20].iter().chain(&keys).map(|key| user(key, json!({}))).collect();
     let mut clients =
@@ -188,6 +198,27 @@ fn accounts_that_are_first_used_at_once_are_fetched_once() -> support::Result<()
     let requests = requests.lock().unwrap();
     assert!(keys.iter().chain([&shared]).all(|key| requests[&key.public_key()] == 1));
     Ok(())
+}
+
+#[test]
+fn a_reload_has_changed_the_preloaded_accounts_when_it_is_confirmed() {
+    on_both(|implementation| {
+        let (operator, [removed, changed]) = (Operator::new(), account_keys());
+        let [of_removed, old] = [&removed, &changed].map(|key| operator.account(key, json!({})));
+        let server = start(implementation, &operator.config("resolver: MEM", &[of_removed.clone(), old.clone()]))?;
+        let (mut admin, mut client) = (operator.admin(&server)?, Client::of(&server, &removed)?);
+        Client::of(&server, &changed)?;
+        let new = operator.account(&changed, json!({"revocations": {"*": now() + 3600}}));
+        let text = std::fs::read_to_string(server.config_path()).unwrap().replace(&old, &new);
+        let lines: Vec<_> = text.lines().filter(|line| !line.contains(&of_removed)).collect();
+        std::fs::write(server.config_path(), lines.join("\n")).unwrap();
+        let (id, of_changed) = (server.monitor("/varz")?.json()?["server_id"].take(), user(&changed, json!({})));
+        let response = admin.json(&format!("$SYS.REQ.SERVER.{}.RELOAD", id.as_str().unwrap()), "")?;
+        assert!(response["server"].is_object() && response["error"].is_null(), "{response}");
+        assert_eq!(outcome(&server, &of_changed)?, REJECTED);
+        assert_eq!(client.line()?, REJECTED);
+        Ok(())
+    });
 }
 
 #[test]

@@ -15,6 +15,7 @@ const FAULTS: &str = r#"
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -50,9 +51,19 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
         static _Atomic time_t stopped_at[2];
         time_t unset = 0;
         atomic_compare_exchange_strong(&stopped_at[clock], &unset, time->tv_sec + 1);
-        *time = (struct timespec){stopped_at[clock], 0};
+        /* Each reading adds a nanosecond, up to less than a tick of the timers. Otherwise, in a server that starts with
+           stopped clocks, a timer for the present moment would fire, which it does not if they stop later. */
+        static _Atomic long readings;
+        long nanos = clock == CLOCK_MONOTONIC ? readings++ : 0;
+        *time = (struct timespec){stopped_at[clock], nanos < 500000 ? nanos : 500000};
     }
     return result;
+}
+
+int setsockopt(int socket, int level, int name, const void *value, socklen_t length) {
+    /* The kernel measures these timeouts with its own clock. */
+    if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO) && is_on("stopped")) return 0;
+    return (int)syscall(SYS_setsockopt, socket, level, name, value, length);
 }
 "#;
 

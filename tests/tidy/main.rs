@@ -27,6 +27,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("level", 0),
     ("platform", 0),
     ("websocket", 0),
+    ("http-client", 0),
     ("store-format", 0),
     ("conf", 1),
     ("store", 1),

@@ -45,7 +45,7 @@ pub enum Error {
         /// Who was asked.
         address: String,
         /// What the HTTP library said.
-        source: hyper::Error,
+        source: http_client::Error,
     },
     /// The answer is larger than this program is willing to hold.
     #[error("the response of {address} is larger than {max_bytes} bytes")]

@@ -1,21 +1,14 @@
 //! Asking the monitoring port: one GET per connection, with or without TLS.
 
+use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use client::survey::{RaftGroup, Survey};
 use client::{ServerAnswer, TlsFiles};
-use http_body_util::{BodyExt, Empty, Limited};
-use hyper::{Request, StatusCode};
-use hyper_util::rt::TokioIo;
+use http_client::{Client, Proxies, Response, StatusCode};
 use monitor_api::{Connz, Jsz, JszOptions, ServerInfo, Varz};
-use rustls::pki_types::ServerName;
 use serde::de::DeserializeOwned;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
-use tokio::time::timeout;
-use tokio_rustls::TlsConnector;
 
 use crate::conn::{JetStreamReports, Query, Readings};
 use crate::error::Error;
@@ -28,15 +21,11 @@ const REFUSAL_CHARS_MAX: usize = 120;
 /// The monitoring port of one server.
 #[derive(Clone)]
 pub struct HttpSource {
-    /// `host:port` for connecting.
-    authority: String,
-    /// Without port and brackets, for TLS.
-    host: String,
-    /// What stands before `/varz`; empty or without a slash at its end.
-    base_path: String,
+    /// The URL before `/varz`, with the port.
+    base_url: String,
     /// The whole address, for people.
     address: String,
-    tls: Option<Arc<rustls::ClientConfig>>,
+    client: Client,
     timeout: Duration,
 }
 
@@ -68,14 +57,13 @@ impl HttpSource {
         let (authority, base_path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
         let (host, port) = split_authority(authority, default_port).ok_or_else(|| bad("invalid host or port"))?;
         let config = || files.client_config().map_err(|source| Error::TlsFiles { source });
-        let tls = if scheme == "https" { Some(Arc::new(config()?)) } else { None };
+        let config = if scheme == "https" { Some(Arc::new(config()?)) } else { None };
+        let tls = move || config.clone().ok_or_else(|| io::Error::other("it redirects to HTTPS; use an https:// URL"));
         let shown_host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
         Ok(Self {
-            authority: format!("{shown_host}:{port}"),
-            host: host.to_owned(),
-            base_path: base_path.trim_end_matches('/').to_owned(),
+            base_url: format!("{scheme}://{shown_host}:{port}{}", base_path.trim_end_matches('/')),
             address: address.trim_end_matches('/').to_owned(),
-            tls,
+            client: Client { tls: Arc::new(tls), proxies: Proxies::default(), body_bytes_max: ANSWER_BYTES_MAX },
             timeout,
         })
     }
@@ -129,9 +117,10 @@ impl HttpSource {
     }
 
     async fn fetch<T: DeserializeOwned>(&self, path: &str, accepts_failure: bool) -> Result<T, Error> {
-        let (status, body) = timeout(self.timeout, self.exchange(path))
-            .await
-            .map_err(|_| Error::TimedOut { address: self.address.clone(), millis: self.timeout.as_millis() })??;
+        let (client, url, timeout) = (self.client.clone(), format!("{}{path}", self.base_url), self.timeout);
+        let sent = threads::tasks::run_alone("http-request", move || client.send(&url, None, timeout)).await;
+        let Response { status, body } =
+            sent.map_err(http_client::Error::Interrupted).flatten().map_err(|error| self.failure(path, error))?;
         if status != StatusCode::OK && !accepts_failure {
             return Err(self.refusal(path, status, &body));
         }
@@ -142,44 +131,19 @@ impl HttpSource {
         })
     }
 
-    async fn exchange(&self, path: &str) -> Result<(StatusCode, Bytes), Error> {
-        let socket = TcpStream::connect(&self.authority)
-            .await
-            .map_err(|source| Error::Unreachable { address: self.address.clone(), source })?;
-        let Some(config) = &self.tls else { return self.request(socket, path).await };
-        let refused = |reason: String| Error::Tls { address: self.address.clone(), reason };
-        let name = ServerName::try_from(self.host.clone()).map_err(|error| refused(error.to_string()))?;
-        let connector = TlsConnector::from(Arc::clone(config));
-        let stream = connector.connect(name, socket).await.map_err(|error| refused(error.to_string()))?;
-        self.request(stream, path).await
-    }
-
-    async fn request<S>(&self, stream: S, path: &str) -> Result<(StatusCode, Bytes), Error>
-    where
-        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
-        let broken = |source| Error::Http { address: self.address.clone(), source };
-        let (mut sender, connection) =
-            hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(broken)?;
-        // The connection ends with the response, whose reading reports any failure.
-        let driver = tokio::spawn(connection);
-        let request = Request::get(format!("{}{path}", self.base_path))
-            .header("Host", &self.authority)
-            .header("Connection", "close")
-            .body(Empty::<Bytes>::new())
-            .map_err(|_| Error::BadAddress { address: self.address.clone(), reason: "invalid path" })?;
-        let response = sender.send_request(request).await.map_err(broken)?;
-        let status = response.status();
-        let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await;
-        driver.abort();
-        let body = body.map_err(|error| self.body_error(error))?.to_bytes();
-        Ok((status, body))
-    }
-
-    fn body_error(&self, error: Box<dyn std::error::Error + Send + Sync>) -> Error {
-        match error.downcast::<hyper::Error>() {
-            Ok(source) => Error::Http { address: self.address.clone(), source: *source },
-            Err(_) => Error::TooLarge { address: self.address.clone(), max_bytes: ANSWER_BYTES_MAX },
+    fn failure(&self, path: &str, error: http_client::Error) -> Error {
+        use http_client::Error as Http;
+        let address = self.address.clone();
+        match error {
+            Http::BadUrl => Error::BadAddress { address, reason: "invalid host, path or redirect" },
+            Http::Unreachable(source) => Error::Unreachable { address, source },
+            Http::TimedOut => Error::TimedOut { address, millis: self.timeout.as_millis() },
+            Http::Tls(source) => Error::Tls { address, reason: source.to_string() },
+            Http::TooLarge => Error::TooLarge { address, max_bytes: ANSWER_BYTES_MAX },
+            Http::Status(status) | Http::Proxy(status) => self.refusal(path, status, &[]),
+            Http::Interrupted(_) | Http::Malformed(_) | Http::TooManyRedirects => {
+                Error::Http { address, source: error }
+            }
         }
     }
 
@@ -243,13 +207,12 @@ mod tests {
 
     #[test]
     fn addresses_are_taken_apart() {
-        for (address, authority, base) in [
-            ("http://127.0.0.1:8222", "127.0.0.1:8222", ""),
-            ("http://example.org/", "example.org:80", ""),
-            ("http://[::1]:8222/monitor/", "[::1]:8222", "/monitor"),
+        for (address, base_url) in [
+            ("http://127.0.0.1:8222", "http://127.0.0.1:8222"),
+            ("http://example.org/", "http://example.org:80"),
+            ("http://[::1]:8222/monitor/", "http://[::1]:8222/monitor"),
         ] {
-            let source = source(address).expect("the address is valid");
-            assert_eq!((source.authority.as_str(), source.base_path.as_str()), (authority, base));
+            assert_eq!(source(address).expect("the address is valid").base_url, base_url);
         }
     }
 

@@ -2,6 +2,7 @@
 //!
 //! Server and tools accept the same ones: the server from clients, the tools from servers. Owns no connection and reads no file.
 
+mod chains;
 pub mod der;
 mod direct;
 mod key_exchange;
@@ -10,6 +11,7 @@ mod server_verifier;
 mod signature;
 mod summary;
 
+pub use chains::verified_chains;
 pub use direct::{Authorities, Usage, is_about_form, key_of};
 pub use key_exchange::{X25519_MLKEM768, provider};
 pub use server_trust::ServerTrust;

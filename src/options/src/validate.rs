@@ -23,6 +23,7 @@ use crate::subjects;
 pub fn validate(options: &Options, origins: &Origins) -> Result<(), Errors> {
     let mut check = Check { options, origins, problems: Vec::new() };
     check.server();
+    check.advertised_addresses();
     check.operator();
     check.leafnodes();
     check.users();
@@ -128,6 +129,23 @@ impl Check<'_> {
             &["tls.ocsp_peer", "tls"],
             "OCSP peer verification for client connections requires TLS verify (mTLS) to be enabled",
         );
+    }
+
+    fn advertised_addresses(&mut self) {
+        let Options { cluster, gateway, leafnodes, websocket, .. } = self.options;
+        for (key, port, advertise) in [
+            ("cluster.advertise", cluster.listen.port, &cluster.advertise),
+            ("gateway.advertise", gateway.listen.port, &gateway.advertise),
+            ("leafnodes.advertise", leafnodes.listen.port, &leafnodes.advertise),
+            ("websocket.advertise", websocket.listen.port, &websocket.advertise),
+        ] {
+            let text = advertise.as_deref().filter(|_| port.is_some()).unwrap_or_default().trim();
+            let is_ipv6 = text.trim_matches(['[', ']']).parse::<std::net::Ipv6Addr>().is_ok();
+            // An empty port is the one that is open.
+            if !(text.is_empty() || is_ipv6 || is_host_and_port(text.strip_suffix(':').unwrap_or(text))) {
+                self.fail(&[key], format!("{key} {text:?} is not host or host:port"));
+            }
+        }
     }
 
     fn operator(&mut self) {
@@ -501,4 +519,22 @@ impl Check<'_> {
 /// `host:port`, or a host alone.
 fn is_host_and_port(text: &str) -> bool {
     address(text).is_ok() || (!text.is_empty() && !text.contains([':', ' ', '/']))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Port;
+
+    #[test]
+    fn an_advertised_address_needs_a_port_that_is_a_number() {
+        let is_accepted = |text: &str| {
+            let mut options = Options::default();
+            options.cluster.listen.port = Some(Port::Random);
+            options.cluster.advertise = Some(text.to_owned());
+            validate(&options, &Origins::default()).is_ok()
+        };
+        assert!(["", "h", "h:", " h:1 ", "h:0", "h:-1", "::1", "[::1]", "[::1]:1"].into_iter().all(is_accepted));
+        assert!(!["h:x", "h:::1", "h:70000", "nats://h:1"].into_iter().any(is_accepted));
+    }
 }

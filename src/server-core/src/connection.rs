@@ -142,8 +142,18 @@ pub struct ConnectionDetails {
     pub proxy_key: String,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<account::JwtUser>>,
+    /// The user JWT of a login that has failed, unless it is a secret.
+    pub rejected_jwt: Option<Arc<str>>,
     /// The client ID of an MQTT client.
     pub mqtt_client: String,
+}
+
+impl ConnectionDetails {
+    /// Returns the user JWT for events and reports; empty if there is none, or if it is a secret.
+    #[must_use]
+    pub fn shown_jwt(&self) -> &str {
+        self.rejected_jwt.as_deref().or_else(|| self.jwt_user.as_ref()?.shown_jwt()).unwrap_or_default()
+    }
 }
 
 /// A certificate as monitoring shows it.
@@ -155,8 +165,6 @@ pub struct PeerCertificate {
     pub spki_sha256: String,
     /// SHA-256 of the certificate, in hexadecimal.
     pub certificate_sha256: String,
-    /// The certificate itself, if an auth callout may need it.
-    pub der: Vec<u8>,
 }
 
 /// Where a peer connects from. A proxy in front of it may say so later than the socket does.
@@ -396,6 +404,7 @@ impl Connection {
         info.connection.rtt = rtt;
         if let Some(server) = server {
             let details = self.details();
+            details.shown_jwt().clone_into(&mut info.credentials.jwt);
             info.connection.start = Some(self.start);
             info.connection.host = self.remote.ip().to_string();
             info.connection.id = self.id.0;

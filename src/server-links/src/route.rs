@@ -196,6 +196,8 @@ impl Route {
         if settings.pool_size() != self.pool_size && exchange.account.is_none() {
             return Err(Failure::quiet(ClosedReason::RouteRemoved));
         }
+        // Routes apply these rules to their interest, so only the destinations of traces are checked against them.
+        exchange.may_send.clone_from(&settings.imports);
         let theirs = self.info.export.as_ref().map(permission::from_wire);
         exchange
             .announcing

@@ -106,6 +106,8 @@ pub(crate) struct Driver {
     pub(crate) link: Arc<SocketLink>,
     /// Set after a WebSocket upgrade.
     pub(crate) frames: Option<Box<FrameInput>>,
+    /// Those against which the client's certificate was verified.
+    pub(crate) authorities: Option<Arc<certificates::Authorities>>,
     reader: OwnedReadHalf,
     timer: Pin<Box<Sleep>>,
     timer_at: Moment,
@@ -138,6 +140,7 @@ impl Driver {
             connection,
             link,
             frames: None,
+            authorities: None,
             reader,
             timer: Box::pin(tokio::time::sleep_until(Instant::now())),
             timer_at: Moment::default(),
@@ -613,7 +616,7 @@ impl Driver {
                 }
                 SessionOutput::FinishLogin(decision) => {
                     // Boxed, so that the task of every other connection stays small.
-                    let decision = Box::pin(crate::login::finish(&self.context, &self.connection, *decision)).await;
+                    let decision = Box::pin(crate::login::finish(self, *decision)).await;
                     self.with_batch(|session, batch| session.handle_password_checked(batch, decision));
                     self.flush_now();
                 }

@@ -462,9 +462,10 @@ impl Hub {
         let resolver = Resolver::new(store, Arc::clone(&self.shared));
         let (reloads, commands, mut running) =
             (self.operator.reloads.subscribe(), self.commands.clone(), self.running.subscribe());
+        let reloaded = self.operator.reloaded.clone();
         self.start_part("resolver".to_owned(), move || async move {
             tokio::select! {
-                () = resolver.run(inbox, reloads, commands) => {}
+                () = resolver.run(inbox, reloads, reloaded, commands) => {}
                 _ = running.wait_for(|running| !running) => {}
             }
         })
@@ -500,7 +501,8 @@ impl Hub {
         threads::tasks::spawn_local("certificates", renewal);
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut batch = Batch::new(SWEEP_BATCH, Rng::from_system());
-        sweep.tick().await;
+        // Waiting for the first tick here would make all commands depend on a timer.
+        sweep.reset();
         self.sweep(&mut batch);
         loop {
             let command = tokio::select! {
@@ -516,9 +518,7 @@ impl Hub {
                     self.lame_duck(&mut inbox, &mut batch).await;
                     break;
                 }
-                Some(HubCommand::Reload(answer)) => {
-                    let _ = answer.send(self.reload());
-                }
+                Some(HubCommand::Reload(answer)) => self.handle_reload(answer),
                 Some(HubCommand::Accounts(accounts, done)) => self.handle_accounts(accounts, done).await,
                 Some(HubCommand::ReopenLog) => crate::log::reopen(),
                 Some(HubCommand::Recovered) => {

@@ -8,7 +8,6 @@ mod client_port;
 mod connection;
 mod events;
 
-mod http_client;
 mod hub;
 mod identity;
 

@@ -4,15 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use account::{CALLOUT_SUBJECT, Callout, CalloutError, CalloutReply, Decision, DenyReason, Grant, unix_seconds};
-use data_encoding::BASE64;
 use jwt::{KeyKind, KeyPair, TOKEN_BYTES_MAX, TOKEN_PREFIX};
 use serde_json::{Value, json};
-use server_core::Connection;
 use tokio::sync::{mpsc, oneshot};
 
 use crate::client_label::ClientLabel;
+use crate::connection::Driver;
 use crate::identity::Identity;
-use crate::network::{Shared, ThreadContext};
+use crate::network::Shared;
 use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox, secret};
 use crate::resolver::AccountRequest;
 
@@ -30,7 +29,8 @@ pub(crate) struct Logins {
 }
 
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
-pub(crate) async fn finish(context: &ThreadContext, connection: &Connection, mut decision: Decision) -> Decision {
+pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision {
+    let (context, connection) = (&driver.context, &*driver.connection);
     let (shared, mut service) = (&context.shared, None);
     let error = loop {
         decision = match decision {
@@ -50,7 +50,7 @@ pub(crate) async fn finish(context: &ThreadContext, connection: &Connection, mut
             }
             Decision::NeedsCallout(callout) => {
                 service = Some(callout.account.clone());
-                match call_out(context, connection, &callout).await {
+                match call_out(driver, &callout).await {
                     Ok(decision) => decision,
                     Err(error) => break error,
                 }
@@ -101,12 +101,8 @@ async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
     }
 }
 
-async fn call_out(
-    context: &ThreadContext,
-    connection: &Connection,
-    callout: &Callout,
-) -> Result<Decision, CalloutError> {
-    let shared = &context.shared;
+async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, CalloutError> {
+    let (context, shared) = (&driver.context, &driver.context.shared);
     let (identity, view) = (&shared.logins.identity, shared.published.view());
     let Some(account) = view.accounts.get(&callout.account).map(|entry| Arc::clone(&entry.state)) else {
         return Ok(Decision::Denied(DenyReason::AccountUnknown));
@@ -120,7 +116,7 @@ async fn call_out(
         "sub": callout.issuer,
         "aud": "nats-authorization-request",
         "exp": now.saturating_add_unsigned(timeout.as_secs().max(1)),
-        "nats": request(shared, connection, callout, &user_key),
+        "nats": request(driver, callout, &user_key),
     });
     let (mut payload, mut headers) = (jwt::encode_token(&claims, &identity.key, now).into_bytes(), String::new());
     if let Some(xkey) = &callout.xkey {
@@ -152,12 +148,15 @@ async fn call_out(
     shared.published.view().authenticator.finish_callout(callout, reply, shared.clock.wall())
 }
 
-fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key: &str) -> Value {
+fn request(driver: &Driver, callout: &Callout, user_key: &str) -> Value {
+    let (shared, connection) = (&driver.context.shared, &driver.connection);
     let (server, details, user) = (shared.published.event_source.server(), connection.details(), callout.user.as_ref());
     let mut options: Value = callout.connect.options.iter().cloned().collect();
     options["protocol"] = json!(callout.connect.protocol);
-    // Only the client's own certificate is certain to have been verified; it may send any others with it.
-    let certificate = details.tls_peer_certificates.first().map(|certificate| [[pem(&certificate.der)]]);
+    let chains = driver.authorities.as_ref().and_then(|authorities| {
+        let (_, shown) = driver.link.agreement(|stream| stream.peer_certificates().to_vec())?;
+        Some(crate::tls::verified_chains(&shown, authorities, shared.clock.wall()))
+    });
     let mut request = json!({
         "type": "authorization_request",
         "user_nkey": user_key,
@@ -174,7 +173,7 @@ fn request(shared: &Shared, connection: &Connection, callout: &Callout, user_key
             "mqtt_id": details.mqtt_client,
         },
         "connect_opts": options,
-        "client_tls": { "version": details.tls_version, "cipher": details.tls_cipher, "verified_chains": certificate },
+        "client_tls": { "version": details.tls_version, "cipher": details.tls_cipher, "verified_chains": chains },
     });
     remove_empty(&mut request);
     request
@@ -185,9 +184,4 @@ fn remove_empty(value: &mut Value) {
         fields.values_mut().for_each(remove_empty);
         fields.retain(|_, value| ![Value::Null, json!(""), json!([]), json!({})].contains(value));
     }
-}
-
-fn pem(der: &[u8]) -> String {
-    let lines: String = der.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
-    format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
 }

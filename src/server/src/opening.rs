@@ -245,6 +245,7 @@ impl Driver {
             return Err(reason);
         }
         self.log(&LogLine::Debug("Starting TLS client connection handshake".to_owned()));
+        self.authorities.clone_from(&tls.authorities);
         self.run_handshake(|| tls.accept(), &tls.checks, greeting, ahead).await
     }
 
@@ -345,8 +346,6 @@ impl Driver {
             details.tls_cipher.clone_from(suite);
             details.tls_first = greeting.is_handshake_first;
             details.tls_peer_certificates = peer.certificates;
-            let kept = usize::from(self.context.shared.published.view().authenticator.takes_jwts());
-            details.tls_peer_certificates.iter_mut().skip(kept).for_each(|certificate| certificate.der = Vec::new());
         });
         if let Some(identity) = peer.identity {
             self.session.set_certificate(identity);

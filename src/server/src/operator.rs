@@ -28,6 +28,8 @@ pub(crate) struct OperatorAccounts {
     pub(crate) accounts: Arc<TrustedAccounts>,
     /// Passes the options of a reload to the resolver.
     pub(crate) reloads: watch::Sender<Arc<Options>>,
+    /// The latest of them whose accounts the resolver has published.
+    pub(crate) reloaded: watch::Sender<Arc<Options>>,
     dependencies: Dependencies,
     /// The generation at which all connections were last notified.
     notified_at: u64,
@@ -36,7 +38,8 @@ pub(crate) struct OperatorAccounts {
 impl OperatorAccounts {
     pub(crate) fn new(accounts: Arc<TrustedAccounts>, options: &Arc<Options>, resolved_at: Timestamp) -> Self {
         let dependencies = Dependencies::new(&accounts, resolved_at);
-        Self { accounts, reloads: watch::Sender::new(Arc::clone(options)), dependencies, notified_at: 0 }
+        let [reloads, reloaded] = std::array::from_fn(|_| watch::Sender::new(Arc::clone(options)));
+        Self { accounts, reloads, reloaded, dependencies, notified_at: 0 }
     }
 }
 

@@ -150,6 +150,7 @@ pub(crate) fn authenticator(options: &Options, loaded: &Arc<TrustedAccounts>) ->
             accounts: Arc::clone(loaded),
             pinned_accounts,
             default_sentinel: options.operator.default_sentinel.clone(),
+            has_deletions: matches!(options.operator.resolver, Some(options::ResolverOptions::Folder(_))),
         }
     });
     let mut authenticator = compile(&options.auth.config)?;

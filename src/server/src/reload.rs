@@ -7,6 +7,7 @@ use options::{ChangeKind, Loaded, Options, Port, ReloadPlan};
 use protocol::{ClosedReason, ServerError};
 use server_core::{ConnectionCommand, install_services};
 use server_links::PortKind;
+use tokio::sync::oneshot;
 
 use crate::client_port::ClientPort;
 use crate::hub::Hub;
@@ -14,8 +15,30 @@ use crate::publish_view::build_view;
 use crate::tls::PreparedTls;
 
 impl Hub {
-    /// Reads the configuration again and takes it over, or says what speaks against it and changes nothing.
-    pub(crate) fn reload(&mut self) -> Result<(), String> {
+    /// Reloads, and reports success once all changes are in effect.
+    pub(crate) fn handle_reload(&mut self, answer: oneshot::Sender<Result<(), String>>) {
+        let digest = match self.reload() {
+            Ok(digest) => digest,
+            Err(error) => return drop(answer.send(Err(error))),
+        };
+        let report = move || {
+            tracing::info!("Reloaded server configuration ({digest})");
+            drop(answer.send(Ok(())));
+        };
+        if !self.options.operator.is_enabled() {
+            return report();
+        }
+        // The hub cannot wait for the resolver itself, because that needs the hub to publish the accounts.
+        let (latest, mut reloaded) = (self.operator.reloads.subscribe(), self.operator.reloaded.subscribe());
+        threads::tasks::spawn_local("reload", async move {
+            if reloaded.wait_for(|options| Arc::ptr_eq(options, &latest.borrow())).await.is_ok() {
+                report();
+            }
+        });
+    }
+
+    /// Reads the configuration again, takes it over and returns its digest, or says what speaks against it and changes nothing.
+    fn reload(&mut self) -> Result<String, String> {
         if self.recovery.is_some() {
             return Err(
                 "JetStream is still recovering its streams; reload when /readyz reports that it is ready".to_owned()
@@ -67,8 +90,7 @@ impl Hub {
         for warning in options::surprises(&self.options, &origins) {
             tracing::warn!("{warning}");
         }
-        tracing::info!("Reloaded server configuration ({digest})");
-        Ok(())
+        Ok(digest)
     }
 
     /// Undoes changes that only name an open port in another way: by the number that was chosen at random, or by -1.

@@ -204,8 +204,14 @@ impl Authenticator {
         let account = account.ok_or(CalloutError::Issuer)?;
         let given = Some(claims.name.as_str()).filter(|name| !name.is_empty());
         let name = given.or_else(|| callout.connect.user(None)).map(str::to_owned);
-        let candidate =
-            Arc::new(Candidate { claims, account, origin: callout.origin, possession: Possession::Callout, name });
+        let candidate = Arc::new(Candidate {
+            claims,
+            token: None,
+            account,
+            origin: callout.origin,
+            possession: Possession::Callout,
+            name,
+        });
         Ok(self.begin(PendingLogin { candidate, connect: None }, now))
     }
 

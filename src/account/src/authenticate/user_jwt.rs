@@ -29,6 +29,8 @@ pub struct OperatorMode {
     pub pinned_accounts: Vec<String>,
     /// The JWT of clients that send none.
     pub default_sentinel: Option<String>,
+    /// Whether accounts are deleted by requests to the resolver, rather than removed by a reload.
+    pub has_deletions: bool,
 }
 
 impl fmt::Debug for OperatorMode {
@@ -70,6 +72,8 @@ pub(super) enum Possession {
 #[derive(Clone, Debug)]
 pub(super) struct Candidate {
     pub(super) claims: Claims<User>,
+    /// The JWT itself, if the client has also sent a signature.
+    pub(super) token: Option<Box<str>>,
     pub(super) account: AccountName,
     pub(super) origin: Origin,
     pub(super) possession: Possession,
@@ -112,11 +116,27 @@ impl JwtUser {
         &self.candidate.claims
     }
 
+    /// The JWT, if events and reports may show it.
+    #[must_use]
+    pub fn shown_jwt(&self) -> Option<&str> {
+        let account = self.account.as_ref()?;
+        self.candidate.token.as_deref().filter(|_| needs_signature(account, self.claims()))
+    }
+
     /// When the user or its account expires.
     #[must_use]
     pub fn valid_until(&self) -> Option<Timestamp> {
         self.account.as_ref().and_then(|account| time_of(account.claims.expires)).into_iter().chain(self.expires).min()
     }
+}
+
+/// Whether a user JWT is known to be of no use without the user's key. Any other is a secret.
+///
+/// A scope can make a bearer token of a JWT whose own claims do not say so.
+fn needs_signature(account: &TrustedAccount, user: &Claims<User>) -> bool {
+    account.has_signer(&user.issuer)
+        && !user.nats.rights.bearer_token
+        && account.scope_of(&user.issuer).is_none_or(|scope| !scope.template.bearer_token)
 }
 
 /// The account that a user JWT names in operator mode.
@@ -137,6 +157,14 @@ impl Authenticator {
         self.operator.is_some() || self.callout.is_some()
     }
 
+    /// Whether events and reports may show what a rejected client has sent as its JWT.
+    #[must_use]
+    pub fn may_show_jwt(&self, token: &str) -> bool {
+        Claims::<User>::decode(token).is_ok_and(|user| {
+            self.trusted_account(issuer_account(&user).as_str()).is_some_and(|account| needs_signature(account, &user))
+        })
+    }
+
     pub(super) fn by_jwt(&self, operator: &OperatorMode, evidence: &Evidence<'_>) -> Decision {
         let Some(connect) = evidence.connect else { return Decision::Denied(DenyReason::CredentialsMissing) };
         let mut tokens = [connect.jwt].into_iter().chain(operator.default_sentinel.as_deref());
@@ -154,6 +182,7 @@ impl Authenticator {
         let candidate = Arc::new(Candidate {
             account: issuer_account(&claims),
             claims,
+            token: is_signed.then(|| token.into()),
             origin: Origin::new(evidence, connect.address),
             possession: if is_signed { Possession::Signature } else { Possession::Bearer },
             name: None,
@@ -212,7 +241,13 @@ impl Authenticator {
                 return Some(Renewal::Moved);
             }
         }
-        Some(self.admit(&user.candidate, now).map_or_else(Renewal::Denied, Renewal::Stays))
+        let has_deletions = self.operator.as_ref().is_some_and(|operator| operator.has_deletions);
+        Some(match self.admit(&user.candidate, now) {
+            Ok(grant) => Renewal::Stays(grant),
+            // In nats-server, a deletion lets the account expire.
+            Err(DenyReason::AccountUnknown) if has_deletions => Renewal::Denied(DenyReason::AccountExpired),
+            Err(reason) => Renewal::Denied(reason),
+        })
     }
 
     /// The account, if its users may connect; `None` for a configured one.

@@ -44,7 +44,12 @@ fn with(accounts: &TrustedAccounts, number: u8, expires: i64, body: Value) -> Tr
 }
 
 fn authenticator(accounts: TrustedAccounts) -> Authenticator {
-    let mode = OperatorMode { accounts: Arc::new(accounts), pinned_accounts: Vec::new(), default_sentinel: None };
+    let mode = OperatorMode {
+        accounts: Arc::new(accounts),
+        pinned_accounts: Vec::new(),
+        default_sentinel: None,
+        has_deletions: true,
+    };
     Authenticator::compile(&AuthConfig::default(), &[], &AuthContext::default()).unwrap().with_operator(Some(mode))
 }
 

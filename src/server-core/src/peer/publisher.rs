@@ -37,7 +37,7 @@ pub struct PeerContext<'a> {
     pub input: &'a [u8],
 }
 
-/// The user of a leafnode may not publish to this subject.
+/// The user of a leafnode may not publish to this subject, or a route may not have it as the destination of a trace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PublishDenied(pub String);
 
@@ -148,6 +148,7 @@ impl PeerPublisher {
         let trace = match self.begin_trace(batch, context, &message) {
             Asked::Untraced => None,
             Asked::Dropped => return Ok(()),
+            Asked::Denied(destination) => return Err(PublishDenied(destination)),
             Asked::Traced(trace) => Some(trace),
         };
         // Routes and gateways have applied the mappings already.
@@ -196,7 +197,7 @@ impl PeerPublisher {
         if destination.as_bytes().starts_with(GATEWAY_REPLIES)
             || !headers.is_external && !may_publish(context, destination.as_bytes())
         {
-            return Asked::Dropped;
+            return if context.peer.kind == PeerKind::Route { Asked::Denied(destination) } else { Asked::Dropped };
         }
         let peer = context.peer;
         let ingress = TraceIngress {
@@ -216,6 +217,8 @@ impl PeerPublisher {
 enum Asked {
     Untraced,
     Dropped,
+    /// It is dropped, and logged with this destination.
+    Denied(String),
     Traced(Trace),
 }
 

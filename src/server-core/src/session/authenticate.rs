@@ -147,6 +147,9 @@ impl ClientSession {
             (_, user) => format!(" - User {user:?}"),
         };
         self.log(LogLine::Error(format!("authentication error{user}: {reason}")));
+        if self.view.authenticator.may_show_jwt(&self.options.jwt) {
+            self.connection.update_details(|details| details.rejected_jwt = Some(self.options.jwt.as_str().into()));
+        }
         self.outputs.push_back(SessionOutput::AuthenticationFailed(closed, reason));
         self.fail(batch, Some(ServerError::AuthorizationViolation), closed);
     }

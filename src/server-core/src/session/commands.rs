@@ -27,7 +27,7 @@ pub fn expiry_error(reason: DenyReason) -> Option<(ServerError, ClosedReason)> {
     } else if reason == DenyReason::UserExpired {
         Some((ServerError::UserAuthenticationExpired, ClosedReason::AuthenticationExpired))
     } else {
-        matches!(reason, DenyReason::AccountExpired | DenyReason::AccountUnknown)
+        (reason == DenyReason::AccountExpired)
             .then_some((ServerError::AccountAuthenticationExpired, ClosedReason::AuthenticationExpired))
     }
 }

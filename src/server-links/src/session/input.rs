@@ -206,6 +206,7 @@ impl PeerSession {
             input,
         };
         let accounts = (exchange.account.as_ref(), &*wire.peering.accounts);
+        let mut denied_trace = None;
         let next = loop {
             if has_frames && input.get(*taken) == Some(&b'N') {
                 break Ok(None);
@@ -215,13 +216,19 @@ impl PeerSession {
                 break decoded.map(Some).map_err(Failure::from);
             };
             *taken += length;
-            if let Err(denied) = exchange.publishers.publish(batch, &context, accounts, message, *taken)
-                && let Err(failure) = leafnode::publish_denied(&exchange.peer, denied)
-            {
+            let Err(denied) = exchange.publishers.publish(batch, &context, accounts, message, *taken) else { continue };
+            if wire.kind == PortKind::Route {
+                denied_trace = Some(denied.0);
+            } else if let Err(failure) = leafnode::publish_denied(&exchange.peer, denied) {
                 break Err(failure);
             }
         };
         exchange.publishers.finish(batch, &context);
+        if let Some(subject) = denied_trace {
+            wire.log(LogLine::Error(format!(
+                "Publish Violation - Subject {subject:?}; a traced message is dropped, because the permissions of the cluster do not import the destination of its trace"
+            )));
+        }
         next
     }
 

@@ -1,13 +1,17 @@
-//! What reports and events show of JWTs. They never contain a user JWT, which may be a bearer token.
+//! What reports and events show of JWTs. They never contain a bearer token.
 
 use account::TrustedAccount;
 use clock::Timestamp;
 use monitor_api::{AccountClaims, ClientCredentials, OrderedJson};
 use server_core::ConnectionDetails;
 
-/// The readable name of a client's account, and the issuer and tags of its user.
+/// The readable name of a client's account, and the JWT, issuer and tags of its user.
 pub(crate) fn user_claims(details: &ConnectionDetails, account: &str) -> ClientCredentials {
-    let mut shown = ClientCredentials { name_tag: account.to_owned(), ..ClientCredentials::default() };
+    let mut shown = ClientCredentials {
+        jwt: details.shown_jwt().to_owned(),
+        name_tag: account.to_owned(),
+        ..ClientCredentials::default()
+    };
     if let Some(user) = &details.jwt_user
         && let Some(issuer) = &user.account
     {

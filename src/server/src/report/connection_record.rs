@@ -22,6 +22,7 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
         user: details.user.clone(),
         account: account.to_owned(),
         name_tag: claims.name_tag,
+        jwt: claims.jwt,
         issuer_key: claims.issuer_key,
         tags: claims.tags,
         is_global_account: account == AccountName::GLOBAL,

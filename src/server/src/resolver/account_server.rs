@@ -1,4 +1,4 @@
-//! The `URL` resolver: fetches account JWTs over HTTP or HTTPS. It follows no redirects.
+//! The `URL` resolver: fetches account JWTs over HTTP or HTTPS. Like that of nats-server, it uses no proxy.
 
 use std::io;
 use std::sync::Arc;
@@ -7,15 +7,10 @@ use std::time::Duration;
 
 use account::AccountName;
 use clock::Clock;
-use data_encoding::BASE64;
-use http_body_util::Full;
-use hyper::Request;
-use hyper::header::{AUTHORIZATION, HOST};
+use http_client::{Client, Proxies, Response, TlsSettings};
 use options::{ServerUrl, TlsOptions};
-use rustls::pki_types::ServerName;
 use tokio::sync::Semaphore;
 
-use crate::http_client::{self, HttpTls};
 use crate::tls::SolicitingTls;
 
 /// How long a request may take.
@@ -24,12 +19,13 @@ pub(super) const FETCH_TIMEOUT: Duration = Duration::from_millis(1900);
 /// How long a request may wait for its turn, while the account server responds to others.
 pub(super) const DOWNLOAD_TIME_MAX: Duration = Duration::from_mins(1);
 
-/// Requests at a time; each has two threads.
+/// Requests at a time; each has a thread, and one for its name lookup.
 const REQUESTS_MAX: usize = 32;
 
 pub(super) struct AccountServer {
-    url: ServerUrl,
-    tls: Option<HttpTls>,
+    /// The URL before the key, with its login.
+    base_url: String,
+    client: Client,
     clock: Clock,
     turns: Semaphore,
     /// The requests that have ended before their timeout.
@@ -41,19 +37,26 @@ impl AccountServer {
         if tls.is_some_and(|tls| !tls.verification.pinned_certs.is_empty() || tls.verification.ocsp.is_some()) {
             return Err(io::Error::other("resolver_tls does not support pinned_certs and ocsp_peer"));
         }
-        let tls = match url.scheme.as_str() {
-            "http" => None,
+        let (block, tls_clock) = (tls.cloned().unwrap_or_default(), clock.clone());
+        let read_files = move || {
+            let tls = SolicitingTls::build(&block, &Arc::default(), &tls_clock).map_err(io::Error::other)?;
+            tls.client_config().map_err(io::Error::other)
+        };
+        let tls: TlsSettings = match url.scheme.as_str() {
+            // Only a redirect needs them.
+            "http" => Arc::new(read_files),
             "https" => {
-                let name = ServerName::try_from(url.host.clone()).map_err(io::Error::other)?;
-                let tls = SolicitingTls::build(&tls.cloned().unwrap_or_default(), &Arc::default(), clock)
-                    .map_err(io::Error::other)?;
-                Some((tls.client_config(name.clone()).map_err(io::Error::other)?, name))
+                let config = read_files()?;
+                Arc::new(move || Ok(Arc::clone(&config)))
             }
             _ => return Err(io::Error::other("the URL must start with http:// or https://")),
         };
+        let escape = |text: &str| text.bytes().map(|byte| format!("%{byte:02X}")).collect::<String>();
+        let password = escape(url.password.as_deref().unwrap_or_default());
+        let login = url.user.as_deref().map(|user| format!("{}:{password}@", escape(user))).unwrap_or_default();
         Ok(Self {
-            url: url.clone(),
-            tls,
+            base_url: format!("{}://{login}{}{}/", url.scheme, url.authority(), url.path.trim_end_matches('/')),
+            client: Client { tls, proxies: Proxies::default(), body_bytes_max: jwt::TOKEN_BYTES_MAX },
             clock: clock.clone(),
             turns: Semaphore::new(REQUESTS_MAX),
             finished: 0.into(),
@@ -79,23 +82,17 @@ impl AccountServer {
         fetched
     }
 
-    /// Requests the URL with `key` appended. Blocks for up to [`FETCH_TIMEOUT`], and for the name lookup.
+    /// Requests the URL with `key` appended. Blocks for up to [`FETCH_TIMEOUT`].
     pub(super) fn fetch(&self, key: &str) -> io::Result<String> {
         // The imports of a JWT can name any text as their account, and this becomes a part of the request.
         if !key.is_empty() && !jwt::is_valid_public_key(key, jwt::KeyKind::Account) {
             return Err(io::Error::other("not the public key of an account"));
         }
-        let url = &self.url;
-        let mut request =
-            Request::get(format!("{}/{key}", url.path.trim_end_matches('/'))).header(HOST, url.authority());
-        if let Some(user) = &url.user {
-            let login = format!("{user}:{}", url.password.as_deref().unwrap_or_default());
-            request = request.header(AUTHORIZATION, format!("Basic {}", BASE64.encode(login.as_bytes())));
-        }
-        let request = request.body(Full::default()).map_err(io::Error::other)?;
-        let address = (url.host.as_str(), url.port.unwrap_or(if self.tls.is_some() { 443 } else { 80 }));
-        let body =
-            http_client::send(address, self.tls.clone(), request, jwt::TOKEN_BYTES_MAX, FETCH_TIMEOUT, &self.clock)?;
+        let response = self.client.send(&format!("{}{key}", self.base_url), None, FETCH_TIMEOUT);
+        let body = response.and_then(Response::into_success).map_err(|error| {
+            let is_late = matches!(error, http_client::Error::TimedOut);
+            io::Error::new(if is_late { io::ErrorKind::TimedOut } else { io::ErrorKind::Other }, error)
+        })?;
         Ok(String::from_utf8_lossy(&body).trim().to_owned())
     }
 }

@@ -127,6 +127,7 @@ impl Resolver {
         mut self,
         mut inbox: mpsc::Receiver<AccountRequest>,
         mut reloads: watch::Receiver<Arc<Options>>,
+        reloaded: watch::Sender<Arc<Options>>,
         hub: mpsc::Sender<HubCommand>,
     ) {
         loop {
@@ -137,6 +138,9 @@ impl Resolver {
             }
             let is_applied = self.publish(&hub).await;
             self.services.send_responses(is_applied);
+            if is_applied {
+                reloaded.send_replace(Arc::clone(&self.store.options));
+            }
 
             let tick = if self.fetches.is_empty() && !self.services.is_packing() { IDLE_TICK } else { BUSY_TICK };
             let (mut logins, mut requests, mut downloads) = (Vec::new(), Vec::new(), Vec::new());

@@ -33,6 +33,9 @@ const PACK_PRESSURE_PERCENT: u8 = 10;
 /// How often full resolvers compare their accounts by default.
 const SYNC_INTERVAL: Duration = Duration::from_mins(1);
 
+/// When they first compare them at the latest: soon after the routes have connected, because revocations may have been missed.
+const FIRST_SYNC_DELAY: Duration = Duration::from_secs(2);
+
 /// The number of this thread's batch.
 const RESOLVER_BATCH: u16 = u16::MAX - 3;
 
@@ -79,6 +82,8 @@ pub(super) struct Services {
 impl Services {
     pub(super) fn new(shared: &Arc<Shared>, store: &AccountStore) -> (Self, mpsc::Receiver<Request>) {
         let (sender, requests) = mpsc::channel(REQUESTS_MAX);
+        let interval =
+            if let Source::Directory(directory) = &store.source { directory.options.sync_interval } else { None };
         let mut services = Self {
             shared: Arc::clone(shared),
             system: shared.published.view().system_account.clone(),
@@ -88,8 +93,7 @@ impl Services {
             subscriptions: Vec::new(),
             pack_subscription: None,
             packs: Vec::new(),
-            // Soon after the routes have connected, because revocations may have been missed.
-            sync_at: shared.clock.mono() + Duration::from_secs(2),
+            sync_at: shared.clock.mono() + interval.unwrap_or(SYNC_INTERVAL).min(FIRST_SYNC_DELAY),
             responses: Vec::new(),
         };
         let (has_directory, found) = (matches!(store.source, Source::Directory(_)), format!("{}.*", services.inbox));

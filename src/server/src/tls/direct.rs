@@ -12,7 +12,7 @@ use rustls::{CertificateError, DigitallySignedStruct, DistinguishedName, Error, 
 #[derive(Debug)]
 pub(super) struct DirectlyIssued {
     pub(super) strict: Arc<dyn ClientCertVerifier>,
-    pub(super) authorities: Authorities,
+    pub(super) authorities: Arc<Authorities>,
 }
 
 impl ClientCertVerifier for DirectlyIssued {

@@ -22,6 +22,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ::certificates::Authorities;
 use account::PeerIdentity;
 use clock::{Clock, Timestamp};
 use options::{ClientTlsOptions, HandshakeFirst, TlsOptions};
@@ -33,6 +34,7 @@ use self::certificates::Certificates;
 pub(crate) use self::certificates::validity;
 pub(crate) use ocsp::PeerRejected;
 use ocsp::{AnswerCache, PeerCheck, Staple, StapleContext, StapleError};
+pub(crate) use peer::verified_chains;
 pub(crate) use pins::{close_unpinned, is_pinned};
 use provider::Offer;
 use rate::HandshakeRate;
@@ -150,6 +152,8 @@ pub(crate) struct ListenerTls {
     certificates: Arc<Certificates>,
     offer: Offer,
     pub(crate) checks: PeerChecks,
+    /// Those that sign clients; `None` if clients show no certificates.
+    pub(crate) authorities: Option<Arc<Authorities>>,
     /// Clients may do without.
     pub(crate) allows_plain: bool,
     /// Who speaks first.
@@ -196,17 +200,18 @@ impl ListenerTls {
         let files = LoadedFiles::before_reading(block);
         let offer = provider::offer(&block.protocol)?;
         let certificates = Arc::new(load_certificates(options, block, &offer)?);
-        let config = Arc::new(client_config(block, &offer, &certificates)?);
+        let (config, authorities) = client_config(block, &offer, &certificates)?;
         let staples = staples(options, block, &certificates, &offer, store_dir, clock)?;
         if block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify) && !block.verification.verify {
             return Err(TlsError::OcspWithoutVerify);
         }
         let checks = PeerChecks::build(block, cache, &offer, clock)?;
         Ok(Some(Self {
-            config,
+            config: Arc::new(config),
             certificates,
             offer,
             checks,
+            authorities,
             allows_plain: options.allows_plain,
             handshake_first: block.handshake_first,
             rate: block.connection_rate_max.filter(|max| *max > 0).map(HandshakeRate::new),
@@ -306,24 +311,26 @@ fn builder(offer: &Offer) -> Result<rustls::ConfigBuilder<ServerConfig, rustls::
     Ok(ServerConfig::builder_with_provider(Arc::clone(&offer.provider)).with_protocol_versions(&offer.versions)?)
 }
 
+/// Returns the settings for clients, and the authorities that must have signed them.
 fn client_config(
     block: &TlsOptions,
     offer: &Offer,
     certificates: &Arc<Certificates>,
-) -> Result<ServerConfig, TlsError> {
+) -> Result<(ServerConfig, Option<Arc<Authorities>>), TlsError> {
     let resolver = Arc::clone(certificates);
     if block.verification.verify {
         let verifier = verifier::build(&block.verification, &offer.provider)?;
-        let mut config = builder(offer)?.with_client_cert_verifier(verifier).with_cert_resolver(resolver);
+        let authorities = Arc::clone(&verifier.authorities);
+        let mut config = builder(offer)?.with_client_cert_verifier(Arc::new(verifier)).with_cert_resolver(resolver);
         // A ticket would let a client in again whose certificate is no longer good.
         config.session_storage = Arc::new(rustls::server::NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
         config.enable_secret_extraction = block.verification.ocsp.as_ref().is_some_and(|peer| peer.verify);
         config.ignore_client_order = true;
-        return Ok(config);
+        return Ok((config, Some(authorities)));
     }
     let config = builder(offer)?.with_no_client_auth().with_cert_resolver(resolver);
-    Ok(finish(config))
+    Ok((finish(config), None))
 }
 
 fn finish(mut config: ServerConfig) -> ServerConfig {

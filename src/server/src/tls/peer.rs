@@ -1,9 +1,13 @@
 //! What a client's certificate says: for monitoring, for pinning, and as an identity.
 
+use std::time::Duration;
+
 use account::{CertificateAttribute, PeerIdentity};
+use certificates::{Authorities, Usage};
+use clock::Timestamp;
 use data_encoding::{BASE64, HEXLOWER};
 use monitor_api::CertificateInfo;
-use rustls::pki_types::CertificateDer;
+use rustls::pki_types::{CertificateDer, UnixTime};
 use server_core::PeerCertificate;
 use sha2::{Digest, Sha256};
 use x509_parser::certificate::X509Certificate;
@@ -29,10 +33,28 @@ pub(super) fn describe(chain: &[CertificateDer<'_>]) -> Vec<PeerCertificate> {
             subject: identity_of(&parsed).subject().to_owned(),
             spki_sha256: sha256(parsed.public_key().raw),
             certificate_sha256: sha256(certificate),
-            der: certificate.to_vec(),
         })
     };
     chain.iter().take(SHOWN_MAX).filter_map(describe).collect()
+}
+
+/// Returns the chains from a client's certificate to the authorities of its port, with each certificate as PEM.
+pub(crate) fn verified_chains(
+    shown: &[CertificateDer<'_>],
+    authorities: &Authorities,
+    now: Timestamp,
+) -> Vec<Vec<String>> {
+    let pem = |certificate: &CertificateDer<'_>| {
+        let lines: String = certificate.chunks(48).map(|line| BASE64.encode(line) + "\n").collect();
+        format!("-----BEGIN CERTIFICATE-----\n{lines}-----END CERTIFICATE-----\n")
+    };
+    let Authorities { roots, algorithms } = authorities;
+    let chains = certificates::verified_chains(shown, roots, *algorithms, Usage::Client, unix_time(now));
+    chains.iter().map(|chain| chain.iter().map(pem).collect()).collect()
+}
+
+pub(super) fn unix_time(time: Timestamp) -> UnixTime {
+    UnixTime::since_unix_epoch(Duration::from_nanos(time.nanos().try_into().unwrap_or_default()))
 }
 
 /// A certificate as events about OCSP show it.

@@ -73,22 +73,29 @@ impl SolicitingTls {
         };
         let staples = self.staples.clone().filter(|_| dial.kind() != PortKind::Leafnode);
         TlsStream::connect(
-            self.config(name(&dial.url.host)?, staples)?,
+            self.config(Some(name(&dial.url.host)?), staples)?,
             name(dial.tls_name.as_ref().unwrap_or(&dial.url.host))?,
         )
     }
 
-    /// The settings of a connection to `host`.
-    pub(crate) fn client_config(&self, host: ServerName<'static>) -> Result<Arc<ClientConfig>, Error> {
-        self.config(host, None)
+    /// The settings of connections to web servers.
+    pub(crate) fn client_config(&self) -> Result<Arc<ClientConfig>, Error> {
+        self.config(None, None)
     }
 
     /// Accepts a certificate for the name of the handshake, or for the `host` that was dialled instead.
-    fn config(&self, host: ServerName<'static>, staples: Option<Arc<StapleCheck>>) -> Result<Arc<ClientConfig>, Error> {
+    fn config(
+        &self,
+        host: Option<ServerName<'static>>,
+        staples: Option<Arc<StapleCheck>>,
+    ) -> Result<Arc<ClientConfig>, Error> {
         let trust = self.trust.clone();
         let verifier = ServerVerifier::new(&self.offer.provider, move |presented| {
             let Some(trust) = &trust else { return Ok(()) };
-            trust.verify(presented).or_else(|_| trust.verify(Presented { name: &host, ..presented }))?;
+            trust.verify(presented).or_else(|error| match &host {
+                Some(name) => trust.verify(Presented { name, ..presented }),
+                None => Err(error),
+            })?;
             staples.as_ref().map_or(Ok(()), |staples| staples.check(presented).map_err(Error::General))
         });
         let mut config = ClientConfig::builder_with_provider(Arc::clone(&self.offer.provider))

@@ -8,7 +8,6 @@ use rustls::RootCertStore;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::CertificateDer;
 use rustls::server::WebPkiClientVerifier;
-use rustls::server::danger::ClientCertVerifier;
 
 use super::direct::DirectlyIssued;
 use super::{TlsError, certificates};
@@ -20,7 +19,7 @@ use super::{TlsError, certificates};
 pub(super) fn build(
     verification: &PeerVerification,
     provider: &Arc<CryptoProvider>,
-) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
+) -> Result<DirectlyIssued, TlsError> {
     let mut roots = RootCertStore::empty();
     let authorities = read_roots(verification.ca_file.as_deref())?;
     for certificate in &authorities {
@@ -37,7 +36,7 @@ pub(super) fn build(
         .build()
         .map_err(|error| TlsError::Authorities { file: verification.ca_file.clone(), reason: error.to_string() })?;
     let algorithms = provider.signature_verification_algorithms;
-    Ok(Arc::new(DirectlyIssued { strict, authorities: Authorities { roots: authorities, algorithms } }))
+    Ok(DirectlyIssued { strict, authorities: Arc::new(Authorities { roots: authorities, algorithms }) })
 }
 
 /// The authorities in a file, or those of the system.

@@ -73,14 +73,13 @@ pub(super) enum AnswerError {
 }
 
 /// What names a certificate to its issuer's responder, without the serial number.
-fn issuer_hashes(issuer: &X509Certificate<'_>) -> [digest::Digest; 2] {
-    let sha1 = |bytes: &[u8]| digest::digest(&digest::SHA1_FOR_LEGACY_USE_ONLY, bytes);
-    [sha1(issuer.subject().as_raw()), sha1(&issuer.public_key().subject_public_key.data)]
+fn issuer_hashes(issuer: &X509Certificate<'_>, hash: &'static digest::Algorithm) -> [digest::Digest; 2] {
+    [issuer.subject().as_raw(), &issuer.public_key().subject_public_key.data].map(|bytes| digest::digest(hash, bytes))
 }
 
 /// The request for the status of `certificate`.
 pub(super) fn request(certificate: &X509Certificate<'_>, issuer: &X509Certificate<'_>) -> Vec<u8> {
-    let [name, key] = issuer_hashes(issuer);
+    let [name, key] = issuer_hashes(issuer, &digest::SHA1_FOR_LEGACY_USE_ONLY);
     let name = der::element(OCTET_STRING, &[name.as_ref()]);
     let key = der::element(OCTET_STRING, &[key.as_ref()]);
     let serial = der::element(INTEGER, &[certificate.raw_serial()]);
@@ -183,15 +182,16 @@ fn singles(data: Element<'_>) -> Option<Reader<'_>> {
 }
 
 fn find(mut singles: Reader<'_>, certificate: &X509Certificate<'_>, issuer: &X509Certificate<'_>) -> Option<Answer> {
-    let [name, key] = issuer_hashes(issuer);
+    // Responders with prepared answers use their own hash, whichever the request has.
+    let known = [&digest::SHA1_FOR_LEGACY_USE_ONLY, &digest::SHA256, &digest::SHA384, &digest::SHA512]
+        .map(|hash| issuer_hashes(issuer, hash));
     while let Some(mut single) = singles.enter(SEQUENCE) {
         let mut id = single.enter(SEQUENCE)?;
-        let algorithm = id.take(SEQUENCE)?;
+        let _algorithm = id.take(SEQUENCE)?;
         let hashes = [id.take(OCTET_STRING)?.contents, id.take(OCTET_STRING)?.contents];
         let serial = id.take(INTEGER)?.contents;
-        // The parameters of the hash may be left out.
-        let is_sha1 = algorithm.whole == SHA1 || SHA1.get(2..9) == Some(algorithm.contents);
-        if is_sha1 && hashes == [name.as_ref(), key.as_ref()] && serial == certificate.raw_serial() {
+        let has_issuer = known.iter().any(|[name, key]| hashes == [name.as_ref(), key.as_ref()]);
+        if has_issuer && serial == certificate.raw_serial() {
             return answer(single);
         }
     }

@@ -1,19 +1,19 @@
 //! Whether the authorities still stand by a client's certificates.
 
 use std::sync::Arc;
-use std::time::Duration;
 
+use certificates::Usage;
 use clock::Clock;
 use monitor_api::CertificateInfo;
 use options::OcspPeerOptions;
 use rustls::crypto::WebPkiSupportedAlgorithms;
-use rustls::pki_types::{CertificateDer, UnixTime};
+use rustls::pki_types::CertificateDer;
 use x509_parser::certificate::X509Certificate;
 
 use super::answer::{self, Answer, Status};
 use super::cache::{AnswerCache, fingerprint};
-use super::responder::{self, AskError};
-use crate::tls::peer::certificate_info;
+use super::responder::{self, AskError, Asking, Method};
+use crate::tls::peer::{certificate_info, unix_time};
 
 /// Certificates between a client's own and its authority.
 const CHAIN_MAX: usize = 8;
@@ -46,7 +46,7 @@ enum Unanswered {
     Unreachable { why: String, was_revoked: bool },
     /// `allow_when_ca_unreachable` covers neither this nor the following: the responder is not known to be down.
     #[error("Failed OCSP response fetch: {0}")]
-    Unusable(AskError),
+    Unusable(String),
     #[error("Failed OCSP response parse: {0}")]
     Invalid(answer::AnswerError),
     #[error("OCSP response not in effectivity window")]
@@ -65,8 +65,8 @@ impl PeerCheck {
             let peer = own.as_ref().map(certificate_info).unwrap_or_default();
             Err(Box::new(PeerRejected { peer, link: link.map(certificate_info), reason }))
         };
-        let intermediates = self.verified_intermediates(shown).unwrap_or_default();
-        let others: Vec<_> = self.roots.iter().chain(&intermediates).filter_map(|one| parse(&one[..])).collect();
+        let chain = self.verified_chain(shown).unwrap_or_default();
+        let others: Vec<_> = self.roots.iter().chain(chain.iter().skip(1)).filter_map(|one| parse(&one[..])).collect();
         let Some(mut current) = own.as_ref() else { return reject(None, "it has no readable certificate".to_owned()) };
         for _ in 0..CHAIN_MAX {
             if self.roots.iter().any(|root| root[..] == *current.as_raw()) {
@@ -84,24 +84,20 @@ impl PeerCheck {
         reject(None, "its chain of certificates is too long".to_owned())
     }
 
-    /// Returns the certificates of a valid path from the peer's own to a root, without these two.
+    /// Returns a valid path from the peer's own certificate to a root.
     ///
     /// The peer chooses what it shows. Any other certificate could lead around a revoked authority, or name any address as its
     /// responder.
-    fn verified_intermediates(&self, shown: &[CertificateDer<'_>]) -> Option<Vec<CertificateDer<'static>>> {
-        let (own, others) = shown.split_first()?;
-        let own = webpki::EndEntityCert::try_from(own).ok()?;
-        let roots: Vec<_> = self.roots.iter().filter_map(|root| webpki::anchor_from_trusted_cert(root).ok()).collect();
-        let now = UnixTime::since_unix_epoch(Duration::from_nanos(self.clock.wall().nanos().try_into().ok()?));
-        [webpki::KeyUsage::client_auth(), webpki::KeyUsage::server_auth()].into_iter().find_map(|usage| {
-            let path = own.verify_for_usage(self.algorithms.all, &roots, others, now, usage, None, None).ok()?;
-            Some(path.intermediate_certificates().map(|one| one.der().into_owned()).collect())
+    fn verified_chain(&self, shown: &[CertificateDer<'_>]) -> Option<Vec<CertificateDer<'static>>> {
+        let now = unix_time(self.clock.wall());
+        [Usage::Client, Usage::Server].into_iter().find_map(|usage| {
+            certificates::verified_chains(shown, &self.roots, self.algorithms, usage, now).into_iter().next()
         })
     }
 
     fn check_link(&self, certificate: &X509Certificate<'_>, issuer: &X509Certificate<'_>) -> Result<(), String> {
         let responders = answer::responders(certificate);
-        let web: Vec<_> = responders.iter().filter(|url| responder::split_scheme(url).is_some()).collect();
+        let web: Vec<_> = responders.iter().filter(|url| responder::is_web_address(url)).collect();
         if web.is_empty() {
             return Ok(());
         }
@@ -144,18 +140,22 @@ impl PeerCheck {
         self.cache.record_miss();
         let request = answer::request(certificate, issuer);
         let (mut why, mut invalid) = (String::new(), None);
+        let methods = [Method::Get, Method::Post];
+        let asking =
+            Asking { methods, roots: &self.roots, timeout: self.options.responder_timeout, clock: &self.clock };
+        let read_current = |bytes: &[u8]| {
+            let answer = read(bytes, Some(self.clock.wall())).map_err(Unanswered::Invalid)?;
+            if is_current(&answer) { Ok(answer) } else { Err(Unanswered::Outdated) }
+        };
         for url in responders {
-            match responder::ask(url, &request, &self.roots, self.options.responder_timeout, &self.clock) {
+            match asking.ask(url, &request, read_current) {
                 Err(AskError::Unreachable(error)) => why = error.to_string(),
-                Err(error @ AskError::Unusable { .. }) => invalid = Some(Unanswered::Unusable(error)),
-                Ok(bytes) => match read(&bytes, Some(self.clock.wall())) {
-                    Err(error) => invalid = Some(Unanswered::Invalid(error)),
-                    Ok(answer) if !is_current(&answer) => invalid = Some(Unanswered::Outdated),
-                    Ok(answer) => {
-                        self.cache.put(&name, bytes, answer.status, self.clock.wall());
-                        return Ok(answer.status);
-                    }
-                },
+                Err(AskError::Unusable(error)) => invalid = Some(Unanswered::Unusable(format!("{url}: {error}"))),
+                Err(AskError::Invalid(error)) => invalid = Some(error),
+                Ok((bytes, answer)) => {
+                    self.cache.put(&name, bytes, answer.status, self.clock.wall());
+                    return Ok(answer.status);
+                }
             }
         }
         Err(invalid.unwrap_or(Unanswered::Unreachable { why, was_revoked }))

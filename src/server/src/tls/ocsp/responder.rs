@@ -1,4 +1,6 @@
 //! Asking a responder over HTTP or HTTPS.
+//!
+//! Source: RFC 6960, appendix A.1.
 
 use std::io;
 use std::sync::Arc;
@@ -6,78 +8,111 @@ use std::time::Duration;
 
 use certificates::{ServerTrust, ServerVerifier};
 use clock::Clock;
-use http_body_util::Full;
-use hyper::Request;
-use hyper::body::Bytes;
-use hyper::header::{ACCEPT, CONNECTION, CONTENT_LENGTH, CONTENT_TYPE, HOST};
+use data_encoding::BASE64;
+use http_client::{Client, Error, Proxies, Response, Upload};
 use rustls::ClientConfig;
-use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::pki_types::CertificateDer;
 
-use crate::http_client::{self, HttpTls};
 use crate::tls::verifier;
 
 /// Bytes that an answer may have.
 const ANSWER_MAX: usize = 64 * 1024;
 
-/// Why a responder has given no answer.
+/// How a request is sent. Many responders accept only one of the two.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Method {
+    Get,
+    Post,
+}
+
+/// Why a responder has given no valid answer.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum AskError {
+pub(super) enum AskError<Invalid> {
     /// It cannot be reached, is too slow, or reports that it is out of service.
     #[error("{0}")]
-    Unreachable(io::Error),
+    Unreachable(Error),
     /// It may well be running, and know of a revocation: its address, its certificate or its response is of no use.
-    #[error("{url}: {reason}")]
-    Unusable { url: String, reason: String },
+    #[error("{0}")]
+    Unusable(Error),
+    /// It has sent something that proves nothing.
+    #[error("{0}")]
+    Invalid(Invalid),
 }
 
-/// Returns whether an address is one for HTTPS, and what follows its scheme; `None` if it is for neither HTTP nor HTTPS.
-pub(super) fn split_scheme(url: &str) -> Option<(bool, &str)> {
-    let (scheme, rest) = url.split_once("://")?;
-    let has_tls = scheme.eq_ignore_ascii_case("https");
-    (has_tls || scheme.eq_ignore_ascii_case("http")).then_some((has_tls, rest))
+/// Whether an address is one for HTTP or HTTPS.
+pub(super) fn is_web_address(url: &str) -> bool {
+    url.split_once("://").is_some_and(|(scheme, _)| ["http", "https"].contains(&scheme.to_ascii_lowercase().as_str()))
 }
 
-/// Sends `request` to the responder at `url` and returns its answer. Blocks, at most about `timeout`.
+/// How responders are asked.
+pub(super) struct Asking<'a> {
+    /// The second is tried if the first brings no valid answer.
+    pub(super) methods: [Method; 2],
+    /// With HTTPS, the responder's certificate must come from one of these, or from an authority of the system.
+    pub(super) roots: &'a [CertificateDer<'static>],
+    /// For both methods together.
+    pub(super) timeout: Duration,
+    pub(super) clock: &'a Clock,
+}
+
+impl Asking<'_> {
+    /// Sends `request` to the responder at `url`, and returns the first answer that `read` accepts, with its bytes. Blocks.
+    pub(super) fn ask<Answer, Invalid>(
+        &self,
+        url: &str,
+        request: &[u8],
+        read: impl Fn(&[u8]) -> Result<Answer, Invalid>,
+    ) -> Result<(Vec<u8>, Answer), AskError<Invalid>> {
+        let (roots, until) = (self.roots.to_vec(), self.clock.mono() + self.timeout);
+        let client = Client {
+            tls: Arc::new(move || tls_settings(&roots).map_err(io::Error::other)),
+            proxies: Proxies::from_environment(),
+            body_bytes_max: ANSWER_MAX,
+        };
+        let attempt = |method: Method| {
+            let time_left = until.since(self.clock.mono());
+            let response = match method {
+                Method::Get => client.send(&url_with(url, request), None, time_left),
+                Method::Post => {
+                    let (content_type, accept) = ("application/ocsp-request", "application/ocsp-response");
+                    client.send(url, Some(Upload { content_type, accept, body: request }), time_left)
+                }
+            };
+            match response.and_then(Response::into_success) {
+                Ok(bytes) => read(&bytes).map(|answer| (bytes, answer)).map_err(AskError::Invalid),
+                Err(error) if error.is_unavailable() => Err(AskError::Unreachable(error)),
+                Err(error) => Err(AskError::Unusable(error)),
+            }
+        };
+        attempt(self.methods[0]).or_else(|first| match first {
+            AskError::Unreachable(Error::TimedOut) | AskError::Unusable(Error::Tls(_)) => Err(first),
+            AskError::Unreachable(_) | AskError::Unusable(_) | AskError::Invalid(_) => {
+                attempt(self.methods[1]).map_err(|second| if weight(&second) > weight(&first) { second } else { first })
+            }
+        })
+    }
+}
+
+/// Decides which of two failures describes the responder.
 ///
-/// With HTTPS, the responder's certificate must come from one of `roots`, or from an authority of the system.
-pub(super) fn ask(
-    url: &str,
-    request: &[u8],
-    roots: &[CertificateDer<'static>],
-    timeout: Duration,
-    clock: &Clock,
-) -> Result<Vec<u8>, AskError> {
-    let unusable = |reason: &str| AskError::Unusable { url: url.to_owned(), reason: reason.to_owned() };
-    let (has_tls, rest) = split_scheme(url).ok_or_else(|| unusable("only http and https responders are asked"))?;
-    let (host, path) = rest.split_once('/').unwrap_or((rest, ""));
-    let is_plain = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
-    let (name, port) = match host.rsplit_once(':').filter(|_| !host.ends_with(']')) {
-        Some((name, port)) => (name, port.parse::<u16>().ok()),
-        None => (host, Some(if has_tls { 443 } else { 80 })),
-    };
-    let name = name.trim_start_matches('[').trim_end_matches(']');
-    let is_valid = is_plain(name) && !name.contains(['@', '?', '#']) && (path.is_empty() || is_plain(path));
-    let port = port.filter(|_| is_valid).ok_or_else(|| unusable("the address is not valid"))?;
-    let request = Request::post(format!("/{path}"))
-        .header(HOST, host)
-        .header(CONTENT_TYPE, "application/ocsp-request")
-        .header(ACCEPT, "application/ocsp-response")
-        .header(CONTENT_LENGTH, request.len())
-        .header(CONNECTION, "close")
-        .body(Full::new(Bytes::copy_from_slice(request)))
-        .map_err(|_| unusable("the address is not valid"))?;
-    let tls = has_tls.then(|| tls_for(name, roots)).transpose().map_err(|error| unusable(&error.to_string()))?;
-    http_client::send((name, port), tls, request, ANSWER_MAX, timeout, clock).map_err(|error| {
-        if error.kind() == io::ErrorKind::InvalidData {
-            unusable(&error.to_string())
-        } else {
-            AskError::Unreachable(error)
-        }
-    })
+/// One that has sent anything as an answer is running. But a status that rejects one method says nothing: it may come from a
+/// proxy in front of a responder that is down.
+fn weight<Invalid>(error: &AskError<Invalid>) -> u8 {
+    match error {
+        AskError::Unusable(Error::Status(_)) => 0,
+        AskError::Unreachable(_) => 1,
+        AskError::Unusable(_) => 2,
+        AskError::Invalid(_) => 3,
+    }
 }
 
-fn tls_for(host: &str, roots: &[CertificateDer<'static>]) -> Result<HttpTls, rustls::Error> {
-    let name = ServerName::try_from(host.to_owned()).map_err(|error| rustls::Error::General(error.to_string()))?;
+/// The URL of a GET request.
+fn url_with(url: &str, request: &[u8]) -> String {
+    let escaped = BASE64.encode(request).replace('+', "%2B").replace('/', "%2F").replace('=', "%3D");
+    format!("{}/{escaped}", url.strip_suffix('/').unwrap_or(url))
+}
+
+fn tls_settings(roots: &[CertificateDer<'static>]) -> Result<Arc<ClientConfig>, rustls::Error> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let mut trusted = verifier::read_roots(None).unwrap_or_default();
     trusted.extend_from_slice(roots);
@@ -88,18 +123,5 @@ fn tls_for(host: &str, roots: &[CertificateDer<'static>]) -> Result<HttpTls, rus
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(verifier))
         .with_no_client_auth();
-    Ok((Arc::new(config), name))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn addresses_that_cannot_be_asked_are_refused() {
-        for url in ["https:///", "http:///", "http://a b/", "http://a/\r\nX: y", "http://a:x/", "ftp://a"] {
-            let error = ask(url, b"", &[], Duration::from_secs(1), &Clock::real()).expect_err("refused");
-            assert!(matches!(error, AskError::Unusable { .. }), "{url}");
-        }
-    }
+    Ok(Arc::new(config))
 }

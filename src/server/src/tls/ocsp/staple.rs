@@ -14,7 +14,7 @@ use x509_parser::certificate::X509Certificate;
 
 use super::answer::{self, Answer, Status};
 use super::cache::{self, fingerprint};
-use super::responder;
+use super::responder::{Asking, Method};
 use crate::tls::certificates::Served;
 
 /// How long a responder may take.
@@ -192,11 +192,11 @@ impl Staple {
         let Some([own, issuer]) = self.parsed() else { return Err(StapleError::IssuerUnknown) };
         let request = answer::request(&own, &issuer);
         let mut last = StapleError::NoResponder;
+        let methods = [Method::Post, Method::Get];
+        let asking = Asking { methods, roots: &[], timeout: RESPONDER_TIMEOUT, clock: &self.context.clock };
         for url in &self.responders {
-            let answered = responder::ask(url, &request, &[], RESPONDER_TIMEOUT, &self.context.clock)
-                .map_err(|error| error.to_string());
-            match answered.and_then(|bytes| Ok((self.read(&bytes)?, bytes))) {
-                Ok((answer, bytes)) => {
+            match asking.ask(url, &request, |bytes| self.read(bytes)) {
+                Ok((bytes, answer)) => {
                     if let Some(folder) = &self.context.folder
                         && let Err(error) = cache::write_file(folder, &fingerprint(&self.own), &bytes)
                     {
@@ -204,7 +204,7 @@ impl Staple {
                     }
                     return Ok((bytes, answer));
                 }
-                Err(error) => last = StapleError::Unanswered(error),
+                Err(error) => last = StapleError::Unanswered(format!("{url}: {error}")),
             }
         }
         Err(last)

@@ -89,8 +89,8 @@ fn algorithms() -> WebPkiSupportedAlgorithms {
     rustls::crypto::ring::default_provider().signature_verification_algorithms
 }
 
-/// Returns the body of a request.
-fn read_request(socket: &mut impl Read) -> std::io::Result<Vec<u8>> {
+/// Returns whether the method is GET, and the OCSP request.
+fn read_request(socket: &mut impl Read) -> std::io::Result<(bool, Vec<u8>)> {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         let mut byte = [0];
@@ -98,19 +98,29 @@ fn read_request(socket: &mut impl Read) -> std::io::Result<Vec<u8>> {
         head.extend(byte);
     }
     let head = String::from_utf8_lossy(&head);
-    let length = head.lines().find_map(|line| line.strip_prefix("Content-Length: ")?.parse().ok());
+    if let Some((escaped, _)) = head.strip_prefix("GET /ocsp/").and_then(|rest| rest.split_once(' ')) {
+        assert!(!escaped.contains(['+', '/', '=']), "{escaped}");
+        let text = escaped.replace("%2B", "+").replace("%2F", "/").replace("%3D", "=");
+        return Ok((true, data_encoding::BASE64.decode(text.as_bytes()).expect("Base64")));
+    }
+    let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
     let mut body = vec![0; length.expect("a length")];
     socket.read_exact(&mut body)?;
-    Ok(body)
+    Ok((false, body))
 }
 
 /// Returns the address of a web server that sends `response` to every request, and then closes the connection.
 fn web_server(response: &'static str) -> String {
+    web_server_with(move |_, _| response.into())
+}
+
+/// The same with a response to what [`read_request`] returns.
+fn web_server_with(response: impl Fn(bool, &[u8]) -> Vec<u8> + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let url = format!("http://{}/ocsp", listener.local_addr().expect("an address"));
     std::thread::spawn(move || {
         for mut socket in listener.incoming().flatten() {
-            read_request(&mut socket).and_then(|_| socket.write_all(response.as_bytes())).ok();
+            read_request(&mut socket).and_then(|(is_get, request)| socket.write_all(&response(is_get, &request))).ok();
         }
     });
     url
@@ -128,7 +138,7 @@ fn respond(
     let thread = std::thread::spawn(move || {
         for _ in 0..times {
             let (mut socket, _) = listener.accept().expect("a connection");
-            let body = read_request(&mut socket).expect("readable");
+            let (_, body) = read_request(&mut socket).expect("readable");
             counter.fetch_add(1, Ordering::Relaxed);
             let answer = answer(&body);
             let head = format!("HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n", answer.len());
@@ -281,12 +291,12 @@ fn a_forged_or_outdated_answer_is_not_taken_for_an_unreachable_responder() {
     let authority = Arc::new(Authority::new());
     for (signer, end, cause) in [(Arc::new(Authority::new()), SOON, "not signed"), (authority.clone(), PAST, "window")]
     {
-        let (url, _, thread) = respond(1, move |request| signer.answer(request, GOOD, PAST, end));
+        let (url, _, thread) = respond(2, move |request| signer.answer(request, GOOD, PAST, end));
         let check = lenient(&authority, &Arc::default(), &Clock::simulated(now()));
         let rejected = check.check(&[authority.issue(&url, |_| ()).0]).expect_err("it proves nothing");
         assert!(rejected.reason.contains(cause) && rejected.peer.issuer == "CN=Test Authority", "{rejected:?}");
         assert_eq!(rejected.link, Some(rejected.peer));
-        thread.join().expect("asked once");
+        thread.join().expect("asked with both methods");
     }
 }
 
@@ -305,6 +315,56 @@ fn only_a_responder_that_is_down_counts_as_unreachable() {
         assert!(!is_admitted(&web_server(running)), "{running}");
     }
     assert!(!is_admitted("http:///"));
+}
+
+/// Returns a responder that has these statuses for GET and POST. With 200 it sends an answer, and with 203 a page of text.
+fn responder_with(authority: &Arc<Authority>, [of_get, of_post]: [u16; 2], status: u8) -> String {
+    let authority = Arc::clone(authority);
+    web_server_with(move |is_get, request| {
+        let code = if is_get { of_get } else { of_post };
+        let body = if code == 200 { authority.answer(request, status, PAST, SOON) } else { b"welcome".to_vec() };
+        [format!("HTTP/1.0 {code} X\r\n\r\n").into_bytes(), body].concat()
+    })
+}
+
+#[test]
+fn a_responder_may_accept_only_get_or_only_post() {
+    let (authority, folder) = (Arc::new(Authority::new()), tempfile::tempdir().expect("a folder"));
+    let mut check = lenient(&authority, &Arc::default(), &Clock::simulated(now()));
+    check.options.responder_timeout = Duration::from_mins(1);
+    let is_admitted =
+        |codes, status| check.check(&[authority.issue(&responder_with(&authority, codes, status), |_| ()).0]).is_ok();
+    for codes in [[200, 405], [200, 500], [405, 200], [500, 200], [203, 200]] {
+        assert!(is_admitted(codes, GOOD) && !is_admitted(codes, REVOKED), "{codes:?}");
+        let certificates = serve(&authority, folder.path(), &responder_with(&authority, codes, GOOD), true);
+        let context = StapleContext { algorithms: algorithms(), clock: Clock::simulated(now()), folder: None };
+        let (served, roots) = (certificates.iter().next().expect("one"), [authority.certificate.clone()]);
+        assert!(Staple::begin(served, None, &roots, &context).is_ok() && served.stapled(), "{codes:?}");
+    }
+    for (codes, is_down) in [([503, 405], true), ([405, 503], true), ([203, 503], false), ([503, 203], false)] {
+        assert_eq!(is_admitted(codes, GOOD), is_down, "{codes:?}");
+    }
+}
+
+#[test]
+fn an_answer_may_name_the_issuer_by_another_hash() {
+    let (authority, stranger) = (Authority::new(), Authority::new());
+    let (certificate, _) = authority.issue("", |_| ());
+    let own = parse(&certificate);
+    for (named, expected) in [(&authority, Ok(Status::Good)), (&stranger, Err(AnswerError::OtherCertificate))] {
+        let named = parse(&named.certificate);
+        let hash =
+            |bytes: &[u8]| der::element(OCTET_STRING, &[ring::digest::digest(&ring::digest::SHA256, bytes).as_ref()]);
+        let sha256 = [SEQUENCE, 11, OBJECT_ID, 9, 0x60, 0x86, 0x48, 1, 0x65, 3, 4, 2, 1];
+        let (name, key) = (hash(named.subject().as_raw()), hash(&named.public_key().subject_public_key.data));
+        let id = der::element(SEQUENCE, &[&sha256, &name, &key, &der::element(INTEGER, &[own.raw_serial()])]);
+        let request = (0..4).fold(id, |inner, _| der::element(SEQUENCE, &[&inner]));
+        let (bytes, issuer) = (authority.answer(&request, GOOD, PAST, SOON), parse(&authority.certificate));
+        assert_eq!(
+            answer::read(&bytes, &own, &issuer, &algorithms(), Some(now())).map(|answer| answer.status),
+            expected
+        );
+    }
 }
 
 #[test]
@@ -331,7 +391,7 @@ fn a_responder_is_asked_over_https_if_its_certificate_is_trusted() {
         std::thread::spawn(move || -> std::io::Result<()> {
             let connection = rustls::ServerConnection::new(Arc::new(config)).expect("a session");
             let mut socket = rustls::StreamOwned::new(connection, listener.accept()?.0);
-            let answer = answering.answer(&read_request(&mut socket)?, status, PAST, SOON);
+            let answer = answering.answer(&read_request(&mut socket)?.1, status, PAST, SOON);
             write!(socket, "HTTP/1.0 200 OK\r\nContent-Length: {}\r\n\r\n", answer.len())?;
             socket.write_all(&answer)?;
             socket.flush()
