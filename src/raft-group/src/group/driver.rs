@@ -19,7 +19,7 @@ use raft::{Config, RaftState, RawNode, Ready, StateRole};
 use super::translate::{self, LOGGER};
 use super::window::Window;
 use crate::bugs::Bug;
-use crate::ids::{LogIndex, LogPoint, PeerId, ServerId};
+use crate::ids::{LogIndex, LogPoint, PeerId, ServerId, Term};
 use crate::log::{Entry, LogChange, LogIdentity, LogState, LogWrite, Payload, RaftSnapshot, StoredLog};
 use crate::log_trust::DataLossCause;
 use crate::membership::Membership;
@@ -48,6 +48,8 @@ pub(super) struct Driver {
     pub(super) snapshotted_bytes: u64,
     /// Set when the replica must not continue.
     pub(super) data_loss: Option<DataLossCause>,
+    /// The term of the log when this incarnation began to use it.
+    pub(super) first_term: Term,
     /// The state in the last write.
     stored: LogState,
     pending: VecDeque<Pending>,
@@ -98,6 +100,7 @@ impl Driver {
             confirmed_reads: VecDeque::new(),
             snapshotted_bytes,
             data_loss: None,
+            first_term: term,
             stored,
             pending: VecDeque::new(),
             writes: 0,
@@ -232,8 +235,13 @@ impl Driver {
 
     fn address(&self, messages: Vec<eraftpb::Message>) -> Vec<Output> {
         let to_output = |message: RaftMessage| Some(Output::Send(self.server_of(message.to)?, Message::Raft(message)));
+        // Votes for a term that this peer has left would cost the voters a sync for nothing.
+        let is_outdated = |it: &eraftpb::Message| {
+            it.get_msg_type() == eraftpb::MessageType::MsgRequestVote && it.term < self.node.raft.term
+        };
         messages
             .into_iter()
+            .filter(|it| !is_outdated(it))
             .filter_map(|it| translate::from_raft(self.stored.identity.group, it).and_then(to_output))
             .collect()
     }

@@ -20,9 +20,9 @@
 //! All this compares terms, and the restored servers would count up to the same ones as the lost history. After one more
 //! election, the returning server's entries would pass for the leader's own; and if the lost history had more elections, that
 //! server would win the next one. So a candidate that has restarted takes its term from the time of its start, see
-//! [`skip_forgotten_terms`].
+//! [`skip_forgotten_terms`]. If the others have compacted the place of the conflict, the replica finds it in their snapshot.
 
-use raft::eraftpb::MessageType;
+use clock::Rng;
 
 use super::RaftGroup;
 use super::driver::Driver;
@@ -37,6 +37,9 @@ use crate::output::Output;
 /// meaning also distrusts its log.
 pub(super) const OTHER_HISTORY: LogIndex = COUNTER_MAX - 1;
 const NOTICE: Body = Body::Heartbeat { commit: OTHER_HISTORY, read: 0 };
+
+/// A candidate whose term is ahead of its clock skips up to this many terms.
+const TERMS_SKIPPED_MAX: u64 = 10_000;
 
 /// What a leader knows of the histories of its members.
 pub(super) struct Histories {
@@ -143,24 +146,25 @@ impl RaftGroup {
     }
 }
 
-/// Raises the term of a peer that has just won its pre-vote to the start of its server, in milliseconds since 1970, if its log is
-/// from an earlier incarnation.
+/// Lets a peer that has just won its pre-vote campaign in a later term, if its log is from an earlier incarnation.
 ///
-/// Raft allows a candidate any higher term. This one is above all that the log may have forgotten by a restore, unless the clock has
-/// gone back, and is then still another one. Neither the vote nor the requests have left the raft crate yet. A planned change of
-/// leader has no pre-vote, so its successor has the next term.
+/// That term is the start of its server, in milliseconds since 1970, and so above all that the log may have forgotten by a restore.
+/// If the log was ahead of that already, a clock is or was wrong. A random skip then still gives each history its own terms.
+///
+/// No clock can make this unsafe. To the raft crate, the peer hears of a later term, and then times out without a pre-vote; Raft
+/// allows both at any time. Doing it before the pre-vote would let every restart depose a leader. A planned change of leader has no
+/// pre-vote, so its successor has the next term.
 pub(super) fn skip_forgotten_terms(driver: &mut Driver, own: Incarnation) {
-    let (is_resumed, raft) = (driver.identity().incarnation != own, &mut driver.node.raft);
-    let (term, term_min) = (raft.term, own.0 / 1_000_000);
-    if !is_resumed || term >= term_min {
+    let (start_ms, found) = (own.0 / 1_000_000, driver.first_term);
+    let term_min = if found < start_ms { start_ms } else { found + 2 + Rng::seeded(own.0).below(TERMS_SKIPPED_MAX) };
+    if driver.identity().incarnation == own || driver.node.raft.term >= term_min {
         return;
     }
-    raft.term = term_min;
-    for message in &mut raft.msgs {
-        if message.get_msg_type() == MessageType::MsgRequestVote && message.term == term {
-            message.term = term_min;
-        }
-    }
+    driver.node.raft.become_follower(term_min - 1, raft::INVALID_ID);
+    driver.node.raft.pre_vote = false;
+    // It fails only for messages of other kinds.
+    let _ = driver.node.campaign();
+    driver.node.raft.pre_vote = true;
 }
 
 /// Whether the log has an entry of another term at that index. Term 0 stands for an entry that the sender no longer has.
