@@ -1,5 +1,7 @@
 //! Taking messages out: tombstones, secure erasure, and blocks that become empty.
 
+use std::time::Duration;
+
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
@@ -137,12 +139,16 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// A start trusts the state if the last block still ends as the state says. If only an earlier block changed, it
     /// would trust a state that lists records which no longer exist, and report them as lost. A redundant tombstone
-    /// changes the last block.
+    /// changes the last block. Its time differs with its place: the state may end with another tombstone of that sequence,
+    /// and would fit again if both had the same checksum, although messages lie between them.
     pub(super) fn outdate_index(&mut self, dead: u64, time: Timestamp) -> Result<()> {
         if B::IS_VOLATILE {
             return Ok(());
         }
-        self.bury(dead, time)?;
+        // The tombstone of the last sequence may be all that has its time, and no message follows it.
+        let is_exact = self.is_applying() || dead >= self.catalog.last().seq;
+        let place = self.catalog.tail().map_or(self.backing.written_len(), |tail| tail.bytes().len());
+        self.bury(dead, if is_exact { time } else { time + Duration::from_nanos(place as u64) })?;
         if self.is_applying() {
             // There is no written state.
             return Ok(());

@@ -156,3 +156,30 @@ fn a_full_block_of_a_lazy_store_is_compressed_while_it_goes_on() {
     let store = FileStore::open(location, config, Timestamp::EPOCH).expect("opens after a kill");
     assert_eq!((store.state(), store.deleted()), (state, deleted));
 }
+
+#[test]
+fn a_compaction_outdates_a_state_that_ends_with_the_tombstone_of_its_dead_message() {
+    let disk = SimDisk::new(1);
+    let location = StoreLocation::plain(Arc::new(disk.clone()), Path::new("/js/jetstream/A/streams/S"));
+    let config = StoreConfig { block_len: 4000, checkpoint_interval: None, ..StoreConfig::new("S") };
+    let open = || FileStore::open(location.clone(), config.clone(), Timestamp::EPOCH).expect("opens");
+    let append = |store: &mut FileStore, len| {
+        let message = NewMessage { subject: b"a", headers: b"", payload: &vec![7; len] };
+        store.append(message, Timestamp::EPOCH).expect("there is space");
+        store.sync_now().expect("there is space");
+    };
+    let mut store = open();
+    [10, 3500, 10, 1000].into_iter().for_each(|len| append(&mut store, len));
+    store.remove(2, crate::Removal::Tombstone).expect("there is space");
+    store.stop().expect("there is space");
+    let mut store = open();
+    append(&mut store, 10);
+    while store.maintain(Timestamp::EPOCH).expect("there is space") {}
+    drop(store);
+    // A long write leaves no zeros ahead of it.
+    let block = location.dir.join("msgs/2.blk");
+    let bytes = disk.contents(&block).expect("it is there");
+    let len = bytes.iter().rposition(|byte| *byte != 0).expect("it has records") + 1;
+    disk.insert(&block, &bytes[..len]);
+    assert!(open().load_seq(5).expect("the disk works").is_some(), "an acknowledged message is lost");
+}
