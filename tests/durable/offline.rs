@@ -178,7 +178,9 @@ fn what_cannot_be_read_stays_offline_alone_and_can_be_deleted() {
     server.wait_for_log("Consumer '$G > GOOD > D' stays offline").expect("logged");
     server.wait_for_log("Stream '$G > LOST' is lost").expect("logged");
     let mut client = Client::connect(&server);
-    assert_eq!(client.api("STREAM.INFO.GOOD", &json!({}))["state"]["messages"], 1);
+    let state = &client.api("STREAM.INFO.GOOD", &json!({}))["state"];
+    assert_eq!(state["messages"], 1);
+    assert!(state["lost"]["faults"][0].as_str().is_some_and(|fault| fault.contains("consumer 'D'")), "{state}");
     assert_eq!(client.api("CONSUMER.INFO.GOOD.C", &json!({}))["num_pending"], 1);
     let run = |words: &[&str]| {
         let program = Implementation::NatsRs.program().expect("it is built");

@@ -114,9 +114,14 @@ impl Error {
             || matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
     }
 
-    /// Whether the device cannot return or take the bytes, or the file system has found a wrong checksum.
+    /// Whether the device cannot return or take the bytes, or the file system has found a wrong checksum or a damaged
+    /// structure.
     #[must_use]
     pub fn is_device_fault(&self) -> bool {
+        #[cfg(target_os = "linux")]
+        if Errno::from_io_error(&self.source) == Some(Errno::UCLEAN) {
+            return true;
+        }
         matches!(Errno::from_io_error(&self.source), Some(Errno::IO | Errno::BADMSG))
     }
 

@@ -58,6 +58,9 @@ pub struct LostStreamData {
     pub msgs: Vec<u64>,
     /// Their bytes.
     pub bytes: u64,
+    /// What else the disk has caused, each as the end of a sentence that begins with the stream. Not in nats-server.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub faults: Vec<String>,
 }
 
 /// Writes an empty list as Go writes one that was never filled.

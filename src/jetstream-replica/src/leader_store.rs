@@ -453,6 +453,9 @@ impl StreamStore for LeaderStore {
         self.record(&Change::Schedule(subject, None));
     }
 
+    /// A replica has no such files.
+    fn record_other_damage(&mut self, _what: String) {}
+
     /// A schedule is removed in the round of the message that ends it.
     fn set_schedules_unfinished(&mut self, _seq: Option<u64>) {}
 

@@ -236,7 +236,7 @@ impl LocalPeer {
         let (peer, has_content) = (group.identity().peer, group.has_content());
         self.retire();
         // First, because the record has no cause: after a restart, a snapshot would replace the only copy of that history.
-        if cause == DataLossCause::OtherHistory && has_content && self.has_messages() {
+        if cause == DataLossCause::OtherHistory && self.retired.is_some() && self.has_messages() {
             self.set_aside();
             self.remove_old_logs();
         }
@@ -265,6 +265,21 @@ impl LocalPeer {
         self.group.as_ref().is_some_and(|group| !group.has_content())
             && self.retired.as_ref().is_some_and(|retired| retired.summary.group != GroupId::default())
             && !self.must_keep_store()
+    }
+
+    /// Returns the group whose entries the store has, and from which an [`Output::Apply`] is.
+    #[must_use]
+    pub fn store_group(&self) -> GroupId {
+        let current = self.group.as_ref().filter(|group| group.has_content()).map(|group| group.identity().group);
+        current.or(self.retired.as_ref().map(|retired| retired.summary.group)).unwrap_or_default()
+    }
+
+    /// Returns the last entry with data that an earlier peer knew to be committed, unless the store has it.
+    #[must_use]
+    pub fn last_unapplied(&self) -> Option<LogPoint> {
+        let retired = self.retired.as_ref()?;
+        let has_data = |entry: &&Entry| matches!(&entry.payload, Payload::Data(data) if !data.is_empty());
+        retired.unapplied.iter().filter(has_data).map(|entry| entry.point).rfind(|point| point.index <= retired.commit)
     }
 
     /// Applies the entries of an earlier peer that are known to be committed, so that the store has all their messages.

@@ -137,6 +137,11 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
         LastActive::default()
     }
 
+    /// Whether the start has found damage in the log, which may have taken deliveries and acknowledgements.
+    fn is_log_damaged(&self) -> bool {
+        false
+    }
+
     /// Lets the next delivery be the message behind this one.
     ///
     /// # Errors

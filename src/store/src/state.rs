@@ -48,12 +48,21 @@ pub struct Lost {
     pub renamed_blocks: u64,
     /// The block that could not be read last, and why, until it can. Its messages are not lost, but out of reach.
     pub read_failure: Option<(u64, String)>,
+    /// What damage to other files than blocks has caused, each as the end of a sentence that begins with the stream.
+    pub other_damage: Vec<String>,
 }
 
 /// At most this many places of damage are remembered.
 pub(crate) const LOST_PLACES_MAX: usize = 1024;
 
 impl Lost {
+    /// Returns what is wrong beside lost messages, each as the end of a sentence that begins with the stream.
+    #[must_use]
+    pub fn faults(&self) -> Vec<String> {
+        let failure = self.read_failure.iter().map(|(_, reason)| format!("cannot read its messages: {reason}"));
+        failure.chain(self.other_damage.iter().cloned()).collect()
+    }
+
     pub(crate) fn record_place(&mut self, block: u64, offset: usize, len: usize) {
         let place = (block, offset as u64, len as u64);
         if self.places.contains(&place) {

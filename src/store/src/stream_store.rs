@@ -137,6 +137,7 @@ stream_store! {
     fn next_removed(&mut self) -> Option<RemovedMessage>;
     fn set_reports_removed(&mut self, reports_removed: bool);
     fn drop_caches(&mut self);
+    fn record_other_damage(&mut self, what: String);
     fn set_schedules(&mut self, schedules: Vec<ScheduleEntry>);
     fn set_schedule(&mut self, subject: &[u8], seq: u64, due_at: Timestamp);
     fn remove_schedule(&mut self, subject: &[u8]);

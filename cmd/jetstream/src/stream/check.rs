@@ -92,7 +92,8 @@ fn problems(info: &StreamInfo) -> Vec<String> {
             problems.push(format!("it has {copies} replicas instead of {}", info.config.num_replicas));
         }
     }
-    if let Some(lost) = &info.state.lost {
+    problems.extend(info.state.lost.iter().flat_map(|lost| &lost.faults).map(|fault| format!("it {fault}")));
+    if let Some(lost) = info.state.lost.as_ref().filter(|lost| lost.bytes > 0 || !lost.msgs.is_empty()) {
         problems.push(match lost.msgs[..] {
             [] => format!("{} bytes are damaged", lost.bytes),
             [seq] => format!("the message {seq} is lost"),

@@ -191,6 +191,9 @@ pub(super) fn state_block(state: &StreamState) -> Block {
             "Lost",
             format!("{}, {}", quantity::counted(lost.msgs.len() as u64, "message"), quantity::bytes(lost.bytes)),
         );
+        for fault in &lost.faults {
+            fields = fields.row("Disk Fault", format!("The stream {fault}"));
+        }
     }
     Block::Fields(fields)
 }

@@ -110,7 +110,7 @@ pub enum Rule {
     Replica,
     /// Replicas store different messages.
     Diverged,
-    /// Disk damage has taken messages.
+    /// Disk damage has taken messages, keeps them out of reach, or has hit the files of consumers or sources.
     LostMessages,
     /// A stream on a disk is unknown to the meta group.
     Orphan,

@@ -36,6 +36,12 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                     .in_domain(now, now.domain_of(stream)),
             );
         }
+        if let Some((first, others)) = state.lost.as_ref().and_then(|lost| lost.faults.split_first()) {
+            let summary = format!("stream {} {first}", stream.title());
+            let finding = Finding::new(Severity::Warning, Rule::LostMessages, summary).because(others.to_vec());
+            let advice = "Check the disk and the log of its server.";
+            found.push(finding.advise(advice).run(next()).in_domain(now, now.domain_of(stream)));
+        }
         // Other streams drop their oldest messages when they are full, as they are meant to.
         let rejects = config.discard == DiscardPolicy::New && !config.sealed;
         if let Some(percent) = full_percent(config, state).filter(|percent| rejects && *percent >= LIMIT_PERCENT) {

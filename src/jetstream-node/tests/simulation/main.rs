@@ -91,15 +91,17 @@ const PATHS: [&str; 39] = [
 ];
 
 /// What 1,000 trials must reach once for every four trials of a kind.
-const TRIAL_PATHS: [&str; 25] = [
+const TRIAL_PATHS: [&str; 28] = [
     "acknowledgements of all earlier messages",
     "dead letters",
     "dead letters that were found",
     "deliveries in the order of keys",
     "different records damaged on all replicas",
     "direct gets after an earlier one",
+    "flipped length",
     "last deliveries",
     "losses reported by all replicas",
+    "majority restored from images",
     "meta log deleted on a majority",
     "meta log flipped on a majority",
     "meta log old on a majority",
@@ -117,6 +119,7 @@ const TRIAL_PATHS: [&str; 25] = [
     "rescues of streams",
     "rescues of the meta group",
     "streams forgotten by a rescue",
+    "unreadable sector",
 ];
 
 /// What 100 seeds with leafnodes must reach 5 times.

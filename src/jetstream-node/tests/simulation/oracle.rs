@@ -36,8 +36,10 @@ struct Fingerprint {
     consumers: Vec<[u64; 4]>,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Oracle {
+    /// A server whose state is not compared, because it may be from a history that a restore has lost. Its responses are checked.
+    pub(crate) with_lost_history: Option<usize>,
     /// Since when there has been no fault, and all replicas have been current.
     pub(crate) healthy_since: Option<u64>,
     /// Peers whose logs or snapshots have lost something.
@@ -119,6 +121,9 @@ pub(crate) fn consumers_of(applied: &Applied) -> Vec<ConsumerConfig> {
 
 impl World {
     pub(crate) fn check_metadata(&mut self, slot: usize, metadata: &Arc<ClusterMetadata>, changed: &[StreamId]) {
+        if self.oracle.with_lost_history == Some(slot) {
+            return;
+        }
         let (revision, oracle) = (metadata.revision(), &mut self.oracle);
         let before = oracle.revisions.insert(self.servers[slot].id, revision);
         assert!(before <= Some(revision), "a server follows older metadata than before");
@@ -252,6 +257,9 @@ impl World {
 
     /// Compares a replica with the others at the same entry, and learns of new messages.
     fn check_applied(&mut self, slot: usize, id: OwnerId) {
+        if self.oracle.with_lost_history == Some(slot) {
+            return;
+        }
         let owner = &mut self.servers[slot].process.as_mut().expect("the server runs").owners[id.0];
         let (stream, Some(replica)) = (owner.record.id, owner.runner.replica()) else { return };
         let history = self.histories.entry(stream).or_default();

@@ -74,10 +74,11 @@ fn choose_profile(seed: u64, rng: &mut Rng) -> Profile {
             profile.deliver_max = Some(choose(&[0, 1, 2])).filter(|it| *it > 0);
         }
         // No further fault may take the last good copy.
-        Some(Trial::ScatteredDamage | Trial::RuinedRecords) => {
+        Some(Trial::ScatteredDamage | Trial::RuinedRecords | Trial::BadSectors) => {
             (profile.syncs_entries, profile.loses_data, profile.moves) = (true, false, false)
         }
         Some(Trial::LostMeta | Trial::LostQuorum) => profile.syncs_entries = true,
+        Some(Trial::RestoredMajority) => (profile.servers, profile.syncs_entries) = (3, true),
     }
     profile
 }
@@ -113,6 +114,18 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
             world.suffer(span / 4);
             world.heal();
             world.lose_quorum();
+        }
+        // A power failure could take the second copy of the lengths, so there are no other faults.
+        Some(Trial::BadSectors) => {
+            world.load = Some(20 * MS);
+            world.run_for(SECOND);
+            world.damage_sectors();
+            world.run_for(span / 2);
+        }
+        Some(Trial::RestoredMajority) => {
+            world.restore_majority();
+            world.heal();
+            world.oracle.with_lost_history = None;
         }
     }
     world.heal();
@@ -151,8 +164,8 @@ impl World {
             Some(Trial::Deliveries) => &[0, 1, 2, 6, 6, 6],
             Some(Trial::Keys | Trial::DeadLetters) => &[0, 1, 2, 2, 3, 6, 6],
             // Without compression, damage takes single records.
-            Some(Trial::ScatteredDamage | Trial::RuinedRecords) => &[0, 0, 0, 1, 2, 7],
-            Some(Trial::LostMeta | Trial::LostQuorum) => &[0, 0, 1, 2, 3, 5],
+            Some(Trial::ScatteredDamage | Trial::RuinedRecords | Trial::BadSectors) => &[0, 0, 0, 1, 2, 7],
+            Some(Trial::LostMeta | Trial::LostQuorum | Trial::RestoredMajority) => &[0, 0, 1, 2, 3, 5],
         };
         let mut kinds = BTreeSet::from([0, 1].map(|_| KINDS[choices[self.below(choices.len())]]));
         if self.profile.manages {

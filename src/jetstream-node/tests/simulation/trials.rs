@@ -40,10 +40,14 @@ pub(crate) enum Trial {
     Keys,
     /// Dead letters, with or without order by key.
     DeadLetters,
+    /// One server has many unreadable sectors, and the others have damaged lengths in their records.
+    BadSectors,
+    /// Most servers are restored from images, and the other one returns with the history that they have lost.
+    RestoredMajority,
 }
 
 impl Trial {
-    pub(crate) const ALL: [Self; 7] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::ScatteredDamage,
         Self::RuinedRecords,
         Self::LostMeta,
@@ -51,6 +55,8 @@ impl Trial {
         Self::Deliveries,
         Self::Keys,
         Self::DeadLetters,
+        Self::BadSectors,
+        Self::RestoredMajority,
     ];
 
     pub(crate) fn of(seed: u64) -> Option<Self> {
@@ -59,7 +65,7 @@ impl Trial {
     }
 
     pub(crate) fn damages_records(self) -> bool {
-        matches!(self, Self::ScatteredDamage | Self::RuinedRecords)
+        matches!(self, Self::ScatteredDamage | Self::RuinedRecords | Self::BadSectors)
     }
 }
 
@@ -68,6 +74,8 @@ struct Place {
     path: PathBuf,
     /// The offsets that its checksum covers.
     offsets: Vec<usize>,
+    /// Those of the lengths of its subject and its headers.
+    lengths: Vec<usize>,
 }
 
 impl World {
@@ -82,7 +90,9 @@ impl World {
                 {
                     let header_len = 22 + record.subject.len()..26 + record.subject.len();
                     let offsets = (0..len).filter(|at| !header_len.contains(at)).map(|at| offset + at).collect();
-                    places.insert(record.seq, Place { path: path.clone(), offsets });
+                    let of_headers = (!record.headers.is_empty()).then_some(offset + header_len.start);
+                    let lengths = [offset + 20].into_iter().chain(of_headers).collect();
+                    places.insert(record.seq, Place { path: path.clone(), offsets, lengths });
                 }
             }
         }
@@ -127,7 +137,7 @@ impl World {
                 let keeper = (context >= ruined).then(|| (context + 1 + self.below(slots.len() - 1)) % slots.len());
                 for (at, slot) in slots.iter().copied().enumerate().filter(|(at, _)| Some(*at) != keeper) {
                     if keeper.is_none() || at == context % slots.len() || !self.one_in(3) {
-                        let Place { path, offsets } = &places[at][&seq];
+                        let Place { path, offsets, .. } = &places[at][&seq];
                         let (offset, bit) = (offsets[self.below(offsets.len())], 1 << self.below(8));
                         self.log_line(format_args!("s{slot} {seq} is damaged at {offset} of {}", path.display()));
                         assert!(self.servers[slot].files.disk.flip(path, offset, bit), "the block exists");
@@ -149,6 +159,91 @@ impl World {
             self.schedule_input(slot, delay, Input::Scrub);
         }
         self.load = Some(100 * MS);
+    }
+
+    /// Makes a third of the files of one server unreadable, and flips lengths in the blocks of the others, while the servers run or
+    /// after all have stopped.
+    pub(crate) fn damage_sectors(&mut self) {
+        let (is_stopped, victim) = (self.one_in(2), self.any_server());
+        if is_stopped {
+            self.settle();
+            self.slots().for_each(|slot| self.stop_cleanly(slot));
+        } else {
+            self.slots().for_each(|slot| self.write_blocks(slot));
+        }
+        for slot in self.slots().filter(|slot| *slot != victim) {
+            let places = self.records().iter().flat_map(|it| self.places(slot, it.name()).into_values()).collect();
+            for Place { path, lengths, .. } in self.shuffled(places).into_iter().take(4) {
+                let (offset, bit) = (lengths[self.below(lengths.len())], 1 << self.below(3));
+                assert!(self.servers[slot].files.disk.flip(&path, offset, bit), "the block exists");
+                self.count_fault("flipped length", slot);
+            }
+        }
+        let parts: &[&str] = if is_stopped { &["/streams/", "nats-rs/meta"] } else { &[".blk"] };
+        for (path, bytes) in self.servers[victim].files.disk.files() {
+            if !bytes.is_empty() && parts.iter().any(|part| path.to_string_lossy().contains(part)) && self.one_in(3) {
+                let offset = self.below(bytes.len());
+                self.log_line(format_args!("s{victim} {} is unreadable at {offset}", path.display()));
+                self.servers[victim].files.disk.make_unreadable(&path, offset);
+                self.count_fault("unreadable sector", victim);
+            }
+        }
+        self.oracle.revisions.remove(&self.servers[victim].id);
+        for slot in self.slots() {
+            self.servers[slot].is_disk_bad = true;
+            self.start(slot);
+        }
+        self.load = Some(50 * MS);
+    }
+
+    /// Restores two of three servers from images while the third is down. It returns when they have continued, and must keep the
+    /// files of its history without serving it.
+    ///
+    /// What the lost history has promised is void, so the checks go back to the time of the images too.
+    pub(crate) fn restore_majority(&mut self) {
+        self.settle();
+        let late = self.any_server();
+        let restored: Vec<_> = self.slots().filter(|slot| *slot != late).collect();
+        restored.iter().for_each(|slot| self.take_image(*slot));
+        let imaged = (self.oracle.clone(), self.histories.clone(), self.metadata.clone());
+        self.continue_history(&self.slots().collect::<Vec<_>>());
+        self.settle();
+        self.slots().for_each(|slot| self.kill(slot));
+        // The clocks of the servers differ by less.
+        self.run_for(3 * SECOND);
+        (self.oracle, self.histories, self.metadata) = imaged;
+        for slot in restored.iter().copied() {
+            self.servers[slot].files = self.servers[slot].image.take().expect("an image");
+            self.start(slot);
+        }
+        self.count_fault("majority restored from images", late);
+        self.oracle.with_lost_history = Some(late);
+        self.distrust(late, |_| true, false);
+        self.continue_history(&restored);
+        self.start(late);
+        self.expect("the lost history set aside", 10 * SECOND, |world| {
+            let files = world.servers[late].files.disk.files();
+            world.any_stream(|_, record| {
+                let part = format!("/streams/{}/msgs/", record.name());
+                let is_aside = |path: &str| path.contains("/set-aside/") && path.contains(&part);
+                (!files.iter().any(|(path, _)| is_aside(&path.to_string_lossy()))).then(|| "it is not".to_owned())
+            })
+        });
+    }
+
+    /// Lets the running servers store messages in all streams, and sometimes restarts them.
+    fn continue_history(&mut self, running: &[usize]) {
+        self.load = Some(30 * MS);
+        for _ in 0..1 + self.below(2) {
+            if self.one_in(2) {
+                running.iter().for_each(|slot| self.stop_cleanly(*slot));
+                running.iter().for_each(|slot| self.start(*slot));
+            }
+            let start = self.now;
+            self.expect("writes", 10 * SECOND, |world| world.any_stream(|world, it| world.lacks_write(it, start)));
+            let span = self.between(100 * MS, SECOND);
+            self.run_for(span);
+        }
     }
 
     /// Writes what the stores of a server have buffered, and empties their caches.

@@ -1,6 +1,7 @@
 //! [`Applied`]: the state of a replica, and the only function that changes it.
 
 mod digest;
+mod lineage;
 mod snapshot;
 
 use std::collections::BTreeMap;
@@ -25,6 +26,7 @@ use crate::message_ids::MessageIds;
 
 pub use digest::Digest;
 pub(crate) use digest::hash;
+pub(crate) use lineage::{GroupPoint, Lineage};
 pub use snapshot::{FoundSnapshot, Group};
 pub(crate) use snapshot::{describe_snapshot, snapshotted_consumers};
 
@@ -57,13 +59,19 @@ pub struct Applied {
     purge_counts: Vec<u64>,
     snapshots: SnapshotPace,
     digests: Digests,
+    /// Empty below level 3.
+    pub(crate) lineage: Lineage,
     /// The last entry that may have removed a message which was missing then; 0 if there is none.
     purged_index: u64,
     /// The last entry for whose limits messages were missing, until the other replicas have shown what it removes.
     inexact_index: Option<u64>,
-    failure: Option<String>,
+    failure: Option<Box<Failure>>,
     loaded: StoredMessage,
 }
+
+/// Why a replica has stopped.
+#[derive(Debug)]
+struct Failure(String);
 
 /// A consumer of a replica.
 #[derive(Debug)]
@@ -188,6 +196,7 @@ impl Applied {
             purge_counts: Vec::new(),
             snapshots: SnapshotPace::default(),
             digests: Digests::default(),
+            lineage: Lineage::default(),
             purged_index: 0,
             inexact_index: None,
             failure: None,
@@ -204,12 +213,15 @@ impl Applied {
     /// The entry is not the next or cannot be read, or the store fails. The replica accepts no more entries then.
     pub fn apply(&mut self, id: EntryId, bytes: &[u8]) -> Result<bool, LocalFault> {
         self.check_running()?;
-        self.apply_next(id, bytes).inspect_err(|fault| self.failure = Some(fault.to_string()))
+        self.apply_next(id, bytes).inspect_err(|fault| self.failure = Some(Box::new(Failure(fault.to_string()))))
     }
 
     /// Returns the lowest level that can express the state.
     #[must_use]
     pub fn level(&self) -> level::Level {
+        if self.lineage.last().is_some() {
+            return level::Level::THIRD;
+        }
         let has_switches = self.consumers.values().any(|consumer| consumer.state().switches.is_some());
         if has_switches { level::Level::SECOND } else { level::Level::FIRST }
     }
@@ -424,7 +436,7 @@ impl Applied {
     }
 
     fn check_running(&self) -> Result<(), LocalFault> {
-        self.failure.clone().map_or(Ok(()), |reason| Err(LocalFault::Stopped { reason }))
+        self.failure.as_ref().map_or(Ok(()), |failure| Err(LocalFault::Stopped { reason: failure.0.clone() }))
     }
 
     /// The last entry that was applied, or that waits for the rest of its round.
@@ -488,7 +500,7 @@ impl Applied {
     /// Why the replica has stopped, if it has.
     #[must_use]
     pub fn failure(&self) -> Option<String> {
-        self.failure.clone().or_else(|| self.store.failure())
+        self.failure.as_ref().map(|failure| failure.0.clone()).or_else(|| self.store.failure())
     }
 
     /// Responds to a direct get on a follower. A replica that has stopped does not respond.

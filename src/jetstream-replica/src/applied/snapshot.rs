@@ -13,12 +13,14 @@
 //! | the hash of all entries; how many erasures and purges there were | numbers |
 //! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
 //! | message IDs | count, then sequence, time, bytes |
+//! | from level 3 on: the [`Lineage`] | up to the end: group, term, index |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
 use jetstream_api::{StreamConfig, json};
+use level::Level;
 use raft_group::{Bug, GroupId, LogPoint, Membership, Urgency};
 use store::{
     ConsumerStore, FileStore, HeldSnapshot, MemoryConsumerStore, ReplicaStore, SnapshotOutcome, SnapshotWrite,
@@ -29,7 +31,7 @@ use store_format::cursor::{Cursor, put_counted, put_uvarint};
 use store_format::snapshot::StoreSnapshot;
 use store_format::{FormatError, SequenceSet};
 
-use super::{Applied, AppliedConsumer, EntryId, configured, read_config};
+use super::{Applied, AppliedConsumer, EntryId, Lineage, configured, read_config};
 use crate::change::{check_level, consumer_config, name, number, put_consumer_config, put_time, time};
 use crate::error::LocalFault;
 use crate::message_ids::MessageIds;
@@ -223,6 +225,7 @@ impl Applied {
         (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
         (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
         applied.inexact_index = rest.inexact_index;
+        applied.lineage = rest.lineage;
         applied.record_purged();
         applied.record_if_inexact();
         applied.snapshots.erasures = rest.erasures;
@@ -286,6 +289,7 @@ impl Applied {
         } else {
             self.ids.encode(out)
         }
+        self.lineage.encode(out);
         bytes
     }
 }
@@ -314,6 +318,7 @@ struct Rest {
     time: Timestamp,
     consumers: Vec<(u64, AppliedConsumer)>,
     ids: MessageIds,
+    lineage: Lineage,
 }
 
 impl FoundSnapshot {
@@ -346,6 +351,10 @@ impl FoundSnapshot {
         &self.rest.consumers
     }
 
+    pub(crate) fn lineage(&self) -> &Lineage {
+        &self.rest.lineage
+    }
+
     /// Opens the replica in the state of the snapshot, and cuts off what its blocks hold after that. So the caller must have checked that
     /// the log continues from [`FoundSnapshot::entry`] without a gap. `local` has this server's settings for the store.
     ///
@@ -365,16 +374,16 @@ impl FoundSnapshot {
     }
 }
 
-/// Returns the Raft snapshot and the configuration in the bytes that a replica has added to a snapshot.
+/// Returns the Raft snapshot, the configuration and the lineage in the bytes that a replica has added to a snapshot.
 pub(crate) fn describe_snapshot(
     stream: &str,
     bytes: &[u8],
-) -> Result<(raft_group::RaftSnapshot, StreamConfig), LocalFault> {
-    let (group, entry, config, _) = decode(bytes).map_err(LocalFault::Snapshot)?;
+) -> Result<(raft_group::RaftSnapshot, StreamConfig, Lineage), LocalFault> {
+    let (group, entry, config, rest) = decode(bytes).map_err(LocalFault::Snapshot)?;
     let snapshot = group
         .raft_snapshot(entry)
         .ok_or(LocalFault::Snapshot(FormatError::Inconsistent { what: "it has no members" }))?;
-    Ok((snapshot, read_config(stream, config)?))
+    Ok((snapshot, read_config(stream, config)?, rest.lineage))
 }
 
 /// Returns the group, the last entry, the consumers, and whether a leader has configured the state, from the bytes that a replica has
@@ -417,13 +426,13 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
             time: last_time,
             consumers,
             ids: MessageIds::decode(cursor)?,
+            lineage: if level >= Level::THIRD.0 { Lineage::decode(cursor)? } else { Lineage::default() },
         },
     ))
 }
 
 #[cfg(test)]
 mod tests {
-    use level::Level;
     use store::MemoryStore;
 
     use super::*;

@@ -2,6 +2,7 @@
 
 use clock::Moment;
 use jetstream::{Delivered, StreamContext};
+use level::Level;
 use raft_group::{HostEffect, Liveness, LogChange, LogPoint, LogRead, Output, Retention};
 use store::Position;
 
@@ -9,6 +10,7 @@ use super::contents::Contents;
 use super::ending::Stage;
 use super::leading::Leading;
 use super::{ReplicaOutput, StreamReplica, snapshots};
+use crate::applied::GroupPoint;
 use crate::store_sync::{StoreSync, SyncInput};
 use crate::{EntryId, LeaderParts, LocalFault, StreamLeader};
 
@@ -227,6 +229,12 @@ impl StreamReplica {
             None => _ = self.contents.open(&self.files, &self.spec.config, context)?.apply(id, bytes)?,
         }
         let applied = self.contents.open(&self.files, &self.spec.config, context)?;
+        // A start may know an earlier level than the snapshot, and a lineage must have no gaps.
+        if let Some(local_peer) = &self.local_peer
+            && (self.spec.level >= Level::THIRD || applied.lineage.last().is_some())
+        {
+            applied.lineage.record(GroupPoint { group: local_peer.store_group(), point });
+        }
         if raft_group::Bug::ExpiresByOwnClock.is_on() {
             applied.store_mut().expire(context.now.wall)?;
         }

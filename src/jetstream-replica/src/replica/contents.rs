@@ -9,6 +9,7 @@ use jetstream_api::StreamConfig;
 use raft_group::{Store, StoredLog};
 
 use super::leading::Leading;
+use crate::applied::GroupPoint;
 use crate::{Applied, FoundFiles, FoundSnapshot, LocalFault, ReplicaFiles};
 
 /// The state of a replica's store.
@@ -114,6 +115,11 @@ impl Contents {
             Self::Leading(leading) => Some(leading.leader.applied()),
             Self::Empty | Self::WithSnapshot(_) | Self::WithoutSnapshot | Self::Ended => None,
         }
+    }
+
+    /// Returns the last entry with data that the store has, if its lineage is known.
+    pub(super) fn last_entry(&self) -> Option<GroupPoint> {
+        if let Self::WithSnapshot(found) = self { found.lineage().last() } else { self.applied()?.lineage.last() }
     }
 
     pub(super) fn applied_mut(&mut self) -> Option<&mut Applied> {

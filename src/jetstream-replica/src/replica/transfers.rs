@@ -7,6 +7,7 @@ use raft_group::{HostEffect, Liveness, LocalPeer, RaftSnapshot, Retention};
 use super::contents::{Contents, is_damage};
 use super::output::{Job, Work};
 use super::{ReplicaOutput, StreamReplica};
+use crate::applied::GroupPoint;
 use crate::store_sync::{Context, SyncOutput};
 use crate::{Applied, LocalFault};
 
@@ -18,6 +19,8 @@ impl StreamReplica {
             self.outputs.push_back(ReplicaOutput::EraseLog(urgency));
         }
         let is_related = self.local_peer.as_ref().is_some_and(LocalPeer::has_earlier_state);
+        let unapplied = |it: &LocalPeer| Some(GroupPoint { group: it.store_group(), point: it.last_unapplied()? });
+        let last_committed = self.local_peer.as_ref().and_then(unapplied).or_else(|| self.contents.last_entry());
         let Some(group) = self.local_peer.as_mut().and_then(|local_peer| local_peer.group_mut()) else {
             self.sync.pause();
             return false;
@@ -30,6 +33,7 @@ impl StreamReplica {
             files,
             servers_with_data,
             is_related,
+            last_committed,
             level: self.spec.level,
             group,
             applied,

@@ -35,7 +35,7 @@ use store::Staging;
 use store_format::SequenceSet;
 use work::Job;
 
-use crate::applied::Digest;
+use crate::applied::{Digest, GroupPoint};
 use crate::{Applied, LocalFault, ReplicaFiles};
 
 pub use message::{Chunk, DeletedResponse, RepairMessage, RepairResponse, Step};
@@ -83,6 +83,8 @@ pub(crate) struct StoreSync {
     repair: Option<Box<Repair>>,
     /// Numbers incoming transfers and rounds of repair.
     count: u64,
+    /// Whether the log has said that a block cannot be read.
+    is_read_failing: bool,
 }
 
 #[derive(Debug)]
@@ -121,6 +123,8 @@ pub(crate) struct Context<'a> {
     pub(crate) servers_with_data: &'a [ServerId],
     /// Whether the store is from before the present peer, and has a part of the same history.
     pub(crate) is_related: bool,
+    /// The last committed entry with data that the store has, or the log of an earlier peer.
+    pub(crate) last_committed: Option<GroupPoint>,
     /// The level of the cluster.
     pub(crate) level: Level,
     pub(crate) group: &'a mut RaftGroup,
@@ -163,6 +167,12 @@ impl StoreSync {
         }
         self.comparison.review(context);
         self.review_repair(context);
+        let failure = context.applied.as_deref().and_then(|applied| applied.store().lost().read_failure.as_ref());
+        if !std::mem::replace(&mut self.is_read_failing, failure.is_some())
+            && let Some((_, reason)) = failure
+        {
+            tracing::error!("JetStream stream '{}' cannot read its messages: {reason}", context.label());
+        }
     }
 
     /// Ends everything while the replica is in no group. Blocks that were fetched stay for the next transfer.

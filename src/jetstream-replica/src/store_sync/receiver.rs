@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
-use raft_group::{PeerId, RaftSnapshot, ServerId};
+use raft_group::{DataLossCause, PeerId, RaftSnapshot, ServerId};
 use store::{Base, Hold, Staging};
 use store_format::compression::BLOCK_LEN_MAX;
 
@@ -24,7 +24,7 @@ use super::message::{Chunk, SNAPSHOT_PART, Step};
 use super::settings::Slot;
 use super::work::{Fetching, Job, Progressed, Stored};
 use super::{BLOCKS_AHEAD_MAX, Context, Progress, SILENCE_MAX, SyncOutput};
-use crate::applied::configured;
+use crate::applied::{GroupPoint, configured};
 use crate::{Applied, LocalFault, ReplicaFiles};
 
 /// How long the blocks of an interrupted transfer wait for the next one.
@@ -170,7 +170,15 @@ impl Receiver {
         let (from, transfer) = incoming.origin;
         incoming.deadline = context.turn.now + SILENCE_MAX;
         match (stored.map(|stored| stored.0), &incoming.fetching) {
-            (Ok(Progressed::Begun(fetching)), _) => incoming.fetching = Some(fetching),
+            (Ok(Progressed::Begun(fetching)), _) => {
+                let end = GroupPoint { group: fetching.snapshot.group, point: fetching.snapshot.point };
+                if context.last_committed.is_some_and(|own| fetching.lineage.excludes(own, end)) {
+                    self.end(context);
+                    context.outputs.push(SyncOutput::Diverged(DataLossCause::OtherHistory));
+                } else {
+                    incoming.fetching = Some(fetching);
+                }
+            }
             (Ok(Progressed::Base(block, base, hash)), _) => {
                 context.send_step(from, transfer, Step::Want { block, len: base.bytes.len() as u64, hash });
                 incoming.awaited.insert(block, (base, Vec::new()));

@@ -8,7 +8,7 @@ use store::{Base, Fetch, HeldSnapshot, StagingAccess};
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
 
-use crate::applied::{configured, describe_snapshot, hash};
+use crate::applied::{Lineage, configured, describe_snapshot, hash};
 use crate::{LocalFault, ReplicaFiles};
 
 /// A snapshot that is being fetched.
@@ -17,6 +17,7 @@ pub(super) struct Fetching {
     pub(super) fetch: Fetch,
     pub(super) snapshot: raft_group::RaftSnapshot,
     pub(super) config: StreamConfig,
+    pub(super) lineage: Lineage,
 }
 
 /// Work for the transfer with this number on this server.
@@ -115,8 +116,8 @@ fn difference(block: Bytes, (len, its_hash): (u64, u64)) -> (u64, Bytes) {
 
 fn begin(files: &ReplicaFiles, access: StagingAccess, bytes: &[u8]) -> Result<Progressed, LocalFault> {
     let stored = StoreSnapshot::decode(bytes, &Hasher::named(files.name()), None).map_err(LocalFault::Snapshot)?;
-    let (snapshot, config) = describe_snapshot(files.name(), &stored.replica)?;
+    let (snapshot, config, lineage) = describe_snapshot(files.name(), &stored.replica)?;
     let is_compressed = configured(&files.local, &config).is_compressed;
     let fetch = access.begin(stored, is_compressed, || files.mend_directory(&config, true))?;
-    Ok(Progressed::Begun(Arc::new(Fetching { fetch, snapshot, config })))
+    Ok(Progressed::Begun(Arc::new(Fetching { fetch, snapshot, config, lineage })))
 }

@@ -607,3 +607,66 @@ fn a_restored_quorum_whose_clocks_went_back_keeps_a_copy_of_its_history_if_a_com
     assert_eq!(trio.wait_until_equal().messages.len(), 102);
     assert!(trio.servers[0].disk.exists(Path::new("/data/nats-rs/set-aside/1/jetstream/A/streams/S")).unwrap());
 }
+
+#[test]
+fn a_lost_history_is_set_aside_although_the_others_have_compacted_their_logs() {
+    // The messages that the restore takes, and whether the log of the returning server is untrusted too.
+    for (lost, is_untrusted) in [(0, false), (0, true), (5, false), (5, true)] {
+        let case = format!("{lost} lost, {is_untrusted}");
+        let mut trio = Trio::new(config(""));
+        trio.spec.level = level::Level::THIRD;
+        for at in 0..3 {
+            let spec = trio.spec.clone();
+            trio.with(at, |replica, _, _| replica.handle_spec(spec));
+        }
+        trio.publish(2);
+        trio.pass(Duration::from_millis(200));
+        let images =
+            [0, 2].map(|at| (at, trio.servers[at].disk.after_crash(CrashOutcome::Kept), trio.servers[at].log.clone()));
+        trio.publish(lost);
+        trio.pass(Duration::from_millis(200));
+        trio.cut_power(1);
+        for (at, disk, log) in images {
+            (trio.servers[at].disk, trio.servers[at].log) = (disk, log);
+            trio.start(at);
+        }
+        trio.publish(100);
+        [0, 2].into_iter().for_each(|at| trio.stop(at));
+        [0, 2].into_iter().for_each(|at| trio.start(at));
+        trio.leader();
+        if is_untrusted {
+            let server = &mut trio.servers[1];
+            let peer = raft_group::RaftLog::states(&server.log)[0].identity.peer;
+            let record = raft_group::TrustRecord::Untrusted(peer, raft_group::DataLossCause::FileDamaged);
+            server.log_trust.record(&[record]).unwrap();
+        }
+        trio.start(1);
+        trio.pass(Duration::from_secs(2));
+        assert_eq!(trio.wait_until_equal().messages.len(), 102, "{case}");
+
+        let block = Path::new("/data/nats-rs/set-aside/1").join(Trio::block(1).strip_prefix("/data").unwrap());
+        let kept = trio.servers[1].disk.contents(&block);
+        let has_last = kept.map(|kept| String::from_utf8_lossy(&kept).contains(&payload(2 + lost)));
+        assert_eq!(has_last, (lost > 0).then_some(true), "{case}");
+    }
+}
+
+#[test]
+fn histories_get_their_own_terms_although_the_clocks_were_ahead_before_the_images() {
+    let mut trio = Trio::new(config(""));
+    trio.pass(Duration::from_secs(1));
+    elect_again(&mut trio);
+    trio.pass(Duration::from_millis(200));
+    trio.clock_lag = Duration::from_secs(3600);
+    let images =
+        [0, 1, 2].map(|at| (trio.servers[at].disk.after_crash(CrashOutcome::Kept), trio.servers[at].log.clone()));
+    let terms = [0, 1].map(|_| {
+        for (at, (disk, log)) in images.iter().enumerate() {
+            (trio.servers[at].disk, trio.servers[at].log) = (disk.after_crash(CrashOutcome::Kept), log.clone());
+        }
+        elect_again(&mut trio);
+        let leader = trio.leader();
+        trio.with(leader, |replica, _, _| replica.group().map(raft_group::RaftGroup::term))
+    });
+    assert_ne!(terms[0], terms[1]);
+}

@@ -11,7 +11,7 @@ use monitor_api::{
     FormatLevels, META_GROUP, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupInfo, RaftPeerInfo, Raftz,
     RaftzOptions, StreamAssignment,
 };
-use raft_group::{GroupStatus, Role, ServerId};
+use raft_group::{GroupStatus, HealthProblem, Role, ServerId};
 
 use super::passed_on;
 use super::replica::condition;
@@ -102,7 +102,9 @@ impl JetStream {
         }
         let offline = metadata.servers().filter(|server| server.id != node.id() && !node.is_live(server.id)).count();
         let log = node.log_status();
+        let lacks_inodes = node.health_problem() == Some(HealthProblem::NoInodes);
         let gauges = [
+            ("disk_lacks_inodes", "Whether the disk of the store directory has no inodes left", lacks_inodes.into()),
             ("meta_format_level", "Format level of the cluster", metadata.level().0.into()),
             ("meta_has_leader", "Whether this server knows a meta leader", u64::from(cluster.meta_leader().is_some())),
             ("meta_servers", "Servers in the meta group", metadata.servers().count() as u64),

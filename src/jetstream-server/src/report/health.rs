@@ -187,10 +187,7 @@ impl Search<'_> {
             if lost.bytes > 0 || !lost.seqs.is_empty() {
                 warnings.push(stream_fault(account.name(), owner.name(), &jetstream_node::describe_loss(lost)));
             }
-            if let Some((_, reason)) = &lost.read_failure {
-                let what = format!("cannot read its messages: {reason}");
-                warnings.push(stream_fault(account.name(), owner.name(), &what));
-            }
+            warnings.extend(lost.faults().iter().map(|what| stream_fault(account.name(), owner.name(), what)));
         };
         let mut missing = account.missing_consumers(owner.name());
         // Both under one claim: the stream may change its role between two.

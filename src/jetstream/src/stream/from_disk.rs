@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use jetstream_api::StreamConfig;
+use jetstream_api::{StreamConfig, read_stored_consumer};
 use store::{FileStore, StoreConfig, StoreDirectory};
 
 use super::{Stream, StreamParts};
@@ -66,8 +66,20 @@ impl OpenedStream {
         let mut offline_consumers = BTreeMap::new();
         for found in directory.consumers(account, &name)? {
             let location = directory.consumer_location(account, &name, &found.name);
-            let added = ConsumerParts::open(&found, location, settings.durability)
-                .and_then(|parts| stream.add_consumer(parts, context).map_err(|error| error.description));
+            let parts = ConsumerParts::open(&found, location, settings.durability);
+            if parts.as_ref().is_ok_and(|parts| parts.store.is_log_damaged()) {
+                let what = format!("may repeat deliveries of the consumer '{}', whose log is damaged", found.name);
+                tracing::error!("JetStream stream '{account} > {name}' {what}");
+                stream.store.record_other_damage(what);
+            }
+            let stored = || read_stored_consumer(found.meta.as_ref().ok()?).ok();
+            if let Err(reason) = &parts
+                && stored().is_none_or(|stored| stored.unsupported.is_none())
+            {
+                let what = format!("could not open the files of the consumer '{}' at its start: {reason}", found.name);
+                stream.store.record_other_damage(what);
+            }
+            let added = parts.and_then(|parts| stream.add_consumer(parts, context).map_err(|error| error.description));
             if let Err(reason) = added {
                 // Otherwise a stream with interest retention would remove the messages that only this consumer needs.
                 stream.record_absent_consumer();

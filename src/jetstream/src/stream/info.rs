@@ -47,7 +47,8 @@ pub fn store_state(store: &dyn StreamStore, wants_deleted: bool) -> StreamState 
     let state = store.state();
     let lost = store.lost();
     let deleted = if wants_deleted { store.deleted().iter().collect() } else { Vec::new() };
-    let has_lost = lost.bytes > 0 || lost.seqs.first().is_some();
+    let faults = lost.faults();
+    let has_lost = lost.bytes > 0 || lost.seqs.first().is_some() || !faults.is_empty();
     StreamState {
         messages: state.msgs,
         bytes: state.bytes,
@@ -60,7 +61,7 @@ pub fn store_state(store: &dyn StreamStore, wants_deleted: bool) -> StreamState 
         subjects: BTreeMap::new(),
         num_deleted: state.deleted,
         deleted,
-        lost: has_lost.then(|| LostStreamData { msgs: lost.seqs.iter().collect(), bytes: lost.bytes }),
+        lost: has_lost.then(|| LostStreamData { msgs: lost.seqs.iter().collect(), bytes: lost.bytes, faults }),
         consumer_count: 0,
     }
 }

@@ -35,6 +35,7 @@ impl Stream {
             tracing::error!(
                 "JetStream stream '{account} > {name}' may repeat or skip messages of its sources: {error}"
             );
+            self.store.record_other_damage(format!("may repeat or skip messages of its sources: {error}"));
         }
         let schedules_from = if self.config.allow_msg_schedules {
             self.publishing.schedules.take_kept(self.store.as_mut(), &self.rounds, self.last.seq)

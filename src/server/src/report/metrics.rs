@@ -100,24 +100,29 @@ fn add_losses(metrics: &mut Exposition, labels: &[(&str, &str)], counts: &ScrubC
         metrics.add(&format!("natsrs_{name}"), help, MetricKind::Counter, labels, value);
     }
     let Some(jsz) = jsz else { return };
-    let help = ["Messages lost to disk damage", "Damaged bytes on disk that contained no message"];
-    let mut sums = [0.0, 0.0];
+    let kinds = [
+        ("lost_messages", "Messages lost to disk damage"),
+        ("lost_bytes", "Damaged bytes on disk that contained no message"),
+        ("store_faults", "Blocks that cannot be read, and damaged files of consumers and sources"),
+    ];
+    let mut sums = [0.0; 3];
     let accounts = jsz.account_details.iter();
     for (account, stream) in accounts.flat_map(|account| account.streams.iter().map(move |stream| (account, stream))) {
         let Some(lost) = stream.state.get("lost") else { continue };
-        let messages = match lost.get("msgs") {
-            Some(OrderedJson::Array(sequences)) => sequences.len() as f64,
+        let count = |name| match lost.get(name) {
+            Some(OrderedJson::Array(items)) => items.len() as f64,
             _ => 0.0,
         };
-        let found = [messages, lost.get("bytes").and_then(OrderedJson::as_f64).unwrap_or_default()];
+        let found =
+            [count("msgs"), lost.get("bytes").and_then(OrderedJson::as_f64).unwrap_or_default(), count("faults")];
         let mut labels = labels.to_vec();
         labels.extend([("account", account.name.as_str()), ("stream_name", stream.name.as_str())]);
-        for ((kind, help), (value, sum)) in ["messages", "bytes"].iter().zip(help).zip(found.iter().zip(&mut sums)) {
-            metrics.add(&format!("natsrs_stream_lost_{kind}"), help, MetricKind::Gauge, &labels, *value);
+        for ((kind, help), (value, sum)) in kinds.iter().zip(found.iter().zip(&mut sums)) {
+            metrics.add(&format!("natsrs_stream_{kind}"), help, MetricKind::Gauge, &labels, *value);
             *sum += value;
         }
     }
-    for ((kind, help), sum) in ["messages", "bytes"].iter().zip(help).zip(sums) {
-        metrics.add(&format!("natsrs_lost_{kind}"), help, MetricKind::Gauge, labels, sum);
+    for ((kind, help), sum) in kinds.iter().zip(sums) {
+        metrics.add(&format!("natsrs_{kind}"), help, MetricKind::Gauge, labels, sum);
     }
 }

@@ -53,6 +53,9 @@ pub struct DamagedBytes {
     pub is_zero: bool,
     /// The highest sequence before them in the block; 0 if none.
     pub after_seq: u64,
+    /// The sequence of the tombstone that starts the block, if no message is before them; else 0. A purge of everything starts a
+    /// block in this way, and every later message has a higher sequence.
+    pub purged_to: u64,
     /// The next sequence behind them in the block.
     pub before_seq: Option<u64>,
     /// Sequences that the bytes themselves speak of. Nothing vouches for them.
@@ -109,10 +112,13 @@ impl BlockBytes {
     /// Visits every record in order; returns the damage.
     pub fn walk<'a>(&'a self, hasher: &Hasher, mut visit: impl FnMut(Step<'a>)) -> Vec<DamagedBytes> {
         let mut damage: Vec<DamagedBytes> = Vec::new();
-        let mut last_seq = 0;
+        let (mut last_seq, mut first_tombstone) = (0, None);
         for found in Scanner::new(&self.plain, *hasher) {
             match found {
                 BlockPart::Record { offset, len, record } => {
+                    if record.kind == RecordKind::Tombstone {
+                        first_tombstone.get_or_insert(record.seq);
+                    }
                     let is_stale = record.kind != RecordKind::Tombstone && record.seq <= last_seq;
                     if record.kind != RecordKind::Tombstone && !is_stale {
                         last_seq = record.seq;
@@ -142,6 +148,7 @@ impl BlockBytes {
                         is_cut,
                         is_zero,
                         after_seq,
+                        purged_to: first_tombstone.filter(|_| after_seq == 0).unwrap_or(0),
                         before_seq,
                         hints,
                         written,

@@ -158,3 +158,18 @@ fn a_gap_in_blocks_and_sequences_is_noted_and_an_error_where_nothing_can_be_dele
     fixture.disk.insert(&dir.join("meta.inf"), config.to_string().as_bytes());
     assert_eq!(gap(&root), (Severity::Error, vec![(255, 312)], message.to_owned()));
 }
+
+#[test]
+fn damage_to_the_first_message_after_a_purge_takes_no_purged_ones() {
+    let ((disk, location, ..), config) = (killed_stream(0), StoreConfig::new("S"));
+    let mut store = FileStore::open(location.clone(), config.clone(), NOW).expect("opens");
+    store.purge(&store::Purge::All).expect("there is space");
+    for payload in [&[7; 900][..], b"next"] {
+        store.append(store::NewMessage { subject: b"a", headers: b"", payload }, NOW).expect("there is space");
+    }
+    store.sync_now().expect("the disk works");
+    drop(store);
+    let _ = disk.remove_file(&location.dir.join("msgs/index.db"));
+    assert!(disk.flip(&location.dir.join("msgs/2.blk"), 500, 1));
+    assert_told(&disk, (&location, &config), &(22, vec![(21, 21)]), "after a purge");
+}

@@ -182,6 +182,11 @@ impl Check<'_> {
     /// The first blocks, if no index lists them and the server has noted that the stream began there.
     fn missing_first(&mut self, picture: &Picture, walk: &Walk) {
         let Some((number, first)) = picture.missing_first() else { return };
+        // A purge has removed the block, and the damage after its tombstone is reported by itself.
+        let damage = walk.blocks.iter().find(|block| block.number > number).and_then(|block| block.damage.first());
+        if damage.is_some_and(|damage| damage.purged_to > 0 && damage.purged_to.saturating_add(1) == first) {
+            return;
+        }
         let next = walk.blocks.iter().filter(|block| block.number > number).find_map(|block| block.edges);
         let Some((next, _)) = next.filter(|(next, _)| picture.index().is_none() && first < *next) else { return };
         let mut missing = SequenceSet::new();
@@ -575,7 +580,7 @@ struct Bounds {
 impl Bounds {
     /// The sequences that damaged bytes may have held.
     fn range_of(&self, damage: &DamagedBytes) -> (u64, u64) {
-        let first = damage.after_seq.max(self.before).saturating_add(1);
+        let first = damage.after_seq.max(damage.purged_to).max(self.before).saturating_add(1);
         let end = damage.before_seq.or(self.behind).map_or(self.highest, |next| next.saturating_sub(1));
         (first, end)
     }

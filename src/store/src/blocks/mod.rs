@@ -306,6 +306,14 @@ impl<B: Backing> BlockStore<B> {
         &self.lost
     }
 
+    /// Adds to [`Lost::other_damage`], unless that has many entries.
+    pub fn record_other_damage(&mut self, what: String) {
+        const OTHER_DAMAGE_MAX: usize = 100;
+        if self.lost.other_damage.len() < OTHER_DAMAGE_MAX {
+            self.lost.other_damage.push(what);
+        }
+    }
+
     /// The highest sequence that is durable.
     fn visible_last(&self) -> u64 {
         self.catalog.visible_last(&self.ledger)

@@ -131,6 +131,7 @@ pub struct FileConsumerStore {
     writing: Option<Writing>,
     /// A log that could not be made shorter is left alone until then.
     log_rests_until: Timestamp,
+    is_log_damaged: bool,
 }
 
 /// A state that is being written aside.
@@ -257,6 +258,7 @@ impl FileConsumerStore {
         let mut store = Self::with_state(location, config, meta.key.clone(), found.state);
         (store.has_state_file, store.is_name_inherited) = (found.has_state_file, found.has_state_file);
         store.is_state_file_old = found.is_state_file_old;
+        store.is_log_damaged = found.is_log_damaged;
         let is_same_config =
             found.config.is_none_or(|before| before == ConsumerStoreConfig { durability: before.durability, ..config });
         store.log.tail = found.tail.filter(|_| is_same_config);
@@ -325,6 +327,7 @@ impl FileConsumerStore {
             fold_pace: None,
             writing: None,
             log_rests_until: Timestamp::EPOCH,
+            is_log_damaged: false,
         }
     }
 
@@ -624,6 +627,10 @@ impl ConsumerStore for FileConsumerStore {
 
     fn state(&self) -> &ConsumerState {
         &self.state
+    }
+
+    fn is_log_damaged(&self) -> bool {
+        self.is_log_damaged
     }
 
     fn has_state(&self) -> bool {

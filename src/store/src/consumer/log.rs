@@ -151,6 +151,45 @@ impl LogCodec {
         Ok(())
     }
 
+    /// Whether a log has a fault that a crash does not explain. A changed bit in its last frame looks like a crash.
+    ///
+    /// A power failure may keep a few unsynced frames and lose the one before, but it leaves zeros in its place.
+    pub(super) fn is_damaged(&self, bytes: &[u8]) -> bool {
+        /// The next frames are searched within this many bytes.
+        const SEARCHED_LEN: usize = 16 << 10;
+        const UNSYNCED_FRAMES_MAX: usize = 8;
+        let (magic, frames) = bytes.split_at_checked(MAGIC.len()).unwrap_or((bytes, &[]));
+        let (count, rest) = self.skip_frames(frames, Checksum::default(), usize::MAX);
+        let is_unreadable = |bytes: &[u8]| bytes.ends_with(&[disk::FILLER; CHECKSUM_LEN]);
+        if count > 0 && magic != MAGIC && magic != MAGIC_WITH_SWITCHES || !rest.is_empty() && is_unreadable(bytes) {
+            return true;
+        }
+        let searched = rest.get(..SEARCHED_LEN).unwrap_or(rest);
+        let first_zeros = searched.windows(CHECKSUM_LEN).position(|bytes| bytes == [0; CHECKSUM_LEN]);
+        let is_followed = |start: usize| {
+            // The frame at `start` cannot be checked, but the next one has its checksum in its own.
+            let Some((checksum, _, after)) = rest.get(start..).and_then(split_frame) else { return false };
+            let is_after_hole = first_zeros.is_some_and(|zeros| zeros < rest.len() - after.len());
+            let needed = if is_after_hole { UNSYNCED_FRAMES_MAX } else { 1 };
+            self.skip_frames(after, checksum, needed).0 == needed
+        };
+        searched.chunks_exact(2 * CHECKSUM_LEN).any(|bytes| bytes.iter().all(|byte| *byte == disk::FILLER))
+            || (0..searched.len()).any(is_followed)
+    }
+
+    /// Returns how many frames with right checksums follow one with the checksum `before`, and the bytes after them.
+    fn skip_frames<'a>(&self, mut bytes: &'a [u8], mut before: Checksum, count_max: usize) -> (usize, &'a [u8]) {
+        let mut count = 0;
+        while count < count_max
+            && let Some((checksum, body, rest)) = split_frame(bytes)
+            && self.checksum(before, body.len() as u32, body) == checksum
+        {
+            (bytes, before) = (rest, checksum);
+            count += 1;
+        }
+        (count, bytes)
+    }
+
     /// What is in a log, as far as it is whole; `None` if not even the head is.
     pub(super) fn replay(&self, bytes: &[u8]) -> Option<Replayed> {
         // A frame that doesn't fit has changed some of the state already.
@@ -197,6 +236,14 @@ impl LogCodec {
     fn checksum(&self, before: Checksum, len: u32, body: &[u8]) -> Checksum {
         self.hasher.checksum(&[&before, &len.to_le_bytes(), body])
     }
+}
+
+/// Returns the checksum and the body of the first frame, and the bytes after it.
+fn split_frame(bytes: &[u8]) -> Option<(Checksum, &[u8], &[u8])> {
+    let (len, rest) = bytes.split_first_chunk()?;
+    let (checksum, rest) = rest.split_first_chunk()?;
+    let (body, rest) = rest.split_at_checked(u32::from_le_bytes(*len) as usize)?;
+    Some((*checksum, body, rest))
 }
 
 impl Replayed {

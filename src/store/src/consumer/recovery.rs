@@ -23,6 +23,8 @@ pub(super) struct Found {
     pub(super) config: Option<ConsumerStoreConfig>,
     /// Whether the log has bytes after its last valid frame.
     pub(super) is_torn: bool,
+    /// Whether a crash does not explain them.
+    pub(super) is_log_damaged: bool,
     /// Whether the log continues from `o.dat`, and knows only its checksum.
     pub(super) lacks_state_file_time: bool,
 }
@@ -41,6 +43,7 @@ pub(super) fn recover(
     let replayed = log.as_deref().and_then(|bytes| codec.replay(bytes));
     let torn = log.filter(|bytes| replayed.as_ref().is_none_or(|it| it.tail.len < bytes.len() as u64));
     let is_torn = torn.is_some();
+    let is_log_damaged = torn.as_deref().is_some_and(|bytes| codec.is_damaged(bytes));
     if let Some(bytes) = torn {
         codec
             .check_version(&bytes)
@@ -67,6 +70,7 @@ pub(super) fn recover(
                 tail,
                 config,
                 is_torn,
+                is_log_damaged,
                 lacks_state_file_time,
             })
         }
@@ -83,6 +87,7 @@ pub(super) fn recover(
                 tail: None,
                 config: None,
                 is_torn,
+                is_log_damaged,
                 lacks_state_file_time: false,
             })
         }
@@ -98,6 +103,7 @@ pub(super) fn recover(
                 tail: None,
                 config: None,
                 is_torn,
+                is_log_damaged,
                 lacks_state_file_time: false,
             })
         }

@@ -106,9 +106,10 @@ impl PositionsFile {
         (present_seq, last_seq): (u64, u64),
     ) -> Result<FoundPositions> {
         let Some(mut found) = Self::at(location, stream) else { return Ok(FoundPositions::default()) };
-        let bytes = match found.disk.read(&found.path, FILE_LEN_MAX) {
+        let (bytes, is_unreadable) = match found.disk.read(&found.path, FILE_LEN_MAX) {
             Err(error) if error.is_not_found() => return Ok(FoundPositions::default()),
-            read => read?,
+            Err(error) if error.is_device_fault() => (found.disk.read_past_damage(&found.path, FILE_LEN_MAX)?, true),
+            read => (read?, false),
         };
         let (record, len) = found.merge(&bytes, last_seq + 1, present_seq + 1)?;
         let file = found.disk.open(&found.path, OpenMode::Write)?;
@@ -121,14 +122,14 @@ impl PositionsFile {
         let is_own = record.entries.iter().any(|entry| entry.name == SOURCES_SINCE && entry.identity == identity);
         found.end = End { len, stamp: record.stamp };
         found.synced_stamp = record.stamp;
-        let is_damaged = found.has_frames_after_damage(&bytes);
+        let is_damaged = is_unreadable || found.has_frames_after_damage(&bytes);
         Ok(FoundPositions { record: is_own.then_some((found, record)), is_damaged })
     }
 
     /// Whether a whole frame follows the first one that is not.
     fn has_frames_after_damage(&self, bytes: &[u8]) -> bool {
-        /// Each attempt may sum up the rest of the file, so only the length of a usual frame is searched.
-        const SEARCHED_LEN: usize = 4096;
+        /// Each attempt may sum up the rest of the file, so only a page and the length of a usual frame are searched.
+        const SEARCHED_LEN: usize = 8192;
         let end = usize::try_from(frames(bytes, &self.hasher).1).unwrap_or(usize::MAX);
         let mut rests = (end..bytes.len()).take(SEARCHED_LEN).filter_map(|start| bytes.get(start..));
         rests.any(|rest| frames(rest, &self.hasher).1 > 0)

@@ -171,3 +171,16 @@ fn damage_is_reported_and_leaves_the_positions_before_it() {
     assert!(store.read_positions(OWN.as_bytes()).is_err());
     assert_eq!((store.sources().stamp, positions(&store)), (2, vec![1, 0]));
 }
+
+#[test]
+fn an_unreadable_page_is_reported_and_leaves_the_positions_before_it() {
+    let disk = SimDisk::new(1);
+    let mut store = begun(&disk, Durability::Synced);
+    while disk.contents(Path::new(RECORD)).expect("it is there").len() < 5000 {
+        take(&mut store, "o").and_then(|_| store.sync_now()).expect("the disk works");
+    }
+    assert!(disk.make_unreadable(Path::new(RECORD), 4096));
+    let mut store = open_unread(&disk, Durability::Synced);
+    assert!(store.read_positions(OWN.as_bytes()).is_err());
+    assert!(positions(&store).first().is_some_and(|seq| *seq > 0), "{:?}", store.sources());
+}

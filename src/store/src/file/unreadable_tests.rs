@@ -146,3 +146,35 @@ fn a_stopped_consumer_keeps_its_state_whichever_file_is_unreadable() {
         consumer.force_update(state.clone()).and_then(|_| consumer.stop()).expect("it continues");
     }
 }
+
+#[test]
+fn damage_to_the_log_of_a_consumer_is_told_from_a_crash() {
+    let (whole, config) = (SimDisk::new(1), ConsumerStoreConfig::new(crate::AckPolicy::None));
+    let location = |disk: &SimDisk| directory(disk, false).consumer_location("A", "S", "C");
+    let mut consumer = FileConsumerStore::create(location(&whole), config, b"{}").expect("there is space");
+    for seq in 1..=600 {
+        let delivery = crate::Delivery { consumer_seq: seq, stream_seq: seq, count: 1, at: Timestamp::EPOCH };
+        consumer.update_delivered(delivery).and_then(|_| consumer.flush()).expect("there is space");
+    }
+    let path = location(&whole).log_path();
+    let log = whole.contents(&path).expect("it is written");
+    let is_damaged = |harm: &dyn Fn(&SimDisk) -> bool| {
+        let disk = whole.after_crash(CrashOutcome::Kept);
+        assert!(harm(&disk));
+        FileConsumerStore::open(location(&disk), config).expect("it opens").0.is_log_damaged()
+    };
+    let with_zeros = |start: usize, len: usize| {
+        is_damaged(&|disk| {
+            disk.insert(&path, &[&log[..start], &vec![0; len], &log[start + len..]].concat());
+            true
+        })
+    };
+    for at in (0..log.len()).step_by(PAGE_LEN) {
+        assert!(is_damaged(&|disk| disk.make_unreadable(&path, at)), "unreadable at {at}");
+    }
+    for at in (0..7).chain(8..150) {
+        assert!(is_damaged(&|disk| disk.flip(&path, at, 4)), "flipped at {at}");
+    }
+    assert!(with_zeros(PAGE_LEN, PAGE_LEN));
+    assert!(!with_zeros(0, 0) && !with_zeros(log.len() - 5, 5) && !with_zeros(log.len() - 90, 30));
+}

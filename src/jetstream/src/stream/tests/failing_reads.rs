@@ -61,6 +61,8 @@ fn gets_report_the_failure() {
     }
     let error = bench.stream.message(&MsgGetRequest { seq: 1, ..MsgGetRequest::default() }).expect_err("it fails");
     assert_eq!(error.err_code, ErrorCode::StreamStoreFailed.error().err_code);
+    let faults = bench.stream.state(false).lost.expect("it is reported").faults;
+    assert!(matches!(&faults[..], [fault] if fault.starts_with("cannot read its messages")), "{faults:?}");
 }
 
 #[test]
