@@ -124,3 +124,20 @@ fn relayed_requests_that_overtake_the_interest_in_their_inbox_get_their_response
         assert!(String::from_utf8_lossy(&response.payload).contains(expected), "{response:?}");
     }
 }
+
+#[test]
+fn relayed_requests_that_are_dropped_are_logged_and_counted() {
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).jetstream("request_queue_limit: 40").start().unwrap();
+    let leader = create(&cluster, 1);
+    let mut client = cluster.client(cluster.other_than(leader)).unwrap();
+    (0..30).for_each(|index| client.publish(PULL, &format!("nobody.{index}"), &[], b"1").unwrap());
+    client.expect_api("STREAM.INFO.S", &Value::Null);
+    let server = cluster.server(leader);
+    let is_reported = || {
+        let metrics = String::from_utf8(server.monitor("/metrics")?.body)?;
+        let is_counted = metrics.lines().any(|line| line.contains("cause=\"too_many\"") && !line.ends_with(" 0"));
+        let is_logged = server.log().contains("does not respond to a relayed request");
+        if is_counted && is_logged { Ok(()) } else { Err(server.log().into()) }
+    };
+    retry("the report", is_reported).unwrap();
+}

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::{Stream, take_redefined};
-use jetstream_api::{ConsumerConfig, read_stored_consumer};
+use jetstream_api::{ConsumerConfig, DeliverPolicy, read_stored_consumer};
 use jetstream_meta::{ClusterMetadata, StreamReport};
 use jetstream_replica::consumer_meta;
 use raft_group::{Bug, StreamId};
@@ -23,7 +23,15 @@ pub(crate) fn read(created: Timestamp, host: &impl Host) -> Vec<(ConsumerConfig,
         return Vec::new();
     };
     let stored = metadata.consumers(id).filter_map(|(_, definition)| read_stored_consumer(definition).ok());
-    stored.filter(|it| it.unsupported.is_none()).map(|it| (it.config, it.created)).collect()
+    stored.filter(|it| it.unsupported.is_none()).map(|it| (without_position(it.config), it.created)).collect()
+}
+
+/// The consumer of a source may have begun at that source's position, which is among the lost messages.
+fn without_position(mut config: ConsumerConfig) -> ConsumerConfig {
+    if config.sourcing && config.deliver_policy == DeliverPolicy::ByStartSequence {
+        (config.deliver_policy, config.opt_start_seq) = (DeliverPolicy::All, 0);
+    }
+    config
 }
 
 /// Reports the consumers that have changed since the last call. If `is_complete`, it reports all that the stream or the copy

@@ -27,6 +27,7 @@ mod runner;
 mod standalone;
 mod storage;
 mod tenure;
+mod undeletion;
 mod waiters;
 
 pub use balancer::{Balancer, KnownServer};
@@ -53,4 +54,5 @@ pub use runner::{Progress, RunnerInput, StreamRunner, not_leading};
 pub use standalone::{MaintenanceJob, MaintenanceStep};
 pub use storage::{Ending, Fate, OfflineStream, Storage};
 pub use tenure::Tenure;
+pub use undeletion::{is_config_of, keep_identity, latest_replicas};
 pub use waiters::{Answer, Waiter};

@@ -42,6 +42,9 @@ const FULL_PAUSE: Duration = Duration::from_secs(1);
 /// After so long without a change, a stream frees its caches. The allocator returns them to the system 10 s later.
 const REST_DELAY_MAX: Duration = Duration::from_secs(35);
 
+/// A stream that starts empty within this time after its creation, and in the process that was chosen for it, is new.
+const FIRST_START_MAX: Duration = Duration::from_secs(5);
+
 pub(crate) struct Standalone {
     pub(crate) stream: Box<Stream>,
     /// Consumers that have files and cannot run, each with the reason.
@@ -171,6 +174,9 @@ impl Standalone {
         if self.lost != LostConsumers::None {
             self.create_lost_consumers(host);
         }
+        if self.lost == LostConsumers::All && self.may_have_run(host) {
+            self.stream.renew_identity(host.context().now.wall);
+        }
         let config = Arc::clone(self.stream.shared_config());
         self.syncs.has_changes |= config.mirror.is_some() || !config.sources.is_empty();
         host.perform(Effect::Subscribe(config));
@@ -178,6 +184,16 @@ impl Standalone {
         if let Err(error) = self.stream.start_sourcing(&mut host.context()) {
             log_error(host, error);
         }
+    }
+
+    /// Whether the cluster may have run this new stream before: in another process, or in this one before its account lost
+    /// JetStream for a while.
+    fn may_have_run(&self, host: &mut impl Host) -> bool {
+        let Some(metadata) = host.metadata() else { return false };
+        let (account, name) = host.names();
+        let Some(record) = metadata.find(account, name) else { return false };
+        let is_old = host.context().now.wall.since(record.created) > FIRST_START_MAX;
+        is_old || record.assignment.bootstrap_server.incarnation != host.log_trust().incarnation()
     }
 
     /// One that fails stays offline, so that its definition is kept.

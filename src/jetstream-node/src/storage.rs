@@ -200,6 +200,22 @@ impl Storage {
         replica.complete(log_trust, now).inspect_err(|fault| warn(fault)).ok()?
     }
 
+    /// Moves the files of a deleted stream from the directory that has kept them to their place, with a new configuration and time of
+    /// creation.
+    ///
+    /// # Errors
+    /// The disk fails, or a stream has that name.
+    pub fn undelete(
+        &self,
+        kept: &StoreDirectory,
+        account: &str,
+        (config, created): (&StreamConfig, Timestamp),
+    ) -> Result<(), store::Error> {
+        // Before the move: with the old time of creation, a cluster would delete the files again.
+        kept.update_stream(account, &config.name, &stream_meta(config, created))?;
+        self.directory.take_staged(kept, account, &config.name).map(drop)
+    }
+
     /// Removes the files of a deleted stream that does not run, or returns where they are kept.
     ///
     /// Files that cannot be kept are removed, because a deletion is the way out of a full disk.

@@ -415,6 +415,7 @@ impl ReplicaFiles {
 
 /// Removes and rewrites the blocks that wait for a snapshot. A single server finishes no erasures, and would recover those blocks.
 fn finish_maintenance(applied: &mut Applied, group: &Group, now: Timestamp) -> Result<(), LocalFault> {
+    applied.store_mut().erase_purged();
     for _ in 0..RELEASE_SNAPSHOTS_MAX {
         applied.snapshot_now(group)?;
         while applied.store_mut().maintain(now)? {}

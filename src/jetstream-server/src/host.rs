@@ -180,6 +180,10 @@ impl JetStream {
         self.api.requests.inflight()
     }
 
+    pub(crate) fn dropped_requests(&self, cause: crate::api::DropCause) -> u64 {
+        self.api.requests.dropped_relayed.total(cause)
+    }
+
     /// Takes hold of the stores and starts the threads; no account has JetStream yet.
     ///
     /// # Errors

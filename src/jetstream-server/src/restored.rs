@@ -199,9 +199,7 @@ impl JsAccount {
                 Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
             }
             PreparedStore::Kept(kept) => {
-                // Before the move: with the old time of creation, a cluster would delete the files again.
-                kept.update_stream(self.name(), &config.name, &stream_meta(&config, created))?;
-                self.context().directory.take_staged(&kept, self.name(), &config.name)?;
+                self.context().storage().undelete(&kept, self.name(), (&config, created))?;
                 Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
             }
             PreparedStore::Memory(store, consumers) => {

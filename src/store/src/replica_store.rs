@@ -69,6 +69,12 @@ pub trait ReplicaStore: StreamStore {
     /// How many blocks maintenance could remove or rewrite after another snapshot.
     fn blocks_awaiting_snapshot(&self) -> usize;
 
+    /// Whether a purge has left the bytes of its messages in blocks that had others too.
+    fn has_purged_blocks(&self) -> bool;
+
+    /// Lets maintenance rewrite those blocks after the next snapshot. After a restart, it needs no such call for full blocks.
+    fn erase_purged(&mut self);
+
     /// Returns a snapshot of the present state, with the bytes that the replica adds, and keeps its blocks readable. It syncs nothing.
     ///
     /// # Errors

@@ -25,6 +25,8 @@ pub(crate) struct Backup {
     /// What a stream that is made of it must have.
     pub(crate) history: History,
     bytes: Vec<u8>,
+    /// The files of a deleted stream, in place of the bytes.
+    pub(crate) kept: Option<StoreDirectory>,
 }
 
 /// A stream that an operator has copied into the store directory of a server.
@@ -51,6 +53,10 @@ impl std::fmt::Debug for Backup {
 }
 
 impl Backup {
+    pub(crate) fn of_deleted(config: StreamConfig, history: History, kept: StoreDirectory) -> Self {
+        Self { config: Arc::new(config), history, bytes: Vec::new(), kept: Some(kept) }
+    }
+
     /// Writes a stream aside.
     pub(crate) fn prepare(
         &self,
@@ -84,7 +90,7 @@ impl World {
         let mut writer = BackupWriter::begin(Vec::new(), &json::encode(&state), now).ok()?;
         consumers.iter().try_for_each(|consumer| writer.put_consumer(&consumer.name, &consumer.json, now)).ok()?;
         messages.into_iter().try_for_each(|message| writer.put_message(message)).ok()?;
-        let backup = Backup { config: record.config.clone(), history, bytes: writer.finish().ok()? };
+        let backup = Backup { config: record.config.clone(), history, bytes: writer.finish().ok()?, kept: None };
         self.backups.insert(NAMES.into_iter().find(|name| *name == record.name())?, Arc::new(backup));
         self.count("backups");
         Some(())

@@ -28,6 +28,7 @@ mod scenario;
 mod server;
 mod shell;
 mod trials;
+mod undeletion;
 mod world;
 
 use std::collections::BTreeMap;
@@ -91,10 +92,11 @@ const PATHS: [&str; 39] = [
 ];
 
 /// What 1,000 trials must reach once for every four trials of a kind.
-const TRIAL_PATHS: [&str; 28] = [
+const TRIAL_PATHS: [&str; 29] = [
     "acknowledgements of all earlier messages",
     "dead letters",
     "dead letters that were found",
+    "deleted streams completed from their logs",
     "deliveries in the order of keys",
     "different records damaged on all replicas",
     "direct gets after an earlier one",
@@ -119,6 +121,7 @@ const TRIAL_PATHS: [&str; 28] = [
     "rescues of streams",
     "rescues of the meta group",
     "streams forgotten by a rescue",
+    "undeletions",
     "unreadable sector",
 ];
 

@@ -125,7 +125,7 @@ impl World {
         self.ask_meta(record.name(), Request::Move { account, stream, request });
     }
 
-    fn stream_request(&mut self, config: StreamConfig) -> Box<StreamRequest> {
+    pub(crate) fn stream_request(&mut self, config: StreamConfig) -> Box<StreamRequest> {
         self.operator.single_copies.extend((config.num_replicas == 1).then(|| config.name.clone()));
         let cluster = if self.profile.leafnodes > 0 && self.one_in(2) { EDGE } else { HUB };
         let (account, name, client_cluster) = (ACCOUNT.to_owned(), config.name.clone(), cluster.to_owned());

@@ -53,7 +53,8 @@ struct Pass {
 struct Restore {
     record: Arc<StreamRecord>,
     backup: Arc<Backup>,
-    prepared: Prepared,
+    /// `None` in an undeletion.
+    prepared: Option<Prepared>,
 }
 
 struct Local<'a> {
@@ -435,7 +436,8 @@ impl World {
         if driver.restore.is_some() || driver.pass.as_ref().is_some_and(|pass| !pass.is_round) {
             return self.schedule_input(slot, 5 * MS, Input::Uploaded(record, backup));
         }
-        match backup.prepare(&process.settings.directory, (&record.config, record.created), now) {
+        let prepare = || backup.prepare(&process.settings.directory, (&record.config, record.created), now);
+        match backup.kept.is_none().then(prepare).transpose() {
             Ok(prepared) => {
                 driver.restore = Some(Restore { record, backup, prepared });
                 process.touched.insert(Task::Reconciler);
@@ -450,7 +452,10 @@ impl World {
         record: &Arc<StreamRecord>,
         Restore { backup, prepared, .. }: Restore,
     ) -> Outcome<()> {
-        prepared.place()?;
+        prepared.map(Prepared::place).transpose()?;
+        if let Some(kept) = &backup.kept {
+            storage(&self.process(slot).settings).undelete(kept, ACCOUNT, (&record.config, record.created))?;
+        }
         self.histories.insert(record.id, backup.history.clone());
         self.history(record.id).record_config(&record.config);
         let id = self.open_standalone(slot, record, ((*record.config).clone(), record.created))?;

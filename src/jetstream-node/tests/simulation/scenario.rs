@@ -77,14 +77,14 @@ fn choose_profile(seed: u64, rng: &mut Rng) -> Profile {
         Some(Trial::ScatteredDamage | Trial::RuinedRecords | Trial::BadSectors) => {
             (profile.syncs_entries, profile.loses_data, profile.moves) = (true, false, false)
         }
-        Some(Trial::LostMeta | Trial::LostQuorum) => profile.syncs_entries = true,
+        Some(Trial::LostMeta | Trial::LostQuorum | Trial::Undeletion) => profile.syncs_entries = true,
         Some(Trial::RestoredMajority) => (profile.servers, profile.syncs_entries) = (3, true),
     }
     profile
 }
 
 pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
-    crate::shell::KEEPS_DELETED.set(seed % 7 == 6);
+    crate::shell::KEEPS_DELETED.set(seed % 7 == 6 || Trial::of(seed) == Some(Trial::Undeletion));
     let mut rng = Rng::seeded(seed);
     let profile = choose_profile(seed, &mut rng);
     let mut world = World::new(rng, profile, is_verbose);
@@ -127,6 +127,11 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
             world.heal();
             world.oracle.with_lost_history = None;
         }
+        Some(Trial::Undeletion) => {
+            world.suffer(span / 4);
+            world.heal();
+            world.delete_and_undelete();
+        }
     }
     world.heal();
     let failover = world.one_in(4).then(|| world.fail_over()).flatten();
@@ -162,6 +167,7 @@ impl World {
         let choices: &[usize] = match self.profile.trial {
             None => &[0, 0, 1, 1, 2, 2, 3, 3, 4, 5],
             Some(Trial::Deliveries) => &[0, 1, 2, 6, 6, 6],
+            Some(Trial::Undeletion) => &[0, 1, 2, 3, 6],
             Some(Trial::Keys | Trial::DeadLetters) => &[0, 1, 2, 2, 3, 6, 6],
             // Without compression, damage takes single records.
             Some(Trial::ScatteredDamage | Trial::RuinedRecords | Trial::BadSectors) => &[0, 0, 0, 1, 2, 7],
@@ -309,7 +315,7 @@ impl World {
         self.servers.iter().any(|server| server.process.as_ref().is_some_and(|it| it.meta_leader == Some(server.id)))
     }
 
-    fn unsettled(&self) -> Option<String> {
+    pub(crate) fn unsettled(&self) -> Option<String> {
         let is_busy = |slot: &usize| self.servers[*slot].process.as_ref().is_some_and(|it| !it.reconciler.is_settled());
         self.slots().find(is_busy).map(|slot| format!("s{slot} still reconciles"))
     }
@@ -356,6 +362,7 @@ impl World {
             Some((it.id, consumers_of(self.servers[*self.leaders_of(it.id).first()?].applied(it.id)?)))
         };
         let consumers: BTreeMap<_, _> = self.records().iter().filter_map(find).collect();
+        let identities: Vec<_> = self.records().into_iter().map(|it| (self.identity_of(it.id), it)).collect();
         self.slots().for_each(|slot| self.kill(slot));
         self.count_fault("all replicas of a memory stream restarted", 0);
         for record in self.records().iter().filter(|record| record.config.storage == StorageType::Memory) {
@@ -370,6 +377,11 @@ impl World {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
         self.examine();
+        for (before, record) in identities {
+            let is_kept = self.identity_of(record.id) == before;
+            let is_emptied = record.config.storage == StorageType::Memory;
+            assert!(is_kept != is_emptied, "sources take {} for the same stream: {is_kept}", record.name());
+        }
     }
 
     /// Restarts the servers that still run the old version, one at a time and under load.

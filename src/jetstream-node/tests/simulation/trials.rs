@@ -44,10 +44,12 @@ pub(crate) enum Trial {
     BadSectors,
     /// Most servers are restored from images, and the other one returns with the history that they have lost.
     RestoredMajority,
+    /// A stream is deleted under load while servers fail, and is undeleted.
+    Undeletion,
 }
 
 impl Trial {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 10] = [
         Self::ScatteredDamage,
         Self::RuinedRecords,
         Self::LostMeta,
@@ -57,6 +59,7 @@ impl Trial {
         Self::DeadLetters,
         Self::BadSectors,
         Self::RestoredMajority,
+        Self::Undeletion,
     ];
 
     pub(crate) fn of(seed: u64) -> Option<Self> {
@@ -99,7 +102,7 @@ impl World {
         places
     }
 
-    fn voter_slots(&self, record: &StreamRecord) -> Vec<usize> {
+    pub(crate) fn voter_slots(&self, record: &StreamRecord) -> Vec<usize> {
         record.assignment.voters.iter().filter_map(|id| self.slot_of(*id)).collect()
     }
 
@@ -280,7 +283,7 @@ impl World {
     }
 
     /// Lets the starts pass that earlier faults have planned, so that a server which is stopped next stays so.
-    fn await_planned_starts(&mut self) {
+    pub(crate) fn await_planned_starts(&mut self) {
         self.run_for((self.chaos.end + 1900 * MS).max(self.last_planned_start + MS).saturating_sub(self.now));
     }
 

@@ -266,6 +266,9 @@ impl StreamReplica {
         let (created, account, domain) = (self.spec.created, self.spec.account.clone(), self.settings.domain.clone());
         let start = Position::after(self.position.count() + 1);
         let mut leader = StreamLeader::new(LeaderParts { applied, created, account, domain, start }, context)?;
+        if is_blank && self.has_served_before {
+            leader.stream().renew_identity(context.now.wall);
+        }
         leader.applied_mut().store_mut().set_allows_gaps(true);
         leader.stream().start_sourcing(context)?;
         leader.applied_mut().store_mut().set_allows_gaps(false);

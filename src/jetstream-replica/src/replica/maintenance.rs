@@ -14,6 +14,9 @@ use crate::LocalFault;
 const REST_DELAY: Duration = Duration::from_secs(10);
 /// The interval in which a replica checks again whether blocks have waited long enough for a snapshot.
 const SNAPSHOT_POLL: Duration = Duration::from_secs(10);
+/// How long the bytes of purged messages stay in blocks that have other messages. Applications purge all the time, with each
+/// rollup, so the purges of this period share one rewrite of a block.
+const PURGED_DELAY: Duration = Duration::from_mins(5);
 
 /// What has happened since the last maintenance.
 #[derive(Debug, Default)]
@@ -25,6 +28,8 @@ pub(super) struct MaintenancePace {
     unchecked_bytes: u64,
     /// When the caches are freed unless an entry comes first.
     rest_at: Option<Moment>,
+    /// When the blocks with purged messages are rewritten.
+    erase_at: Option<Moment>,
 }
 
 impl MaintenancePace {
@@ -50,6 +55,12 @@ impl StreamReplica {
 
     fn maintain_store(&mut self, now: Now) -> Result<Maintenance, LocalFault> {
         let Some(applied) = self.contents.applied_mut() else { return Ok(Maintenance::Done) };
+        if self.maintenance.erase_at.take_if(|at| *at <= now.mono).is_some() {
+            applied.store_mut().erase_purged();
+            self.snapshots.want_again();
+        } else if applied.store().has_purged_blocks() {
+            self.maintenance.erase_at.get_or_insert(now.mono + PURGED_DELAY);
+        }
         if applied.store_mut().maintain(now.wall)? {
             return Ok(Maintenance::More);
         }
@@ -68,12 +79,8 @@ impl StreamReplica {
             self.outputs.shrink_to_fit();
             self.follower_reads.shrink();
         }
-        let wait = self
-            .maintenance
-            .rest_at
-            .map(|at| at.since(now.mono))
-            .into_iter()
-            .chain(awaits_snapshot.then_some(SNAPSHOT_POLL));
+        let times = [self.maintenance.rest_at, self.maintenance.erase_at].into_iter().flatten();
+        let wait = times.map(|at| at.since(now.mono)).chain(awaits_snapshot.then_some(SNAPSHOT_POLL));
         Ok(wait.min().map_or(Maintenance::Done, |wait| Maintenance::At(now.wall + wait)))
     }
 

@@ -137,6 +137,8 @@ pub struct StreamReplica {
     last_copy: Option<Box<LastCopyCheck>>,
     /// See [`Self::set_first_consumers`].
     first_consumers: Box<[(ConsumerConfig, Timestamp)]>,
+    /// Whether the stream had served when this replica was opened. If its state is blank all the same, it has lost its messages.
+    has_served_before: bool,
     /// How many snapshots are being written.
     works: usize,
     outputs: VecDeque<ReplicaOutput>,
@@ -163,7 +165,7 @@ impl StreamReplica {
     /// The disk fails, or the snapshot is from a newer version. Nothing is recorded then.
     pub fn open(parts: ReplicaParts<'_>, rng: &mut Rng) -> Result<Self, LocalFault> {
         let ReplicaParts { settings, spec, log_trust, logs, contents } = parts;
-        let files = settings.files(&spec);
+        let (files, is_converted) = (settings.files(&spec), contents.is_some());
         let is_closed = spec.is_standalone && log_trust.closed(spec.assignment.stream) >= spec.assignment.group;
         let replayable = if is_closed { &[] } else { &logs[..] };
         let mut contents = match contents {
@@ -212,6 +214,7 @@ impl StreamReplica {
         }
         Ok(Self {
             settings,
+            has_served_before: spec.assignment.reported.is_some() && !is_converted,
             spec,
             sync: Box::new(StoreSync::open(&files)),
             files,

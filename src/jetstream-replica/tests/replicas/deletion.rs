@@ -10,7 +10,7 @@ use raft_group::{RaftLog, Urgency};
 use store::{FileStore, StoreConfig, StoreDirectory};
 
 use crate::cluster::{START, config, consumer};
-use crate::trio::Trio;
+use crate::trio::{Trio, payload};
 
 fn purge(trio: &mut Trio, filter: &str) {
     let request = PurgeRequest { filter: filter.to_owned(), ..PurgeRequest::default() };
@@ -86,4 +86,27 @@ fn a_replica_that_is_deleted_while_it_does_not_run_keeps_what_only_its_log_has()
         assert_eq!(stored.complete(&server.log_trust, START).unwrap(), Some([1, last.term, last.index]));
         assert_eq!(filed(&trio, 0), (messages, 1));
     }
+}
+
+#[test]
+fn purged_messages_leave_blocks_that_have_others_also_if_a_server_restarts() {
+    let mut trio = Trio::new(config(""));
+    // The first and the last block keep most of their messages.
+    trio.publish(40);
+    purge(&mut trio, "s.3");
+    let below = PurgeRequest { seq: 2, ..PurgeRequest::default() };
+    trio.lead(|leader, context| leader.stream().purge(&below, context)).unwrap();
+    trio.pass(Duration::from_secs(1));
+    trio.stop(1);
+    trio.start(1);
+    trio.pass(Duration::from_secs(310));
+    // The last server encrypts its files.
+    for (at, server) in trio.servers.iter().enumerate().take(2) {
+        let bytes: Vec<u8> = server.disk.files().into_iter().flat_map(|(_, bytes)| bytes).collect();
+        let text = String::from_utf8_lossy(&bytes);
+        for number in 1..=40 {
+            assert_eq!(text.contains(&payload(number)), number > 1 && number % 7 != 3, "{number} on server {at}");
+        }
+    }
+    assert_eq!(trio.applied(1).store().state().msgs, 33);
 }

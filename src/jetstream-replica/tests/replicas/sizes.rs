@@ -12,7 +12,7 @@ fn the_parts_of_an_idle_stream_stay_in_their_size_classes() {
     for (name, bytes, bytes_max) in [
         ("StreamConfig", size_of::<StreamConfig>() + counts_of_arc, 448),
         ("Stream", size_of::<Stream>(), 1536),
-        ("FileStore", size_of::<FileStore>(), 2048),
+        ("FileStore", size_of::<FileStore>(), 1792),
         ("Applied", size_of::<Applied>(), 512),
     ] {
         assert!(bytes <= bytes_max, "{name} takes {bytes} bytes, the limit is {bytes_max}");

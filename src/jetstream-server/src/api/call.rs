@@ -231,9 +231,14 @@ impl Sending {
                 Some(server) => api.send_response(server, &request, (headers, payload), batch),
                 None if is_response && lacks_interest(&request.as_delivery()) => {
                     let (headers, payload, bytes) = (headers.to_vec(), payload.to_vec(), output.body.len());
-                    after_interest(&api.context, Arc::clone(&request), bytes, move |api, batch, request| {
-                        api.publish(batch, &request.account, (request.reply.as_bytes(), b""), &headers, &payload);
-                    });
+                    after_interest(
+                        &api.context,
+                        Arc::clone(&request),
+                        (bytes, batch.now.mono),
+                        move |api, batch, request| {
+                            api.publish(batch, &request.account, (request.reply.as_bytes(), b""), &headers, &payload);
+                        },
+                    );
                 }
                 None => _ = api.publish(batch, &request.account, (output.subject, output.reply), headers, payload),
             }

@@ -15,6 +15,7 @@ mod consumer_create;
 mod context;
 mod creations;
 mod dispatch;
+mod dropped;
 mod for_account;
 mod message;
 mod orphans;
@@ -48,6 +49,7 @@ pub(crate) use cluster::acknowledgements::hold_ack;
 pub(crate) use cluster::info::{cluster_info, meta_peer_infos, of_consumer};
 pub(crate) use cluster::routing::{is_for_all, route};
 pub(crate) use context::ApiContext;
+pub(crate) use dropped::DropCause;
 pub(crate) use for_account::is_of_other_account;
 
 /// Threads that answer requests.

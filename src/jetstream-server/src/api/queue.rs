@@ -16,6 +16,7 @@ use parking_lot::{Condvar, Mutex};
 use server_core::{Batch, InternalDelivery, InternalMessage, Shares};
 
 use super::call::Api;
+use super::dropped::DroppedRequests;
 use super::tasks::{Task, TaskKey, Tasks};
 use crate::account::JsAccount;
 use crate::settings::Queues;
@@ -139,6 +140,7 @@ pub(crate) struct RequestQueue {
     held: [Arc<Shares>; 3],
     /// Bytes of the lines of one kind.
     bytes_max: usize,
+    pub(crate) dropped_relayed: DroppedRequests,
 }
 
 /// Returns the subject of a request without its domain.
@@ -170,7 +172,8 @@ impl RequestQueue {
     pub(crate) fn new(queues: Queues) -> Self {
         let Queues { requests_max, infos_max, bytes_max, .. } = queues;
         let held = [requests_max, requests_max / 2, requests_max / 2].map(Shares::new);
-        Self { held, waiting: Mutex::default(), arrived: Condvar::new(), requests_max, infos_max, bytes_max }
+        let (waiting, arrived, dropped_relayed) = Default::default();
+        Self { waiting, arrived, requests_max, infos_max, held, bytes_max, dropped_relayed }
     }
 
     /// Takes a request in, and forgets a line if too many wait: their senders time out.

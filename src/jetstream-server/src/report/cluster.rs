@@ -16,7 +16,7 @@ use raft_group::{GroupStatus, HealthProblem, Role, ServerId};
 use super::passed_on;
 use super::replica::condition;
 use crate::JetStream;
-use crate::api::meta_peer_infos;
+use crate::api::{DropCause, meta_peer_infos};
 use crate::cluster::Cluster;
 
 impl JetStream {
@@ -130,6 +130,11 @@ impl JetStream {
         ];
         for (name, help, value) in counters {
             metrics.add(name, help, MetricKind::Counter, labels, value as f64);
+        }
+        for (label, cause) in [("no_interest", DropCause::NoInterest), ("too_many", DropCause::TooMany)] {
+            let help = "Relayed requests without a response, because their reply subject had no subscriber in time";
+            let (labels, total) = ([labels, &[("cause", label)]].concat(), self.dropped_requests(cause));
+            metrics.add("natsrs_relayed_requests_dropped", help, MetricKind::Counter, &labels, total as f64);
         }
         let help = "Duration of the last sync of the Raft log";
         metrics.add("natsrs_raft_log_sync_seconds", help, MetricKind::Gauge, labels, log.sync_latency.as_secs_f64());

@@ -121,9 +121,12 @@ impl Consumer {
         };
         if let Some(stream_seq) = number(jetstream_api::headers::LAST_STREAM).filter(|seq| *seq > 0) {
             let consumer_seq = number(jetstream_api::headers::LAST_CONSUMER).unwrap_or(0);
+            let delivered = self.store.state().delivered;
             // After a reset, the receiver may have more than it was sent since. It waits for the rest, so its answer must count.
-            let stream_seq = stream_seq.min(self.store.state().delivered.stream_seq);
-            self.acknowledge(stream_seq, consumer_seq, now, upstream);
+            // But one that counts more deliveries speaks of an earlier consumer, whose sequences may have been other messages.
+            if consumer_seq <= delivered.consumer_seq {
+                self.acknowledge(stream_seq.min(delivered.stream_seq), consumer_seq, now, upstream);
+            }
         }
     }
 

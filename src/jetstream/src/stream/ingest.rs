@@ -278,7 +278,8 @@ impl Stream {
                 if schedules.is_cancelled_by(self.last.seq, &message.subject, &message.fields.schedule) {
                     extra.get_or_insert_default().ended_schedule = message.subject.to_vec();
                 }
-                schedules.record_new(self.last.seq, now, &message.subject, &message.fields.schedule, now);
+                let ended = schedules.record(self.last.seq, now, &message.subject, &message.fields.schedule, now);
+                schedules.await_durable(ended);
             }
             self.replace_in_round(&message.subject, &mut extra)?;
             self.in_flight.push((self.last.seq, position), (&message.subject, reply), Outcome::Skipped, extra);
@@ -299,14 +300,9 @@ impl Stream {
         self.remember_id(message.fields.msg_id, context);
         record_counter(&mut self.counters, self.last.seq, &message.subject, &mut extra);
         if self.config.allow_msg_schedules {
-            let fields = &message.fields.schedule;
-            self.publishing.schedules.record_new(
-                appended.seq,
-                appended.timestamp,
-                &message.subject,
-                fields,
-                context.now.wall,
-            );
+            let (schedules, fields) = (&mut self.publishing.schedules, &message.fields.schedule);
+            let ended = schedules.record(appended.seq, appended.timestamp, &message.subject, fields, context.now.wall);
+            schedules.await_durable(ended);
         }
         self.replace_in_round(&message.subject, &mut extra)?;
         let texts = (message.subject.as_ref(), reply);

@@ -15,7 +15,7 @@ impl Stream {
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool, store::Error> {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.left_ids.keep(self.store.as_mut(), self.created, now, false);
-        self.sourcing.save_origin(self.store.as_mut())?;
+        self.sourcing.save_identities(self.store.as_mut())?;
         self.store.maintain(now)
     }
 

@@ -29,7 +29,7 @@ impl Dedupe {
 impl Stream {
     /// Reads message ids of the window, and schedules that the store doesn't know.
     pub(super) fn recover(&mut self, now: Timestamp) -> Result<(), store::Error> {
-        let identity = self.identity();
+        let identity = self.first_identity();
         if let Err(error) = self.store.read_positions(identity.as_bytes()) {
             let (account, name) = (self.consumers.account(), &self.config.name);
             tracing::error!(

@@ -52,7 +52,7 @@ pub(super) struct Schedules {
 
 /// A schedule that has fired for the last time, or was cancelled or replaced, by a message that is not durable yet.
 #[derive(Debug)]
-struct Ended {
+pub(super) struct Ended {
     by_seq: u64,
     schedule: ScheduleEntry,
 }
@@ -277,26 +277,13 @@ impl Schedules {
         known.stamp
     }
 
-    /// As [`Schedules::record`], for a message that is not durable yet.
-    pub(super) fn record_new(
-        &mut self,
-        seq: u64,
-        stored: Timestamp,
-        subject: &[u8],
-        fields: &ScheduleFields<'_>,
-        now: Timestamp,
-    ) {
-        let before = [subject, fields.scheduler].map(|subject| Some((subject, *self.by_subject.get(subject)?)));
-        self.record(seq, stored, subject, fields, now);
-        for (subject, (due_at, own)) in before.into_iter().flatten() {
-            if !self.subjects.contains_key(&own) {
-                let schedule = ScheduleEntry { subject: subject.to_vec(), due_at, seq: own };
-                self.ended.push_back(Ended { by_seq: seq, schedule });
-            }
-        }
+    /// Keeps what [`Schedules::record`] has returned for a new message, until that is durable.
+    pub(super) fn await_durable(&mut self, ended: Vec<Ended>) {
+        self.ended.extend(ended);
     }
 
-    /// Notes the schedule that a stored message is, and what a published one says of its schedule.
+    /// Notes the schedule that a stored message is, and what a published one says of its schedule. Returns the schedules
+    /// that it ends.
     pub(super) fn record(
         &mut self,
         seq: u64,
@@ -304,7 +291,8 @@ impl Schedules {
         subject: &[u8],
         fields: &ScheduleFields<'_>,
         now: Timestamp,
-    ) {
+    ) -> Vec<Ended> {
+        let before = [subject, fields.scheduler].map(|subject| Some((subject, *self.by_subject.get(subject)?)));
         self.planned_at = self.planned_at.max(now);
         if let Ok(Some((schedule, zone))) = read_schedule(fields) {
             // The times of messages never go back, so they stay ahead of a clock that was set back.
@@ -320,6 +308,9 @@ impl Schedules {
                 None => self.remove_subject(fields.scheduler),
             }
         }
+        let gone = before.into_iter().flatten().filter(|(_, (_, own))| !self.subjects.contains_key(own));
+        let entries = gone.map(|(subject, (due_at, seq))| ScheduleEntry { subject: subject.to_vec(), due_at, seq });
+        entries.map(|schedule| Ended { by_seq: seq, schedule }).collect()
     }
 }
 

@@ -187,6 +187,9 @@ fn add_upstream(
     for (name, help, member) in &figures {
         add_all(metrics, &labels, "stream", &[(name, help, number(upstream, &[member]))]);
     }
+    let help = format!("Whether a stream {kind} has an error, which the stream's information shows");
+    let failing = [(&*format!("{kind}_failing"), &*help, f64::from(upstream.get("error").is_some()))];
+    metrics.add_whole_asset("natsrs_stream_", &borrowed(&labels), &failing);
 }
 
 fn add_consumer(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabels, consumer: &OrderedJson) {

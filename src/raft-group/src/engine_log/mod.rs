@@ -77,8 +77,10 @@ pub struct EngineLog {
 #[derive(Default)]
 struct Writer {
     batch: LogBatch,
-    /// The peers of the entries that the engine moves, or has moved last.
+    /// The peers of the entries that the engine moves.
     moved_peers: BTreeSet<PeerId>,
+    /// The peers whose logs were removed during a move. Their states are empty, and the engine still has their entries.
+    removed_peers: BTreeSet<PeerId>,
 }
 
 impl fmt::Debug for EngineLog {
@@ -144,7 +146,10 @@ impl EngineLog {
         }
         settle_spans(&shared)?;
         shared.disk.sync_dir(directory)?;
-        Ok(Self { engine, shared, writer: Mutex::default(), moving: Mutex::default(), settings, seal: None })
+        let peers = engine.raft_groups().into_iter().map(PeerId);
+        let removed_peers = peers.filter(|peer| is_removed(&engine, *peer)).collect();
+        let writer = Mutex::new(Writer { removed_peers, ..Writer::default() });
+        Ok(Self { engine, shared, writer, moving: Mutex::default(), settings, seal: None })
     }
 
     /// Encrypts the data of entries from now on, and decrypts that of entries that were encrypted.
@@ -206,6 +211,11 @@ impl EngineLog {
             Err(_) => Err(self.shared.fail(&"the engine panicked")),
         }
     }
+}
+
+/// Whether a log was removed during a move, and the engine still has it.
+fn is_removed(engine: &Engine<Hook>, peer: PeerId) -> bool {
+    peer.0 != NO_PEER && engine.get(peer.0, STATE_KEY).is_some_and(|state| state.is_empty())
 }
 
 /// Whether a state has more fields than this build knows. Without its state, a log would count as lost.
@@ -286,23 +296,35 @@ fn settle_spans(shared: &Shared) -> disk::Result<()> {
 
 impl RaftLog for EngineLog {
     fn write(&self, changes: &[LogChange]) -> Result<()> {
-        self.change(|Writer { batch, moved_peers }| {
-            if self.moving.is_locked() && changes.iter().any(|change| self.disturbs_move(change, moved_peers)) {
+        self.change(|writer| {
+            if self.moving.is_locked() && self.disturb_move(changes, writer) {
                 drop(self.moving.lock());
             }
+            // No move begins while `writer` is held.
+            let (is_moving, Writer { batch, moved_peers, removed_peers }) = (self.moving.is_locked(), writer);
             for change in changes {
                 match change {
                     LogChange::Remove(peer) => {
-                        batch.add_command(peer.0, Command::Clean);
+                        if is_moving {
+                            batch.put(peer.0, STATE_KEY.to_vec(), Vec::new())?;
+                            removed_peers.insert(*peer);
+                        } else {
+                            batch.add_command(peer.0, Command::Clean);
+                            removed_peers.remove(peer);
+                        }
                         let (_, file) = self.engine.file_span(LogQueue::Append);
                         batch.put(NO_PEER, REMOVAL_KEY.to_vec(), file.to_le_bytes().to_vec())?;
                     }
                     LogChange::Write(write) => {
-                        let region = write.state.identity.peer.0;
+                        let peer @ PeerId(region) = write.state.identity.peer;
+                        if removed_peers.remove(&peer) {
+                            batch.add_command(region, Command::Clean);
+                        }
                         // A start brings compacted entries back if a purge has moved them, and another has removed the
                         // file with their compaction. They go first, because the engine panics on entries after a gap.
                         let is_compacted = |first| first <= write.state.start.index;
-                        if write.compacts || self.engine.first_index(region).is_some_and(is_compacted) {
+                        let compacts = write.compacts || self.engine.first_index(region).is_some_and(is_compacted);
+                        if compacts && !(is_moving && moved_peers.contains(&peer)) {
                             batch.add_command(region, Command::Compact { index: write.state.start.index + 1 });
                         }
                         let entries = write.entries.iter().map(|entry| seal::to_stored(entry, self.seal.as_deref()));

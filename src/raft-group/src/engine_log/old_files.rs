@@ -5,7 +5,7 @@
 //! failure undid a compaction after its file was removed, the log would refer to entries that no longer exist. So the
 //! engine's removals are only recorded, and performed after a sync.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use raft_engine::Command;
@@ -13,10 +13,10 @@ use raft_engine::internals::LogQueue;
 
 use super::hook::Unlinked;
 use super::scan::{Found, Place};
-use super::{EngineLog, NO_PEER, REMOVAL_KEY};
+use super::{EngineLog, NO_PEER, REMOVAL_KEY, Writer, is_removed};
 use crate::error::{Error, Result};
 use crate::ids::{LogIndex, PeerId};
-use crate::log::{LogChange, RaftLog};
+use crate::log::LogChange;
 
 /// Runs its argument once, between two writes of the log and after the changes that wait.
 pub type BetweenWrites<'a> = &'a mut dyn FnMut(&mut dyn FnMut());
@@ -105,9 +105,9 @@ impl EngineLog {
         bytes_max: u64,
         between_writes: BetweenWrites<'_>,
     ) -> Result<Option<Vec<Unlinked>>> {
-        let (mut logs, mut revived) = (Vec::new(), Vec::new());
+        let (mut logs, mut revived) = (Vec::new(), BTreeSet::new());
         for peer in self.peers() {
-            let Some((first, last)) = self.indexes(peer) else {
+            let Some((first, last)) = self.indexes(peer).filter(|_| !is_removed(&self.engine, peer)) else {
                 continue;
             };
             // A start can bring compacted entries back, and they may hold erased messages.
@@ -118,10 +118,7 @@ impl EngineLog {
         let Some(mut peers) = self.check_entries(&logs, files, bytes_max)? else { return Ok(None) };
         let moving = run(between_writes, || {
             self.change(|writer| {
-                for (peer, state) in revived.iter().filter_map(|peer| Some((peer, self.state(*peer)?))) {
-                    writer.batch.add_command(peer.0, Command::Compact { index: state.start.index + 1 });
-                }
-                self.write_and_sync(&mut writer.batch)?;
+                self.drop_unlisted(&revived, writer)?;
                 writer.moved_peers = std::mem::take(&mut peers);
                 Ok(self.moving.lock())
             })
@@ -134,7 +131,9 @@ impl EngineLog {
             Ok(())
         })?;
         drop(moving);
-        run(between_writes, || self.sync())?;
+        run(between_writes, || {
+            self.change(|writer| self.drop_unlisted(&std::mem::take(&mut writer.moved_peers), writer))
+        })?;
         self.shared.remove_dropped_files().map(Some)
     }
 
@@ -164,17 +163,39 @@ impl EngineLog {
         damage.map_or(Ok((bytes <= bytes_max).then_some(peers)), Err)
     }
 
-    /// Whether a change must wait until the engine has moved the entries of `moved_peers`.
+    /// Drops what the states no longer list: the compacted entries of `peers`, and the logs that were removed during a move. Then it
+    /// syncs the log.
+    fn drop_unlisted(&self, peers: &BTreeSet<PeerId>, writer: &mut Writer) -> raft_engine::Result<()> {
+        for (peer, state) in peers.iter().filter_map(|peer| Some((peer, self.state(*peer)?))) {
+            writer.batch.add_command(peer.0, Command::Compact { index: state.start.index + 1 });
+        }
+        for peer in std::mem::take(&mut writer.removed_peers) {
+            writer.batch.add_command(peer.0, Command::Clean);
+        }
+        self.write_and_sync(&mut writer.batch)
+    }
+
+    /// Whether changes must wait until the engine has moved the entries of [`Writer::moved_peers`].
     ///
     /// The engine panics if entries that it moves are replaced. It skips those that are compacted meanwhile, which leaves
     /// a gap if a power failure undoes the compaction. And it could drop the file that records a removal, so that the
-    /// next start would find the moved part of that log. Appends never wait.
-    pub(super) fn disturbs_move(&self, change: &LogChange, moved_peers: &BTreeSet<PeerId>) -> bool {
-        let LogChange::Write(write) = change else { return true };
-        let peer = write.state.identity.peer;
-        let replaces = |first: LogIndex| self.engine.last_index(peer.0).is_some_and(|last| first <= last);
-        moved_peers.contains(&peer)
-            && (write.compacts || write.entries.first().is_some_and(|entry| replaces(entry.point.index)))
+    /// next start would find the moved part of that log. So a compaction or a removal only writes the state during a move, and
+    /// [`Self::drop_unlisted`] follows. Only entries that do not continue a log cannot be written that way.
+    pub(super) fn disturb_move(&self, changes: &[LogChange], writer: &Writer) -> bool {
+        let (mut removed, mut ends) = (writer.removed_peers.clone(), BTreeMap::new());
+        changes.iter().any(|change| match change {
+            LogChange::Remove(peer) => {
+                removed.insert(*peer);
+                false
+            }
+            LogChange::Write(write) if removed.contains(&write.state.identity.peer) => true,
+            LogChange::Write(write) => {
+                let peer = write.state.identity.peer;
+                let Some((first, last)) = write.entries.first().zip(write.entries.last()) else { return false };
+                let end = ends.insert(peer, last.point.index).or_else(|| self.engine.last_index(peer.0));
+                writer.moved_peers.contains(&peer) && end.is_some_and(|end| first.point.index != end + 1)
+            }
+        })
     }
 }
 

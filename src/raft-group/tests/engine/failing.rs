@@ -3,7 +3,7 @@
 use std::io::IoSlice;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Barrier, Mutex};
 
 use disk::{DirEntry, Disk, Error, File, Metadata, OpenFiles, OpenMode, Operation, RealDisk, Result};
 
@@ -13,6 +13,8 @@ pub(crate) struct Switches {
     pub(crate) is_full: AtomicBool,
     /// A file, and the start of a page in it that can be neither read nor written until it is cut off.
     pub(crate) unreadable: Mutex<Option<(PathBuf, u64)>>,
+    /// Lets the next read of a log file wait at this barrier twice.
+    pub(crate) pauses_read: Mutex<Option<Arc<Barrier>>>,
     pub(crate) syncs: AtomicU64,
     pub(crate) written_bytes: AtomicU64,
     pub(crate) read_bytes: AtomicU64,
@@ -80,6 +82,8 @@ impl FailingFile {
 impl File for FailingFile {
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> Result<usize> {
         self.check_page(Operation::Read, offset, buffer.len())?;
+        let pause = self.1.pauses_read.lock().unwrap().take();
+        pause.iter().flat_map(|barrier| [barrier; 2]).for_each(|barrier| _ = barrier.wait());
         self.0.read_at(buffer, offset).inspect(|count| _ = self.1.read_bytes.fetch_add(*count as u64, SeqCst))
     }
 

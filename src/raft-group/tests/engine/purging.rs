@@ -1,6 +1,8 @@
 //! How old files leave the log, and what that and a start cost.
 
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Arc, Barrier, mpsc};
+use std::time::Duration;
 
 use clock::Moment;
 use raft_group::{EngineLog, Error, LogChange, MemoryLog, PeerId, PurgeContext, Purger, RaftLog, Retention, Urgency};
@@ -253,4 +255,45 @@ fn the_log_is_appended_to_replaced_compacted_and_removed_while_entries_are_moved
     drop(log);
     let log = place.open_with(sizes);
     assert!(log.loss().is_none() && load(&log) == load(&model));
+}
+
+#[test]
+fn no_write_waits_for_a_move_because_of_a_removal_or_a_compaction() {
+    for is_killed in [false, true] {
+        let (place, model, barrier) = (Place::new(), MemoryLog::default(), Arc::new(Barrier::new(2)));
+        let log = place.open();
+        let secret = write_secret(&log, 1);
+        let first = [change(2, 1, 0, 20, (1..=20).map(|index| entry(1, index)).collect())];
+        let during = [LogChange::Remove(PeerId(1)), change(2, 1, 10, 21, vec![entry(1, 21)]), append(3, 1)];
+        log.write(&first).unwrap();
+        [&first[..], &during].iter().for_each(|changes| model.write(changes).unwrap());
+        std::thread::scope(|scope| {
+            scope.spawn(|| {
+                let (mut purger, mut turns) = (Purger::default(), 0);
+                purger.request_erasure(at(0).now, Urgency::High);
+                let finished = purger.finish(&log, at(0), &mut |operation| {
+                    turns += 1;
+                    // The second turn begins the move, and the third one follows it.
+                    place.switches.is_full.store(is_killed && turns > 2, SeqCst);
+                    operation();
+                    *place.switches.pauses_read.lock().unwrap() = (turns == 2).then(|| barrier.clone());
+                });
+                assert_eq!(finished.is_err(), is_killed);
+            });
+            barrier.wait();
+            let (done, written) = mpsc::channel();
+            let (log, during) = (&log, &during);
+            scope.spawn(move || done.send(log.write(during)));
+            let written = written.recv_timeout(Duration::from_secs(20));
+            barrier.wait();
+            written.expect("the write waits for the move").unwrap();
+        });
+        drop(log);
+        place.switches.is_full.store(false, SeqCst);
+        let log = place.open();
+        assert_eq!(log.loss(), None, "killed: {is_killed}");
+        assert!(load(&log) == load(&model), "killed: {is_killed}");
+        erase(&log).unwrap();
+        assert!(!holds(&place, &secret) && load(&log) == load(&model), "killed: {is_killed}");
+    }
 }

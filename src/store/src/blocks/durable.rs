@@ -71,7 +71,7 @@ impl<B: Backing> BlockStore<B> {
         }
         if let Some(first) = first {
             self.ledger.revoke_from(first);
-            self.side.sources.revoke_unwritten();
+            self.side.sources.iter_mut().for_each(|book| book.revoke_unwritten());
         }
         let is_cut = self.backing.cut_to_written().is_ok();
         let last = self.catalog.last();
@@ -113,7 +113,7 @@ impl<B: Backing> BlockStore<B> {
             "the sync covers every record"
         );
         let assigned = self.ledger.assigned();
-        match self.side.sources.join_sync(self.backing.take_unsynced()) {
+        match self.side.join_sync(self.backing.take_unsynced()) {
             Some(request) => {
                 self.ledger.set_syncing(true);
                 Ok(Some(request.covering(assigned)))
@@ -140,7 +140,7 @@ impl<B: Backing> BlockStore<B> {
             false => self.prepare_sealing()?.map_or_else(|| self.prepare_rewriting(), |sealing| Ok(Some(sealing)))?,
         };
         self.flush()?;
-        let mut request = self.side.sources.join_sync(self.backing.take_unsynced());
+        let mut request = self.side.join_sync(self.backing.take_unsynced());
         if is_state_due {
             request = self.stage_state(request, now)?;
         } else if let Some(rewriting) = rewriting {
@@ -184,7 +184,7 @@ impl<B: Backing> BlockStore<B> {
     pub fn sync_now(&mut self) -> Result<Position> {
         self.write_out()?;
         let assigned = self.ledger.assigned();
-        if let Some(request) = self.side.sources.join_sync(self.backing.take_unsynced()) {
+        if let Some(request) = self.side.join_sync(self.backing.take_unsynced()) {
             let outcome = request.covering(assigned).run();
             if let Err(error) = outcome.result {
                 self.ledger.poison(error.to_string());

@@ -172,6 +172,7 @@ impl<B: Backing> BlockStore<B> {
         let live = self.catalog.blocks().get(whole).map(live_seqs).unwrap_or_default();
         for below in live.into_iter().filter(|live| *live < seq) {
             if let Some(time) = self.take_out(whole, below)? {
+                self.record_purged(whole);
                 self.bury(below, time)?;
             }
         }
@@ -213,7 +214,9 @@ impl<B: Backing> BlockStore<B> {
         if let Some(seq) = filter.literal().and_then(|subject| self.catalog.subjects().get(subject)?.only_seq()) {
             // Nothing has to be looked for.
             let index = self.catalog.live_index(seq).filter(|_| seq <= to && count_max > 0);
-            return index.map_or(Ok(()), |index| self.remove_with_tombstone(index, seq));
+            let Some(index) = index else { return Ok(()) };
+            self.record_purged(index);
+            return self.remove_with_tombstone(index, seq);
         }
         let filters = std::slice::from_ref(filter);
         let mut left = count_max;
@@ -225,6 +228,7 @@ impl<B: Backing> BlockStore<B> {
                 }
                 left -= 1;
                 let Some(index) = self.catalog.live_index(seq) else { continue };
+                self.record_purged(index);
                 self.remove_with_tombstone(index, seq)?;
             }
         }

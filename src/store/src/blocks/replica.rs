@@ -52,10 +52,8 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         let next = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE).and_then(|snapshots| snapshots.next_write());
         let Some((permit, is_first)) = next else { return Ok(None) };
         let snapshot = self.present_snapshot(replica)?;
-        let is_due = |place, number| {
-            snapshot.erasing.binary_search(&number).is_ok()
-                || self.catalog.blocks().get(place).is_some_and(is_mostly_dead)
-        };
+        let is_due =
+            |place, number| self.is_erasing(number) || self.catalog.blocks().get(place).is_some_and(is_mostly_dead);
         let making = Snapshotted::new(self.ledger.assigned(), &snapshot.index, is_due);
         let request = self.backing.request_snapshot(snapshot, is_first)?;
         self.ledger.set_syncing(true);
@@ -82,6 +80,19 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
     fn blocks_awaiting_snapshot(&self) -> usize {
         let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return 0 };
         snapshots.blocks_awaiting(&self.catalog, &self.debts.doomed)
+    }
+
+    fn has_purged_blocks(&self) -> bool {
+        self.snapshots.as_ref().is_some_and(|snapshots| !snapshots.purged.is_empty())
+    }
+
+    fn erase_purged(&mut self) {
+        let Some(snapshots) = &mut self.snapshots else { return };
+        for number in std::mem::take(&mut snapshots.purged) {
+            if self.catalog.index_of(number).is_some() {
+                snapshots.owe_erasure(number, self.ledger.assigned());
+            }
+        }
     }
 
     fn hold_snapshot(&mut self, replica: Vec<u8>) -> Result<HeldSnapshot> {

@@ -24,6 +24,7 @@ use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
 use crate::file::SOURCES_SINCE;
 use crate::message::{StoredMessage, header_value};
+use crate::sync_request::SyncRequest;
 
 /// The header that makes a message a schedule.
 const SCHEDULE_HEADER: &str = "Nats-Schedule";
@@ -37,7 +38,8 @@ pub(crate) struct SideState {
     /// No message before this sequence goes by its age, and none behind it is older than the time.
     pub(super) aging: Edge,
     schedules: ScheduleBook,
-    pub(super) sources: SourceBook,
+    /// Most streams have none.
+    pub(super) sources: Option<Box<SourceBook>>,
 }
 
 /// What is written beside the state; `None` leaves a file as it is.
@@ -147,7 +149,7 @@ impl SideState {
             }
         }
         if let Some(sources) = sources.filter(|sources| is_of_store(sources.stamp)) {
-            self.sources = SourceBook::of(&sources.entries, Coverage::Below(sources.stamp));
+            self.sources = Some(Box::new(SourceBook::of(&sources.entries, Coverage::Below(sources.stamp))));
         }
     }
 
@@ -186,24 +188,24 @@ impl SideState {
     /// What is to be written with the state of a store that ends with `last_seq`.
     pub(super) fn files(&self, last_seq: u64, allows_ttl: bool, allows_schedules: bool) -> SideFiles {
         let stamp = last_seq + 1;
-        let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources } = self;
+        let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
         let has_schedules = allows_schedules && schedules.coverage.is_current();
-        let mut positions = sources.entries();
-        positions.retain(|source| source.seq > 0 && source.name != SOURCES_SINCE);
+        let (mut sources, are_sources_current) = self.sources(last_seq);
+        sources.entries.retain(|source| source.seq > 0 && source.name != SOURCES_SINCE);
         SideFiles {
             expiries: allows_ttl.then(|| Expiries { stamp, entries: expiries.iter().collect() }),
             schedules: has_schedules.then(|| Schedules {
                 stamp: schedules.unfinished_seq.map_or(stamp, |seq| seq.min(stamp)),
                 entries: schedules.entries(),
             }),
-            sources: sources.coverage.is_current().then_some(Sources { stamp, entries: positions }),
+            sources: are_sources_current.then_some(sources),
         }
     }
 
     /// All of it, for the snapshot of a store that ends with `last_seq`.
     pub(super) fn to_snapshot(&self, last_seq: u64) -> SnapshotSide {
-        let Self { aging, are_expiries_unverified: _, expiries, schedules, sources } = self;
-        let (of_schedules, of_sources) = (schedules.coverage, sources.coverage);
+        let Self { aging, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
+        let of_schedules = schedules.coverage;
         SnapshotSide {
             aging: (aging.seq, aging.time),
             expiries: expiries.iter().collect(),
@@ -211,10 +213,21 @@ impl SideState {
                 Schedules { stamp: of_schedules.stamp(last_seq), entries: schedules.entries() },
                 of_schedules.is_current(),
             ),
-            sources: (
-                Sources { stamp: of_sources.stamp(last_seq), entries: sources.entries() },
-                of_sources.is_current(),
-            ),
+            sources: self.sources(last_seq),
+        }
+    }
+
+    /// Returns the positions of sources in a store that ends with `last_seq`, and whether the stream reports them.
+    fn sources(&self, last_seq: u64) -> (Sources, bool) {
+        let Some(book) = &self.sources else { return (Sources { stamp: 0, entries: Vec::new() }, false) };
+        (Sources { stamp: book.coverage.stamp(last_seq), entries: book.entries() }, book.coverage.is_current())
+    }
+
+    /// Lets a sync of the blocks cover the positions of sources too.
+    pub(super) fn join_sync(&mut self, request: Option<SyncRequest>) -> Option<SyncRequest> {
+        match &mut self.sources {
+            Some(book) => book.join_sync(request),
+            None => request,
         }
     }
 
@@ -225,7 +238,9 @@ impl SideState {
         expiries.iter().for_each(|(due_at, seq)| side.expiries.insert(*seq, *due_at));
         side.schedules.coverage = coverage(schedules.0.stamp, schedules.1);
         schedules.0.entries.iter().for_each(|entry| side.schedules.set(&entry.subject, entry.seq, entry.due_at));
-        side.sources = SourceBook::of(&sources.0.entries, coverage(sources.0.stamp, sources.1));
+        if *sources != side.sources(0) {
+            side.sources = Some(Box::new(SourceBook::of(&sources.0.entries, coverage(sources.0.stamp, sources.1))));
+        }
         side
     }
 }
@@ -282,8 +297,7 @@ impl<B: Backing> BlockStore<B> {
     /// Messages from [`Sources::stamp`] on are not accounted for: after opening, the stream looks at their headers (a
     /// newer position counts), and then says with [`BlockStore::set_sources`] where each source is.
     pub fn sources(&self) -> Sources {
-        let book = &self.side.sources;
-        Sources { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
+        self.side.sources(self.catalog.last().seq).0
     }
 
     /// Says where all sources are. From now on the stream reports every message that it takes from one by
@@ -293,14 +307,14 @@ impl<B: Backing> BlockStore<B> {
     /// Both calls have no effect between a full disk and the [`BlockStore::flush`] that reports it: the stream may be ahead.
     pub fn set_sources(&mut self, sources: Vec<SourceEntry>) {
         if self.debts.revoked.is_none() {
-            self.side.sources.set_all(&sources);
+            self.side.sources.get_or_insert_default().set_all(&sources);
         }
     }
 
     /// Notes the last sequence that was taken from a source, and which stream of that name it is.
     pub fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]) {
         if self.debts.revoked.is_none() {
-            self.side.sources.set(name, seq, identity);
+            self.side.sources.get_or_insert_default().set(name, seq, identity);
         }
     }
 
@@ -329,7 +343,7 @@ impl<B: Backing> BlockStore<B> {
     /// Forgets, on disk too, what holds of messages above the sequence to which the store is taken back. Positions of
     /// sources can't be taken back: the stream has to find them in the messages again.
     pub(super) fn forget_side_files(&mut self) -> Result<()> {
-        self.side.sources.forget()?;
+        self.side.sources.take().map_or(Ok(()), |book| book.forget())?;
         self.backing.remove_side_files()
     }
 

@@ -11,7 +11,7 @@
 //! A snapshot is first *making* (from `begin_write`), then *durable* (after `end_write`), until the next one replaces
 //! it. If its write fails, it is dropped and the previous one stays durable.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use store_format::index::Index;
 use store_format::snapshot::StoreSnapshot;
@@ -30,6 +30,8 @@ use crate::permit::{Permit, Permits};
 pub(super) struct Snapshots {
     /// Blocks that still have the bytes of erased messages, each with the position of its latest erasure.
     erasing: BTreeMap<u64, Position>,
+    /// Blocks that still have the bytes of purged messages. They wait for [`crate::ReplicaStore::erase_purged`].
+    pub(super) purged: BTreeSet<u64>,
     /// The last snapshot that is durable.
     durable: Option<Snapshotted>,
     /// The snapshot that is being written.
@@ -112,15 +114,29 @@ impl<B: Backing> BlockStore<B> {
         self.snapshots.is_some()
     }
 
+    pub(super) fn is_erasing(&self, number: u64) -> bool {
+        self.snapshots.as_ref().is_some_and(|snapshots| snapshots.erasing.contains_key(&number))
+    }
+
+    /// Notes that a purge removes messages from the block at this index.
+    pub(super) fn record_purged(&mut self, index: usize) {
+        if let Some(snapshots) = self.snapshots.as_mut().filter(|_| !B::IS_VOLATILE) {
+            snapshots.purged.extend(self.catalog.blocks().get(index).map(|block| block.number));
+        }
+    }
+
     /// As [`crate::ReplicaStore::begin_applying`], for a store whose catalog and files are those of a snapshot.
     pub(crate) fn resume_applying(&mut self, snapshot: StoreSnapshot) {
         let position = self.ledger.assigned();
-        let erasing: BTreeMap<u64, Position> = snapshot.erasing.iter().map(|number| (*number, position)).collect();
+        // Only for a purge does a snapshot list the block in which it ends.
+        let (full, purged): (BTreeSet<u64>, _) =
+            snapshot.erasing.iter().copied().partition(|number| *number < snapshot.index.last_block);
+        let erasing: BTreeMap<u64, Position> = full.into_iter().map(|number| (number, position)).collect();
         let durable = Some(Snapshotted::new(position, &snapshot.index, |_, number| erasing.contains_key(&number)));
         self.side = SideState::from_snapshot(&snapshot.side);
         self.config.durability = Durability::Written;
         let repair = Repair::resume(snapshot.missing);
-        self.snapshots = Some(Box::new(Snapshots { erasing, durable, repair, ..Snapshots::default() }));
+        self.snapshots = Some(Box::new(Snapshots { erasing, purged, durable, repair, ..Snapshots::default() }));
         if self.lost.seqs != snapshot.lost {
             self.lost.seqs = snapshot.lost;
         }
@@ -140,11 +156,11 @@ impl<B: Backing> BlockStore<B> {
     /// The snapshot of the present state. Everything in it is written, but not synced.
     pub(super) fn present_snapshot(&mut self, replica: Vec<u8>) -> Result<StoreSnapshot> {
         let is_listed = |number: &u64| self.catalog.index_of(*number).is_some();
-        let erasing: Vec<u64> =
-            self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().copied()).filter(is_listed).collect();
+        let owed = self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().chain(&snapshots.purged));
+        let erasing = Vec::from_iter(owed.copied().filter(is_listed).collect::<BTreeSet<_>>());
         self.flush()?;
         self.ensure_loaded(self.catalog.last_index())?;
-        if self.catalog.blocks().back().is_some_and(|block| erasing.last() == Some(&block.number))
+        if self.catalog.blocks().back().is_some_and(|block| self.is_erasing(block.number))
             || self.needs_mending_from(self.catalog.last_index())
         {
             // The block in which a snapshot ends is never rewritten.
@@ -191,8 +207,7 @@ impl<B: Backing> BlockStore<B> {
     /// Empties the quarantine if a block has an erased message, which a copy under any number may have too. The copies stay if
     /// messages are lost, because they may be all that is left of those.
     fn erase_copies(&mut self, number: u64) -> Result<()> {
-        let is_erasing = self.snapshots.as_ref().is_some_and(|snapshots| snapshots.erasing.contains_key(&number));
-        if is_erasing && self.lost.seqs.is_empty() { self.backing.clear_quarantine() } else { Ok(()) }
+        if self.is_erasing(number) && self.lost.seqs.is_empty() { self.backing.clear_quarantine() } else { Ok(()) }
     }
 
     /// Removes the file of a block that the last durable snapshot no longer lists; whether there was one.

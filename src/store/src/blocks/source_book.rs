@@ -96,9 +96,9 @@ impl SourceBook {
         }
     }
 
-    /// Forgets all positions, on disk too.
-    pub(super) fn forget(&mut self) -> Result<()> {
-        std::mem::take(self).file.map_or(Ok(()), |file| file.remove())
+    /// Removes the file.
+    pub(super) fn forget(self) -> Result<()> {
+        self.file.map_or(Ok(()), |file| file.remove())
     }
 
     /// Appends a frame if positions have changed, or if the file is at least `lag_max` behind `stamp`.
@@ -179,7 +179,7 @@ impl<B: Backing> BlockStore<B> {
         let present_seq = lost_end.map_or(last_seq, |(first, _)| first.saturating_sub(1).min(last_seq));
         let found = PositionsFile::open(location, (&self.config.name, identity), (present_seq, last_seq))?;
         if let Some((file, record)) = found.record {
-            self.side.sources.take_record(file, &record);
+            self.side.sources.get_or_insert_default().take_record(file, &record);
         }
         if found.is_damaged { Err(Error::NotAsWritten { file: POSITIONS.to_owned() }) } else { Ok(()) }
     }
@@ -187,23 +187,23 @@ impl<B: Backing> BlockStore<B> {
     /// Writes the positions that have changed, and then the messages. If either fails, neither counts as written.
     pub(super) fn write_with_positions(&mut self) -> Result<()> {
         // A replica has its positions in the log and the snapshot.
-        if self.is_applying() {
-            return self.write_tail();
-        }
+        let is_standalone = !self.is_applying();
+        let Some(book) = self.side.sources.as_mut().filter(|_| is_standalone) else { return self.write_tail() };
         if !self.ledger.is_syncing() {
-            self.side.sources.merge_if_long()?;
+            book.merge_if_long()?;
         }
         let stamp = self.catalog.last().seq + 1;
         let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
-        if let Err(error) = self.side.sources.append(place, stamp, STAMP_LAG_MAX) {
+        if let Err(error) = book.append(place, stamp, STAMP_LAG_MAX) {
             // Removals must not wait for room, since they may be what frees it.
             let has_messages = !self.catalog.unwritten(self.backing.written_len()).0.is_empty();
             return if error.is_disk_full() && !has_messages { self.write_tail() } else { Err(error) };
         }
         let written = self.write_tail();
+        let book = self.side.sources.get_or_insert_default();
         if written.is_ok() {
-            self.side.sources.confirm(stamp);
-        } else if let Err(error) = self.side.sources.take_back() {
+            book.confirm(stamp);
+        } else if let Err(error) = book.take_back() {
             self.ledger.poison(error.to_string());
         }
         written

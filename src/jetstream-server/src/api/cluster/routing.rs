@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use clock::Moment;
 use jetstream_api::api_subjects::{ApiRequest, ConsumerVerb, SystemVerb};
 use jetstream_node::{ClusterView, Responder, Routing, pause_for_interest};
 use raft_group::LinkKind;
@@ -18,6 +19,7 @@ use super::pulls;
 use crate::account::JsAccount;
 use crate::api::call::Api;
 use crate::api::context::ApiContext;
+use crate::api::dropped::DropCause;
 use crate::api::for_account::request_of;
 use crate::api::queue::Held;
 use crate::cluster::Cluster;
@@ -71,7 +73,7 @@ pub(crate) fn route(
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());
         if is_traffic && !has_detour && lacks_interest(message) {
             let account = account.cloned();
-            after_interest(context, Arc::new(message.to_message()), 0, move |api, batch, request| {
+            after_interest(context, Arc::new(message.to_message()), (0, batch.now.mono), move |api, batch, request| {
                 route_again(&api.context(), account.as_ref(), batch, request);
             });
             return false;
@@ -181,27 +183,39 @@ pub(in crate::api) fn lacks_interest(request: &InternalDelivery<'_>) -> bool {
 
 /// Has an API thread run `then`, which holds `bytes`, once the interest has arrived. It is dropped if none arrives, or if too many
 /// wait in the account. Never waits.
-pub(in crate::api) fn after_interest<F>(context: &ApiContext, request: Arc<InternalMessage>, bytes: usize, then: F)
-where
+pub(in crate::api) fn after_interest<F>(
+    context: &ApiContext,
+    request: Arc<InternalMessage>,
+    (bytes, now): (usize, Moment),
+    then: F,
+) where
     F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
 {
     let bytes = bytes + request.subject.len() + request.reply.len() + request.headers.len() + request.payload.len();
-    look_for_interest(context, request, bytes, Duration::ZERO, then);
+    look_for_interest(context, request, bytes, (Duration::ZERO, now), then);
 }
 
-fn look_for_interest<F>(context: &ApiContext, request: Arc<InternalMessage>, bytes: usize, waited: Duration, then: F)
-where
+fn look_for_interest<F>(
+    context: &ApiContext,
+    request: Arc<InternalMessage>,
+    bytes: usize,
+    (waited, now): (Duration, Moment),
+    then: F,
+) where
     F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
 {
-    let Some(pause) = pause_for_interest(waited) else { return };
-    let account = request.account.name.clone();
-    context.requests.hold(Held::Interest, &account, (pause, bytes), move |api, batch| {
+    let (account, dropped) = (request.account.name.clone(), &context.requests.dropped_relayed);
+    let Some(pause) = pause_for_interest(waited) else { return dropped.record(DropCause::NoInterest, &account, now) };
+    let is_held = context.requests.hold(Held::Interest, &account, (pause, bytes), move |api, batch| {
         if lacks_interest(&request.as_delivery()) {
-            look_for_interest(&api.context(), request, bytes, waited + pause, then);
+            look_for_interest(&api.context(), request, bytes, (waited + pause, batch.now.mono), then);
         } else {
             then(api, batch, &request);
         }
     });
+    if !is_held {
+        dropped.record(DropCause::TooMany, &account, now);
+    }
 }
 
 /// Whether every server responds to a request of the system account, each through a subscription of its own.

@@ -100,10 +100,10 @@ impl<'a> MirrorEnd<'a> {
 }
 
 impl Sourcing {
-    /// Writes the store's state if it has a new identity of the origin, so that a kill does not lose that.
-    pub(in crate::stream) fn save_origin(&mut self, store: &mut dyn StreamStore) -> Result<(), store::Error> {
-        if self.has_unsaved_origin && store.checkpoint()? {
-            self.has_unsaved_origin = false;
+    /// Writes the store's state if it has a new identity of the stream or its origin, so that a kill does not lose that.
+    pub(in crate::stream) fn save_identities(&mut self, store: &mut dyn StreamStore) -> Result<(), store::Error> {
+        if self.has_unsaved_identity && store.checkpoint()? {
+            self.has_unsaved_identity = false;
         }
         Ok(())
     }

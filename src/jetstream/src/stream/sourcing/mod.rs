@@ -4,10 +4,11 @@
 //! other: the other stream may be of another account or domain, and of another server. What comes in is stored like what
 //! clients publish, but for most checks, which it has passed already. `upstream` is the conversation with one other stream,
 //! `request` what is sent to it, `mirror` and `source` what becomes of its messages, `positions` how far it was taken,
-//! `origin` whether a mirror still reaches the same stream.
+//! `origin` whether a mirror still reaches the same stream, `identity` how others recognise this one.
 //!
 //! Source: NATS documentation, "Source and mirror streams".
 
+mod identity;
 mod mirror;
 mod origin;
 mod positions;
@@ -23,7 +24,7 @@ use std::collections::{BTreeSet, VecDeque};
 use clock::Moment;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, BATCH_PREFIX, EXPECTED_PREFIX};
-use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo, short_hash};
+use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo};
 use mirror::MirrorEnd;
 use positions::{Positions, Standing};
 use request::{Asker, Role, Start};
@@ -71,8 +72,8 @@ pub(super) struct Sourcing {
     answers_for: Option<String>,
     /// Where a full disk took back messages of a mirror, which are to be stored under the same sequences.
     revoked_from: Option<u64>,
-    /// Whether the store has an identity of a mirror's origin that it has not written yet.
-    has_unsaved_origin: bool,
+    /// Whether the store has an identity of the stream, or of a mirror's origin, that it has not written yet.
+    has_unsaved_identity: bool,
 }
 
 impl Sourcing {
@@ -201,7 +202,7 @@ impl Stream {
             mirror.origin = origin::Origin::read(&self.store.sources());
         }
         self.sourcing.is_running = true;
-        let identity = self.identity();
+        let identity = self.first_identity();
         self.sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context)
     }
 
@@ -227,12 +228,6 @@ impl Stream {
         }
     }
 
-    /// Which incarnation of its name the stream is: eight characters that other streams notice its replacement by.
-    #[must_use]
-    pub fn identity(&self) -> String {
-        short_hash(&self.config.first_created().unwrap_or(self.created).to_string())
-    }
-
     fn asker(&self) -> Asker<'_> {
         Asker { stream: &self.config.name, account: self.consumers.account(), domain: self.domain.as_deref() }
     }
@@ -248,7 +243,7 @@ impl Stream {
     /// Takes what came on a subject that the stream listens to.
     pub(super) fn handle_heard(&mut self, listener: Listener, input: &Input<'_>, context: &mut StreamContext<'_>) {
         let mut sourcing = std::mem::take(&mut self.sourcing);
-        let Sourcing { sourcing: all, subscription_changes, has_unsaved_origin, .. } = &mut sourcing;
+        let Sourcing { sourcing: all, subscription_changes, has_unsaved_identity, .. } = &mut sourcing;
         let (mut is_caught_up, mut is_in_doubt) = (false, false);
         if let Some(upstream) = all.iter_mut().find(|upstream| upstream.listens(listener)) {
             let checks_origin =
@@ -281,9 +276,10 @@ impl Stream {
                 upstream.record_heard(context.now.mono);
                 is_caught_up = self.take_fed(upstream, input, subscription_changes, context);
             }
-            *has_unsaved_origin |=
+            *has_unsaved_identity |=
                 checks_origin && Positions::new(&self.config, self.store.as_mut()).keep_origin(upstream);
             is_in_doubt = upstream.origin.is_in_doubt();
+            upstream.log_problems(self.asker());
         }
         if is_in_doubt {
             sourcing.answer_for(None);
@@ -320,11 +316,16 @@ impl Stream {
         match upstream.classify(&ack) {
             // The message that ends the doubt may be the only one.
             Arrival::Old => return was_in_doubt && ack.pending < CAUGHT_UP_BELOW,
-            Arrival::TooFar => {
+            Arrival::TooFar | Arrival::Restarted => {
                 upstream.retry(subscription_changes, context);
                 return false;
             }
-            Arrival::Next => {}
+            Arrival::Reused if upstream.role == Role::Mirror => {
+                let error = upstream.origin.diverge();
+                upstream.back_off(error, subscription_changes, context);
+                return false;
+            }
+            Arrival::Next | Arrival::Reused => {}
         }
         let stored = match upstream.role {
             Role::Mirror => self.take_mirrored(upstream, input, &ack, context),
@@ -348,7 +349,7 @@ impl Stream {
         }
         let mut sourcing = std::mem::take(&mut self.sourcing);
         if sourcing.sourcing.iter().any(|upstream| upstream.is_unread() && upstream.deadline() <= context.now.mono) {
-            let identity = self.identity();
+            let identity = self.first_identity();
             // After a failure, those sources are no longer due.
             let _ = sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context);
         }
@@ -369,6 +370,7 @@ impl Stream {
             }
             upstream.ask(&self.ask_for(upstream), &mut sourcing.subscription_changes, context);
         }
+        sourcing.sourcing.iter_mut().for_each(|upstream| upstream.log_problems(self.asker()));
         self.sourcing = sourcing;
     }
 
@@ -389,7 +391,7 @@ impl Stream {
             }
         }
         if sourcing.is_running {
-            let identity = self.identity();
+            let identity = self.first_identity();
             // The sources show the first error.
             let _ = sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context);
         }
@@ -432,7 +434,7 @@ impl Stream {
         for mut upstream in before {
             upstream.stop(&mut sourcing.subscription_changes);
         }
-        let identity = self.identity();
+        let identity = self.first_identity();
         // The update holds all the same. The new sources show the error, and try again.
         let _ = sourcing.recover(Positions::new(&self.config, self.store.as_mut()), &identity, context);
         if self.config.mirror.is_none() || !self.config.mirror_direct {

@@ -78,7 +78,7 @@ impl Origin {
     pub(super) fn handle_delivery(&mut self, ack: &AckSubject<'_>) -> Result<(), ApiError> {
         let Some((seq, time)) = self.awaited.take_if(|(seq, _)| *seq <= ack.stream_seq) else { return Ok(()) };
         if ack.stream_seq == seq && ack.timestamp_ns != time.nanos() {
-            DIVERGED.clone_into(&mut self.known);
+            return Err(self.diverge());
         }
         let is_same = ack.stream_seq == seq && ack.timestamp_ns == time.nanos();
         if self.is_in_doubt() && !is_same {
@@ -86,6 +86,12 @@ impl Origin {
         }
         self.confirm();
         Ok(())
+    }
+
+    /// Takes note that the origin has another message under a known sequence. Returns the error to show.
+    pub(super) fn diverge(&mut self) -> ApiError {
+        DIVERGED.clone_into(&mut self.known);
+        replaced()
     }
 
     fn confirm(&mut self) {

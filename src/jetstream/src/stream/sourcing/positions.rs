@@ -15,8 +15,8 @@ use store::{Filter, SOURCES_SINCE, StreamState, StreamStore, header_value, super
 use store_format::sources::{SourceEntry, Sources};
 
 use super::request::{Role, Start};
-use super::start_at;
 use super::upstream::{Progress, Upstream};
+use super::{identity, start_at};
 use crate::stream::header_block::text;
 
 /// The positions of removed sources are forgotten when they take more bytes. Their messages may still show them.
@@ -89,20 +89,20 @@ impl<'a> Positions<'a> {
     }
 
     /// Looks up the positions of the sources that are [`Standing::Unread`], and gives the store its complete record. For a mirror, that
-    /// is the identity of its origin. `identity` is that of the stream itself.
+    /// is the identity of its origin. `identity` is the first one of the stream itself.
     ///
     /// # Errors
     /// The store can't be read; nothing has changed.
     pub(super) fn recover(&mut self, sourcing: &mut [Upstream], identity: &str) -> Result<(), store::Error> {
         let Sources { stamp, entries } = self.store.sources();
-        let had_entries = !entries.is_empty();
+        let (had_entries, emptied) = (!entries.is_empty(), identity::find_entry(&entries));
         let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
         let of_sources = entries.into_iter().filter(|entry| entry.name.contains(&b' '));
         let mut known: BTreeMap<String, SourceEntry> =
             of_sources.map(|entry| (text(&entry.name).to_owned(), entry)).collect();
         let mirror = sourcing.iter().find(|upstream| upstream.role == Role::Mirror);
         if mirror.is_some() || (sourcing.is_empty() && known.is_empty()) {
-            let entries = Vec::from_iter(mirror.and_then(|mirror| mirror.origin.entry()));
+            let entries = Vec::from_iter(emptied.into_iter().chain(mirror.and_then(|mirror| mirror.origin.entry())));
             if had_entries || !entries.is_empty() {
                 self.store.set_sources(entries);
             }
@@ -121,7 +121,7 @@ impl<'a> Positions<'a> {
         let wanted = unknown.map(|upstream| (upstream.index_name.clone(), Some(&upstream.config))).collect();
         known.append(&mut self.search(wanted, 1..stamp.min(since.unwrap_or(u64::MAX)))?);
 
-        let mut entries = Vec::new();
+        let mut entries = Vec::from_iter(emptied);
         for upstream in sourcing {
             let mut entry = known.remove(&upstream.index_name);
             if let Standing::Unread { is_added } = upstream.standing {
@@ -198,8 +198,9 @@ impl<'a> Positions<'a> {
 
     /// Tells the store the identity of the origin; whether it had another one.
     pub(super) fn keep_origin(&mut self, upstream: &Upstream) -> bool {
-        let entries = Vec::from_iter(upstream.origin.entry());
-        let is_new = self.store.sources().entries != entries;
+        let kept = self.store.sources().entries;
+        let entries = Vec::from_iter(identity::find_entry(&kept).into_iter().chain(upstream.origin.entry()));
+        let is_new = kept != entries;
         if is_new {
             self.store.set_sources(entries);
         }

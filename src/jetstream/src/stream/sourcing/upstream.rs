@@ -59,7 +59,7 @@ const CONTROL: &[u8] = b"NATS/1.0 100 ";
 /// | `Asking` | the other server rejects the request as too new, and a simpler one exists | `Asking` |
 /// | `Asking` | the response names a usable consumer | `Following` |
 /// | `Asking` | any other error response, no response in time, or a mirror cannot continue there | `Resting` |
-/// | `Following` | 10 s of silence, a lost message, or one that cannot be stored | `Resting` |
+/// | `Following` | 10 s of silence, a lost message, one that cannot be stored, or the consumer begins again | `Resting` |
 /// | `Following` | a delivery shows that the origin of a mirror was replaced | `Resting` |
 /// | any | the store fails, or an update changes the durable consumer | `Resting` |
 /// | `Asking`, `Resting` | the last request reached no server, and one is reachable now | `Resting`, due at once |
@@ -87,10 +87,16 @@ pub(super) struct Progress {
     /// The sequence of that delivery in the other stream; 0 before the first. It is below `stream_seq` while the consumer repeats
     /// what was taken before.
     delivered_seq: u64,
+    /// The sequence after which the consumer has begun.
+    begun_seq: u64,
+    /// The latest time, in the other stream, of a message that has come since this stream was opened.
+    newest_ns: Option<i64>,
     /// How many messages are still to come.
     lag: u64,
     /// Which incarnation of the other stream it was; empty if that is unknown.
     pub(super) identity: String,
+    /// Whether the position has gone back, which is not logged yet.
+    has_gone_back: bool,
 }
 
 impl Progress {
@@ -104,7 +110,7 @@ impl Progress {
     /// The store keeps the earlier position until a message of this one is taken. So a start or a new leader notices the
     /// replacement again, and begins with the first message.
     fn start_over(&mut self) {
-        *self = Self::default();
+        *self = Self { has_gone_back: true, ..Self::default() };
     }
 }
 
@@ -145,6 +151,11 @@ pub(super) enum Arrival {
     Old,
     /// One too far: something before it was lost on the way.
     TooFar,
+    /// One that this consumer has passed, so it has begun again, perhaps in a stream that has lost its messages. An answer to its
+    /// flow control would acknowledge messages that were never stored here.
+    Restarted,
+    /// The next one, under a sequence that was taken before: the other stream has lost its last messages.
+    Reused,
 }
 
 /// What asking needs to know of the stream.
@@ -176,6 +187,8 @@ pub(super) struct Upstream {
     heard_at: Option<Moment>,
     failures: u32,
     error: Option<ApiError>,
+    /// The error that was logged since the last message.
+    logged: Option<ApiError>,
 }
 
 impl Upstream {
@@ -202,6 +215,7 @@ impl Upstream {
             heard_at: None,
             failures: 0,
             error: None,
+            logged: None,
         };
         upstream.state = State::Resting { due_at: upstream.next_request(context), probe: None };
         upstream
@@ -482,6 +496,7 @@ impl Upstream {
         self.progress.stream_seq = stream_seq;
         self.progress.consumer_seq = 0;
         self.progress.delivered_seq = 0;
+        self.progress.begun_seq = info.delivered.stream_seq;
         self.heard_at = Some(context.now.mono);
         self.failures = 0;
         self.error = None;
@@ -571,9 +586,19 @@ impl Upstream {
         if ack.consumer != consumer || ack.delivered > 1 {
             return Arrival::Old;
         }
-        let Progress { stream_seq, consumer_seq, delivered_seq, .. } = &mut self.progress;
+        let Progress { stream_seq, consumer_seq, delivered_seq, begun_seq, newest_ns, is_start, has_gone_back, .. } =
+            &mut self.progress;
         let is_next = ack.consumer_seq == *consumer_seq + 1;
+        let is_newer = newest_ns.map(|newest| ack.timestamp_ns > newest);
+        // A repetition that is known to be one needs no new consumer.
+        if ack.stream_seq <= (*begun_seq).max(*delivered_seq) && is_newer != Some(false) {
+            return Arrival::Restarted;
+        }
         if ack.stream_seq <= *stream_seq {
+            if is_next && is_newer == Some(true) && !*is_start {
+                *has_gone_back |= self.role == Role::Source;
+                return Arrival::Reused;
+            }
             if is_next {
                 *consumer_seq = ack.consumer_seq;
                 *delivered_seq = ack.stream_seq;
@@ -596,8 +621,26 @@ impl Upstream {
         self.progress.is_start = false;
         self.progress.delivered_seq = ack.stream_seq;
         self.progress.consumer_seq = ack.consumer_seq;
+        self.progress.newest_ns = self.progress.newest_ns.max(Some(ack.timestamp_ns));
         self.progress.lag = ack.pending.saturating_sub(1);
-        self.error = None;
+        (self.error, self.logged) = (None, None);
+    }
+
+    /// Logs a new error, and that the position has gone back.
+    pub(super) fn log_problems(&mut self, Asker { account, stream, .. }: Asker<'_>) {
+        let origin = &self.config.name;
+        if std::mem::take(&mut self.progress.has_gone_back) {
+            tracing::warn!(
+                "JetStream stream '{account} > {stream}' goes back in '{origin}', which was created again or has lost messages"
+            );
+        }
+        if let Some(error) = self.shown_error().filter(|error| self.logged.as_ref() != Some(error)) {
+            tracing::warn!(
+                "JetStream stream '{account} > {stream}' cannot copy from '{origin}': {}",
+                error.description
+            );
+            self.logged = Some(error);
+        }
     }
 
     /// The subject under which a message is stored here, if it is another one.
@@ -620,10 +663,14 @@ impl Upstream {
             lag: self.progress.lag,
             seq: if self.role == Role::Source && !self.progress.is_start { self.progress.stream_seq } else { 0 },
             active: self.heard_at.map_or(Nanos::new(-1), silence),
-            error: self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced)),
+            error: self.shown_error(),
             filter_subject: if shows_filter { filter_subject.clone() } else { String::new() },
             subject_transforms: subject_transforms.clone(),
         }
+    }
+
+    fn shown_error(&self) -> Option<ApiError> {
+        self.error.clone().or_else(|| self.origin.is_in_doubt().then(origin::replaced))
     }
 
     fn setup_failed(&self, reason: &str) -> ApiError {

@@ -12,7 +12,7 @@ use store::{Durability, FileStore, StoreLocation, StoredMessage, StreamStore};
 
 use crate::environment::{Environment, StreamContext};
 use crate::input::{Input, InputKind};
-use crate::instant_log::InstantLog;
+use crate::instant_log::{InstantLog, as_leader};
 use crate::outputs::Outputs;
 use crate::stream::{Listener, Stream, StreamParts, SubscriptionChange, store_config};
 
@@ -214,6 +214,18 @@ impl Host {
         let config = self.stream.config().clone();
         self.stream = open(&config, &self.disk, self.log.as_mut(), self.now);
         self.start();
+    }
+
+    /// Starts again with a new disk or an empty log, as a cluster does after the loss of all replicas.
+    pub(super) fn empty(&mut self) {
+        let config = self.stream.config().clone();
+        self.disk = SimDisk::new(self.rng.next_u64());
+        self.log = self.log.take().and_then(|_| as_leader(|| InstantLog::if_leader(&config)));
+        self.sent.clear();
+        self.stream = open(&config, &self.disk, self.log.as_mut(), self.now);
+        self.stream.renew_identity(self.now.wall);
+        self.start();
+        self.context(|stream, context| stream.maintain(context.now.wall).expect("the disk is well"));
     }
 
     /// Stops and starts again.

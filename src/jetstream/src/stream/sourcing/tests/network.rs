@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use disk::CrashOutcome;
 use jetstream_api::headers::{STREAM_IDENTITY, STREAM_SOURCE, SourceHeader};
-use jetstream_api::request::{CreateConsumerRequest, MsgDeleteRequest};
+use jetstream_api::request::{CreateConsumerRequest, MsgDeleteRequest, PurgeRequest};
 use jetstream_api::response::{ConsumerCreated, Response};
 use jetstream_api::{AckPolicy, ApiError, ConsumerConfig, ErrorCode, Nanos, RetentionPolicy, StreamConfig};
 use store::{Durability, MemoryConsumerStore, header_value};
@@ -137,6 +137,10 @@ impl World {
     fn create(&mut self, sent: &Sent) -> Result<jetstream_api::ConsumerInfo, ApiError> {
         let request: CreateConsumerRequest =
             serde_json::from_str(&sent.payload).map_err(|error| ErrorCode::InvalidJson.because(error))?;
+        let wanted = header_value(sent.headers.as_bytes(), STREAM_IDENTITY).filter(|wanted| !wanted.is_empty());
+        if wanted.is_some_and(|wanted| wanted != self.origin.stream.identity().as_bytes()) {
+            return Err(ErrorCode::ConsumerStreamIdentityMismatch.error());
+        }
         let mut config = request.config;
         let keeps_what_is_needed = self.origin.stream.config().retention != RetentionPolicy::Limits;
         if keeps_what_is_needed {
@@ -202,6 +206,20 @@ impl World {
             175..190 => self.copy.holds_syncs = !self.copy.holds_syncs,
             _ => {}
         }
+    }
+
+    /// Lets the origin start empty, with its durable consumers.
+    fn empty_origin(&mut self) {
+        let configs: Vec<_> = self.origin.stream.consumers().map(|consumer| consumer.config().clone()).collect();
+        // Nothing of an earlier process arrives at the next one.
+        self.packets.clear();
+        self.origin.empty();
+        for config in configs.into_iter().filter(ConsumerConfig::is_durable) {
+            let store = Box::new(MemoryConsumerStore::new(consumer_store_config(&config, Durability::Synced)));
+            let parts = ConsumerParts { created: self.origin.now.wall, config, store };
+            self.origin.context(|stream, context| stream.add_consumer(parts, context)).expect("it is valid");
+        }
+        self.acked.clear();
     }
 
     fn run(&mut self, ticks: u64, may_lose_origin: bool) {
@@ -330,6 +348,58 @@ fn a_work_queue_takes_every_message_once_although_its_workers_remove_them() {
         let published: Vec<String> = (1..=world.published).map(|number| format!("m{number}")).collect();
         assert_eq!(Vec::from_iter(done.into_values()), published, "seed {seed}");
         assert!(world.crashes > 0, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_source_takes_every_message_of_an_origin_that_has_started_empty() {
+    for (seed, retention) in (400..408).zip(["workqueue", "limits"].into_iter().cycle()) {
+        let origin = named("O", &format!(r#"{{"subjects":["o.>"],"retention":"{retention}"}}"#));
+        let mut world = World::new(&origin, &named("S", r#"{"sources":[{"name":"O"}]}"#), seed);
+        for _ in 0..1500 {
+            world.act(false);
+            world.tick();
+        }
+        let (first, taken) = (world.published + 1, world.copy.messages().len());
+        world.empty_origin();
+        // The new identity outlives a crash or a change of leader.
+        if retention == "limits" {
+            world.origin.crash(CrashOutcome::Lost);
+        }
+        world.run(1000, false);
+        let payloads: Vec<_> = world.copy.messages().iter().map(|message| text(&message.payload)).collect();
+        let later: Vec<_> = (first..=world.published).map(|number| format!("m{number}")).collect();
+        assert!(taken > 0 && payloads.ends_with(&later), "seed {seed}: {payloads:?} from m{first} on");
+        assert_eq!(BTreeSet::from_iter(&payloads).len(), payloads.len(), "seed {seed}: one is taken twice");
+    }
+}
+
+/// The source is removed and added again, and its stream is purged, between the crashes of both streams.
+#[test]
+fn a_position_survives_crashes_purges_and_the_removal_of_its_source() {
+    for seed in 500..504 {
+        let (with, without) = (named("S", r#"{"sources":[{"name":"O"}]}"#), named("S", "{}"));
+        let mut world = World::new(&named("O", r#"{"subjects":["o.>"]}"#), &with, seed);
+        let mut taken = BTreeMap::new();
+        for round in 0..=30 {
+            let config = if round % 5 == 3 { without.clone() } else { with.clone() };
+            world.copy.context(|stream, context| stream.update(config, context)).expect("the disk is well");
+            for _ in 0..100 {
+                world.act(true);
+                world.tick();
+            }
+            if round == 30 {
+                world.run(0, false);
+            }
+            world.copy.holds_syncs = false;
+            world.copy.context(|_, _| ());
+            taken.extend(world.copy.messages().iter().map(|message| (message.seq, text(&message.payload))));
+            world.copy.context(|stream, context| stream.purge(&PurgeRequest::default(), context)).expect("it works");
+        }
+        let payloads = BTreeSet::from_iter(taken.values().cloned());
+        assert_eq!(payloads.len(), taken.len(), "seed {seed}: one is taken twice");
+        let missing = world.origin.messages().into_iter().find(|message| !payloads.contains(&text(&message.payload)));
+        assert!(missing.is_none() && world.crashes > 0, "seed {seed}: {missing:?}");
     }
 }
 

@@ -108,3 +108,22 @@ fn a_source_that_is_ahead_acknowledges_what_it_was_sent() {
     let said = run(&format!("{EMPTIED}restart\npass 300ms\naccept\nmessage o 2 1 9 two\nflow $JS.FC.O.C2.a"));
     assert!(said.ends_with("[NATS/1.0 | Nats-Last-Consumer: 1 | Nats-Last-Stream: 2]\n"), "{said}");
 }
+
+#[test]
+fn a_consumer_that_begins_again_gets_no_acknowledgement() {
+    let script = EMPTIED.replace("message o 7 1 0 seven\npurge", "heartbeat 0").replace("accept 0", "accept 7");
+    let said = run(&format!("{script}message o 1 1 0 another\nflow $JS.FC.O.C1.a"));
+    assert!(!said.contains("Nats-Last-Stream"), "{said}");
+}
+
+/// A work queue has lost its last message in a power failure, and has assigned its sequence again.
+#[test]
+fn a_sequence_that_is_used_again_is_no_repetition() {
+    let script = format!("{EMPTIED}heartbeat 9\npass 3s\naccept 6 1 ident111\nmessage-later o 7 1 0 another\n");
+    let said = run(&format!("{script}show"));
+    assert!(said.ends_with("] another\n"), "{said}");
+
+    let mirror = script.replace(r#""subjects":["s"],"sources":[{"name":"O"}]"#, r#""mirror":{"name":"O"}"#);
+    let said = run(&format!("{mirror}flow $JS.FC.O.C2.a\ninfo"));
+    assert!(!said.contains("Nats-Last-Stream") && said.contains("has lost messages"), "{said}");
+}
