@@ -67,12 +67,18 @@ fn a_response_is_no_request_after_a_route_a_gateway_or_several_leafnodes() {
     });
 }
 
-/// nats-server knows no mark, so only what looks like a request can be kept from it.
+/// nats-server knows no mark, so only what looks like a request can be kept from it. That is logged and counted.
 #[test]
 fn a_response_is_no_request_on_a_hub() {
     run(OURS, &[("ours", SUBJECTS.len()), ("go", 1)], |network, (program, count)| {
         let far = network.start_program(program, "FAR", &[BANK, &hub("")], "");
         let near = network.start("NEAR", &[&jetstream("NEAR"), &spoke(&[remote("one", "FAR", "account: ONE")])]);
         respond_to(&SUBJECTS[..count], &near.client("one"), &far.client("one"));
+        if !far.is_ours() {
+            near.await_log(&format!("the first was for \"FAR\" on {:?}", SUBJECTS[0]));
+        }
+        let metrics = near.server.monitor("/metrics").unwrap().text();
+        let line = metrics.lines().find(|line| line.starts_with("natsrs_withheld_messages")).unwrap();
+        assert!(line.ends_with(if far.is_ours() { " 0" } else { " 1" }), "{line}");
     });
 }

@@ -11,7 +11,7 @@ use crate::batch::OutCount;
 use crate::imports::{ReplyRoutes, secret_name};
 use crate::interest::{Interest, Matches, Scope};
 use crate::latency::AwaitedReplies;
-use crate::peer::{LOOP_DETECTION_PREFIX, PeerTraffic};
+use crate::peer::{LOOP_DETECTION_PREFIX, PeerTraffic, Withheld};
 use crate::subscription::SubscriptionRef;
 
 /// Counters of an account; every thread adds, once per read and not per message.
@@ -91,6 +91,8 @@ pub struct AccountState {
     /// What the configuration announces to leafnodes; the lock is a leaf but for the interest.
     for_leafnodes: Mutex<Vec<String>>,
     loop_subject: OnceLock<String>,
+    /// The lock is a leaf.
+    pub(crate) withheld: Mutex<Option<Box<Withheld>>>,
 }
 
 impl AccountState {
@@ -115,7 +117,13 @@ impl AccountState {
             services: Mutex::new(Vec::new()),
             for_leafnodes: Mutex::default(),
             loop_subject: OnceLock::new(),
+            withheld: Mutex::default(),
         })
+    }
+
+    /// Returns what was withheld from other servers since the last call.
+    pub fn take_withheld(&self) -> Option<Withheld> {
+        self.withheld.lock().take().map(|withheld| *withheld)
     }
 
     /// Takes one of at most `max` places for a connection; `false` if all are taken.

@@ -194,6 +194,8 @@ pub struct ServerCounters {
     pub stalled_clients: AtomicU64,
     /// Logins that were rejected because their account is not pinned.
     pub pinned_account_failures: AtomicU64,
+    /// The sum of all [`crate::Withheld`] that were taken from accounts.
+    pub withheld_messages: AtomicU64,
     /// Subscriptions of clients.
     pub subscriptions: AtomicU64,
     /// The part of the messages that came from and went to peers, by [`crate::PeerKind::index`].

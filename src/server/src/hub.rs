@@ -562,6 +562,7 @@ impl Hub {
         let view = published.view();
         for account in self.accounts.iter() {
             sweep_replies(batch, &published.counters, &view, account);
+            crate::withheld::report(account, &published.counters);
         }
         for problem in self.shared.mqtt.sweep(batch) {
             tracing::error!("{problem}");

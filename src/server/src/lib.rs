@@ -36,6 +36,7 @@ mod socket_link;
 mod tests;
 mod tls;
 mod websocket;
+mod withheld;
 
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
 pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};

@@ -32,6 +32,7 @@ pub use hand_over_queue::{Copies, HandOverMember, HandOverQueue};
 pub use ingress::Ingress;
 pub use mqtt_topics::{MQTT_STORED_IN, is_stored_in};
 pub use publisher::{PeerContext, PeerPublisher, PublishDenied};
+pub use response_mark::Withheld;
 pub use server_queue::{Arrival, SERVER_QUEUE, relay};
 
 /// What the subjects start with by which servers detect loops of leafnode connections.

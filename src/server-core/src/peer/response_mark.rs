@@ -4,7 +4,8 @@
 //! turn any subject into a request, so the sender cannot tell which are dangerous. It marks all that it publishes, and each server
 //! passes the mark on. The mark follows the queue groups of the line, and names the group `_` twice, as no other line does.
 //!
-//! nats-server and earlier releases do not know the mark. They receive nothing that looks like a request under any prefix.
+//! nats-server and earlier releases do not know the mark. They receive nothing that looks like a request under any prefix. An
+//! ordinary message can look like that too, so its account counts what is [`Withheld`].
 
 use jetstream_api::api_subjects::{API_PREFIX, ApiRequest};
 use protocol::{Queues, QueuesBuf, Word, queue_names};
@@ -15,12 +16,38 @@ use crate::deliver::Publisher;
 
 const MARK: &[u8] = b"_ _";
 
+/// Messages of one account that were not sent to other servers.
+#[derive(Debug)]
+pub struct Withheld {
+    /// How many; a message counts once for each server.
+    pub count: u64,
+    /// The name of the server that the first was for.
+    pub server: String,
+    /// The subject of the first.
+    pub subject: String,
+}
+
 impl Publisher<'_> {
     /// Whether a message must not go to a peer, because that or a server behind it could execute the message as a request.
+    /// If so, it is counted.
     #[inline]
     pub(super) fn withholds(&self, peer: &Peer, subject: &[u8]) -> bool {
         let subject = gateway_reply::without_prefix(subject);
-        !self.may_command && (is_request(subject) || !peer.traits.has_response_mark && is_prefixed_request(subject))
+        let is_withheld = !self.may_command
+            && (is_request(subject) || !peer.traits.has_response_mark && is_prefixed_request(subject));
+        if is_withheld {
+            self.record_withheld(peer, subject);
+        }
+        is_withheld
+    }
+
+    #[cold]
+    fn record_withheld(&self, peer: &Peer, subject: &[u8]) {
+        let first = || {
+            let subject = String::from_utf8_lossy(subject).into_owned();
+            Box::new(Withheld { count: 0, server: peer.traits.name.clone(), subject })
+        };
+        self.account.withheld.lock().get_or_insert_with(first).count += 1;
     }
 
     /// Returns the queue groups with the mark, if the line to this peer needs it.
