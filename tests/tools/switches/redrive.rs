@@ -61,6 +61,16 @@ impl Queues {
 const THREE: [(&str, &[u8], usize); 3] = [("a", b"", 100), ("a", b"", 100), ("b", b"", 100)];
 
 #[test]
+fn copies_from_before_a_change_of_the_domain_are_named_and_move_on_request() {
+    let mut queues = Queues::start();
+    queues.add("S", json!({}));
+    let [old, other] = [&b"Nats-Dead-Domain: old\r\n"[..], b"Nats-Dead-Domain: west\r\n"];
+    queues.copies("S", &[("a", old, 1), ("a", other, 1), ("a", b"Nats-Dead-Domain: _\r\n", 1)]);
+    queues.redrive("S", "", (0, "2 dead letters of other domains: old west\nhint: "), [1, 2]);
+    queues.redrive("S", " --from-domain old", (0, "1 dead letter of other domains: west\n"), [2, 1]);
+}
+
+#[test]
 fn no_unfinished_message_is_discarded() {
     let mut queues = Queues::start();
     let limits = [

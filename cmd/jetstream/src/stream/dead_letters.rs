@@ -6,7 +6,7 @@
 //! A copy is deleted only if its message is back unchanged, and has replaced no unfinished one. Otherwise it stays, and the others
 //! continue.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;
 
 use async_nats::HeaderMap;
@@ -16,6 +16,7 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
+use cmd_base::shell;
 use cmd_base::stored_message::StoredRecord;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
@@ -35,7 +36,7 @@ const HEADERS_LEN_MAX: usize = 65_535;
 #[derive(Debug)]
 pub(super) struct DeadLetters {
     target: StreamConfig,
-    /// The domain of the target, and so of the stream that the dead letters return to.
+    /// The domain whose copies are moved. By default that of the target, and so of the stream that they return to.
     domain: String,
     /// The sequence of each original, and the subject of its copy, in the order of the originals.
     copies: Vec<(u64, String)>,
@@ -48,8 +49,8 @@ enum Outcome {
     Duplicate,
     /// Another client has deleted it.
     Gone,
-    /// It belongs to a stream of the same name in another domain.
-    OtherDomain,
+    /// It belongs to a stream of the same name in this domain.
+    OtherDomain(String),
     /// It stays, for this reason.
     Unfit(String),
 }
@@ -74,6 +75,11 @@ impl DeadLetters {
     /// The consumer of the first dead letter; `None` if there is none.
     pub(super) fn first_consumer(&self) -> Option<&str> {
         self.copies.first().and_then(|(_, subject)| subject.split('.').nth(2))
+    }
+
+    /// Moves the copies of this domain instead. Only the operator knows whether it is another site, or this one's earlier name.
+    pub(super) fn choose_domain(&mut self, domain: &str) {
+        domain.clone_into(&mut self.domain);
     }
 
     /// Returns the dead letters with these original sequences, or all, to `origin` or the subject `to`.
@@ -106,7 +112,7 @@ impl DeadLetters {
         let question = format!("Move {}?", what(self.copies.len()));
         let is_done = !self.copies.is_empty() && guard.allows(invocation, &question).await?;
         let (mut moved, mut duplicates, mut failures) = (Vec::new(), Vec::new(), Vec::new());
-        let mut skipped = Vec::new();
+        let (mut skipped, mut other_domains) = (Vec::new(), BTreeSet::new());
         let (mut interrupted, mut signal) = (pin!(invocation.interrupted()), None);
         for (seq, subject) in &self.copies {
             let mut moving = pin!(self.move_one(subject, (&mut destination, to), is_done, jetstream));
@@ -127,7 +133,10 @@ impl DeadLetters {
                 Outcome::Returned => moved.push(*seq),
                 Outcome::Duplicate => duplicates.push(*seq),
                 Outcome::Gone => missing.push(*seq),
-                Outcome::OtherDomain => skipped.push(*seq),
+                Outcome::OtherDomain(domain) => {
+                    skipped.push(*seq);
+                    other_domains.insert(domain);
+                }
                 Outcome::Unfit(reason) => {
                     let text = format!("the dead letter of message {seq} stays in {target}: {reason}");
                     invocation.remark(&text);
@@ -146,10 +155,7 @@ impl DeadLetters {
             let count = counted(duplicates.len() as u64, "dead letter");
             invocation.remark(&format!("{count} only deleted, because an earlier run had published the message"));
         }
-        if !skipped.is_empty() {
-            let count = counted(skipped.len() as u64, "dead letter");
-            invocation.remark(&format!("Skipped {count} of other domains; see the header {}", dead_letter::DOMAIN));
-        }
+        report_skipped(skipped.len(), &other_domains, invocation);
         let sentence = format!("moved {}", what(moved.len()));
         let own_count = self.copies.len() - skipped.len();
         // As with advisories, the sequences include the duplicates.
@@ -181,8 +187,8 @@ impl DeadLetters {
             Err(error) => return unfit(error),
         };
         let own_domain = dead_letter::domain_name(&self.domain).as_bytes();
-        if HeaderBlock::new(&copy.headers).get(dead_letter::DOMAIN).is_some_and(|domain| domain != own_domain) {
-            return Ok(Outcome::OtherDomain);
+        if let Some(other) = HeaderBlock::new(&copy.headers).get(dead_letter::DOMAIN).filter(|it| *it != own_domain) {
+            return Ok(Outcome::OtherDomain(String::from_utf8_lossy(other).into_owned()));
         }
         // The client library sends only text, and a replacement character would change the message.
         let is_needed = |name: &str| !is_for_jetstream(name) || (to.is_none() && name == dead_letter::SUBJECT);
@@ -248,6 +254,16 @@ impl DeadLetters {
             Err(error) if error.kind() != CommandErrorKind::NotFound => Err(error),
             Ok(()) | Err(_) => Ok(if is_duplicate { Outcome::Duplicate } else { Outcome::Returned }),
         }
+    }
+}
+
+/// Names the domains of the copies that were skipped, and how to move those.
+fn report_skipped(count: usize, domains: &BTreeSet<String>, invocation: &Invocation) {
+    if count > 0 {
+        let (count, domains) = (counted(count as u64, "dead letter"), shell::words(domains));
+        invocation.remark(&format!("Skipped {count} of other domains: {domains}"));
+        invocation
+            .remark("hint: if these streams had that domain before, repeat the command with --from-domain DOMAIN");
     }
 }
 

@@ -42,6 +42,9 @@ pub struct Args {
     /// Publish to this subject instead of the original ones
     #[arg(long, value_name = "SUBJECT")]
     to: Option<String>,
+    /// Move the dead letters that name this domain, such as the server's earlier one; _ is no domain
+    #[arg(long, value_name = "DOMAIN", requires = "consumer", conflicts_with = "advisories")]
+    from_domain: Option<String>,
     #[command(flatten)]
     guard: Guard,
 }
@@ -58,7 +61,10 @@ struct GivenUp {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let config = jetstream.stream(&args.name).await?.config;
-    if let Some(letters) = dead_letters(args, &jetstream).await? {
+    if let Some(mut letters) = dead_letters(args, &jetstream).await? {
+        if let Some(domain) = &args.from_domain {
+            letters.choose_domain(domain);
+        }
         return letters.redrive((&config, args.to.as_deref()), &args.seq, args.guard, &jetstream, invocation).await;
     }
     let wanted =
