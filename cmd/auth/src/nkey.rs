@@ -154,7 +154,7 @@ struct Text(String);
 
 impl View for NewKey {
     fn view(&self) -> Vec<Block> {
-        vec![Block::sentence(self.lines())]
+        vec![Block::lines(self.lines())]
     }
 }
 

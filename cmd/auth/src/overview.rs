@@ -36,7 +36,7 @@ pub(crate) fn expirations(store: &Store, within: Option<Duration>, invocation: &
 }
 
 pub(crate) fn diagram(store: &Store) -> Result<String> {
-    let label = |text: &str| text.replace('"', "#quot;").replace('>', "#gt;").replace(char::is_control, " ");
+    let label = |text: &str| cmd_base::output::escaped_line(text).replace('"', "#quot;").replace('>', "#gt;");
     let mut lines = vec!["flowchart LR".to_owned()];
     for account in store.accounts()? {
         lines.push(format!("  {}[\"{}\"]", account.key(), label(account.name())));

@@ -88,7 +88,7 @@ impl Serialize for ChangeReport {
 impl View for ChangeReport {
     fn view(&self) -> Vec<Block> {
         let prefix = if self.is_dry { "Dry run, nothing was changed: would have " } else { "" };
-        vec![Block::sentence(format!("{prefix}{}", crate::output::escaped_line(&self.sentence)))]
+        vec![Block::sentence(format!("{prefix}{}", self.sentence))]
     }
 
     fn official_view(&self) -> Option<Vec<Block>> {

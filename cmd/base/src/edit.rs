@@ -123,7 +123,7 @@ impl EditFlags {
                 return Ok(());
             }
             if let Some(unchecked) = check(&edit.wanted).await? {
-                invocation.remark(&unchecked);
+                invocation.remark_lines(&unchecked);
             }
             return Err(CommandError::status(DIFFERENT));
         }

@@ -9,6 +9,7 @@ use jetstream_api::{ApiError, ErrorCode};
 use serde::Serialize;
 
 use crate::interrupt::Signal;
+use crate::output::escaped_line;
 use crate::personality::Personality;
 use crate::shell;
 
@@ -137,6 +138,13 @@ impl CommandError {
         Self::new(CommandErrorKind::Usage, error)
     }
 
+    /// An invalid regular expression. Its error has several lines, of which the last names the reason.
+    pub fn invalid_pattern(pattern: &str, error: &impl ToString) -> Self {
+        let error = error.to_string();
+        let reason = error.lines().last().unwrap_or_default().trim_start_matches("error: ");
+        Self::usage(format!("invalid pattern '{pattern}': {reason}"))
+    }
+
     /// A file or folder that the command line names can't be read: not found if it isn't there, as with every other object.
     pub fn unreadable(path: &Path, error: &io::Error) -> Self {
         Self::message(kind_of(error), format!("cannot read {}: {error}", path.display()))
@@ -253,16 +261,16 @@ impl CommandError {
         self.causes().into_iter().fold(self.source.to_string(), |text, cause| format!("{text}: {cause}"))
     }
 
-    /// The error for people: what, why, what next.
+    /// The error for people: what, why, what next. Each takes one line, whatever names and foreign texts it has.
     pub fn to_text(&self) -> String {
         // What a check finds is its result, not a failure of the command.
         let prefix = if matches!(self.kind, CommandErrorKind::Findings) { "" } else { "error: " };
-        let mut text = format!("{prefix}{}\n", self.source);
+        let mut text = format!("{prefix}{}\n", escaped_line(&self.source.to_string()));
         for cause in self.causes() {
-            writeln!(text, "cause: {cause}").expect("writing to a string cannot fail");
+            writeln!(text, "cause: {}", escaped_line(&cause)).expect("writing to a string cannot fail");
         }
         for hint in &self.hints {
-            writeln!(text, "hint: {hint}").expect("writing to a string cannot fail");
+            writeln!(text, "hint: {}", escaped_line(hint)).expect("writing to a string cannot fail");
         }
         text
     }
@@ -270,9 +278,10 @@ impl CommandError {
     /// The error as the official tool begins it; hints name the commands as they are called.
     pub fn to_official_text(&self) -> String {
         let prefix = if self.is_official { "nats: error: " } else { "" };
-        let mut text = format!("{prefix}{}\n", self.summary());
+        let mut text = format!("{prefix}{}\n", escaped_line(&self.summary()));
         for hint in &self.hints {
-            writeln!(text, "hint: {}", hint.replace("nats-rs ", "nats ")).expect("writing to a string cannot fail");
+            let hint = escaped_line(&hint.replace("nats-rs ", "nats "));
+            writeln!(text, "hint: {hint}").expect("writing to a string cannot fail");
         }
         text
     }
@@ -537,6 +546,14 @@ mod tests {
         assert_eq!(json["error"]["code"], "failed");
         assert_eq!(json["error"]["causes"][0], "the cause");
         assert_eq!(json["error"]["exit_status"], 1);
+    }
+
+    #[test]
+    fn a_line_break_in_an_error_forges_no_hint() {
+        let cause = anyhow::Error::msg("b\nhint: x").context("a\nhint: y");
+        let error = CommandError::new(CommandErrorKind::Failed, cause).hint("c\nhint: z");
+        assert_eq!(error.to_text(), "error: a\\nhint: y\ncause: b\\nhint: x\nhint: c\\nhint: z\n");
+        assert_eq!(error.to_official_text().lines().count(), 2);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use client::diagnosis::Finding;
 
-use crate::output::{Block, escaped, escaped_line};
+use crate::output::{Block, escaped_line};
 
 const COLUMNS: usize = 80;
 /// The findings of one rule, and the facts of one finding, that are shown unless all are wanted.
@@ -15,7 +15,7 @@ const INDENT: usize = 10;
 pub fn wrapped(label: &str, text: &str) -> String {
     let indent = label.chars().count();
     let (mut lines, mut column) = (label.to_owned(), indent);
-    for word in escaped(text).split_whitespace() {
+    for word in escaped_line(text).split_whitespace() {
         let length = word.chars().count();
         if column > indent && column + 1 + length > COLUMNS {
             lines += &format!("\n{:indent$}", "");

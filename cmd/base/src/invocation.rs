@@ -282,8 +282,13 @@ impl Invocation {
         !self.global.output.no_input && prompt::is_answerable()
     }
 
-    /// Says something beside the output, on standard error.
+    /// Prints one line beside the output, on standard error. Line breaks in it are shown as escapes.
     pub fn remark(&self, text: &str) {
+        self.remark_lines(&output::escaped_line(text));
+    }
+
+    /// Prints several lines beside the output. The caller escapes line breaks in the texts of users.
+    pub fn remark_lines(&self, text: &str) {
         if !self.global.output.quiet {
             output::tell(&format!("{text}\n"));
         }

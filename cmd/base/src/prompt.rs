@@ -38,7 +38,7 @@ pub async fn confirm(question: &str, may_ask: bool) -> Result<(), CommandError> 
 /// # Errors
 /// `Refused` at the end of the input.
 pub async fn ask(question: &str) -> Result<String, CommandError> {
-    output::tell(&format!("{question} "));
+    output::tell(&format!("{} ", output::escaped_line(question)));
     // On a thread of its own, so that a signal ends the program while it waits.
     let read = tokio::task::spawn_blocking(|| {
         let mut answer = String::new();

@@ -232,7 +232,7 @@ async fn print(
         invocation.output.bytes(b"\n")?;
     } else if invocation.output.is_table() {
         let headers = header_lines(answer, style);
-        invocation.remark(format!("Received with rtt {}\n{headers}", clock::format_duration(rtt)).trim_end());
+        invocation.remark_lines(format!("Received with rtt {}\n{headers}", clock::format_duration(rtt)).trim_end());
         invocation.output.text(&body_lines(&body, style))?;
     } else {
         let translated = Message { payload: body.into(), ..answer.clone() };

@@ -217,7 +217,7 @@ impl View for Trace {
         let legend = "Legend: Client: --C Router: --> Gateway: ==> Leafnode: ~~> JetStream: --J Error: --X";
         let mut blocks = vec![
             Block::sentence(format!("Tracing message route to subject {}{how}", self.subject)),
-            Block::sentence(tree.text),
+            Block::lines(tree.text),
             Block::sentence(legend),
         ];
         if !self.egress.is_empty() {

@@ -173,7 +173,7 @@ async fn start(args: &StartArgs, invocation: &mut Invocation) -> Result<(), Comm
             (plan, state.streams) = survey(&source, &target, &state).await?;
             check(&plan)?;
             Follower::open(&source, &target, &state).await?;
-            invocation.remark(&plan.view().iter().map(output::Block::plain).collect::<String>());
+            invocation.remark_lines(&plan.view().iter().map(output::Block::plain).collect::<String>());
             let _claim = folder.claim().await?;
             if folder.load()?.filter(is_open).is_some() {
                 return Err(refused("another command has just started a migration here"));

@@ -30,6 +30,8 @@ const CHUNK_HEAD_LEN: usize = 4;
 const CRC_LEN: usize = 4;
 /// How much goes into one chunk; damage costs at most one chunk.
 pub const CHUNK_LEN: usize = 1 << 20;
+/// The same in a block, where reading a single message costs a chunk. That makes the file 5 to 20 % larger.
+pub const BLOCK_CHUNK_LEN: usize = 32 << 10;
 /// The longest chunk that is accepted.
 const CHUNK_LEN_MAX: usize = 4 << 20;
 /// The longest block that is accepted after decompression, so that a small file cannot fill the memory.
@@ -48,7 +50,7 @@ pub fn compress(block: &[u8]) -> Option<Vec<u8>> {
     let mut out = Vec::with_capacity(block.len() / 2);
     out.extend_from_slice(&MAGIC);
     put_uvarint(&mut out, block.len() as u64);
-    compress_stream(body, &mut out);
+    compress_in_chunks(body, BLOCK_CHUNK_LEN, &mut out);
     out.extend_from_slice(checksum);
     Some(out)
 }
@@ -198,8 +200,12 @@ fn split(file: &[u8]) -> Result<(&[u8], &[u8]), FormatError> {
 
 /// Appends `data` as an S2 stream to `out`.
 pub fn compress_stream(data: &[u8], out: &mut Vec<u8>) {
+    compress_in_chunks(data, CHUNK_LEN, out);
+}
+
+fn compress_in_chunks(data: &[u8], chunk_len: usize, out: &mut Vec<u8>) {
     out.extend_from_slice(&IDENTIFIER);
-    for chunk in data.chunks(CHUNK_LEN) {
+    for chunk in data.chunks(chunk_len) {
         let encoded = s2::encode(chunk);
         if encoded.len() < chunk.len() {
             put_chunk(CHUNK_COMPRESSED, chunk, &encoded, out);
@@ -307,6 +313,19 @@ fn next_valid_chunk(bytes: &[u8]) -> &[u8] {
     &[]
 }
 
+/// Returns the chunks of a compressed block, from the first with content on.
+pub(crate) fn first_chunk(file: &[u8]) -> Option<&[u8]> {
+    split(file).ok()?.0.strip_prefix(&IDENTIFIER)
+}
+
+/// Returns the plain length that the chunk at the start claims, and what follows that chunk.
+pub(crate) fn skip_chunk(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let after = after_chunk(bytes)?;
+    let body = bytes.get(CHUNK_HEAD_LEN + CRC_LEN..bytes.len() - after.len())?;
+    let len = if bytes.first() == Some(&CHUNK_RAW) { body.len() } else { s2::decode_len(body).ok()?.0 };
+    Some((len, after))
+}
+
 /// What follows the chunk at the start, going by its head alone.
 fn after_chunk(bytes: &[u8]) -> Option<&[u8]> {
     let [CHUNK_COMPRESSED | CHUNK_RAW, low, middle, high, ref body @ ..] = *bytes else { return None };
@@ -327,7 +346,7 @@ mod tests {
 
     #[test]
     fn blocks_come_back() {
-        for len in [8, 9, 30, 5000, CHUNK_LEN + 8, 3 * CHUNK_LEN] {
+        for len in [8, 9, 30, 5000, BLOCK_CHUNK_LEN + 8, 3 * BLOCK_CHUNK_LEN] {
             let block = sample(len);
             let file = compress(&block).expect("long enough");
             assert!(is_compressed(&file));
@@ -340,9 +359,9 @@ mod tests {
 
     #[test]
     fn a_damaged_chunk_costs_only_itself() {
-        let block = sample(3 * CHUNK_LEN);
+        let block = sample(3 * BLOCK_CHUNK_LEN);
         let file = compress(&block).expect("long enough");
-        let second = 4 + 4 + IDENTIFIER.len();
+        let second = 4 + 3 + IDENTIFIER.len();
         let first_len = u32::from_le_bytes([file[second + 1], file[second + 2], file[second + 3], 0]) as usize;
         for at in [second + CHUNK_HEAD_LEN + first_len, second + CHUNK_HEAD_LEN + first_len + 1] {
             let mut damaged = file.clone();
@@ -350,8 +369,8 @@ mod tests {
             assert!(decompress(&damaged).is_err());
             let (salvaged, is_damaged) = salvage(&damaged);
             assert!(is_damaged);
-            assert!(salvaged.starts_with(&block[..CHUNK_LEN]), "the first chunk");
-            assert!(salvaged.ends_with(&block[2 * CHUNK_LEN..]), "the third chunk");
+            assert!(salvaged.starts_with(&block[..BLOCK_CHUNK_LEN]), "the first chunk");
+            assert!(salvaged.ends_with(&block[2 * BLOCK_CHUNK_LEN..]), "the third chunk");
             assert!(salvaged.len() <= block.len());
         }
     }

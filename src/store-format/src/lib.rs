@@ -5,7 +5,7 @@
 //!
 //! | file | module |
 //! |---|---|
-//! | `N.blk` | [`block_file`], [`record`], [`scan`], [`home`], [`compression`], [`cipher`] |
+//! | `N.blk` | [`block_file`], [`record`], [`scan`], [`home`], [`compression`], [`chunk_table`], [`cipher`] |
 //! | `index.db` | [`index`] with [`sequence_set`] |
 //! | `meta.inf`, `meta.sum` | [`meta`] |
 //! | `meta.key`, `N.key` | [`cipher`] |
@@ -18,6 +18,7 @@
 pub mod block_file;
 pub mod block_stamps;
 pub mod checksum;
+pub mod chunk_table;
 pub mod cipher;
 pub mod compression;
 pub mod consumer;

@@ -1,6 +1,7 @@
 //! Block files of a store: records, and the compression round them.
 
 use store_format::checksum::Hasher;
+use store_format::chunk_table::ChunkTable;
 use store_format::compression;
 use store_format::lengths::{Lengths, summary};
 use store_format::record::{Record, RecordFault};
@@ -86,6 +87,9 @@ pub fn run_compression(input: &[u8]) {
     let _ = compression::decompress_stream(input, PLAIN_MAX);
     let _ = (compression::is_compressed(input), compression::decompress(input));
     let (_, _) = compression::salvage(input);
+    if let Some(chunks) = ChunkTable::of(input).and_then(|table| table.locate(input.len() as u64 / 2, 4096)) {
+        let _ = chunks.decompress(&input[chunks.file_offset as usize..][..chunks.file_len]);
+    }
     if let Some(file) = compression::compress(input) {
         assert_eq!(compression::decompress(&file).as_deref(), Ok(input), "a block comes back");
         assert_eq!(compression::salvage(&file), (input.to_vec(), false), "nothing to salvage");

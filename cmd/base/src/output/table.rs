@@ -265,8 +265,13 @@ fn arrange(columns: &[Span], room: usize) -> Option<Vec<usize>> {
 }
 
 impl Block {
-    /// Lines of text; a final line break is added when it is missing.
+    /// One line of text. Line breaks in it are shown as escapes.
     pub fn sentence(text: impl Into<String>) -> Self {
+        Self::lines(escaped_line(&text.into()))
+    }
+
+    /// Lines of text; a final line break is added when it is missing. The caller escapes those in the texts of users.
+    pub fn lines(text: impl Into<String>) -> Self {
         Self::Text(with_line_end(text.into()))
     }
 
@@ -332,6 +337,11 @@ mod tests {
             let text = block.render(Style::default());
             assert!(text.contains("ev\\u001b]0;pwn\\u0007") && !text.contains(['\u{1b}', '\u{7}']), "{text}");
         }
+    }
+
+    #[test]
+    fn a_sentence_is_one_line() {
+        assert_eq!([Block::sentence("a\nb").plain(), Block::lines("a\nb").plain()], ["a\\nb\n", "a\nb\n"]);
     }
 
     #[test]

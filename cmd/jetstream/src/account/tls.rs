@@ -93,7 +93,7 @@ impl View for Chain {
                 .row_if("Names", shown.names.join(", "))
                 .row("Serial", &shown.serial);
             blocks.push(Block::Fields(fields));
-            blocks.extend(shown.pem.iter().map(Block::sentence));
+            blocks.extend(shown.pem.iter().map(Block::lines));
         }
         blocks
     }

@@ -27,7 +27,7 @@ struct Described(Value);
 
 impl View for Described {
     fn view(&self) -> Vec<Block> {
-        vec![Block::sentence(cmd_base::output::to_yaml(&self.0))]
+        vec![Block::lines(cmd_base::output::to_yaml(&self.0))]
     }
 }
 

@@ -134,9 +134,8 @@ pub(crate) fn warnings(
             .option("--subjects", &filter)
             .option("--discard", "new")
             .option("--replicas", if origin.num_replicas > 1 { &replicas } else { "" });
-        warnings.push(format!(
-            "warning: no stream stores {filter}, so dead letters wait in their consumer\nhint: create one: {add}"
-        ));
+        warnings.push(format!("warning: no stream stores {filter}, so dead letters wait in their consumer"));
+        warnings.push(format!("hint: create one: {add}"));
     }
     warnings
 }

@@ -20,8 +20,8 @@ pub struct Args {
 /// Lists the catalogue.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let pattern = args.pattern.as_deref().unwrap_or("");
-    let pattern = RegexBuilder::new(pattern).case_insensitive(true).build();
-    let pattern = pattern.map_err(|error| CommandError::usage(error.to_string()))?;
+    let built = RegexBuilder::new(pattern).case_insensitive(true).build();
+    let pattern = built.map_err(|error| CommandError::invalid_pattern(pattern, &error))?;
     let matches = |entry: &Entry| pattern.is_match(&entry.text) || pattern.is_match(entry.cause);
     let mut entries: Vec<Entry> = catalogue().into_iter().filter(matches).collect();
     if args.reverse {

@@ -25,7 +25,7 @@ struct Document(Value);
 
 impl View for Document {
     fn view(&self) -> Vec<Block> {
-        vec![Block::sentence(format!("{:#}", self.0))]
+        vec![Block::lines(format!("{:#}", self.0))]
     }
 }
 

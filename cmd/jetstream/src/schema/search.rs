@@ -23,8 +23,9 @@ struct Listed {
 
 /// Lists the schemas that match.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let pattern = RegexBuilder::new(args.pattern.as_deref().unwrap_or("")).case_insensitive(true).build();
-    let pattern = pattern.map_err(|error| CommandError::usage(error.to_string()))?;
+    let text = args.pattern.as_deref().unwrap_or("");
+    let pattern = RegexBuilder::new(text).case_insensitive(true).build();
+    let pattern = pattern.map_err(|error| CommandError::invalid_pattern(text, &error))?;
     let all = ALL.iter().map(|entry| Listed { schema: entry.id(), about: entry.about });
     let found: Vec<Listed> =
         all.filter(|listed| pattern.is_match(&listed.schema) || pattern.is_match(listed.about)).collect();

@@ -40,7 +40,7 @@ pub struct Args {
 /// Prints messages that match; finding none is told by the exit status.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let pattern = RegexBuilder::new(&args.pattern).case_insensitive(args.ignore_case).build();
-    let pattern = pattern.map_err(|error| CommandError::usage(format!("invalid pattern: {error}")))?;
+    let pattern = pattern.map_err(|error| CommandError::invalid_pattern(&args.pattern, &error))?;
     let jetstream = invocation.jetstream().await?;
     let mut reading = Reading::open(&jetstream, &args.name, &args.select).await?;
     let progress = invocation.progress(true);

@@ -160,7 +160,7 @@ impl View for Analysis {
         for CheckResult { check, outcome_string, examples, .. } in &self.checks {
             let _ = writeln!(lines, "[{outcome_string}] [{}] {}", check.code, check.description);
             for line in examples.lines() {
-                let _ = writeln!(lines, "  - {line}");
+                let _ = writeln!(lines, "  - {}", cmd_base::output::escaped_line(&line));
             }
         }
         let metadata = &self.metadata;
@@ -173,7 +173,7 @@ impl View for Analysis {
             summary = summary.row(outcome, self.outcomes.get(outcome).copied().unwrap_or_default());
         }
         let findings = cmd_base::findings::blocks(&self.findings, false);
-        [Block::sentence(lines.trim_end())].into_iter().chain(findings).chain([Block::Fields(summary)]).collect()
+        [Block::lines(lines.trim_end())].into_iter().chain(findings).chain([Block::Fields(summary)]).collect()
     }
 }
 

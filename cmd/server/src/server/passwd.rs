@@ -47,7 +47,7 @@ impl View for Hashed {
             Some(password) => format!("Generated password: {password}\n       bcrypt hash: {}", self.bcrypt),
             None => self.bcrypt.clone(),
         };
-        vec![Block::sentence(text)]
+        vec![Block::lines(text)]
     }
 }
 

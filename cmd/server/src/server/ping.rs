@@ -53,7 +53,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Err(no_answer());
     }
     warn_of_missing_servers(&source, invocation);
-    invocation.output.show_list(&pongs, |pongs| vec![Block::sentence(lines(pongs, args))])?;
+    invocation.output.show_list(&pongs, |pongs| vec![Block::lines(lines(pongs, args))])?;
     expect_servers(args.expected, pongs.len())
 }
 

@@ -72,7 +72,7 @@ struct Examples {
 
 impl View for Examples {
     fn view(&self) -> Vec<Block> {
-        vec![Block::sentence(self.examples.trim_end())]
+        vec![Block::lines(self.examples.trim_end())]
     }
 }
 

@@ -191,7 +191,7 @@ impl View for Shown {
         }
         let Some(streams) = self.state.get("streams").and_then(Value::as_array) else {
             let text = serde_json::to_string_pretty(&self.state).unwrap_or_default();
-            return vec![Block::Fields(fields), Block::sentence(text)];
+            return vec![Block::Fields(fields), Block::lines(text)];
         };
         let mut table = Table::titled("Assignments").text("Account").text("Stream").text("Group").text("Peers");
         table = table.text("Consumers");

@@ -135,7 +135,7 @@ pub(super) async fn propose(
     }
     // Nobody is asked what can't be done then.
     in_use::refuse_if_used(&place.root, args.stopped.server_stopped)?;
-    invocation.remark(PlanView(plan).text().trim_end());
+    invocation.remark_lines(PlanView(plan).text().trim_end());
     invocation.confirm("Apply these changes?").await?;
     carry_out(plan, place, &args.stopped, new_key, invocation)?;
     check_solved(plan)

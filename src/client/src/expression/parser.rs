@@ -176,7 +176,9 @@ impl Parser {
                 self.at += 1;
                 Ok(regex)
             }
-            Err(error) => self.fail(&format!("not a regular expression: {error}")),
+            // The last of its lines names the reason.
+            Err(error) => self
+                .fail(&format!("not a regular expression: {}", error.to_string().lines().last().unwrap_or_default())),
         }
     }
 

@@ -453,15 +453,13 @@ impl Consumer {
     /// # Errors
     /// The disk fails or is full.
     pub fn stop(&mut self, context: &mut StreamContext<'_>) -> store::Result<()> {
-        self.drop_uncommitted();
-        self.waiting.drain(|request| status::server_shutdown(context.outputs, request));
+        self.end_requests(|rest| status::server_shutdown(context.outputs, rest));
         self.store.stop()
     }
 
     /// Ends it on a server that no longer leads its stream: waiting clients are notified.
     pub(crate) fn resign(&mut self, context: &mut StreamContext<'_>) {
-        self.drop_uncommitted();
-        self.waiting.drain(|request| status::leadership_change(context.outputs, request));
+        self.end_requests(|rest| status::leadership_change(context.outputs, rest));
     }
 
     /// Counts the messages that were never delivered, if that was put off. If it takes long, the stream does it in its next
@@ -503,8 +501,7 @@ impl Consumer {
     /// Notifies waiting clients that the consumer is deleted. Its state is deleted together with the stream.
     pub fn dismiss(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         self.announce(jetstream_api::advisory::Action::Delete, upstream, context);
-        self.drop_uncommitted();
-        self.waiting.drain(|request| status::plain(context.outputs, &request.reply, "409 Consumer Deleted"));
+        self.end_requests(|rest| status::plain(context.outputs, rest.reply, "409 Consumer Deleted"));
     }
 
     /// Keeps a failure for the log; the result if there is one. A refused change is no failure.

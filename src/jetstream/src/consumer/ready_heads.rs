@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 /// One of so many deliveries goes to the head that has waited longest.
 const TURN: u64 = 2;
 
-/// The same in a compressed stream, where a message outside the cache costs a whole block.
+/// The same in a compressed stream, where a message outside the cache costs a chunk or a whole block.
 const COMPRESSED_TURN: u64 = 32;
 
 #[derive(Debug, Default)]

@@ -4,7 +4,7 @@
 
 use std::io::Write as _;
 
-use super::waiting::Request;
+use super::waiting::{Request, Rest};
 use crate::outputs::Outputs;
 
 /// A status without further headers.
@@ -13,36 +13,36 @@ pub(super) fn plain(outputs: &mut Outputs, to: &[u8], status: &str) {
 }
 
 /// A status that says what is left of a request.
-fn with_rest(outputs: &mut Outputs, request: &Request, status: &str) {
-    let (messages, bytes) = (request.batch, request.bytes);
+fn with_rest(outputs: &mut Outputs, rest: Rest<'_>, status: &str) {
+    let Rest { reply, messages, bytes } = rest;
     let text =
         format_args!("NATS/1.0 {status}\r\nNats-Pending-Messages: {messages}\r\nNats-Pending-Bytes: {bytes}\r\n\r\n");
-    send(outputs, &request.reply, b"", text);
+    send(outputs, reply, b"", text);
 }
 
 pub(super) fn request_timeout(outputs: &mut Outputs, request: &Request) {
-    with_rest(outputs, request, "408 Request Timeout");
+    with_rest(outputs, request.rest(), "408 Request Timeout");
 }
 
 pub(super) fn message_too_large(outputs: &mut Outputs, request: &Request) {
-    with_rest(outputs, request, "409 Message Size Exceeds MaxBytes");
+    with_rest(outputs, request.rest(), "409 Message Size Exceeds MaxBytes");
 }
 
 pub(super) fn batch_completed(outputs: &mut Outputs, request: &Request) {
-    with_rest(outputs, request, "409 Batch Completed");
+    with_rest(outputs, request.rest(), "409 Batch Completed");
 }
 
 pub(super) fn wrong_pin(outputs: &mut Outputs, request: &Request) {
-    with_rest(outputs, request, "423 Nats-Wrong-Pin-Id");
+    with_rest(outputs, request.rest(), "423 Nats-Wrong-Pin-Id");
 }
 
-pub(super) fn server_shutdown(outputs: &mut Outputs, request: &Request) {
-    with_rest(outputs, request, "409 Server Shutdown");
+pub(super) fn server_shutdown(outputs: &mut Outputs, rest: Rest<'_>) {
+    with_rest(outputs, rest, "409 Server Shutdown");
 }
 
 /// Another server leads the stream now.
-pub(super) fn leadership_change(outputs: &mut Outputs, request: &Request) {
-    with_rest(outputs, request, "409 Leadership Change");
+pub(super) fn leadership_change(outputs: &mut Outputs, rest: Rest<'_>) {
+    with_rest(outputs, rest, "409 Leadership Change");
 }
 
 /// What a heartbeat tells.

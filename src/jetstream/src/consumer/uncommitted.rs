@@ -8,12 +8,11 @@
 //! and the status that ends a request after its messages. Until the commit, the consumer has no further turn.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use store::Position;
 
 use super::Consumer;
-use super::waiting::Request;
+use super::waiting::Rest;
 use crate::environment::StreamContext;
 use crate::outputs::Outputs;
 
@@ -53,10 +52,11 @@ impl Consumer {
         sent
     }
 
-    /// Drops what waits for a commit, because the consumer ends on this server. The pull requests that it was for wait again, so
-    /// that their clients receive the same status as the others.
-    pub(super) fn drop_uncommitted(&mut self) {
-        let Some(held) = self.uncommitted.take().filter(|_| self.settings.is_pull) else { return };
+    /// Ends all pull requests, because the consumer ends on this server, and drops what waits for a commit.
+    ///
+    /// A request that was served only by what is dropped is no longer among those that wait, but its client still does.
+    pub(super) fn end_requests(&mut self, mut end: impl FnMut(Rest<'_>)) {
+        let held = self.uncommitted.take().filter(|_| self.settings.is_pull).unwrap_or_default();
         let mut unsent: BTreeMap<&[u8], i64> = BTreeMap::new();
         for message in held.outputs.iter() {
             let is_delivery = !message.reply.is_empty();
@@ -65,24 +65,12 @@ impl Consumer {
                 *unsent.entry(message.to).or_default() += i64::from(is_delivery);
             }
         }
-        self.waiting.retain(|request| {
-            request.batch = request.batch.saturating_add(unsent.remove(&*request.reply).unwrap_or(0));
-            true
+        self.waiting.drain(|request| {
+            let messages = request.batch.saturating_add(unsent.remove(&*request.reply).unwrap_or(0));
+            end(Rest { messages, ..request.rest() });
         });
-        for (reply, batch) in unsent {
-            let request = Request {
-                reply: reply.into(),
-                batch,
-                delivered: 0,
-                bytes: 0,
-                expires: None,
-                no_wait: false,
-                heartbeat: Duration::ZERO,
-                heartbeat_at: None,
-                seen_in: 0,
-                group: None,
-            };
-            self.waiting.add(request, self.settings.priority);
+        for (reply, messages) in unsent {
+            end(Rest { reply, messages, bytes: 0 });
         }
     }
 

@@ -38,10 +38,22 @@ pub(super) struct Request {
     pub(super) group: Option<Box<GroupRequest>>,
 }
 
+/// What a request has not received.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Rest<'a> {
+    pub(super) reply: &'a [u8],
+    pub(super) messages: i64,
+    pub(super) bytes: i64,
+}
+
 /// The memory that the requests of one consumer may take, whatever its `max_waiting` is: about 100,000 usual ones.
 const BYTES_MAX: usize = 16 << 20;
 
 impl Request {
+    pub(super) fn rest(&self) -> Rest<'_> {
+        Rest { reply: &self.reply, messages: self.batch, bytes: self.bytes }
+    }
+
     fn len_bytes(&self) -> usize {
         let group = self.group.as_ref().map_or(0, |it| size_of::<GroupRequest>() + it.text_bytes);
         size_of::<Self>() + self.reply.len() + group

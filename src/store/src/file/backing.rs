@@ -18,6 +18,7 @@ use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 
 use super::StoreLocation;
+use super::chunk_tables::ChunkTables;
 use super::current_block::CurrentBlock;
 use super::evidence::Evidence;
 use super::sources_copy::before_damage;
@@ -77,6 +78,7 @@ pub struct FileBacking {
     /// The key of the stream's state, in an encrypted store.
     pub(super) stream_key: Option<Box<AssetKey>>,
     current: CurrentBlock,
+    pub(super) chunk_tables: ChunkTables,
     /// Files with writes that no sync has covered.
     unsynced: Vec<Arc<dyn File>>,
     /// The same of those that were closed, since too many were open.
@@ -107,6 +109,7 @@ impl FileBacking {
             stream: stream.to_owned(),
             stream_key: stream_key.map(Box::new),
             current: CurrentBlock::default(),
+            chunk_tables: ChunkTables::default(),
             unsynced: Vec::new(),
             closed_unsynced: Vec::new(),
             open_files,
@@ -455,7 +458,7 @@ impl Backing for FileBacking {
 
     fn read_block(&mut self, number: u64) -> Result<BlockFile> {
         if number != self.current.number {
-            return self.read_whole_block(number);
+            return self.load_full_block(number);
         }
         if self.current.is_to_be_made {
             return Ok(BlockFile::default());
@@ -467,17 +470,14 @@ impl Backing for FileBacking {
     }
 
     fn read_part(&mut self, number: u64, offset: u64, len: usize) -> Result<Option<Vec<u8>>> {
-        let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
-        let mut bytes = vec![0; len];
-        let got = disk::read_past_damage(&*file, &mut bytes, offset)?.len;
-        bytes.truncate(got);
-        // Without keys there is nothing to decrypt; a block that is encrypted all the same doesn't prove true.
-        if self.location.keys.is_some()
-            && let Some(key) = self.block_key(number)?
-        {
-            key.apply_keystream(&mut bytes, offset);
+        let Some(chunks) = self.chunk_tables.locate(number, offset, len) else {
+            return self.read_decrypted_part(number, offset, len).map(Some);
+        };
+        let part = chunks.decompress(&self.read_decrypted_part(number, chunks.file_offset, chunks.file_len)?);
+        if part.is_none() {
+            self.chunk_tables.remove(number);
         }
-        Ok(Some(bytes))
+        Ok(part)
     }
 
     fn replace_block(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
@@ -562,6 +562,7 @@ impl Backing for FileBacking {
     }
 
     fn close_idle(&mut self) {
+        self.chunk_tables = ChunkTables::default();
         self.current.close();
     }
 

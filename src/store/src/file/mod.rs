@@ -4,6 +4,7 @@
 //! `index.db`, the expiries `thw.db` and the schedules `sched.db`; beside `msgs/` lie the positions `sources.db`.
 
 mod backing;
+mod chunk_tables;
 mod conversion;
 mod current_block;
 mod evidence;

@@ -132,5 +132,5 @@ fn lines(answers: &[Answer]) -> Vec<Block> {
         text += &serde_json::to_string(answer).unwrap_or_default();
         text.push('\n');
     }
-    vec![Block::sentence(text)]
+    vec![Block::lines(text)]
 }

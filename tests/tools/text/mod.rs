@@ -2,6 +2,8 @@
 //!
 //! `tests/links/text.rs` has the same for protocol lines.
 
+mod commands;
+
 use std::process::Command;
 
 use serde_json::{Value, json};
@@ -57,16 +59,6 @@ fn fill(client: &mut Client) {
     }
 }
 
-#[track_caller]
-fn assert_in_place(what: &str, run: &Run) {
-    assert!(!run.stdout.is_empty(), "{what}: {run:?}");
-    for line in run.stdout.split('\n').chain(run.stderr.split('\n')) {
-        let is_raw =
-            line.contains(|it: char| it.is_control() || "\u{202e}\u{2066}\u{61c}\u{2028}\u{2029}".contains(it));
-        assert!(!is_raw && !line.trim_start_matches([' ', '│']).starts_with("LEAK"), "{what}: {line:?}");
-    }
-}
-
 /// Runs a suggested command as a user who pastes it would.
 fn paste(tool: &Tool, line: &str) -> Run {
     let program = tool.command("", &[]);
@@ -101,42 +93,6 @@ fn acknowledgements_advisories_and_reports_are_json() {
         let report = server.monitor(path).unwrap().text();
         assert!(serde_json::from_str::<Value>(&report).is_ok(), "{path}: {report}");
     }
-}
-
-#[test]
-fn tables_and_info_pages_cannot_be_forged() {
-    let (server, mut client) = start();
-    fill(&mut client);
-    let (user, operator) = (tool(&server, "a"), tool(&server, "sys"));
-    user.run("kv add B --description {}", &[TEXT]).succeeds();
-    user.run("object add O --description {}", &[TEXT]).succeeds();
-    let stored = user.run_with_input("object put O --name {} --description {} --force", &[TEXT, TEXT], "content");
-    assert_in_place("object put", &stored);
-    let store = server.folder().join("store").display().to_string();
-    let check = |tool: &Tool, line: &str, rest: &[&str]| {
-        assert_in_place(line, &tool.run(line, rest));
-        tool.run(&format!("-o json {line}"), rest).json();
-    };
-    for line in ["stream ls", "stream report", "kv ls", "kv info B", "object ls", "object ls O", "object info O"] {
-        check(&user, line, &[]);
-    }
-    check(&user, "object info O {}", &[TEXT]);
-    check(&user, "account report connections", &[]);
-    for line in ["stream ls --all-accounts", "server report connections", "doctor --all --interval 1ms"] {
-        check(&operator, line, &[]);
-    }
-    for line in ["store ls {}", "store tree {}", "store du {}", "store consumer ls {}"] {
-        check(&user, line, &[&store]);
-    }
-    for name in [NAMES[0], NAMES[3]] {
-        for line in ["stream info", "stream state", "stream subjects", "consumer ls", "consumer report"] {
-            check(&user, &format!("{line} -- {{}}"), &[name]);
-        }
-        for line in ["consumer info", "consumer why --interval 1ms"] {
-            check(&user, &format!("{line} -- {{}} {{}}"), &[name, name]);
-        }
-    }
-    assert_in_place("object rm", &user.run("object rm O {} --force", &[TEXT]));
 }
 
 #[test]
