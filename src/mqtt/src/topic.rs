@@ -20,12 +20,13 @@ pub fn to_subject(topic: &str, subject: &mut Vec<u8>) -> bool {
     convert(topic, false, subject)
 }
 
-/// The subject of a topic filter. It has none if a wildcard is not a whole level, or a level is a wildcard of NATS only.
+/// The subject of a topic filter. It has none if a wildcard is not a whole level.
+///
+/// Observed: nats-server 2.15.1 takes the levels `*` and `>` for `+` and `#`.
 #[must_use]
 pub fn filter_to_subject(filter: &str) -> Option<String> {
     let mut subject = Vec::new();
-    let is_level =
-        |level: &str| if level.len() == 1 { !matches!(level, "*" | ">") } else { !level.contains(['+', '#']) };
+    let is_level = |level: &str| level.len() == 1 || !level.contains(['+', '#']);
     let is_valid = filter.split('/').all(is_level) && convert(filter, true, &mut subject) && is_valid_shape(&subject);
     String::from_utf8(subject).ok().filter(|_| is_valid)
 }
@@ -107,7 +108,8 @@ mod tests {
             assert_eq!(subject, expected.as_bytes());
         }
         assert_eq!(filter_to_subject("+//#").as_deref(), Some("*./.>"));
-        assert_eq!(["a/#/b", "a/b#", "+a", "a/*", ">"].map(filter_to_subject), [const { None }; 5]);
+        assert_eq!(filter_to_subject("*/a*/>").as_deref(), Some("*.a*.>"));
+        assert_eq!(["a/#/b", "a/b#", "+a", "a/>/*"].map(filter_to_subject), [const { None }; 4]);
     }
 
     #[test]

@@ -150,10 +150,9 @@ def a_user_name_cannot_add_headers_to_a_retained_message(scene):
 
 
 @ours
-def nats_wildcards_in_a_filter_match_no_other_topic(scene):
-    """nats-server treats them as wildcards."""
+def a_wildcard_inside_a_level_matches_no_other_topic(scene):
     device = scene.start().connect().subscribe("end")
-    device.try_subscribe(("a/*", 0), ("a/>", 0), (">", 0), ("a/b#", 0), ("a/+b", 0))
+    device.try_subscribe(("a/b*", 0), ("a/>b", 0), ("a/b#", 0), ("a/+b", 0))
     for topic, payload in [("a/b", b"x"), ("end", END)]:
         device.publish(topic, payload)
     same(device.payloads(), [])

@@ -69,6 +69,20 @@ def only_permitted_topics_are_published(scene, qos):
         leave(broker, subscriber)
 
 
+@both_with(0, 1)
+def the_wildcards_of_nats_work_under_the_same_permissions(scene, qos):
+    broker = scene.start(config(subscribe={"allow": ["a.*", "b", "b.>"], "deny": ["a.b"]}))
+    publisher, device = broker.connect(), broker.connect(**LIMITED)
+    filters = ["a/*", "b/>", "a/>", "a/*/*", "b/>/*", ">", "$MQTT/>"]
+    same(device.try_subscribe(*[(it, qos) for it in filters]), [qos, qos] + [0x80] * 5)
+    for topic in ["a/a", "a/b", "a/a/a", "b", "b/a/a"]:
+        publisher.publish(topic, b"x", qos, retain=True)
+    got = sorted(device.receive().topic for _ in range(3))
+    publisher.publish("a/end", END, qos)
+    same(got + topics_until_end(device), ["a/a", "b", "b/a/a"])
+    same([message.topic for message in broker.retained("*/*", 2)], ["a/a", "a/b"])
+
+
 @both_with(0, 1, 2)
 def denied_topics_do_not_arrive_live_or_retained(scene, qos):
     generator, broker = random.Random(10 + qos), scene.start(config())
