@@ -104,6 +104,8 @@ pub(crate) enum Error {
     Timeout,
     #[error("another server or a user has changed its record")]
     Conflict,
+    #[error("they are stored faster than the client reads them, so it may miss some")]
+    Outpaced,
     #[error("JetStream has responded with the status {0}")]
     Status(u16),
     #[error("JetStream has responded with invalid JSON: {0}")]
@@ -158,7 +160,7 @@ impl Response {
             }
             Err(Error::Refused(error)) => CODES.into_iter().any(|code| error.is(code)),
             Err(Error::Status(status)) => status == NO_RESPONDERS,
-            Ok(()) | Err(Error::Timeout | Error::Conflict | Error::Json(_)) => false,
+            Ok(()) | Err(Error::Timeout | Error::Conflict | Error::Outpaced | Error::Json(_)) => false,
         }
     }
 

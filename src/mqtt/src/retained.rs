@@ -1,18 +1,23 @@
 //! The retained messages of new subscriptions, read from their stream one page at a time.
 //!
-//! Only messages that were stored before the subscription are sent; later ones reach it like all others. The next page is
-//! requested when the client has taken the last one, so no more than a page is in memory.
+//! The next page is requested when the client has taken the last one, so no more than a page is in memory, and a hash of each
+//! topic that has been read.
+//!
+//! A message that was stored after the subscription is *late*. It may have replaced one that the scan has not reached, and no
+//! live message comes with it if a source or a NATS client has stored it. So it is sent too, unless its topic has been read
+//! already or the client is known to get the live message.
 //!
 //! In a cluster, pages come from a replica, which may lag. A scan starts when it has the leader's last message.
 
 use std::collections::VecDeque;
+use std::hash::BuildHasher;
 use std::sync::Arc;
 use std::time::Duration;
 
 use clock::Moment;
 use data_encoding::BASE64;
-use hashbrown::HashMap;
-use jetstream_api::headers::{NUM_PENDING, SEQUENCE, SUBJECT};
+use hashbrown::{HashMap, HashSet};
+use jetstream_api::headers::{NUM_PENDING, SEQUENCE, STREAM_SOURCE, SUBJECT};
 use protocol::HeaderBlock;
 use serde::Deserialize;
 use serde_json::json;
@@ -39,6 +44,9 @@ const BACKLOG_PAUSE: Duration = Duration::from_millis(5);
 /// How long a scan waits for a replica that lags. The leader's last message may have been removed meanwhile.
 const LAG_MAX: Duration = Duration::from_secs(1);
 
+/// How many times the late messages that it finds first a scan reads at most. Otherwise, fast publishers would never let it end.
+const LATE_ROUNDS_MAX: u64 = 8;
+
 /// The statuses of a direct get.
 const END_OF_BATCH: u16 = 204;
 const NOT_FOUND: u16 = 404;
@@ -49,6 +57,31 @@ struct Scan {
     next_seq: u64,
     /// The last sequence of the stream at the time of the subscription, once it is known.
     last_seq: Option<u64>,
+    /// The hashes of the subjects that have been read.
+    seen: HashSet<u64>,
+    /// How many more messages may be read, once only late ones are left.
+    late_left: Option<u64>,
+    is_read: bool,
+}
+
+impl Scan {
+    /// The message with this sequence, if the client is to get it.
+    fn take(&mut self, seq: u64, response: Response, requests: &Requests) -> Option<Retained> {
+        self.late_left = self.late_left.map(|left| left.saturating_sub(1));
+        let is_late = self.last_seq.is_none_or(|last| seq > last);
+        let message = read(response, requests, is_late)?;
+        let hash = self.seen.hasher().hash_one(&message.subject);
+        (self.seen.insert(hash) || !is_late).then_some(message)
+    }
+
+    /// Takes the end of a page, after which the stream has `pending` more messages for the subscription.
+    fn end_page(&mut self, pending: u64) -> Result<(), Error> {
+        if self.last_seq.is_some_and(|last| self.next_seq > last) {
+            self.late_left.get_or_insert(pending.max(PAGE_MESSAGES_MAX as u64).saturating_mul(LATE_ROUNDS_MAX));
+        }
+        self.is_read = pending == 0 || self.late_left == Some(0);
+        if self.is_read && pending > 0 { Err(Error::Outpaced) } else { Ok(()) }
+    }
 }
 
 #[derive(Debug)]
@@ -57,6 +90,8 @@ struct Retained {
     headers: Vec<u8>,
     payload: Vec<u8>,
     qos: Qos,
+    /// It is late, and has not been compared with the live messages that wait.
+    may_be_live: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +142,14 @@ impl RetainedScans {
         self.request.take_if(|(request, _)| *request != Request::Page);
         self.awaited = None;
         self.wanted.insert(rule.id.clone(), Arc::clone(&rule));
-        self.scans.push_back(Scan { rule, next_seq: 1, last_seq: None });
+        self.scans.push_back(Scan {
+            rule,
+            next_seq: 1,
+            last_seq: None,
+            seen: HashSet::new(),
+            late_left: None,
+            is_read: false,
+        });
     }
 
     pub(crate) fn cancel(&mut self, id: &str) {
@@ -166,7 +208,13 @@ impl RetainedScans {
                 let request = if asks_leader { Request::LeaderSequence } else { Request::LastSequence };
                 return self.send(batch, requests, request, &json!({"last_by_subj": format!("{RETAINED}>")}));
             }
-            let items = self.page.iter().map(|Retained { subject, headers, payload, qos }| {
+            if self.page.back().is_some_and(|last| last.may_be_live) {
+                let deliveries = outgoing.lock();
+                let live = deliveries.waiting_retained(&scan.rule, batch.now.wall);
+                self.page
+                    .retain_mut(|it| !(std::mem::take(&mut it.may_be_live) && live.contains(it.subject.as_slice())));
+            }
+            let items = self.page.iter().map(|Retained { subject, headers, payload, qos, .. }| {
                 (Item { subject, reply: b"", headers, payload, ack: b"" }, *qos)
             });
             let done = outgoing.lock().send_retained(batch, connection, &scan.rule, items);
@@ -174,7 +222,7 @@ impl RetainedScans {
             if !self.page.is_empty() || self.not_before.is_some() {
                 return;
             }
-            if scan.last_seq.is_some_and(|last| scan.next_seq > last) {
+            if scan.is_read || scan.last_seq == Some(0) {
                 let rule = Arc::clone(&scan.rule);
                 self.end_scan(&rule.id);
             } else if scan.next_seq > 1
@@ -204,7 +252,7 @@ impl RetainedScans {
         self.repeat = requests.account.may_lose_requests.then(|| (batch.now.mono + REPEAT_PAUSE, body));
     }
 
-    /// Takes a message or the end of a page. After an error, all scans have ended.
+    /// Takes a message or the end of a page. After an error of JetStream, all scans have ended.
     pub(crate) fn handle_response(
         &mut self,
         response: Response,
@@ -241,19 +289,15 @@ impl RetainedScans {
             // A repeated request returns messages a second time.
             let is_new = seq >= scan.next_seq;
             scan.next_seq = scan.next_seq.max(seq.saturating_add(1));
-            if is_new && scan.last_seq.is_some_and(|last| seq <= last) && self.page.len() < PAGE_MESSAGES_MAX {
-                self.page.extend(read(response, requests));
+            if is_new && self.page.len() < PAGE_MESSAGES_MAX {
+                self.page.extend(scan.take(seq, response, requests));
             }
             return Ok(());
         }
         self.request = None;
-        if headers.get(NUM_PENDING).and_then(number::<u64>).is_some_and(|left| left > 0) {
-            self.not_before = Some(now + PAGE_PAUSE);
-        } else {
-            scan.last_seq = Some(0);
-            self.not_before = self.number.is_multiple_of(REQUESTS_PER_PAUSE).then(|| now + PAGE_PAUSE);
-        }
-        Ok(())
+        let pending = headers.get(NUM_PENDING).and_then(number::<u64>).unwrap_or(0);
+        self.not_before = (pending > 0 || self.number.is_multiple_of(REQUESTS_PER_PAUSE)).then(|| now + PAGE_PAUSE);
+        scan.end_page(pending)
     }
 }
 
@@ -265,8 +309,9 @@ struct Legacy {
     flags: u8,
 }
 
-/// The message in a response; `None` if it marks a deletion, or its publisher has lost the permission for it.
-fn read(response: Response, requests: &Requests) -> Option<Retained> {
+/// The message in a response; `None` if it marks a deletion, its publisher has lost the permission for it, or this server has
+/// published it since the subscription.
+fn read(response: Response, requests: &Requests, is_late: bool) -> Option<Retained> {
     let Response { headers, mut payload, .. } = response;
     let subject = HeaderBlock::new(&headers).appended(SUBJECT)?.strip_prefix(RETAINED.as_bytes())?.to_vec();
     let (mut flags, mut origin, mut cluster, mut user) = (None, None, None, None);
@@ -280,6 +325,9 @@ fn read(response: Response, requests: &Requests) -> Option<Retained> {
         }
     }
     let server = &requests.account.server;
+    if is_late && origin == Some(server.hash.as_bytes()) && HeaderBlock::new(&headers).get(STREAM_SOURCE).is_none() {
+        return None;
+    }
     let view = server.published.view();
     // The servers of a cluster have the same users; a leafnode or another cluster may have others under the same names.
     let knows_user = origin == Some(server.hash.as_bytes()) || (cluster.is_some() && cluster == view.cluster());
@@ -297,5 +345,5 @@ fn read(response: Response, requests: &Requests) -> Option<Retained> {
         }
     };
     let qos = Qos::from_number(flags >> 1 & 3).filter(|_| !payload.is_empty())?;
-    Some(Retained { subject, headers, payload, qos })
+    Some(Retained { subject, headers, payload, qos, may_be_live: is_late })
 }

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use clock::Moment;
+use clock::{Moment, Timestamp};
 use hashbrown::{HashMap, HashSet};
 use jetstream_api::StoredMessage;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckSubject};
@@ -474,6 +474,13 @@ impl Deliveries {
         let identifier = rules.find(|rule| rule.admits(packets.connection, subject, &marks))?.options.identifier;
         let item = Item { subject, headers: &headers, ..*item };
         self.writer.write(batch, packets, (&item, &marks), Flags::default(), identifier).then_some(())
+    }
+
+    /// The subjects of the messages that were published with RETAIN, and wait for a subscription.
+    pub(crate) fn waiting_retained(&self, rule: &Rule, now: Timestamp) -> HashSet<&[u8]> {
+        let waiting = self.deferred.iter().chain(self.held.iter().map(|(_, queued_message)| queued_message));
+        let items = waiting.filter(|queued_message| queued_message.rule.id == rule.id).map(QueuedMessage::item);
+        items.filter(|item| Marks::read(item.headers, now).is_retained).map(|item| item.subject).collect()
     }
 
     /// Sends retained messages from the front of `items` while the client takes more; returns how many are done.
