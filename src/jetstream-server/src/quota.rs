@@ -15,6 +15,9 @@ use super::usage::StreamUsage;
 /// How many consumers may feed mirrors and sources from one stream, if its account allows fewer ordinary ones.
 const FEEDING_CONSUMERS_MIN: u64 = 1000;
 
+/// The streams with a consumer for each MQTT subscription with QoS 1 or 2, and for each session with QoS 2.
+const MQTT_STREAMS: [&str; 2] = ["$MQTT_msgs", "$MQTT_out"];
+
 impl JsAccount {
     /// Counts a stream that holds the first footprint with the second on top, if server and account have room for that.
     ///
@@ -130,7 +133,12 @@ impl JsAccount {
         let policy = self.policy();
         let of_account = policy.select(stream.num_replicas)?.0.max_consumers;
         let feeding_max = consumers_max(-1, of_account, None).map(|max| max.max(FEEDING_CONSUMERS_MIN));
-        let by_default = self.context().settings().limits.default_max_consumers;
+        let settings = self.context().settings();
+        let by_default = if MQTT_STREAMS.contains(&stream.name.as_str()) {
+            Some(settings.mqtt_consumers_default_max)
+        } else {
+            settings.limits.default_max_consumers
+        };
         // A stream may have very many consumers, so they are only visited if a tier limits them.
         let is_tiered = policy.tiers.values().any(|limits| limits.max_consumers > 0);
         let by_tier = is_tiered.then(|| self.consumers_by_tier(stream, configs));

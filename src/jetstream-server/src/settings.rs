@@ -52,6 +52,8 @@ pub(crate) struct Settings {
     pub(crate) keys: Option<DirectoryKeys>,
     /// Bounds of single assets.
     pub(crate) limits: ServerLimits,
+    /// Replaces `default_max_consumers` of these limits for the streams of MQTT; a negative number is no limit.
+    pub(crate) mqtt_consumers_default_max: i64,
     /// What publishers may do.
     pub(crate) publish: PublishLimits,
     /// Bytes that streams of all accounts may use.
@@ -140,6 +142,7 @@ impl Settings {
             catchup_bytes_max: jetstream.tuning.catchup_bytes_max,
             keys: keys(jetstream),
             limits: limits(jetstream),
+            mqtt_consumers_default_max: jetstream.limits.mqtt_consumers_default_max,
             publish: publish_limits(options),
             queues: queues(jetstream),
         }

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 
 use clock::Moment;
 use hashbrown::HashMap;
+use monitor_api::MqttRefusals;
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Receiver, Subscription, SubscriptionRef};
 
@@ -41,6 +42,8 @@ pub(crate) struct AccountSessions {
     /// By mailbox.
     pub(crate) offline: Mutex<HashMap<u64, Arc<OfflineSession>>>,
     pub(crate) memory: OfflineMemory,
+    /// The lock is a leaf.
+    pub(crate) refusals: Mutex<MqttRefusals>,
     subscriptions: [SubscriptionRef; 2],
 }
 
@@ -70,6 +73,7 @@ impl AccountSessions {
             unawaited_until: Mutex::default(),
             offline: Mutex::default(),
             memory: OfflineMemory::default(),
+            refusals: Mutex::default(),
             subscriptions,
         }
     }

@@ -21,6 +21,7 @@ mod offline_memory;
 mod outgoing;
 mod properties;
 mod publication;
+mod refusals;
 mod requests;
 mod retained;
 mod service;
@@ -29,5 +30,6 @@ mod sparkplug;
 mod stored;
 pub mod topic;
 
-pub use service::Mqtt;
+pub use offline::Unstored;
+pub use service::{ClusterFacts, Mqtt};
 pub use session::MqttSession;

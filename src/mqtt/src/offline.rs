@@ -124,7 +124,8 @@ pub(crate) enum HolderCheck {
 /// |---|---|---|
 /// | `None` | a login saves its record | `Close` |
 /// | `Close` | the login starts over, or another server has the session | `None` |
-/// | `Close`, `Expire`, `Restore` | an offline session performs it | `None` |
+/// | `Expire` | the record is unchanged | `Delete` |
+/// | `Close`, `Expire`, `Delete`, `Restore` | an offline session performs it | `None` |
 /// | `StartSurvey` | a record exists, and no login has started a survey | `SurveyWills` |
 /// | `SurveyWills` | no will is left to load | `Survey` |
 /// | `Survey` | no record is left to load | `None` |
@@ -139,6 +140,8 @@ pub(crate) enum Duty {
     },
     /// Delete it if the loaded record still has this sequence.
     Expire(u64),
+    /// Delete it if its log could be loaded.
+    Delete,
     /// Keep the will of an earlier start if the loaded record still has this sequence.
     Restore(u64),
     /// Survey the records up to the loaded one.
@@ -226,6 +229,31 @@ impl OfflineSession {
     }
 }
 
+/// What a session without a connection still has to store, from the least to the most important.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Unstored {
+    /// Nothing, or it only reads.
+    Nothing,
+    /// Changes of its record or its consumers. The next start or login completes them.
+    State,
+    /// Its will, or messages of its client.
+    Messages,
+}
+
+impl OfflineSession {
+    pub(crate) fn unstored(&self) -> Unstored {
+        let state = self.0.lock();
+        let Some(offline) = state.as_ref() else { return Unstored::Nothing };
+        let has_will = offline.will.is_some() && !(offline.is_will_stored && offline.stored.is_idle());
+        match offline.duty {
+            Duty::Restore(_) | Duty::StartSurvey | Duty::SurveyWills(_) | Duty::Survey(_) => Unstored::Nothing,
+            Duty::None | Duty::Close { .. } if has_will || !offline.publications.is_empty() => Unstored::Messages,
+            Duty::None if offline.stored.is_idle() => Unstored::Nothing,
+            Duty::None | Duty::Close { .. } | Duty::Expire(_) | Duty::Delete => Unstored::State,
+        }
+    }
+}
+
 impl Owner for OfflineSession {
     fn run(&self, batch: &mut Batch) {
         let mut state = self.0.lock();
@@ -291,6 +319,7 @@ impl Offline {
                 }
                 Duty::Close { is_changed } => self.close(batch, is_changed),
                 Duty::Expire(seq) => self.expire(seq),
+                Duty::Delete => self.delete(),
                 Duty::Restore(seq) => self.restore(batch, seq),
                 Duty::StartSurvey => self.start_survey(),
                 Duty::SurveyWills(last) => self.survey_wills(batch, last),
@@ -418,26 +447,39 @@ impl Offline {
     }
 
     fn close(&mut self, batch: &Batch, is_changed: bool) {
-        let mut record = self.stored.record.clone();
-        if record.is_clean {
+        if self.stored.record.is_clean {
             self.saved_state.in_flight = None;
             if !self.publications.unreleased.is_empty() {
                 self.stored.purge_unreleased();
             }
             return self.stored.delete();
         }
+        let record = &mut self.stored.record;
         let expiry = record.expiry_seconds.map(|seconds| Duration::from_secs(seconds.into()));
         record.set_expires_at(expiry.map(|expiry| batch.now.wall + expiry));
         self.saved_state.expiry = expiry.map(|expiry| (batch.now.mono + expiry, 0));
-        if is_changed || expiry.is_some() {
-            self.stored.replace(record);
+        if is_changed || expiry.is_some() || self.stored.log.has_changes() {
+            self.stored.save_all();
         }
     }
 
     fn expire(&mut self, seq: u64) {
         let message = self.stored.take_findings().message.filter(|message| message.seq == seq);
-        if let Some(record) = message.and_then(|message| Record::read(&message.data).ok()) {
+        if let Some(message) = message
+            && let Ok(record) = Record::read(&message.data)
+        {
             (self.stored.record, self.stored.seq, self.saved_state.in_flight) = (record, seq, None);
+            self.stored.load_log(message.data.len());
+            self.duty = Duty::Delete;
+            if self.stored.is_idle() {
+                self.delete();
+            }
+        }
+    }
+
+    fn delete(&mut self) {
+        self.duty = Duty::None;
+        if self.stored.log.is_loaded() {
             self.stored.purge_unreleased();
             self.stored.delete();
         }

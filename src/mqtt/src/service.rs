@@ -8,6 +8,7 @@ use std::time::Duration;
 use account::AccountName;
 use arc_swap::{ArcSwap, Guard};
 use jetstream_api::short_hash;
+use monitor_api::MqttRefusals;
 use options::Options;
 use parking_lot::Mutex;
 use server_core::{AccountState, Batch, Published};
@@ -16,7 +17,7 @@ use crate::account_sessions::AccountSessions;
 use crate::election;
 use crate::importers::StreamImports;
 use crate::location::Location;
-use crate::offline::OfflineSession;
+use crate::offline::{OfflineSession, Unstored};
 use crate::offline_memory::OfflineMemory;
 
 /// Lines that may wait for the log; more are dropped.
@@ -31,6 +32,15 @@ pub struct Mqtt {
     pub(crate) server: Arc<Server>,
 }
 
+/// What sessions need to know of the server's JetStream cluster. The default is that of a server without one.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ClusterFacts {
+    /// The number of its JetStream servers.
+    pub size: usize,
+    /// Whether its format level admits servers that do not read the logs of sessions.
+    pub forbids_session_logs: bool,
+}
+
 /// What sessions know of the server.
 pub(crate) struct Server {
     pub(crate) published: Arc<Published>,
@@ -43,7 +53,7 @@ pub(crate) struct Server {
     accounts: Mutex<BTreeMap<AccountName, Arc<AccountSessions>>>,
     options: ArcSwap<Options>,
     problems: Mutex<Vec<String>>,
-    cluster_size: Box<dyn Fn() -> usize + Send + Sync>,
+    pub(crate) cluster: Box<dyn Fn() -> ClusterFacts + Send + Sync>,
 }
 
 impl std::fmt::Debug for Server {
@@ -53,13 +63,12 @@ impl std::fmt::Debug for Server {
 }
 
 impl Mqtt {
-    /// The MQTT part of the server that `published` describes. `cluster_size` returns the number of JetStream servers in its
-    /// cluster, and must not wait.
+    /// The MQTT part of the server that `published` describes. `cluster` must not wait.
     #[must_use]
     pub fn new(
         published: Arc<Published>,
         options: Arc<Options>,
-        cluster_size: impl Fn() -> usize + Send + Sync + 'static,
+        cluster: impl Fn() -> ClusterFacts + Send + Sync + 'static,
     ) -> Self {
         let (hash, timeout) = (short_hash(&published.view().info.server_name), options.mqtt.api_timeout);
         let server = Server {
@@ -71,7 +80,7 @@ impl Mqtt {
             accounts: Mutex::default(),
             options: ArcSwap::new(options),
             problems: Mutex::default(),
-            cluster_size: Box::new(cluster_size),
+            cluster: Box::new(cluster),
         };
         Self { server: Arc::new(server) }
     }
@@ -79,6 +88,24 @@ impl Mqtt {
     /// Takes reloaded options. They apply to new streams and consumers; `max_ack_pending` also to open sessions.
     pub fn configure(&self, options: Arc<Options>) {
         self.server.options.store(options);
+    }
+
+    /// The accounts in which subscriptions were refused since the start.
+    #[must_use]
+    pub fn refusals(&self) -> Vec<MqttRefusals> {
+        let accounts = self.server.accounts.lock();
+        accounts.values().map(|account| account.refusals.lock().clone()).filter(|it| it.count > 0).collect()
+    }
+
+    /// What each session without a connection still has to store. A server that stops waits for that before JetStream ends.
+    #[must_use]
+    pub fn unstored(&self) -> Vec<Unstored> {
+        let accounts: Vec<_> = self.server.accounts.lock().values().cloned().collect();
+        let mut sessions = Vec::new();
+        for account in accounts {
+            sessions.extend(account.offline.lock().values().cloned());
+        }
+        sessions.iter().map(|session| session.unstored()).filter(|it| *it != Unstored::Nothing).collect()
     }
 
     /// Does what is due for sessions without a connection: delayed wills, expiry, timeouts. The shell calls this once a
@@ -151,7 +178,7 @@ impl Server {
         let options = self.options();
         match options.mqtt.stream_replicas {
             0 if options.jetstream.is_enabled && self.is_clustered() => {
-                options.cluster.routes.len().max((self.cluster_size)()).clamp(1, 3) as i64
+                options.cluster.routes.len().max((self.cluster)().size).clamp(1, 3) as i64
             }
             replicas => replicas.max(1),
         }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use account::ConnectionType;
 use clock::{Clock, Rng};
 use options::{Loaded, Options};
 use protocol::ClosedReason;
@@ -310,8 +311,12 @@ impl Hub {
             drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
         }));
         let switch = Arc::downgrade(&jetstream);
-        let cluster_size = move || switch.upgrade().and_then(|switch| switch.get()).map_or(0, |on| on.cluster_size());
-        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster_size));
+        let cluster = move || {
+            let on = switch.upgrade().and_then(|switch| switch.get());
+            on.map(|on| mqtt::ClusterFacts { size: on.cluster_size(), forbids_session_logs: !on.allows_session_logs() })
+                .unwrap_or_default()
+        };
+        let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster));
         let shared = Arc::new(Shared {
             published,
             registry,
@@ -670,7 +675,8 @@ impl Hub {
         self.record_recovery();
         // Sessions refer to it too. If one of them were the last, a network thread would close the files of the Raft log.
         let _outlives_the_sessions = self.jetstream.get();
-        // First, so that clients with waiting pull requests are notified before their connections close.
+        end_mqtt_sessions(&self.shared).await;
+        // Before the other connections close, so that clients with waiting pull requests are notified.
         if self.recovery.is_none() {
             self.jetstream.stop();
         }
@@ -685,6 +691,26 @@ impl Hub {
         let failed = self.threads.into_iter().filter_map(|thread| thread.join().ok()?.err()).count();
         tracing::info!("Server Exiting..");
         if failed == 0 { Ok(()) } else { Err(ServerFault) }
+    }
+}
+
+/// Closes the MQTT connections, and waits until their sessions have stored their wills. JetStream must still be running.
+async fn end_mqtt_sessions(shared: &Shared) {
+    let open = || {
+        let mut open = shared.registry.open();
+        open.retain(|it| matches!(it.connection_type, ConnectionType::Mqtt | ConnectionType::MqttWs));
+        open
+    };
+    for connection in open() {
+        connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
+    }
+    wait_for_grace(|| open().is_empty()).await;
+    wait_for_grace(|| shared.mqtt.unstored().is_empty()).await;
+    let count = shared.mqtt.unstored().into_iter().filter(|it| *it == mqtt::Unstored::Messages).count();
+    if count > 0 {
+        tracing::warn!(
+            "JetStream has not confirmed the wills or last messages of {count} MQTT clients; they may be lost"
+        );
     }
 }
 

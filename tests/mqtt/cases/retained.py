@@ -1,5 +1,8 @@
 """Retained messages."""
 
+import base64
+import json
+
 import packets
 from cases.delivery import matches
 from device import END, same
@@ -109,6 +112,49 @@ def an_old_one_never_follows_a_newer_message(scene):
         last[message.topic] = message.payload
     device.publish("r/0", END)
     same(device.payloads(), [])
+
+
+@ours
+def one_that_is_replaced_while_they_are_read_arrives_once(scene):
+    broker = scene.start(mqtt="max_ack_pending: 1")
+    publisher, admin = broker.connect(), broker.nats()
+    # Each fills a page, and the client's window lets only the first one pass.
+    topics = ["read", "waiting", "sourced", "published", "remote"]
+    publisher.publish_many([(topic, b"o" * 300_000) for topic in topics], retain=True)
+    device = broker.connect().subscribe("+", 1)
+    first = device.expect(packets.PUBLISH)
+    admin.publish("remote", b"new", headers=[("Nmqtt-Pub", "0"), ("Nmqtt-Retain", "1")])
+    for topic in ["read", "sourced", "remote"]:
+        admin.request(f"$MQTT.rmsgs.{topic}", b"new", [("Nmqtt-RFlags", "1"), ("Nmqtt-ROrigin", "XXXXXXXX")])
+    publisher.publish("published", b"new", 1, retain=True)
+    device.acknowledge(first)
+    got = [first] + [device.receive() for _ in topics[1:]]
+    publisher.publish("end", END, 1)
+    same(
+        sorted((m.topic, m.payload[:3], m.retain) for m in got + device.until_end()),
+        [
+            ("published", b"new", False),
+            ("read", b"ooo", True),
+            ("remote", b"new", False),
+            ("sourced", b"new", True),
+            ("waiting", b"ooo", True),
+        ],
+    )
+
+
+@both
+def those_on_the_one_subject_of_early_servers_are_moved(scene):
+    broker = scene.start()
+    admin, name = broker.nats(), "$MQTT_rmsgs"
+    assert "error" not in admin.api(f"STREAM.CREATE.{name}", {"name": name, "subjects": ["$MQTT.rmsgs"]})
+    for subject, payload in [("a.b", b"old"), ("c", b"c"), ("a.b", b"new")]:
+        message = {"subject": subject, "topic": subject, "msg": base64.b64encode(payload).decode(), "flags": 3}
+        admin.request("$MQTT.rmsgs", json.dumps(message))
+    admin.request("$MQTT.rmsgs", b"no JSON")
+    same(summary(broker.retained("#", 2, 1)), [("a/b", b"new", 1, True), ("c", b"c", 1, True)])
+    broker.connect().publish("c", b"replaced", 1, retain=True)
+    info = admin.api(f"STREAM.INFO.{name}", {"subjects_filter": ">"})
+    same(info["state"]["subjects"], {"$MQTT.rmsgs.a.b": 1, "$MQTT.rmsgs.c": 1})
 
 
 @both

@@ -263,6 +263,23 @@ def a_will_is_published_when_the_connection_breaks(scene, qos):
     same([(m.payload, m.qos) for m in broker.retained("will/+", 1, 2)], [(b"\x00bye", qos)])
 
 
+@ours
+def a_server_that_stops_stores_the_wills(scene):
+    broker = scene.start_alone()
+    broker.connect("watcher", clean=False).subscribe("will/1", 1).disconnect()
+    for qos in range(3):
+        broker.connect(will=Will(f"will/{qos}", qos=qos, retain=True)).publish(f"will/{qos}", b"online", 1, retain=True)
+    same(broker.resume("watcher").receive().payload, b"online")
+    delayed = Will("delayed", qos=1, properties={"will_delay": 3600})
+    broker.connect("delayed", level=5, will=delayed, session_expiry=3600)
+    broker.restart()
+    same([message.payload for message in broker.retained("will/+", 3)], [b"gone"] * 3)
+    watcher = broker.resume("watcher")
+    watcher.publish("will/1", END, 1)
+    same(watcher.payloads()[-1:], [b"gone"])
+    same(broker.nats().stored("$MQTT_qos2in"), 1)
+
+
 @both
 def a_will_follows_a_protocol_error_but_not_disconnect(scene):
     broker = scene.start()

@@ -374,5 +374,9 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
         });
     }
     unread.extend(failures);
-    Ok(Observation::of_account(streams, unread))
+    let refusals = super::mqtt::load_refusals(jetstream, &streams).await;
+    let mqtt_refusals = refusals.map_err(|reason| unread.push(reason)).ok().flatten();
+    let mut observation = Observation::of_account(streams, unread);
+    observation.mqtt_refusals = mqtt_refusals;
+    Ok(observation)
 }

@@ -11,6 +11,7 @@ mod examiner;
 mod groups;
 mod latency;
 mod links;
+mod mqtt;
 mod observation;
 mod servers;
 mod stopping;
@@ -114,7 +115,7 @@ pub enum Rule {
     LostMessages,
     /// A stream on a disk is unknown to the meta group.
     Orphan,
-    /// An account, a stream or the connections of a server are near their limit.
+    /// An account, a stream or the connections of a server are near their limit, or MQTT subscriptions were refused.
     Limit,
     /// A mirror or source does not receive messages.
     Upstream,
@@ -222,7 +223,7 @@ impl Diagnosis {
 #[must_use]
 pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     let mut findings = Vec::new();
-    for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, servers::find] {
+    for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {
         rules(now, earlier, &mut findings);
     }
     findings.sort_by_key(|finding| (finding.severity, finding.rule));

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use monitor_api::{AccountInfo, Healthz, Jsz, Leafz, ServerInfo, ServerTopology, Varz};
+use monitor_api::{AccountInfo, Healthz, Jsz, Leafz, MqttRefusals, ServerInfo, ServerTopology, Varz};
 
 use crate::quantity::counted;
 use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams};
@@ -66,6 +66,8 @@ pub struct Observation {
     pub(super) unsurveyed: BTreeSet<String>,
     /// What was not read, other than the reports of single servers.
     pub(super) unread: Vec<String>,
+    /// What an account has stored of refused subscriptions. Servers report them in their `varz`.
+    pub(super) mqtt_refusals: Option<(MqttRefusals, clock::Timestamp)>,
     /// The readable names of accounts, by ID.
     account_names: BTreeMap<String, String>,
 }
@@ -109,6 +111,7 @@ impl Observation {
             accounts,
             unsurveyed,
             unread: unread.into_iter().collect(),
+            mqtt_refusals: None,
             account_names: details
                 .filter(|it| !it.name.is_empty())
                 .map(|it| (it.id.clone(), it.name.clone()))

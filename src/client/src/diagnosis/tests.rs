@@ -129,6 +129,11 @@ fn each_fault_gives_one_finding() {
         (("b", "/varz", json!({"max_payload": 5})), Rule::Configuration, "max_payload"),
         (("b", "/varz", json!({"cpu": 199.0})), Rule::Cpu, "server b"),
         (("b", "/varz", json!({"connections": 95})), Rule::Limit, "95 of 100"),
+        (
+            ("b", "/varz", json!({"mqtt": {"refused_subscriptions": [{"count": 2, "last": NOW}]}})),
+            Rule::Limit,
+            "2 MQTT",
+        ),
         (("abc", "/jsz/account_details/0", json!({"max_streams": 1})), Rule::Limit, "1 of 1 allowed streams"),
         (("b", "/varz/cluster", json!({"tls_cert_not_after": soon})), Rule::Certificate, "expires in 1d23h"),
         (("b", "/varz", json!({"trusted_operators_claim": [{"name": "O", "exp": 5}]})), Rule::Jwt, "O has expired"),

@@ -92,7 +92,7 @@ const PATHS: [&str; 39] = [
 ];
 
 /// What 1,000 trials must reach once for every four trials of a kind.
-const TRIAL_PATHS: [&str; 29] = [
+const TRIAL_PATHS: [&str; 30] = [
     "acknowledgements of all earlier messages",
     "dead letters",
     "dead letters that were found",

@@ -217,6 +217,34 @@ pub struct MqttVarz {
     /// When the certificate expires.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub tls_cert_not_after: Option<Timestamp>,
+    /// The accounts in which subscriptions were refused since the start; nats-server does not report them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub refused_subscriptions: Vec<MqttRefusals>,
+}
+
+/// The MQTT subscriptions of an account that one server has refused, other than for permissions or their syntax.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MqttRefusals {
+    /// The name of the server.
+    pub server: String,
+    /// The name of the account.
+    pub account: String,
+    /// How many there were since the start of the server. A filter whose two consumers are refused counts twice.
+    pub count: u64,
+    /// The time of the last one.
+    #[serde(with = "time_or_zero")]
+    pub last: Option<Timestamp>,
+    /// The start of the client ID of the last one.
+    pub client_id: String,
+    /// What was logged for the last one.
+    pub reason: String,
+}
+
+impl MqttRefusals {
+    /// Servers also store it in `$MQTT_sess`, for users outside the system account. The subject is that of the sessions, this
+    /// token, and the hash of the server's name.
+    pub const TOKEN: &str = "refused";
 }
 
 /// The WebSocket port.

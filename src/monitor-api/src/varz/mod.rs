@@ -6,7 +6,7 @@
 mod listeners;
 
 pub use listeners::{
-    ClusterVarz, DenyRules, GatewayVarz, LeafnodeVarz, MqttVarz, PeerLinkVarz, PeerPortVarz, ProxiesVarz,
+    ClusterVarz, DenyRules, GatewayVarz, LeafnodeVarz, MqttRefusals, MqttVarz, PeerLinkVarz, PeerPortVarz, ProxiesVarz,
     RemoteGatewayVarz, RemoteLeafVarz, WebsocketVarz,
 };
 

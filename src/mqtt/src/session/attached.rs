@@ -41,9 +41,10 @@ const RELOADS_MAX: u8 = 8;
 /// | `Starting` | the client ID is free, is held, or was just taken over | `Loading`, `Claiming`, `Flapping` |
 /// | `Flapping` | the pause ends, and the other client has left | as from `Starting` |
 /// | `Claiming` | the last holder has ended | `Loading` |
-/// | `Loading` | the record is loaded | `Saving` |
+/// | `Loading` | the record is loaded | `LoadingLog` |
+/// | `LoadingLog` | its log is loaded, or it has none | `Saving` |
 /// | `Saving` | the record is stored | `Resuming` |
-/// | `Saving` | another server has changed the record, at most 8 times | `Loading` |
+/// | `LoadingLog`, `Saving` | another server has changed the record, at most 8 times | `Loading` |
 /// | `Resuming` | the consumers are resumed; CONNACK is sent | `Reclaiming` with claimed deliveries, or `Serving` |
 /// | `Serving` | SUBSCRIBE, UNSUBSCRIBE, PUBREL | `Subscribing`, `Unsubscribing`, `Releasing` |
 /// | `Serving` | a packet could overtake earlier messages | `Draining` |
@@ -61,6 +62,7 @@ pub(super) enum Task {
     /// The last holder of the client ID has not ended.
     Claiming(Moment),
     Loading,
+    LoadingLog,
     Saving {
         is_present: bool,
     },
@@ -193,6 +195,7 @@ impl Attached {
             .into_iter()
             .chain([
                 of_task,
+                self.stored.log.deadline(),
                 self.held_check_at,
                 self.redelivery_check_at,
                 self.shared.deadline(),
@@ -364,7 +367,7 @@ impl Attached {
         match response.tag {
             Tag(Purpose::Step, _) => match self.stored.handle_response(&response, batch.now.mono) {
                 Err(Failure { source: Error::Conflict, .. })
-                    if matches!(self.task, Task::Saving { .. }) && self.reloads < RELOADS_MAX =>
+                    if matches!(self.task, Task::LoadingLog | Task::Saving { .. }) && self.reloads < RELOADS_MAX =>
                 {
                     self.reloads += 1;
                     self.task = self.load();
@@ -392,6 +395,9 @@ impl Attached {
     pub(super) fn handle_deadline(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<(), Refusal> {
         let now = batch.now.mono;
         self.stored.check_deadline(now)?;
+        if self.stored.log.deadline().is_some_and(|at| at <= now) {
+            self.stored.save_all();
+        }
         self.publications.check_deadline(batch, &self.stored.requests)?;
         self.releases.check_deadline(batch, &self.stored, &self.outgoing)?;
         self.shared.check_deadline(batch, client, &self.stored, &self.outgoing);
@@ -506,7 +512,8 @@ impl Attached {
             Task::Draining if !self.publications.is_empty() => return Ok(false),
             Task::Draining => Task::Serving,
             Task::Starting => self.claim(batch)?,
-            Task::Loading => self.open(batch, client)?,
+            Task::Loading => self.read_record(batch, client)?,
+            Task::LoadingLog => self.open(batch),
             &mut Task::Saving { is_present } => {
                 self.stored.resume();
                 Task::Resuming { is_present }

@@ -155,12 +155,13 @@ impl Attached {
     /// Starts the login, or starts it over.
     pub(super) fn load(&mut self) -> Task {
         (self.stored.record, self.stored.seq, self.duty) = (Record::default(), 0, Duty::None);
+        self.stored.log.reset();
         self.stored.load_record();
         Task::Loading
     }
 
-    /// Resumes or replaces the session that was loaded, or starts a new one.
-    pub(super) fn open(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<Task, Refusal> {
+    /// Takes the record that was loaded, and loads its log.
+    pub(super) fn read_record(&mut self, batch: &mut Batch, client: &mut ClientSession) -> Result<Task, Refusal> {
         let (findings, account) = (self.stored.take_findings(), Arc::clone(&self.stored.requests.account));
         findings.warnings.into_iter().for_each(|warning| client.log(LogLine::Warning(warning)));
         self.reserve_will(&account)?;
@@ -169,7 +170,6 @@ impl Attached {
         {
             OfflineSession::survey(batch, &account, last);
         }
-        let (mut record, mut is_present) = (Record::default(), false);
         if let Some(message) = findings.message {
             let old = Record::read(&message.data).map_err(|error| {
                 Refusal::new(Reason::ServerUnavailable, format!("session record {} is not valid: {error}", message.seq))
@@ -177,13 +177,22 @@ impl Attached {
             if old.client_id != self.hello.client_id {
                 return Err(collision());
             }
-            is_present = !self.hello.is_clean && !old.is_clean && old.expires_at().is_none_or(|at| at > batch.now.wall);
             (self.stored.record, self.stored.seq) = (old, message.seq);
-            if is_present {
-                record = self.stored.record.clone();
-            } else {
-                self.stored.purge_unreleased();
-            }
+            self.stored.fence_log();
+            self.stored.load_log(message.data.len());
+        }
+        Ok(Task::LoadingLog)
+    }
+
+    /// Resumes or replaces the session that was loaded, or starts a new one.
+    pub(super) fn open(&mut self, batch: &mut Batch) -> Task {
+        let (account, old, exists) =
+            (Arc::clone(&self.stored.requests.account), &self.stored.record, self.stored.seq > 0);
+        let is_present =
+            exists && !self.hello.is_clean && !old.is_clean && old.expires_at().is_none_or(|at| at > batch.now.wall);
+        let mut record = if is_present { old.clone() } else { Record::default() };
+        if exists && !is_present {
+            self.stored.purge_unreleased();
         }
         if let Some(mut in_flight) = account.directory.take_saved_state(&self.stored.hash).filter(|_| is_present) {
             in_flight.reservation = None;
@@ -199,7 +208,7 @@ impl Attached {
         record.set_expiry(self.hello.expiry_seconds);
         self.stored.replace(record);
         self.duty = Duty::Close { is_changed: false };
-        Ok(Task::Saving { is_present })
+        Task::Saving { is_present }
     }
 
     /// Reserves the memory of a will that can outlive the connection. The last holder of the client ID has given back its own.
@@ -223,7 +232,7 @@ impl Attached {
         // Subscribed before the client learns of its session, but nothing may overtake CONNACK.
         self.outgoing.lock().pause();
         let findings = self.take_findings();
-        findings.refused.iter().for_each(|(_, failure)| client.log(LogLine::Error(failure.to_string())));
+        self.report_refusals(batch, client, findings.refused.iter().map(|(_, failure)| failure.to_string()).collect());
         findings.settled.iter().for_each(|consumer| self.outgoing.lock().in_flight.forget(consumer, true));
         self.restore_subscriptions(batch, client);
         batch.append_protocol(client.connection(), &encode::accept(self.hello.limits.version, is_present, &granted));

@@ -1,5 +1,6 @@
 //! SUBSCRIBE and UNSUBSCRIBE. The record and its consumers change first, then the NATS subscriptions.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::ServerError;
@@ -11,8 +12,8 @@ use crate::codec::{Qos, Reason, RetainHandling, SubscriptionOptions, Version, en
 use crate::names::{RESERVED, SHARE_PREFIX};
 use crate::outgoing::{Rule, Source};
 use crate::requests::NAK;
-use crate::stored::record::{CONSUMERS_MAX, Record, subscription_key, targets};
-use crate::topic;
+use crate::stored::record::{Record, subscription_key, targets};
+use crate::{refusals, topic};
 
 /// A SUBSCRIBE whose requests are running.
 #[derive(Debug, Default)]
@@ -72,24 +73,27 @@ impl Attached {
             format!("[{}] pi={id}", filters.join(", "))
         });
         let settings = self.stored.requests.account.server.options();
-        let (mut record, mut results, mut added) = (self.stored.record.clone(), Vec::new(), 0);
-        for &(filter, mut options) in filters {
-            let found = key_of(filter);
-            if options.no_local && matches!(found, Ok((_, true))) {
-                return Err(Refusal::new(Reason::ProtocolError, "a shared subscription cannot have No Local"));
-            }
+        let found: Vec<_> = filters.iter().map(|(filter, options)| (key_of(filter), *options)).collect();
+        if found.iter().any(|(found, options)| options.no_local && matches!(found, Ok((_, true)))) {
+            return Err(Refusal::new(Reason::ProtocolError, "a shared subscription cannot have No Local"));
+        }
+        let keys: Vec<_> = found.iter().filter_map(|(found, _)| Some(found.as_ref().ok()?.0.clone())).collect();
+        let (old, mut results, mut refusals, mut added) =
+            (self.stored.record.state_of(&keys), Vec::new(), Vec::new(), 0);
+        for (found, mut options) in found {
             if settings.mqtt.downgrades_qos2_subscribe {
                 options.qos = options.qos.min(Qos::AtLeastOnce);
             }
             results.push(found.and_then(|(key, is_shared)| {
-                let is_new = record.subscription(&key).is_none();
+                let is_new = self.stored.record.subscription(&key).is_none();
                 let count = if is_new { targets(&key).count() } else { 0 };
-                check(client, &key, added + count)?;
-                if !record.subscribe(&key, options, &settings.mqtt, &mut batch.rng) {
-                    let text = format!(
-                        "unable to subscribe to {key:?}: the session would have more than {CONSUMERS_MAX} consumers"
-                    );
-                    client.log(LogLine::Error(text));
+                let outcome = match check(client, &key, added + count) {
+                    Ok(()) => self.stored.subscribe(&key, options, &mut batch.rng),
+                    Err(Reason::QuotaExceeded) => Err("the client has reached max_subscriptions".to_owned()),
+                    Err(reason) => return Err(reason),
+                };
+                if let Err(cause) = outcome {
+                    refusals.push(format!("unable to subscribe to {key:?}: {cause}"));
                     return Err(Reason::QuotaExceeded);
                 }
                 added += count;
@@ -101,9 +105,16 @@ impl Attached {
                 Ok(Granted { key, qos: options.qos, wants_retained })
             }));
         }
-        self.change_record(batch, client, record, results.iter().flatten().map(|granted| granted.key.as_str()));
+        self.report_refusals(batch, client, refusals);
+        self.store_changes(batch, client, &keys, &old);
         self.task = Task::Subscribing(Box::new(Subscribing { id, results }));
         Ok(())
+    }
+
+    /// Logs why subscriptions were refused, and notes them for monitoring. Many clients ignore the codes in SUBACK.
+    pub(super) fn report_refusals(&self, batch: &mut Batch, client: &mut ClientSession, reasons: Vec<String>) {
+        refusals::note(batch, &self.stored.requests, &self.hello.client_id, &reasons);
+        reasons.into_iter().for_each(|reason| client.log(LogLine::Error(reason)));
     }
 
     /// Takes back the subscriptions whose consumers are missing; if there are none, starts the others and sends SUBACK.
@@ -115,22 +126,24 @@ impl Attached {
     ) -> Task {
         let refused = self.take_findings().refused;
         if !refused.is_empty() {
-            refused.iter().for_each(|(_, failure)| client.log(LogLine::Error(failure.to_string())));
-            let is_refused = |name: &str| refused.iter().any(|(other, _)| other == name);
-            let (mut record, mut failed) = (self.stored.record.clone(), Vec::new());
+            self.report_refusals(batch, client, refused.iter().map(|(_, failure)| failure.to_string()).collect());
+            let names: BTreeSet<_> = refused.iter().map(|(name, _)| name.as_str()).collect();
+            let is_refused = |name: &str| names.contains(name);
+            let keys: Vec<_> = subscribing.results.iter().flatten().map(|granted| granted.key.clone()).collect();
+            let record = &mut self.stored.record;
+            let old = record.state_of(&keys);
             let lacks_releases = record.releases.take_if(|config| is_refused(&config.durable_name)).is_some();
             for result in &mut subscribing.results {
                 let Ok(Granted { key, qos, .. }) = result else { continue };
                 let lacks_own = targets(key)
-                    .filter_map(|target| self.stored.record.consumer(&target))
+                    .filter_map(|target| old.consumer(&target))
                     .any(|config| is_refused(&config.durable_name));
                 if lacks_own || (lacks_releases && *qos == Qos::ExactlyOnce) {
                     record.unsubscribe(key);
-                    failed.push(std::mem::take(key));
                     *result = Err(Reason::Unspecified);
                 }
             }
-            self.change_record(batch, client, record, failed.iter().map(String::as_str));
+            self.store_changes(batch, client, &keys, &old);
             return Task::Subscribing(subscribing);
         }
         self.outgoing.lock().pause();
@@ -155,31 +168,27 @@ impl Attached {
         filters: &[&str],
     ) {
         trace(client.connection(), "<<-", "UNSUBSCRIBE", || format!("[{}] pi={id}", filters.join(", ")));
-        let mut record = self.stored.record.clone();
-        let keys: Vec<_> = filters.iter().map(|filter| key_of(filter).map(|(key, _)| key)).collect();
+        let found: Vec<_> = filters.iter().map(|filter| key_of(filter).map(|(key, _)| key)).collect();
+        let keys: Vec<_> = found.iter().flatten().cloned().collect();
+        let old = self.stored.record.state_of(&keys);
         let result = |key: &Result<String, Reason>| match key {
-            Ok(key) if record.unsubscribe(key) => Reason::Success,
+            Ok(key) if self.stored.record.unsubscribe(key) => Reason::Success,
             Ok(_) => Reason::NoSubscriptionExisted,
             Err(reason) => *reason,
         };
-        let results: Vec<_> = keys.iter().map(result).collect();
-        self.change_record(batch, client, record, keys.iter().flatten().map(String::as_str));
+        let results: Vec<_> = found.iter().map(result).collect();
+        self.store_changes(batch, client, &keys, &old);
         self.task = Task::Unsubscribing(encode::unsubscribed(self.version(), id, &results));
     }
 
-    /// Stores a record that differs in the subscriptions with these keys, and stops listening to what it drops.
-    fn change_record<'a>(
-        &mut self,
-        batch: &mut Batch,
-        client: &mut ClientSession,
-        new: Record,
-        keys: impl Iterator<Item = &'a str>,
-    ) {
-        let old = &self.stored.record;
+    /// Stores the subscriptions with these keys, and stops listening to what the record has dropped. `old` is their
+    /// [`Record::state_of`] before the change.
+    fn store_changes(&mut self, batch: &mut Batch, client: &mut ClientSession, keys: &[String], old: &Record) {
+        let new = self.stored.record.state_of(keys);
         if new == *old {
             return;
         }
-        for (key, target) in keys.flat_map(|key| targets(key).map(move |target| (key, target))) {
+        for (key, target) in keys.iter().flat_map(|key| targets(key).map(move |target| (key, target))) {
             if let Some(config) = old.consumer(&target).filter(|config| new.consumer(&target) != Some(config)) {
                 client.unsubscribe(batch, &config.deliver_subject);
                 let mut deliveries = self.outgoing.lock();
@@ -204,7 +213,7 @@ impl Attached {
                 Some(_) => {}
             }
         }
-        self.stored.replace(new);
+        self.stored.change(keys, [old, &new], batch.now.mono);
     }
 
     /// Starts the subscriptions of a resumed session. Those that are no longer permitted stay in its record.

@@ -8,6 +8,8 @@
 
 mod consumer;
 mod copies;
+mod log;
+mod old_layout;
 pub(crate) mod publications;
 pub(crate) mod record;
 mod streams;
@@ -20,7 +22,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::api_subjects::ACK_PREFIX;
-use jetstream_api::headers::EXPECTED_LAST_SUBJECT_SEQUENCE;
+use jetstream_api::headers::{EXPECTED_LAST_SUBJECT_SEQUENCE, EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT};
 use jetstream_api::{ErrorCode, PubAck, StoredMessage, short_hash};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -30,6 +32,8 @@ use crate::names::{MESSAGES_STREAM, OUT, RELEASES_STREAM, SESSIONS_STREAM, UNREL
 use crate::properties::{FIRST_LINE, LINE_END, add};
 use crate::requests::{Error, Purpose, REPEAT_PAUSE, RemoteMailbox, Requests, Response, Tag};
 use consumer::Consumer;
+use log::Log;
+use old_layout::Migration;
 use record::Record;
 use will::StoredWill;
 
@@ -40,20 +44,27 @@ const EXTENSIONS_MAX: u8 = 24;
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// One request.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 enum Step {
     FindStream(&'static str),
     CreateStream(&'static str),
     UpdateStream(&'static str, Value),
+    Migrate(Box<Migration>),
     /// Reads one message into [`Findings::message`].
     Load(&'static str, Value),
     /// Finds the last message of a filter, so that a purge which arrives late spares the newer ones.
     FindPurged(&'static str, String),
     /// Removes the messages of a filter, if given only those below a sequence.
     Purge(&'static str, String, Option<u64>),
-    SaveRecord,
-    /// Finds out who has written the record after it was refused: this session in an earlier attempt, or another server.
-    VerifyRecord,
+    SaveRecord(Vec<u8>),
+    /// Stores an entry of the log under this subject.
+    SaveEntry(String, Vec<u8>),
+    /// Finds out who has written the record after this step was refused: this session in an earlier attempt, or another server.
+    VerifyRecord(Box<Step>),
+    /// Finds the log of a record that does not name one.
+    FindLog,
+    /// Applies the next entry of the log to the record, and so on to the last one.
+    LoadEntry,
     /// Finds out whether another server has the session by now.
     CheckHolder,
     DeleteRecord,
@@ -78,10 +89,13 @@ impl Step {
             Self::FindStream(name) | Self::CreateStream(name) | Self::UpdateStream(name, _) => {
                 format!("prepare the stream {name}")
             }
+            Self::Migrate(_) => "move the retained messages to subjects of their own".to_owned(),
             Self::Load(name, _) => format!("read from {name}"),
             Self::FindPurged(name, _) | Self::Purge(name, ..) => format!("purge from {name}"),
-            Self::SaveRecord | Self::VerifyRecord | Self::Join(_) => "store the session".to_owned(),
-            Self::CheckHolder => format!("read from {SESSIONS_STREAM}"),
+            Self::SaveRecord(_) | Self::SaveEntry(..) | Self::VerifyRecord(_) | Self::Join(_) => {
+                "store the session".to_owned()
+            }
+            Self::CheckHolder | Self::FindLog | Self::LoadEntry => format!("read from {SESSIONS_STREAM}"),
             Self::SaveWill(_) => "store the delayed will".to_owned(),
             Self::DeleteRecord => "delete the session".to_owned(),
             Self::FindConsumer(config) | Self::CreateConsumer(config) => {
@@ -148,6 +162,7 @@ pub(crate) struct StoredSession {
     /// The hash of the client ID.
     pub(crate) hash: String,
     pub(crate) record: Record,
+    pub(crate) log: Log,
     /// The sequence of the stored record; 0 if there is none.
     pub(crate) seq: u64,
     /// The highest sequence under which another server has stored the record.
@@ -189,6 +204,28 @@ fn is_refused(response: &Response, code: ErrorCode) -> bool {
     matches!(response.check(), Err(Error::Refused(error)) if error.is(code))
 }
 
+/// Whether a stream has rejected a message because a subject does not have the expected sequence.
+fn is_unexpected(response: &Response) -> bool {
+    is_refused(response, ErrorCode::StreamWrongLastSequence)
+        || is_refused(response, ErrorCode::StreamWrongLastSequenceConstant)
+}
+
+/// Appends the headers with which a message is only stored if a subject, by default its own, has this last sequence.
+fn write_guard(out: &mut Vec<u8>, seq: u64, subject: Option<&str>) {
+    out.extend_from_slice(FIRST_LINE);
+    add(out, EXPECTED_LAST_SUBJECT_SEQUENCE, seq.to_string().as_bytes());
+    if let Some(subject) = subject {
+        add(out, EXPECTED_LAST_SUBJECT_SEQUENCE_SUBJECT, subject.as_bytes());
+    }
+    out.extend_from_slice(LINE_END);
+}
+
+/// The consumers of a record that another one lacks.
+fn consumers_beyond(record: &Record, other: &Record) -> Vec<Consumer> {
+    let names: BTreeSet<_> = other.consumers().map(|config| &config.durable_name).collect();
+    record.consumers().filter(|config| !names.contains(&config.durable_name)).cloned().collect()
+}
+
 /// The message that a request has read, if it exists.
 fn loaded(response: &Response) -> Result<Option<StoredMessage>, Error> {
     if is_refused(response, ErrorCode::NoMessageFound) {
@@ -204,6 +241,7 @@ impl StoredSession {
             requests,
             hash,
             record,
+            log: Log::default(),
             seq: 0,
             seq_elsewhere: 0,
             successor: None,
@@ -235,7 +273,7 @@ impl StoredSession {
     #[inline]
     pub(crate) fn is_superseded(&self) -> bool {
         self.seq_elsewhere > self.seq
-            && !self.steps.iter().any(|step| matches!(step, Step::SaveRecord | Step::VerifyRecord))
+            && !self.steps.iter().any(|step| matches!(step, Step::SaveRecord(_) | Step::VerifyRecord(_)))
     }
 
     /// Makes sure of [`Self::is_superseded`], for a server that may have missed the other one's record.
@@ -269,7 +307,11 @@ impl StoredSession {
     }
 
     fn record_request(&self) -> Value {
-        json!({"last_by_subj": format!("{}{}", self.requests.account.location.record_prefix, self.hash)})
+        json!({"last_by_subj": self.record_subject()})
+    }
+
+    fn record_subject(&self) -> String {
+        format!("{}{}", self.requests.account.location.record_prefix, self.hash)
     }
 
     /// Loads the first record of any session from a sequence on.
@@ -324,26 +366,36 @@ impl StoredSession {
     /// Stores another record, and deletes and creates the consumers in which it differs.
     pub(crate) fn replace(&mut self, new: Record) {
         let old = std::mem::replace(&mut self.record, new);
-        let names =
-            |record: &Record| record.consumers().map(|config| config.durable_name.clone()).collect::<BTreeSet<_>>();
-        let (old_names, new_names) = (names(&old), names(&self.record));
-        old.consumers()
-            .filter(|config| !new_names.contains(&config.durable_name))
-            .for_each(|config| self.leave(config));
-        self.steps.push_back(Step::SaveRecord);
-        for config in self.record.consumers().filter(|config| !old_names.contains(&config.durable_name)) {
-            if is_shared(config) {
-                self.steps.extend([Step::Join, Step::FindConsumer].map(|step| step(Box::new(config.clone()))));
-            } else {
-                self.steps.push_back(Step::CreateConsumer(Box::new(config.clone())));
-            }
+        consumers_beyond(&old, &self.record).iter().for_each(|config| self.leave(config));
+        self.save_all();
+        consumers_beyond(&self.record, &old).into_iter().for_each(|config| self.enter(config));
+    }
+
+    /// The same for a record that has been changed in place. `old` and `new` are its [`Record::state_of`] these keys.
+    pub(crate) fn change(&mut self, keys: &[String], [old, new]: [&Record; 2], now: Moment) {
+        consumers_beyond(old, new).iter().for_each(|config| self.leave(config));
+        if old.releases == new.releases {
+            self.save_changes(keys, now);
+        } else {
+            self.save_all();
         }
+        consumers_beyond(new, old).into_iter().for_each(|config| self.enter(config));
     }
 
     /// Deletes the consumers, then the record.
     pub(crate) fn delete(&mut self) {
         std::mem::take(&mut self.record).consumers().for_each(|config| self.leave(config));
+        self.delete_log();
         self.steps.push_back(Step::DeleteRecord);
+    }
+
+    fn enter(&mut self, config: Consumer) {
+        let config = Box::new(config);
+        if is_shared(&config) {
+            self.steps.extend([Step::Join(config.clone()), Step::FindConsumer(config)]);
+        } else {
+            self.steps.push_back(Step::CreateConsumer(config));
+        }
     }
 
     fn leave(&mut self, config: &Consumer) {
@@ -412,7 +464,9 @@ impl StoredSession {
             Step::CreateStream(name) => ("SC", format!("STREAM.CREATE.{name}"), Some(streams::config(name, account))),
             Step::UpdateStream(name, config) => ("SU", format!("STREAM.UPDATE.{name}"), Some(config.clone())),
             Step::Load(name, request) => load(name, request.clone()),
-            Step::VerifyRecord | Step::CheckHolder => load(SESSIONS_STREAM, self.record_request()),
+            Step::VerifyRecord(_) | Step::CheckHolder => load(SESSIONS_STREAM, self.record_request()),
+            Step::FindLog => load(SESSIONS_STREAM, json!({"last_by_subj": self.log_filter()})),
+            Step::LoadEntry => load(SESSIONS_STREAM, json!({"last_by_subj": self.next_entry_subject()})),
             Step::FindPurged(name, filter) => load(name, json!({"last_by_subj": filter})),
             Step::Purge(name, filter, below) => {
                 ("MD", format!("STREAM.PURGE.{name}"), Some(json!({"filter": filter, "seq": below.unwrap_or(0)})))
@@ -442,22 +496,18 @@ impl StoredSession {
                 return requests.send(batch, [subject.as_bytes(), b""], Some(("MS", tag)), write_headers, payload);
             }
             Step::DeleteRecord => return requests.delete_message(batch, SESSIONS_STREAM, self.seq, Some(tag)),
-            Step::SaveRecord => return self.save(batch, tag),
+            Step::SaveRecord(body) => return self.save(batch, tag, body),
+            Step::SaveEntry(subject, body) => return self.save_entry(batch, tag, subject, body),
+            Step::Migrate(migration) => return migration.send(batch, requests, tag),
         };
         let body = body.map(|body| body.to_string()).unwrap_or_default();
         requests.call(batch, &request, Some((kind, tag)), body.as_bytes());
     }
 
-    fn save(&self, batch: &mut Batch, tag: Tag) {
-        let body = serde_json::to_vec(&self.record).expect("texts, numbers and times can always be written");
-        let guard = |out: &mut Vec<u8>| {
-            out.extend_from_slice(FIRST_LINE);
-            add(out, EXPECTED_LAST_SUBJECT_SEQUENCE, self.seq.to_string().as_bytes());
-            out.extend_from_slice(LINE_END);
-        };
-        let subject = [self.requests.account.location.record_prefix.as_bytes(), self.hash.as_bytes()];
+    fn save(&self, batch: &mut Batch, tag: Tag, body: &[u8]) {
+        let (subject, guard) = (self.record_subject(), |out: &mut Vec<u8>| write_guard(out, self.seq, None));
         // Other servers see the hash in the response, and close their connection with the same client ID.
-        self.requests.send(batch, subject, Some((&format!("SP.{}", self.hash), tag)), guard, &body);
+        self.requests.send(batch, [subject.as_bytes(), b""], Some((&format!("SP.{}", self.hash), tag)), guard, body);
     }
 
     /// Takes the response to the running request. After a failure, the other steps are dropped.
@@ -498,29 +548,31 @@ impl StoredSession {
 
     fn fail(&mut self, step: &Step, source: Error) -> Failure {
         self.clear();
+        self.log.forget_changes();
         self.requests.account.has_streams.fetch_and(matches!(source, Error::Conflict), Ordering::Relaxed);
         Failure { action: step.action(), source }
     }
 
-    /// Notes a record that another server has stored. Returns whether it is equal to this session's.
-    fn compare_record(&mut self, message: &StoredMessage) -> bool {
-        let record = Record::read(&message.data).unwrap_or_default();
-        if record.origin != self.requests.account.server.hash {
+    /// Notes a record if another server has stored it.
+    fn note_writer(&mut self, message: &StoredMessage) {
+        if Record::read(&message.data).unwrap_or_default().origin != self.requests.account.server.hash {
             self.record_stored_elsewhere(message.seq, None);
         }
-        record == self.record
     }
 
-    fn verify_record(&mut self, message: Option<&StoredMessage>, now: Moment) -> Result<(), Error> {
+    fn verify_record(&mut self, refused: &Step, message: Option<&StoredMessage>, now: Moment) -> Result<(), Error> {
         let seq = message.map_or(0, |message| message.seq);
         if seq == self.seq && self.pause(now) {
             // The record that was in the way is not committed yet, or never will be.
-            self.steps.push_front(Step::SaveRecord);
-        } else if seq != self.seq && message.is_some_and(|message| self.compare_record(message)) {
-            self.seq = seq;
-        } else {
+            self.steps.push_front(refused.clone());
+            return Ok(());
+        }
+        let message = message.filter(|_| seq != self.seq).ok_or(Error::Conflict)?;
+        if !matches!(refused, Step::SaveRecord(body) if *body == message.data) {
+            self.note_writer(message);
             return Err(Error::Conflict);
         }
+        self.seq = seq;
         Ok(())
     }
 
@@ -540,9 +592,13 @@ impl StoredSession {
                 }
                 let mut config = info.remove("config").unwrap_or_default();
                 findings.warnings.extend(streams::compare_replicas(name, &config, &account));
-                if streams::upgrade(name, &mut config) {
-                    next.push(Step::UpdateStream(name, config));
+                if streams::upgrade(name, &mut config) | old_layout::replace_subject(name, &mut config) {
+                    next.push(Step::UpdateStream(name, config.clone()));
                 }
+                next.extend(Migration::begin(name, config).map(Step::Migrate));
+            }
+            Step::Migrate(migration) => {
+                next.extend(migration.advance(response, &mut findings.warnings).map(Step::Migrate))
             }
             Step::CreateStream(_) if is_refused(ErrorCode::StreamNameExist) => {}
             // The streams have been deleted since they were looked up.
@@ -556,15 +612,14 @@ impl StoredSession {
             Step::FindPurged(name, filter) => {
                 next.extend(loaded(response)?.map(|last| Step::Purge(name, filter.clone(), Some(last.seq + 1))));
             }
-            Step::SaveRecord
-                if is_refused(ErrorCode::StreamWrongLastSequence)
-                    || is_refused(ErrorCode::StreamWrongLastSequenceConstant) =>
-            {
-                next.push(Step::VerifyRecord);
+            Step::SaveRecord(_) | Step::SaveEntry(..) if is_unexpected(response) => {
+                next.push(Step::VerifyRecord(Box::new(step.clone())));
             }
-            Step::SaveRecord => self.seq = response.decode::<PubAck>()?.seq,
-            Step::VerifyRecord => self.verify_record(loaded(response)?.as_ref(), now)?,
-            Step::CheckHolder => _ = loaded(response)?.map(|message| self.compare_record(&message)),
+            Step::SaveRecord(_) => self.seq = response.decode::<PubAck>()?.seq,
+            Step::VerifyRecord(refused) => self.verify_record(refused, loaded(response)?.as_ref(), now)?,
+            Step::CheckHolder => _ = loaded(response)?.map(|message| self.note_writer(&message)),
+            Step::FindLog => self.take_log(loaded(response)?.as_ref()),
+            Step::LoadEntry => self.take_entry(loaded(response)?.as_ref())?,
             // It fails if the record is gone, or another server has replaced it.
             Step::DeleteRecord => (self.seq, self.seq_elsewhere) = (0, 0),
             Step::FindConsumer(config) if is_refused(ErrorCode::ConsumerNotFound) => {
@@ -600,6 +655,7 @@ impl StoredSession {
             }
             Step::SaveWill(_) if response.check().is_err_and(|error| error.is_subject_taken()) => {}
             Step::CreateStream(_)
+            | Step::SaveEntry(..)
             | Step::SaveWill(_)
             | Step::UpdateStream(..)
             | Step::Purge(..)
@@ -608,8 +664,9 @@ impl StoredSession {
                 response.check()?;
             }
         }
-        let is_preparing =
-            |step: &Step| matches!(step, Step::FindStream(_) | Step::CreateStream(_) | Step::UpdateStream(..));
+        let is_preparing = |step: &Step| {
+            matches!(step, Step::FindStream(_) | Step::CreateStream(_) | Step::UpdateStream(..) | Step::Migrate(_))
+        };
         next.into_iter().rev().for_each(|step| self.steps.push_front(step));
         if is_preparing(step) && !self.steps.front().is_some_and(is_preparing) {
             has_streams.store(true, Ordering::Relaxed);

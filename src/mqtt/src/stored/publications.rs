@@ -397,7 +397,7 @@ impl Publications {
 }
 
 /// Whether an error only says that the message has been deleted before.
-fn is_gone(error: &jetstream_api::ApiError) -> bool {
+pub(super) fn is_gone(error: &jetstream_api::ApiError) -> bool {
     error.is(ErrorCode::SequenceNotFound)
         || (error.is(ErrorCode::StreamMsgDeleteFailed) && error.description.contains("no message found"))
 }

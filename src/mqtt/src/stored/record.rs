@@ -1,4 +1,4 @@
-//! The record of a session in `$MQTT_sess`: its subscriptions and their consumers.
+//! The record of a session in `$MQTT_sess`: its subscriptions and their consumers. An entry of its log has the same form.
 //!
 //! Observed: nats-server 2.15.1 writes `origin`, `id`, `clean`, `subs`, `cons` and `pubrel`, and ignores other fields.
 
@@ -18,9 +18,6 @@ use crate::names::{
 };
 use crate::topic;
 
-/// The consumers of a session, at most. It may have more while their `max_ack_pending` adds up to 65,535, as with nats-server.
-pub(crate) const CONSUMERS_MAX: usize = 1000;
-
 /// A longer subject has its hash in the name of a queue group.
 const QUEUE_SUBJECT_BYTES_MAX: usize = 255;
 
@@ -32,8 +29,9 @@ const GROUP_MARK: &str = " share:";
 #[serde(default)]
 pub(crate) struct Record {
     /// The hash of the server that has written it.
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) origin: String,
-    #[serde(rename = "id")]
+    #[serde(rename = "id", skip_serializing_if = "String::is_empty")]
     pub(crate) client_id: String,
     /// The session ends with its connection.
     #[serde(rename = "clean", skip_serializing_if = "std::ops::Not::not")]
@@ -57,6 +55,15 @@ pub(crate) struct Record {
     shared_subscriptions: BTreeMap<Box<str>, u8>,
     #[serde(rename = "shared_cons", skip_serializing_if = "BTreeMap::is_empty")]
     shared_consumers: Consumers,
+    /// The generation of the log that continues it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) log: Option<u64>,
+    /// In an excerpt, the keys that have no subscription.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    removed: Vec<String>,
+    /// How many subscriptions have consumers.
+    #[serde(skip)]
+    stored_count: usize,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -65,6 +72,13 @@ struct StoredOptions {
     no_local: bool,
     retain_as_published: bool,
     identifier: u32,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Counts {
+    pub(super) subscriptions: usize,
+    pub(super) stored: usize,
+    pub(super) consumers: usize,
 }
 
 /// One subject of a subscription. A filter with `#` has a second one, its parent.
@@ -135,7 +149,106 @@ impl Record {
                 is_valid_key(key, is_shared) && config.as_deref().is_none_or(is_valid)
             });
         }
+        record.count_stored();
         Ok(record)
+    }
+
+    pub(super) fn to_json(&self) -> Vec<u8> {
+        serde_json::to_vec(self).expect("texts, numbers and times can always be written")
+    }
+
+    fn count_stored(&mut self) {
+        let ids = self.consumers.keys().chain(self.shared_consumers.keys());
+        self.stored_count = ids.filter(|id| !id.ends_with(PARENT_SUFFIX)).count();
+    }
+
+    /// The numbers of all subscriptions, of those with consumers, and of the consumers.
+    pub(super) fn counts(&self) -> Counts {
+        Counts {
+            subscriptions: self.subscriptions.len() + self.shared_subscriptions.len(),
+            stored: self.stored_count,
+            consumers: self.consumers.len() + self.shared_consumers.len() + usize::from(self.releases.is_some()),
+        }
+    }
+
+    /// A record with only the subscriptions that have these keys.
+    pub(super) fn excerpt<'a>(&self, keys: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut excerpt = Self::default();
+        for key in keys {
+            let is_shared = key.contains(GROUP_MARK);
+            let own_consumers = if is_shared { &self.shared_consumers } else { &self.consumers };
+            let (subscriptions, consumers) = excerpt.tables(is_shared);
+            for target in targets(key) {
+                let found = own_consumers.get_key_value(target.id.as_str());
+                consumers.extend(found.map(|(id, config)| (id.clone(), config.clone())));
+            }
+            if let Some(qos) = self.subscriptions.get(key).or(self.shared_subscriptions.get(key)) {
+                subscriptions.insert(key.into(), *qos);
+            } else {
+                excerpt.removed.push(key.to_owned());
+            }
+            excerpt.options.extend(self.options.get(key).map(|options| (key.to_owned(), *options)));
+        }
+        excerpt.count_stored();
+        excerpt
+    }
+
+    /// All that a SUBSCRIBE or UNSUBSCRIBE with these keys can change.
+    pub(crate) fn state_of(&self, keys: &[String]) -> Self {
+        Self { releases: self.releases.clone(), ..self.excerpt(keys.iter().map(String::as_str)) }
+    }
+
+    /// Gives the subscriptions of an excerpt the state that they have there.
+    pub(super) fn apply(&mut self, mut excerpt: Self) {
+        let removed = std::mem::take(&mut excerpt.removed);
+        for key in excerpt.keys().chain(removed.iter().map(String::as_str)) {
+            self.unsubscribe(key);
+        }
+        self.merge(excerpt);
+    }
+
+    /// Adds an excerpt of other keys.
+    fn merge(&mut self, excerpt: Self) {
+        self.subscriptions.extend(excerpt.subscriptions);
+        self.consumers.extend(excerpt.consumers);
+        self.options.extend(excerpt.options);
+        self.shared_subscriptions.extend(excerpt.shared_subscriptions);
+        self.shared_consumers.extend(excerpt.shared_consumers);
+        self.removed.extend(excerpt.removed);
+        self.stored_count += excerpt.stored_count;
+    }
+
+    /// The JSON of the record with the subscriptions that fit into `bytes_max`, and that of excerpts with the others.
+    pub(super) fn split(&self, bytes_max: usize) -> Vec<Vec<u8>> {
+        let whole = self.to_json();
+        if whole.len() <= bytes_max {
+            return vec![whole];
+        }
+        let mut first = self.clone();
+        self.keys().for_each(|key| _ = first.unsubscribe(key));
+        self.spread(self.keys(), Some(first), bytes_max)
+    }
+
+    /// The JSON of excerpts with these keys, beginning in `first`. Only a single subscription can exceed `bytes_max`.
+    pub(super) fn spread<'a>(
+        &self,
+        keys: impl Iterator<Item = &'a str>,
+        first: Option<Self>,
+        bytes_max: usize,
+    ) -> Vec<Vec<u8>> {
+        let mut bytes = first.as_ref().map_or(0, |first| first.to_json().len());
+        let (mut bodies, mut part) = (Vec::new(), first.unwrap_or_default());
+        for excerpt in keys.map(|key| self.excerpt([key])) {
+            let length = excerpt.to_json().len();
+            if bytes > 0 && bytes + length > bytes_max {
+                bodies.push(std::mem::take(&mut part).to_json());
+                bytes = 0;
+            }
+            part.merge(excerpt);
+            bytes += length;
+        }
+        bodies.push(part.to_json());
+        bodies
     }
 
     /// Takes the session expiry interval of MQTT 5: 0 ends the session with its connection, the largest value never.
@@ -174,32 +287,20 @@ impl Record {
         std::iter::once(&self.releases).chain(of_subscriptions).filter_map(Option::as_deref)
     }
 
-    /// Adds or changes a subscription. `false`, without a change, if it would exceed [`CONSUMERS_MAX`].
-    pub(crate) fn subscribe(
-        &mut self,
-        key: &str,
-        options: SubscriptionOptions,
-        settings: &MqttOptions,
-        rng: &mut Rng,
-    ) -> bool {
+    /// Adds or changes a subscription.
+    pub(super) fn subscribe(&mut self, key: &str, options: SubscriptionOptions, settings: &MqttOptions, rng: &mut Rng) {
         let is_shared = key.contains(GROUP_MARK);
         // All members of a group use its consumer, or a message would reach one with QoS 0 and another one.
         let is_stored = is_shared || options.qos.is_acknowledged();
         let missing: Vec<_> = targets(key).filter(|target| is_stored && self.consumer(target).is_none()).collect();
         let lacks_releases = options.qos == Qos::ExactlyOnce && self.releases.is_none();
-        let count = missing.len() + usize::from(lacks_releases);
-        let limits = self.consumers().map(|config| usize::try_from(config.max_ack_pending).unwrap_or(0));
-        let added = count * usize::from(settings.ack_pending_max);
-        let total = limits.take_while(|_| count > 0).fold(added, usize::saturating_add);
-        if total > u16::MAX.into() && self.consumers().count() + count > CONSUMERS_MAX {
-            return false;
-        }
         let hash = short_hash(&self.client_id);
         if lacks_releases {
             let names = [RELEASES_CONSUMER, RELEASES, RELEASE_DELIVERIES].map(|prefix| format!("{prefix}{hash}"));
             self.releases = Some(Box::new(Consumer::new(names, None, settings)));
         }
         let (subscriptions, consumers) = self.tables(is_shared);
+        let was_stored = consumers.contains_key(key);
         for target in missing {
             let (name, inbox) = if is_shared {
                 // Twice the length, so that no other filter can be found that has the same name.
@@ -215,12 +316,12 @@ impl Record {
             consumers.remove(target.id.as_str());
         }
         subscriptions.insert(key.into(), options.qos as u8);
+        self.stored_count = self.stored_count.saturating_sub(usize::from(was_stored)) + usize::from(is_stored);
         let SubscriptionOptions { no_local, retain_as_published, identifier, .. } = options;
         match (StoredOptions { no_local, retain_as_published, identifier }) {
             stored if stored == StoredOptions::default() => self.options.remove(key),
             stored => self.options.insert(key.to_owned(), stored),
         };
-        true
     }
 
     /// Completes a record of nats-server, which does not store every consumer that it creates, or one that
@@ -238,10 +339,12 @@ impl Record {
     pub(crate) fn unsubscribe(&mut self, key: &str) -> bool {
         self.options.remove(key);
         let (subscriptions, consumers) = self.tables(key.contains(GROUP_MARK));
+        let (existed, was_stored) = (subscriptions.remove(key).is_some(), consumers.contains_key(key));
         for target in targets(key) {
             consumers.remove(target.id.as_str());
         }
-        subscriptions.remove(key).is_some()
+        self.stored_count = self.stored_count.saturating_sub(usize::from(was_stored));
+        existed
     }
 
     fn tables(&mut self, is_shared: bool) -> (&mut BTreeMap<Box<str>, u8>, &mut Consumers) {
@@ -259,24 +362,54 @@ type Consumers = BTreeMap<Box<str>, Option<Box<Consumer>>>;
 mod tests {
     use super::*;
 
+    fn subscribe(record: &mut Record, key: &str, qos: Qos, rng: &mut Rng) {
+        let options = SubscriptionOptions { qos, no_local: qos == Qos::AtMostOnce, ..SubscriptionOptions::default() };
+        record.subscribe(key, options, &MqttOptions::default(), rng);
+    }
+
     #[test]
-    fn the_consumers_of_a_session_have_a_limit() {
-        let settings = MqttOptions { ack_pending_max: 20_000, ..MqttOptions::default() };
+    fn a_record_has_the_form_of_nats_server() {
         let (mut record, mut rng) = (Record { client_id: "sub1".to_owned(), ..Record::default() }, Rng::seeded(1));
-        let mut subscribe = |record: &mut Record, key: &str, qos| {
-            record.subscribe(key, SubscriptionOptions { qos, ..SubscriptionOptions::default() }, &settings, &mut rng)
-        };
-        assert!(subscribe(&mut record, "a.>", Qos::ExactlyOnce));
+        subscribe(&mut record, "a.>", Qos::ExactlyOnce, &mut rng);
         let json = serde_json::to_value(&record).unwrap();
         assert_eq!(json["subs"], serde_json::json!({"a.>": 2}));
         assert_eq!(json["cons"]["a fwc"]["filter_subject"], "$MQTT.msgs.a");
         assert_eq!(json["pubrel"]["durable_name"], "$MQTT_PUBREL_UH4PAlxE");
-        let mut full = record.clone();
-        assert!((3..CONSUMERS_MAX).all(|number| subscribe(&mut full, &number.to_string(), Qos::AtLeastOnce)));
-        assert!(!subscribe(&mut full, "b", Qos::AtLeastOnce));
         assert_eq!(Record::read(json.to_string().as_bytes()).unwrap(), record);
-        assert!(subscribe(&mut record, "a.>", Qos::AtMostOnce) && subscribe(&mut record, "b", Qos::AtLeastOnce));
-        assert_eq!(record.consumers().count(), 2);
+        subscribe(&mut record, "a.>", Qos::AtMostOnce, &mut rng);
+        subscribe(&mut record, "b.>", Qos::AtLeastOnce, &mut rng);
+        assert_eq!(record.counts(), Counts { subscriptions: 2, stored: 1, consumers: 3 });
+    }
+
+    #[test]
+    fn a_record_is_restored_from_its_parts_and_the_changes_after_them() {
+        const BYTES_MAX: usize = 2000;
+        let (mut record, mut rng) = (Record { client_id: "c".to_owned(), ..Record::default() }, Rng::seeded(1));
+        let mut bodies = Vec::new();
+        for round in 0..100 {
+            let mut keys = std::collections::BTreeSet::new();
+            for _ in 0..=rng.below(8) {
+                let end = ["", ".>", " share:g", ".> share:g"][usize::try_from(rng.below(4)).unwrap()];
+                let key = format!("{}{end}", rng.below(8));
+                match rng.below(3) {
+                    0 => _ = record.unsubscribe(&key),
+                    1 => subscribe(&mut record, &key, Qos::AtMostOnce, &mut rng),
+                    _ => subscribe(&mut record, &key, Qos::AtLeastOnce, &mut rng),
+                }
+                keys.insert(key);
+            }
+            if round % 10 == 0 {
+                bodies = record.split(BYTES_MAX);
+            } else {
+                bodies.extend(record.spread(keys.iter().map(String::as_str), None, BYTES_MAX));
+            }
+            assert!(bodies.iter().all(|body| body.len() <= BYTES_MAX));
+            let mut parts = bodies.iter().map(|body| Record::read(body).unwrap());
+            let mut read = parts.next().unwrap();
+            parts.for_each(|part| read.apply(part));
+            assert_eq!(read, record, "{round}");
+            assert_eq!(Record::read(&record.to_json()).unwrap().counts(), record.counts());
+        }
     }
 
     #[test]

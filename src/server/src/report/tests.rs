@@ -63,7 +63,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let settings = server_links::PeerSettings::new(&options, &view, Default::default()).expect("valid settings");
     let published = Arc::new(Published::new(view));
     let shared = Arc::new(Shared {
-        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), || 0)),
+        mqtt: Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), mqtt::ClusterFacts::default)),
         peering: Arc::new(server_links::Peering::new(settings, Arc::default(), clock::Rng::seeded(1), || {})),
         published,
         registry: Registry::new(10),

@@ -5,9 +5,9 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use monitor_api::{
-    ConnectionKindCounts, DiskIoWaitStats, MqttVarz, ProxiesVarz, ProxyInfo, Varz, VarzConfiguration, VarzConnections,
-    VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess, VarzStatistics, VarzTraffic,
-    WebsocketVarz, uptime_text,
+    ConnectionKindCounts, DiskIoWaitStats, MqttRefusals, MqttVarz, ProxiesVarz, ProxyInfo, Varz, VarzConfiguration,
+    VarzConnections, VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess,
+    VarzStatistics, VarzTraffic, WebsocketVarz, uptime_text,
 };
 use options::{MqttOptions, Options, Port, TLS_TIMEOUT, TlsOptions, WebsocketOptions, WriteTimeoutPolicy};
 use server_core::ServerView;
@@ -40,7 +40,7 @@ impl Reports {
             cluster: self.cluster_varz(&view),
             gateway: self.gateway_varz(),
             leaf: self.leafnode_varz(),
-            mqtt: mqtt(&view, &configured),
+            mqtt: mqtt(&view, &configured, self.shared.mqtt.refusals()),
             websocket: websocket(&view, &configured),
             process: self.varz_process(options),
             traffic: self.varz_traffic(&view),
@@ -241,7 +241,7 @@ pub(crate) fn feature_flags(options: &Options) -> BTreeMap<String, bool> {
     FEATURE_FLAGS.into_iter().map(|(name, is_on)| (name.to_owned(), *configured.get(name).unwrap_or(&is_on))).collect()
 }
 
-fn mqtt(view: &ServerView, configured: &Configured) -> MqttVarz {
+fn mqtt(view: &ServerView, configured: &Configured, refused_subscriptions: Vec<MqttRefusals>) -> MqttVarz {
     let (mqtt, default) = (&configured.options.mqtt, MqttOptions::default());
     let (port, checks) = (view.settings.mqtt_port, mqtt.tls.as_ref().map(|tls| &tls.verification));
     let tls_timeout = mqtt.tls.as_ref().map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default);
@@ -258,6 +258,7 @@ fn mqtt(view: &ServerView, configured: &Configured) -> MqttVarz {
         js_domain: mqtt.jetstream_domain.clone().unwrap_or_default(),
         ack_wait: if mqtt.ack_wait == default.ack_wait { Duration::ZERO } else { mqtt.ack_wait },
         max_ack_pending: if mqtt.ack_pending_max == default.ack_pending_max { 0 } else { mqtt.ack_pending_max },
+        refused_subscriptions,
     }
 }
 
