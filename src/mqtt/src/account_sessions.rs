@@ -39,6 +39,8 @@ pub(crate) struct AccountSessions {
     pub(crate) isolated_generation: AtomicU64,
     /// Until when publishers of other accounts do not wait for its responses. The lock is a leaf.
     pub(crate) unawaited_until: Mutex<Moment>,
+    /// Until when consumers of discarded sessions, whose deletion has just begun, may fill its limit. The lock is a leaf.
+    pub(crate) makes_room_until: Mutex<Moment>,
     /// By mailbox.
     pub(crate) offline: Mutex<HashMap<u64, Arc<OfflineSession>>>,
     pub(crate) memory: OfflineMemory,
@@ -71,6 +73,7 @@ impl AccountSessions {
             has_had_client: AtomicBool::new(false),
             isolated_generation: AtomicU64::new(0),
             unawaited_until: Mutex::default(),
+            makes_room_until: Mutex::default(),
             offline: Mutex::default(),
             memory: OfflineMemory::default(),
             refusals: Mutex::default(),

@@ -19,6 +19,9 @@ use crate::requests::{Purpose, RemoteMailbox, Response, Tag};
 /// For how long after a takeover the next one is rejected, and how long its client waits for that.
 pub(crate) const FLAPPING_PAUSE: Duration = Duration::from_secs(1);
 
+/// In place of the sequence of an expired record, if no client can have replaced it.
+pub(crate) const ANY_SEQUENCE: u64 = u64::MAX;
+
 /// The result of asking for a client ID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Claim {

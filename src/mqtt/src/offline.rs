@@ -13,7 +13,7 @@ use server_core::{Batch, Owner};
 
 use crate::account_sessions::AccountSessions;
 use crate::codec::{Qos, Version};
-use crate::directory::SavedSessionState;
+use crate::directory::{ANY_SEQUENCE, SavedSessionState};
 use crate::mailbox::{Mail, Reader};
 use crate::offline_memory::{Kept, Reservation};
 use crate::properties;
@@ -162,6 +162,8 @@ pub(crate) struct Offline {
     /// Mapped and permitted already.
     pub(crate) will: Option<(Moment, Box<Will>)>,
     pub(crate) is_will_stored: bool,
+    /// Whether a connection waits for the client ID.
+    pub(crate) is_awaited: bool,
     pub(crate) claims: Option<Claims>,
     pub(crate) holder_check: HolderCheck,
     pub(crate) duty: Duty,
@@ -276,6 +278,7 @@ impl Offline {
             publications,
             will: None,
             is_will_stored: false,
+            is_awaited: false,
             claims: None,
             holder_check: HolderCheck::None,
             duty,
@@ -327,6 +330,8 @@ impl Offline {
             }
             if self.stored.is_idle() {
                 self.store_will(batch);
+            } else if self.is_awaited {
+                self.stored.defer_deletions(batch);
             }
         }
         self.stored.advance(batch);
@@ -353,7 +358,7 @@ impl Offline {
             Mail::Response(response) => {
                 return Some(self.publications.handle_response(batch, &self.stored.requests, &response)?.failure);
             }
-            Mail::TakenOver { is_clean } => self.handle_takeover(is_clean, batch.now.mono),
+            Mail::TakenOver { is_clean } => self.handle_takeover(batch, is_clean),
             Mail::StoredElsewhere(seq, successor) => self.stored.record_stored_elsewhere(seq, successor),
             Mail::Settled(subject) => self.stored.requests.acknowledge(batch, &subject, None, b""),
             Mail::Returned(subject) => self.stored.requests.acknowledge(batch, &subject, None, NAK),
@@ -364,7 +369,10 @@ impl Offline {
 
     /// A client that returns to its session cancels a delayed will, and takes the claims over. One that discards the session
     /// causes the will.
-    pub(crate) fn handle_takeover(&mut self, is_clean: bool, now: Moment) {
+    pub(crate) fn handle_takeover(&mut self, batch: &mut Batch, is_clean: bool) {
+        let now = batch.now.mono;
+        self.is_awaited = true;
+        self.stored.defer_deletions(batch);
         if let Some(claims) = &mut self.claims {
             claims.ends_session = is_clean || (claims.ends_session && claims.until <= now);
             claims.until = now;
@@ -464,11 +472,11 @@ impl Offline {
     }
 
     fn expire(&mut self, seq: u64) {
-        let message = self.stored.take_findings().message.filter(|message| message.seq == seq);
+        let message = self.stored.take_findings().message.filter(|message| seq == message.seq || seq == ANY_SEQUENCE);
         if let Some(message) = message
             && let Ok(record) = Record::read(&message.data)
         {
-            (self.stored.record, self.stored.seq, self.saved_state.in_flight) = (record, seq, None);
+            (self.stored.record, self.stored.seq, self.saved_state.in_flight) = (record, message.seq, None);
             self.stored.load_log(message.data.len());
             self.duty = Duty::Delete;
             if self.stored.is_idle() {

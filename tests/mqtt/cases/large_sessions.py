@@ -41,7 +41,8 @@ def one_that_exceeds_max_payload_continues_and_ends_whole(scene, server):
     device = subscribe_each(broker.connect("c", clean=False), range(30))
     state = broker.nats().api("STREAM.INFO.$MQTT_sess", {"subjects_filter": ">"})["state"]
     for subject in state["subjects"]:
-        assert len(broker.nats().request("$JS.API.STREAM.MSG.GET.$MQTT_sess", json.dumps({"last_by_subj": subject})).payload) < 4000
+        response = broker.nats().request("$JS.API.STREAM.MSG.GET.$MQTT_sess", json.dumps({"last_by_subj": subject}))
+        assert len(response.payload) < 4000
     device.unsubscribe("t/0", "t/1")
     device.unsubscribe("t/29")
     broker.restart(killed=server == "killed")
@@ -50,6 +51,19 @@ def one_that_exceeds_max_payload_continues_and_ends_whole(scene, server):
     same(len(admin.consumers()), 27)
     broker.connect("c").disconnect()
     wait_until("only the publisher is left", lambda: not admin.consumers() and admin.stored("$MQTT_sess") == 1)
+
+
+@ours_with("connected", "persistent")
+def a_clean_start_does_not_wait_for_the_old_consumers_and_gets_their_room(scene, old):
+    jetstream = 'jetstream { store_dir: "$STORE", limits { default_max_consumers: 70 } }'
+    broker, filters = scene.start_alone(jetstream=jetstream), [(f"t/{number}", 1) for number in range(70)]
+    listener, admin = broker.nats().subscribe("$MQTT.sess.*"), broker.nats()
+    same(broker.connect("c", clean=old == "connected").try_subscribe(*filters), [1] * 70)
+    device = broker.connect("c")
+    listener.flush()
+    same(len({message.subject for message in listener.early}), 2, "another record has taken the consumers")
+    same(device.try_subscribe(*filters[:3]), [1] * 3)
+    wait_until("they are deleted", lambda: len(admin.consumers()) == 3 and admin.stored("$MQTT_sess") == 1)
 
 
 @ours
@@ -88,7 +102,8 @@ def the_rest_returns_after_nats_server(scene):
 
 @ours
 def the_bytes_that_are_stored_grow_with_the_subscriptions(scene):
-    broker, count = scene.start_alone("max_payload: 64KB"), size(1010, 10_000, 10_000)
+    broker = scene.start_alone("max_payload: 64KB", mqtt="consumer_memory_storage: true")
+    count = size(1010, 10_000, 10_000)
     device, listener = broker.connect(), broker.nats().subscribe("$MQTT.sess.>")
     # Only a long run waits for a sync for each subscription.
     step = size(10, 1, 1)

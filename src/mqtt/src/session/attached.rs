@@ -614,13 +614,14 @@ impl Attached {
             publications: self.publications,
             will,
             is_will_stored: false,
+            is_awaited: false,
             claims,
             holder_check,
             duty: self.duty,
             saved_state,
         };
         if let Ending::TakenOver { is_clean } = self.ending {
-            offline.handle_takeover(is_clean, now);
+            offline.handle_takeover(batch, is_clean);
         }
         OfflineSession::start(batch, offline);
     }

@@ -207,6 +207,7 @@ impl Attached {
         record.set_expires_at(None);
         record.set_expiry(self.hello.expiry_seconds);
         self.stored.replace(record);
+        self.stored.defer_deletions(batch);
         self.duty = Duty::Close { is_changed: false };
         Task::Saving { is_present }
     }

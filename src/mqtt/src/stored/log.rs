@@ -117,7 +117,7 @@ impl StoredSession {
     }
 
     /// The size of the record and of an entry at most. The response that loads one has it in base64, and must fit too.
-    fn bytes_max(&self) -> usize {
+    pub(super) fn bytes_max(&self) -> usize {
         self.payload_max() / 3 * 2
     }
 

@@ -12,6 +12,7 @@ mod log;
 mod old_layout;
 pub(crate) mod publications;
 pub(crate) mod record;
+mod remains;
 mod streams;
 pub(crate) mod will;
 
@@ -35,6 +36,7 @@ use consumer::Consumer;
 use log::Log;
 use old_layout::Migration;
 use record::Record;
+use remains::Remains;
 use will::StoredWill;
 
 /// For how many further timeouts a request may wait behind those of other sessions.
@@ -68,6 +70,7 @@ enum Step {
     /// Finds out whether another server has the session by now.
     CheckHolder,
     DeleteRecord,
+    SaveRemains(Box<Remains>),
     /// Stores the headers and the payload of a will.
     SaveWill(Box<[Vec<u8>; 2]>),
     /// Creates the consumer unless it exists.
@@ -84,6 +87,10 @@ enum Step {
 }
 
 impl Step {
+    fn prepares_stream(&self) -> bool {
+        matches!(self, Self::FindStream(_) | Self::CreateStream(_) | Self::UpdateStream(..) | Self::Migrate(_))
+    }
+
     fn action(&self) -> String {
         match self {
             Self::FindStream(name) | Self::CreateStream(name) | Self::UpdateStream(name, _) => {
@@ -97,7 +104,7 @@ impl Step {
             }
             Self::CheckHolder | Self::FindLog | Self::LoadEntry => format!("read from {SESSIONS_STREAM}"),
             Self::SaveWill(_) => "store the delayed will".to_owned(),
-            Self::DeleteRecord => "delete the session".to_owned(),
+            Self::DeleteRecord | Self::SaveRemains(_) => "delete the session".to_owned(),
             Self::FindConsumer(config) | Self::CreateConsumer(config) => {
                 format!("create the consumer for {:?}", config.filter_subject)
             }
@@ -498,6 +505,7 @@ impl StoredSession {
             Step::DeleteRecord => return requests.delete_message(batch, SESSIONS_STREAM, self.seq, Some(tag)),
             Step::SaveRecord(body) => return self.save(batch, tag, body),
             Step::SaveEntry(subject, body) => return self.save_entry(batch, tag, subject, body),
+            Step::SaveRemains(remains) => return self.save_remains(batch, tag, remains),
             Step::Migrate(migration) => return migration.send(batch, requests, tag),
         };
         let body = body.map(|body| body.to_string()).unwrap_or_default();
@@ -516,7 +524,8 @@ impl StoredSession {
             return Ok(());
         }
         self.send_at = None;
-        if self.requests.account.may_lose_requests && response.is_temporary_error() && self.pause(now) {
+        let is_temporary = self.requests.account.may_lose_requests && response.is_temporary_error();
+        if (is_temporary || self.waits_for_room(response, now)) && self.pause(now) {
             return Ok(());
         }
         let Some(step) = self.steps.pop_front() else { return Ok(()) };
@@ -618,6 +627,7 @@ impl StoredSession {
             Step::SaveRecord(_) => self.seq = response.decode::<PubAck>()?.seq,
             Step::VerifyRecord(refused) => self.verify_record(refused, loaded(response)?.as_ref(), now)?,
             Step::CheckHolder => _ = loaded(response)?.map(|message| self.note_writer(&message)),
+            Step::SaveRemains(remains) => self.take_remains(remains, response, now),
             Step::FindLog => self.take_log(loaded(response)?.as_ref()),
             Step::LoadEntry => self.take_entry(loaded(response)?.as_ref())?,
             // It fails if the record is gone, or another server has replaced it.
@@ -664,11 +674,8 @@ impl StoredSession {
                 response.check()?;
             }
         }
-        let is_preparing = |step: &Step| {
-            matches!(step, Step::FindStream(_) | Step::CreateStream(_) | Step::UpdateStream(..) | Step::Migrate(_))
-        };
         next.into_iter().rev().for_each(|step| self.steps.push_front(step));
-        if is_preparing(step) && !self.steps.front().is_some_and(is_preparing) {
+        if step.prepares_stream() && !self.steps.front().is_some_and(Step::prepares_stream) {
             has_streams.store(true, Ordering::Relaxed);
         }
         Ok(())

@@ -153,6 +153,12 @@ impl Record {
         Ok(record)
     }
 
+    /// A record with these consumers and no subscriptions.
+    pub(super) fn with_consumers(consumers: Vec<Consumer>) -> Self {
+        let entries = consumers.into_iter().map(|config| (config.durable_name.as_str().into(), Some(Box::new(config))));
+        Self { consumers: entries.collect(), ..Self::default() }
+    }
+
     pub(super) fn to_json(&self) -> Vec<u8> {
         serde_json::to_vec(self).expect("texts, numbers and times can always be written")
     }
