@@ -14,17 +14,19 @@ use client::SnapshotHead;
 use clock::{Clock, Rng};
 use cmd_base::error::CommandError;
 use cmd_store::backup::{DATA_FILE, HEAD_FILE, to_older};
-use jetstream_api::{ConsumerConfig, StorageType, StreamConfig, StreamInfo, StreamState};
+use jetstream_api::{ConsumerConfig, RetentionPolicy, StorageType, StreamConfig, StreamInfo, StreamState};
 use serde_json::{Value, json};
 use store::StoredMessage;
 use store_backup::{BackupItem, BackupWriter, read_backup};
 
+use crate::cutover::create;
+use crate::position::Search;
 use crate::relay::reader::{Inboxes, Reader, Stored};
-use crate::rules::consumer;
+use crate::rules::consumer::{self, Position};
 use crate::rules::state::SavedStream;
 use crate::rules::stream::{self, without_origin_identity};
-use crate::side::Side;
-use crate::task::{failed, persist};
+use crate::side::{Side, unless_gone};
+use crate::task::{failed, for_all, persist};
 
 /// How long a server may take for a chunk of a restore, and for its end.
 const RESTORE_WAIT: Duration = Duration::from_secs(600);
@@ -33,6 +35,16 @@ const RESTORE_WAIT: Duration = Duration::from_secs(600);
 pub(crate) struct Backups<'a> {
     pub(crate) side: &'a Side,
     pub(crate) inboxes: &'a Rc<Inboxes>,
+}
+
+/// What a backup was written from.
+pub(crate) struct Written {
+    /// The stream as it was before.
+    info: StreamInfo,
+    /// The state of the backup.
+    state: StreamState,
+    /// The consumers that their configurations describe better than a position does.
+    fresh: Vec<ConsumerConfig>,
 }
 
 impl Backups<'_> {
@@ -46,11 +58,12 @@ impl Backups<'_> {
         let (name, config) = (&saved.config.name, stream::staged(&saved.wanted, id));
         let folder = scratch.join(Rng::from_system().alphanumeric(8));
         let stage = |own: &ConsumerConfig| consumer::staged(own, &saved.wanted, &target.facts);
-        let (info, state) = loop {
-            let (info, state) = self.write(saved, &config, stage, &folder).await?;
+        let Written { info, state, fresh } = loop {
+            let written = self.write(saved, &config, stage, &folder).await?;
+            let Written { info, state, .. } = &written;
             // A mirror continues from its origin, wherever its backup ends.
-            if config.mirror.is_some() || (state.last_seq >= saved.final_seq && !self.side.has_grown(&info).await?) {
-                break (info, state);
+            if config.mirror.is_some() || (state.last_seq >= saved.final_seq && !self.side.has_grown(info).await?) {
+                break written;
             }
         };
         // After a restore of the newer format, nats-server forgets the IDs of the messages.
@@ -79,26 +92,32 @@ impl Backups<'_> {
             let shown = |state: &StreamState| format!("{} messages up to sequence {}", state.messages, state.last_seq);
             return Err(failed(format!("the copy has {}, and the source {}", shown(&got), shown(&state))));
         }
+        // Other streams would drop messages while a consumer is missing.
+        for_all(fresh.iter().filter(|_| config.retention == RetentionPolicy::Limits), async |own| {
+            persist(async || unless_gone(target.jetstream.delete_consumer(name, &own.durable_name).await)).await?;
+            create(target, name, own).await
+        })
+        .await?;
         fs::remove_dir_all(&folder).ok();
         Ok(info)
     }
 
-    /// Writes a backup that `backup restore` accepts into a new directory. Returns the stream as it was before, and the state of
-    /// the backup.
+    /// Writes a backup that `backup restore` accepts into a new directory.
     pub(crate) async fn write(
         &self,
         saved: &SavedStream,
         config: &StreamConfig,
         stage: impl Fn(&ConsumerConfig) -> ConsumerConfig,
         folder: &Path,
-    ) -> Result<(StreamInfo, StreamState), CommandError> {
+    ) -> Result<Written, CommandError> {
         let name = &config.name;
         let consumers = self.side.consumers(name).await?;
         let info = persist(async || self.side.jetstream.stream(name).await).await?;
-        let mut entries = Vec::new();
+        let (mut entries, mut fresh) = (Vec::new(), Vec::new());
         for (found, own) in consumers.iter().filter_map(|it| Some((it, saved.consumers.get(&it.name)?))) {
-            let done = consumer::resume_seq(found, info.state.last_seq) - 1;
-            let position = json!({ "consumer_seq": found.delivered.consumer_seq, "stream_seq": done });
+            let Position { seq, is_fresh } = Search::new(self.side, &info, own).position(saved, found).await?;
+            fresh.extend(is_fresh.then(|| stage(own)));
+            let position = json!({ "consumer_seq": found.delivered.consumer_seq, "stream_seq": seq.saturating_sub(1) });
             let state = json!({ "delivered": position, "ack_floor": position });
             entries.push((found.name.clone(), json!({ "config": stage(own), "state": state })));
         }
@@ -131,7 +150,7 @@ impl Backups<'_> {
         spool.finish().map_err(io::Error::other)?.into_inner().map_err(io::Error::from)?;
         let (folder, head) = (folder.to_owned(), json!({ "config": config, "state": state }));
         blocking(move || Ok(assemble(&folder, &head, &entries)?)).await?;
-        Ok((info, state))
+        Ok(Written { info, state, fresh })
     }
 }
 

@@ -7,12 +7,10 @@ use clap::{Args, Subcommand};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{self, View};
 
 use crate::folder::Folder;
-use crate::follow::Follower;
-use crate::migration::{Migration, check, survey};
-use crate::report::Status;
+use crate::migration::{Migration, check, survey, survey_as_leaf};
+use crate::report::{Status, remark_plan};
 use crate::rules::state::{Action, Phase, State, Verb};
 use crate::side::{Side, is_url};
 use crate::task::refused;
@@ -145,15 +143,14 @@ pub async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), C
 }
 
 async fn plan(args: &PlanArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let state = State::new(args.from.clone(), args.to.clone(), args.leaf.clone().unwrap_or_default());
+    let mut state = State::new(args.from.clone(), args.to.clone(), args.leaf.clone().unwrap_or_default());
     let (source, target) = (Side::open(invocation, &state.from).await?, Side::open(invocation, &state.to).await?);
-    let (plan, _) = survey(&source, &target, &state).await?;
+    let mut plan;
+    (plan, state.streams) = survey(&source, &target, &state).await?;
+    let outcome =
+        if args.leaf.is_some() { survey_as_leaf((&source, &target), &state, &mut plan).await } else { check(&plan) };
     invocation.output.show(&plan)?;
-    check(&plan)?;
-    if args.leaf.is_some() {
-        Follower::open(&source, &target, &state).await?;
-    }
-    Ok(())
+    outcome
 }
 
 async fn start(args: &StartArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
@@ -169,11 +166,10 @@ async fn start(args: &StartArgs, invocation: &mut Invocation) -> Result<(), Comm
             }
         } else {
             let (source, target) = (Side::open(invocation, from).await?, Side::open(invocation, to).await?);
-            let plan;
+            let mut plan;
             (plan, state.streams) = survey(&source, &target, &state).await?;
-            check(&plan)?;
-            Follower::open(&source, &target, &state).await?;
-            invocation.remark_lines(&plan.view().iter().map(output::Block::plain).collect::<String>());
+            survey_as_leaf((&source, &target), &state, &mut plan).await?;
+            remark_plan(invocation, &plan);
             let _claim = folder.claim().await?;
             if folder.load()?.filter(is_open).is_some() {
                 return Err(refused("another command has just started a migration here"));
@@ -222,11 +218,10 @@ async fn cutover(args: &CutoverArgs, invocation: &mut Invocation) -> Result<(), 
 async fn rollback(args: &RollbackArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let folder = Folder(args.folder.state.clone());
     let action = decide(&folder, Verb::Rollback)?;
-    if action == Action::Reverse && args.leaf.is_none() {
-        return Err(CommandError::usage(
-            "after a cutover, a rollback needs --leaf with the leafnode port of the old source",
-        ));
-    } else if action == Action::Reverse {
+    if action == Action::Reverse {
+        let usage = "after a cutover, a rollback needs --leaf with the leafnode port of the old source";
+        let leaf = args.leaf.as_ref().ok_or_else(|| CommandError::usage(usage))?;
+        plan_rollback(&folder.state()?, leaf, invocation).await?;
         invocation
             .confirm("Replace the streams of the old source with those of the target, and let it serve again?")
             .await?;
@@ -242,6 +237,17 @@ async fn rollback(args: &RollbackArgs, invocation: &mut Invocation) -> Result<()
         (_, None) => {}
     }
     migration.cut_over(&args.flags).await
+}
+
+/// Prints the plan of the way back. This changes nothing, and the command that forwards keeps running.
+async fn plan_rollback(state: &State, leaf: &str, invocation: &Invocation) -> Result<(), CommandError> {
+    let (new, old) = (Side::open(invocation, &state.to).await?, Side::open(invocation, &state.from).await?);
+    let mut reverse = state.reversed(&new, leaf).await?;
+    let mut plan;
+    (plan, reverse.streams) = survey(&new, &old, &reverse).await?;
+    let outcome = survey_as_leaf((&new, &old), &reverse, &mut plan).await;
+    remark_plan(invocation, &plan);
+    outcome.map_err(|error| error.hint("nothing was changed"))
 }
 
 async fn finish(args: &FinishArgs, invocation: &mut Invocation) -> Result<(), CommandError> {

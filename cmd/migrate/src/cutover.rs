@@ -11,19 +11,19 @@ use cmd_base::invocation::Invocation;
 use jetstream_api::headers::EXPECTED_LAST_SEQUENCE;
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::{
-    ConsumerConfig, ConsumerInfo, DeliverPolicy, ErrorCode, PubAckResponse, RetentionPolicy, StreamInfo,
+    ConsumerConfig, ConsumerInfo, DeliverPolicy, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig, StreamInfo,
 };
 use tokio::time::{Instant, sleep};
 
 use crate::backup::Backups;
 use crate::follow::Follower;
+use crate::position::Search;
 use crate::relay::forward::Forwarder;
-use crate::relay::reader::next_from;
 use crate::rules::consumer::{self, HELD_UNTIL, Placing};
-use crate::rules::state::{SavedStream, State};
+use crate::rules::state::{SavedStream, State, opening_waves, waves};
 use crate::rules::stream::{self, Method};
 use crate::side::{Side, unless_gone};
-use crate::task::{failed, for_all, of_stream, persist};
+use crate::task::{failed, for_all, is_passing, of_stream, persist};
 
 /// How long the acknowledgements of paused consumers are awaited, before the pause.
 const ACK_WAIT: Duration = Duration::from_secs(2);
@@ -51,6 +51,11 @@ impl Cutover<'_> {
         self.invocation.remark(step);
     }
 
+    /// The streams that are copied after the commit. Before it, a stand-in shows that the target takes each.
+    fn late_mirrors(&self) -> impl Iterator<Item = &SavedStream> {
+        self.state.streams.values().filter(|saved| saved.method == Method::CopyLater)
+    }
+
     /// Does all that is possible while the source still accepts publishes.
     pub(crate) async fn prepare(&self) -> Result<(), CommandError> {
         let Follower { source, target, .. } = self.follower;
@@ -68,6 +73,15 @@ impl Cutover<'_> {
             let early = saved.consumers.values().filter(|it| consumer::keeps_config(&saved.config, it, &target.facts));
             for_all(early, async |config| {
                 create(target, name, &consumer::staged(config, &saved.wanted, &target.facts)).await
+            })
+            .await
+        })
+        .await?;
+        each(self.late_mirrors(), async |saved| {
+            let stand_in = stream::stand_in(&saved.wanted, &self.state.id);
+            persist(async || target.jetstream.create_stream(&stand_in).await).await?;
+            for_all(saved.consumers.values(), async |config| {
+                create(target, &stand_in.name, &consumer::staged(config, &saved.wanted, &target.facts)).await
             })
             .await
         })
@@ -93,14 +107,14 @@ impl Cutover<'_> {
     /// Fences the source, and makes the target equal to it. Returns the streams with their final sequences.
     pub(crate) async fn transfer(&self, forwarder: &Forwarder) -> Result<BTreeMap<String, SavedStream>, CommandError> {
         let Follower { source, target, feeds, .. } = self.follower;
-        let (mut streams, waves) = (self.state.streams.clone(), self.state.waves());
+        let (mut streams, waves) = (self.state.streams.clone(), waves(&self.state.streams));
         self.begin("Fencing the source");
         for wave in &waves {
             each(named(&streams, wave), async |saved| {
                 if let Some(fenced) = stream::fenced(&saved.config) {
                     persist(async || source.jetstream.update_stream(&fenced).await).await?;
                 }
-                forwarder.add(&saved.config).await;
+                forwarder.add(&saved.wanted).await;
                 Ok(())
             })
             .await?;
@@ -135,7 +149,7 @@ impl Cutover<'_> {
                     }
                     Method::CopyLater => return Ok(None),
                 };
-                self.place_consumers(saved, info.state.last_seq).await?;
+                self.place_consumers(saved, &info).await?;
                 Ok(Some(info))
             });
             for info in moved.await?.into_iter().flatten() {
@@ -145,19 +159,38 @@ impl Cutover<'_> {
                 });
             }
         }
-        // Only a request shows whether the target's servers have room for `max_bytes`. A refusal after the commit would leave the
-        // stream without a side that serves it. The mirrors equal their sources now, so the limit drops nothing.
         self.begin("Reserving space on the target");
-        let limited = streams.values().filter(|it| it.method == Method::Follow && it.wanted.bytes_max().is_some());
-        each(limited, async |saved| {
-            let mirror = persist(async || target.jetstream.stream(&saved.config.name).await).await?;
-            persist(async || target.set_max_bytes(&mirror.config, &saved.wanted).await).await
-        })
-        .await?;
+        self.prove_target().await?;
         self.begin("Checking the fence");
         let is_still = |info: &StreamInfo| streams.get(&info.config.name).is_some_and(|saved| !saved.has_strays(info));
         self.check_source(|_, info| !stream::is_writable(&info.config) && is_still(info)).await?;
         Ok(streams)
+    }
+
+    /// Fails if the target would refuse a stream for a reason that the plan cannot see. After the commit, that would leave the
+    /// stream without a side that serves it.
+    async fn prove_target(&self) -> Result<(), CommandError> {
+        let (target, id) = (self.follower.target, &self.state.id);
+        let listed = target.streams().await?;
+        let (ours, foreign): (Vec<_>, Vec<_>) =
+            listed.iter().map(|info| &info.config).partition(|config| stream::mark(config, id).is_some());
+        each(self.state.streams.values(), async |saved| {
+            let is_same = |config: &StreamConfig| config.name == saved.wanted.name;
+            if let Some(other) = foreign.iter().find(|other| is_same(other) || stream::overlap(other, &saved.wanted)) {
+                return Err(failed(format!("the stream {} on the target has taken its name or subjects", other.name)));
+            }
+            // Only a request shows whether the servers have room for `max_bytes`, and the consumers are within their limits. The
+            // mirrors equal their sources now, so the limit drops nothing.
+            match ours.iter().find(|config| is_same(config)) {
+                Some(mirror) => persist(async || target.set_limits(mirror, &saved.wanted).await).await,
+                None if saved.method == Method::CopyLater => Ok(()),
+                None => Err(failed("its copy was deleted during the cutover")),
+            }
+        })
+        .await?;
+        each(self.late_mirrors(), async |saved| target.delete(&stream::stand_in(&saved.wanted, id).name).await)
+            .await
+            .map(drop)
     }
 
     /// Fails unless the source has exactly the saved streams, each as expected.
@@ -184,7 +217,7 @@ impl Cutover<'_> {
     }
 
     /// Checks that a stream still has the saved consumers. Those of a followed stream get their positions.
-    async fn place_consumers(&self, saved: &SavedStream, last_seq: u64) -> Result<(), CommandError> {
+    async fn place_consumers(&self, saved: &SavedStream, stream: &StreamInfo) -> Result<(), CommandError> {
         let (Follower { source, target, .. }, name) = (self.follower, &saved.config.name);
         let stage = |config: &ConsumerConfig| consumer::staged(config, &saved.wanted, &target.facts);
         let listed = source.consumers(name).await?;
@@ -198,12 +231,21 @@ impl Cutover<'_> {
             return Err(failed("its consumers were changed during the cutover"));
         }
         let place = async |(info, config): (&ConsumerInfo, ConsumerConfig)| {
-            let seq = consumer::resume_seq(info, last_seq);
-            let has_backlog =
-                config.deliver_policy == DeliverPolicy::New && has_match(target, name, &config, seq).await?;
-            match consumer::placing(&saved.config, config.clone(), info, (seq, has_backlog), &target.facts) {
+            let search = Search::new(source, stream, &config);
+            let position = search.position(saved, info).await?;
+            // The consumer's own count may come from a replica that lags.
+            let has_backlog = config.deliver_policy == DeliverPolicy::New && search.next(position.seq).await?.is_some();
+            let tell_policy = || {
+                self.invocation.remark(&format!("Consumer {name} > {} gets the policy by_start_sequence", info.name))
+            };
+            match consumer::placing(&saved.config, config.clone(), position, has_backlog, &target.facts) {
                 Placing::Done => Ok(()),
-                Placing::Create(config) => create(target, name, &config).await,
+                Placing::Create(placed) => {
+                    if placed.deliver_policy != config.deliver_policy {
+                        tell_policy();
+                    }
+                    create(target, name, &placed).await
+                }
                 // After a refusal, the position is before the consumer's start time, where it already is.
                 Placing::Reset(seq) => reset(target, name, &info.name, seq).await.map(drop),
                 Placing::Rewind(fixed) => {
@@ -211,8 +253,7 @@ impl Cutover<'_> {
                     if reset(target, name, &info.name, fixed.opt_start_seq).await? {
                         return Ok(());
                     }
-                    self.invocation
-                        .remark(&format!("Consumer {name} > {} gets the policy by_start_sequence", info.name));
+                    tell_policy();
                     persist(async || unless_gone(target.jetstream.delete_consumer(name, &info.name).await)).await?;
                     create(target, name, &fixed).await
                 }
@@ -222,24 +263,29 @@ impl Cutover<'_> {
     }
 }
 
-/// Gives the source's streams their saved configurations back, and resumes their consumers. Only for a state that is not committed.
-pub(crate) async fn lift(source: &Side, state: &State) -> Result<(), CommandError> {
+/// Gives the source's streams their saved configurations back, and resumes their consumers. Only for streams that the target
+/// does not serve, and never will.
+pub(crate) async fn lift(source: &Side, streams: &BTreeMap<String, SavedStream>) -> Result<(), CommandError> {
     let mut outcome = Ok(());
-    for wave in state.waves() {
-        let lifted = each(named(&state.streams, &wave), async |saved| {
+    for wave in opening_waves(streams) {
+        let lifted = each(named(streams, &wave), async |saved| {
             let Some(info) = source.find(&saved.config.name).await?.filter(|info| saved.is(info)) else {
                 return Ok(());
             };
             // An unchanged stream is updated too, because the request for its fence may still be on its way.
             let is_ours = !stream::is_writable(&info.config) || saved.is_unchanged(&info);
-            if is_ours && stream::fenced(&saved.config).is_some() {
-                persist(async || source.jetstream.update_stream(&saved.config).await).await?;
+            if !is_ours || stream::fenced(&saved.config).is_none() {
+                return Ok(());
             }
-            Ok(())
+            match persist(async || source.jetstream.update_stream(&saved.config).await).await {
+                // A server may refuse a configuration that it runs, as after its limits were lowered.
+                Err(error) if !is_passing(&error) && saved.is_unchanged(&info) => Ok(()),
+                updated => updated.map(drop),
+            }
         });
         outcome = outcome.and(lifted.await.map(drop));
     }
-    let resumed = each(state.streams.values().filter(|_| source.facts.pauses()), async |saved| {
+    let resumed = each(streams.values().filter(|_| source.facts.pauses()), async |saved| {
         for_all(&saved.consumers, async |(name, config)| resume(source, &saved.config.name, name, config).await).await
     });
     outcome.and(resumed.await.map(drop))
@@ -263,7 +309,7 @@ pub(crate) fn named<'a>(streams: &'a BTreeMap<String, SavedStream>, names: &[&st
     names.iter().filter_map(|name| streams.get(*name)).collect()
 }
 
-async fn create(target: &Side, stream: &str, config: &ConsumerConfig) -> Result<(), CommandError> {
+pub(crate) async fn create(target: &Side, stream: &str, config: &ConsumerConfig) -> Result<(), CommandError> {
     persist(async || target.jetstream.create_consumer(stream, config, ConsumerAction::CreateOrUpdate).await)
         .await
         .map(drop)
@@ -276,16 +322,6 @@ async fn reset(target: &Side, stream: &str, consumer: &str, seq: u64) -> Result<
         outcome => outcome.map(|_| true),
     })
     .await
-}
-
-/// Whether a stream has a message for a consumer from `seq` on. The consumer's own count may come from a replica that lags.
-async fn has_match(side: &Side, stream: &str, config: &ConsumerConfig, seq: u64) -> Result<bool, CommandError> {
-    let all = [">".to_owned()];
-    let filters = if config.filters().is_empty() { &all } else { config.filters() };
-    let found = for_all(filters, async |filter| {
-        persist(async || side.jetstream.message(stream, &next_from(seq, filter)).await).await
-    });
-    Ok(found.await?.iter().any(Option::is_some))
 }
 
 async fn wait_for_consumers(

@@ -5,20 +5,21 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use client::{ReadOptions, ReadStart};
+use client::{ReadOptions, ReadStart, shell};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::request::{MsgGetRequest, PurgeRequest};
-use jetstream_api::{RetentionPolicy, StreamInfo, StreamState, headers};
+use jetstream_api::{ErrorCode, RetentionPolicy, StreamInfo, StreamState, headers};
 use protocol::HeaderBlock;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
-use crate::relay::feed::Feeds;
+use crate::relay::feed::{Feed, Feeds};
 use crate::relay::reader::next_from;
 use crate::rules::holdings::{Holdings, gaps, look_equal, surplus_below};
 use crate::rules::plan::Survey;
+use crate::rules::stall::Stall;
 use crate::rules::state::{SavedStream, State};
 use crate::rules::stream::{self, Method, PLACEHOLDER_SUBJECT};
 use crate::side::Side;
@@ -28,6 +29,8 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 /// The target is current if it needs less than this to reach what the source had.
 const LAG_MAX: Duration = Duration::from_secs(1);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+/// How long servers may fail to respond before the target is current.
+const FAILING_MAX: Duration = Duration::from_secs(120);
 /// A stream's deletions are compared at most this often, and take at most this share of the time: the source is serving.
 const TRIM_INTERVAL: Duration = Duration::from_secs(2);
 const TRIM_SHARE: u32 = 10;
@@ -47,6 +50,8 @@ pub(crate) struct Follower<'a> {
     trim_due: RefCell<BTreeMap<String, Instant>>,
     /// The streams whose mirror was ahead of the source in the last round.
     ahead: RefCell<BTreeSet<String>>,
+    began: Instant,
+    stalls: RefCell<BTreeMap<String, Stall>>,
     /// What was printed, so that it is printed once.
     told: RefCell<BTreeSet<String>>,
     /// Held while long lists of deleted sequences are read. Several at once would take hundreds of megabytes, and the server
@@ -73,18 +78,19 @@ impl<'a> Follower<'a> {
     pub(crate) async fn open(source: &'a Side, target: &'a Side, state: &State) -> Result<Self, CommandError> {
         let feeds = Feeds::open(source, target, &state.leaf, &state.id).await?;
         let (id, earlier) = (state.id.clone(), state.replaced.clone());
-        let (trim_due, ahead, told, listing) = Default::default();
-        Ok(Self { source, target, feeds, id, earlier, trim_due, ahead, told, listing })
+        let (trim_due, ahead, stalls, told, listing) = Default::default();
+        Ok(Self { source, target, feeds, id, earlier, trim_due, ahead, began: Instant::now(), stalls, told, listing })
     }
 
     /// Returns when all mirrors are connected and current.
     pub(crate) async fn catch_up(&self, invocation: &Invocation) -> Result<(), CommandError> {
-        let mut shown_at = Instant::now();
+        let (mut shown_at, mut worked_at) = (Instant::now(), Instant::now());
         loop {
-            if let Some(lags) = self.tolerant_round(invocation).await? {
+            if let Some(lags) = self.tolerant_round(invocation, worked_at.elapsed() < FAILING_MAX).await? {
                 if lags.iter().all(|lag| lag.is_connected) && self.reaches(&lags).await? {
                     return Ok(());
                 }
+                worked_at = Instant::now();
                 if shown_at.elapsed() >= PROGRESS_INTERVAL {
                     shown_at = Instant::now();
                     invocation.remark(&progress(&lags));
@@ -98,7 +104,7 @@ impl<'a> Follower<'a> {
     pub(crate) async fn keep_up(&self, invocation: &Invocation) -> CommandError {
         loop {
             sleep(ROUND_INTERVAL).await;
-            if let Err(error) = self.tolerant_round(invocation).await {
+            if let Err(error) = self.tolerant_round(invocation, true).await {
                 return error;
             }
         }
@@ -118,7 +124,7 @@ impl<'a> Follower<'a> {
     }
 
     /// A round that may fail because servers are away or a stream was just deleted.
-    async fn tolerant_round(&self, invocation: &Invocation) -> Result<Option<Vec<Lag>>, CommandError> {
+    async fn tolerant_round(&self, invocation: &Invocation, may_fail: bool) -> Result<Option<Vec<Lag>>, CommandError> {
         let tell = |text: String| {
             if self.told.borrow_mut().insert(text.clone()) {
                 invocation.remark(&text);
@@ -134,6 +140,9 @@ impl<'a> Follower<'a> {
                 Ok(Some(lags))
             }
             Err(error) if is_passing(&error) || error.kind() == CommandErrorKind::NotFound => {
+                if !may_fail {
+                    return Err(error.hint("this has lasted for minutes; check both sides, and run the command again"));
+                }
                 tell(format!("Trying again: {}", error.summary()));
                 Ok(None)
             }
@@ -198,8 +207,8 @@ impl<'a> Follower<'a> {
             self.target.jetstream.create_stream(&config).await?;
             return Ok(lag);
         };
-        // A cutover that failed may have left the stream's limit on the mirror.
-        self.target.set_max_bytes(&mirror.config, &config).await?;
+        // A cutover that failed may have left the stream's limits on the mirror.
+        self.target.set_limits(&mirror.config, &config).await?;
         lag.behind = source_seq.saturating_sub(mirror.state.last_seq);
         if lag.behind > 0 {
             feed.reach(info);
@@ -218,9 +227,24 @@ impl<'a> Follower<'a> {
             self.trim_due.borrow_mut().insert(name.clone(), due);
         }
         lag.is_connected = feed.is_connected.get() && !feed.is_diverged.get() && mirror.state.last_seq <= source_seq;
-        let refusal = mirror.mirror.as_ref().and_then(|it| it.error.as_ref()).map(ToString::to_string);
-        lag.problem = feed.problem.borrow().clone().or(refusal.filter(|_| !lag.is_connected));
+        let refusal = mirror.mirror.as_ref().and_then(|it| it.error.as_ref()).filter(|_| !lag.is_connected);
+        lag.problem = feed.problem.borrow().clone().or(refusal.map(ToString::to_string));
+        self.check_size(name, &feed)?;
+        let (now, last_seq) = (self.began.elapsed(), mirror.state.last_seq);
+        let is_tried = feed.tried_seq.get() > last_seq
+            || refusal.is_some_and(|error| !error.is(ErrorCode::MirrorConsumerSetupFailed));
+        if self.stalls.borrow_mut().entry(name.clone()).or_default().observe(now, last_seq, source_seq, is_tried) {
+            let next = self.source.jetstream.message(name, &next_from(last_seq + 1, ">")).await?;
+            let reason = lag.problem.as_deref().unwrap_or("the target does not store it");
+            return Err(stuck(name, next.map_or(source_seq, |next| next.seq), reason, SEE_TARGET));
+        }
         Ok(lag)
+    }
+
+    fn check_size(&self, name: &str, feed: &Feed) -> Result<(), CommandError> {
+        let Some((seq, len)) = feed.oversized.get() else { return Ok(()) };
+        let reason = format!("it has {len} bytes, and max_payload is {} on the target", self.target.facts.max_payload);
+        Err(stuck(name, seq, &reason, "raise that"))
     }
 
     fn is_mirror_of(&self, mirror: &StreamInfo, saved: &SavedStream) -> bool {
@@ -254,6 +278,9 @@ impl<'a> Follower<'a> {
             let expires =
                 |block: &[u8]| info.config.allow_msg_ttl && HeaderBlock::new(block).get(headers::TTL).is_some();
             if message.is_some_and(|message| !expires(&message.headers)) {
+                if self.stalls.borrow_mut().entry(name.clone()).or_default().loses_again(seq) {
+                    return Err(stuck(name, seq, "the target has dropped it twice", SEE_TARGET));
+                }
                 self.feeds.feed(name).is_diverged.set(true);
                 return Ok(None);
             }
@@ -301,6 +328,7 @@ impl<'a> Follower<'a> {
                 return Err(failed("it was created again during the cutover"));
             }
             while mirror.state.last_seq < info.state.last_seq {
+                self.check_size(name, &feed)?;
                 // A mirror with `max_bytes` may need the room.
                 self.purge(&mirror, &info).await?;
                 feed.reach(&info);
@@ -338,6 +366,14 @@ impl Side {
             |info: &StreamInfo| (info.state.last_seq, info.sources.iter().fold(0, |sum, it| it.seq.wrapping_add(sum)));
         Ok(positions(&self.jetstream.stream(&before.config.name).await?) != positions(before))
     }
+}
+
+const SEE_TARGET: &str = "check the target's log, its free space and the limits of its account";
+
+/// The error for a message that does not get to the target.
+fn stuck(stream: &str, seq: u64, reason: &str, remedy: &str) -> CommandError {
+    let delete = shell::Command::new(["stream", "rmm"]).name(stream).name(&seq.to_string());
+    failed(format!("message {seq} cannot be copied: {reason}; {remedy}, or delete it from the source: {delete}"))
 }
 
 fn by_seq(seq: u64) -> MsgGetRequest {

@@ -15,10 +15,12 @@ mod command;
 mod cutover;
 mod folder;
 mod follow;
+mod mapping;
 mod migration;
 #[cfg(test)]
 #[path = "../../../tests/fuzz/mutate.rs"]
 mod mutate;
+mod position;
 mod relay;
 mod report;
 mod rules;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output;
 use cmd_base::quantity::counted;
 use jetstream_api::StreamInfo;
 use tokio::time::{Instant, sleep, timeout};
@@ -17,15 +16,17 @@ use crate::command::CutoverFlags;
 use crate::cutover::{Cutover, each, lift};
 use crate::folder::{Claim, Folder};
 use crate::follow::Follower;
+use crate::mapping::warn_of_unknown_mappings;
 use crate::relay::forward::Forwarder;
 use crate::relay::reader::Inboxes;
 use crate::report::Outcome;
+use crate::rules::mapping::BothMappings;
 use crate::rules::plan::{Plan, Survey};
 use crate::rules::state::{FORMAT, Phase, SavedStream, State};
 use crate::rules::stream;
 use crate::side::{self, Side};
 use crate::switch::{self, WATCH_INTERVAL};
-use crate::task::{failed, for_all, refused};
+use crate::task::{failed, for_all, joined, refused, warn};
 
 /// A migration that this process has the right to change.
 pub(crate) struct Migration<'a> {
@@ -39,7 +40,22 @@ impl State {
     /// A migration that has not begun.
     pub(crate) fn new(from: String, to: String, leaf: String) -> Self {
         let id = Rng::from_system().alphanumeric(10);
-        Self { format: FORMAT, id, phase: Phase::Copying, from, to, leaf, streams: BTreeMap::new(), replaced: None }
+        let (phase, streams) = (Phase::Copying, BTreeMap::new());
+        Self { format: FORMAT, id, phase, from, to, leaf, streams, replaced: None, mappings: None }
+    }
+
+    /// The migration that reverses this committed one; `new` is its target, and `leaf` leads to its source.
+    ///
+    /// It replaces the old streams, except those that the target lacks before its activation is complete.
+    pub(crate) async fn reversed(&self, new: &Side, leaf: &str) -> Result<Self, CommandError> {
+        let mut replaced = self.streams.clone();
+        if self.phase == Phase::Committed {
+            let copies = new.streams().await?;
+            replaced.retain(|name, _| copies.iter().any(|info| info.config.name == *name));
+        }
+        let (replaced, mappings) = (Some(replaced), self.mappings.clone().map(BothMappings::reversed));
+        let fresh = Self::new(self.to.clone(), self.from.clone(), leaf.to_owned());
+        Ok(Self { phase: Phase::Clearing, replaced, mappings, ..fresh })
     }
 }
 
@@ -72,7 +88,31 @@ pub(crate) async fn survey(
     if matches!(tokio::try_join!(source.reaches(target), target.reaches(source))?, (true, _) | (_, true)) {
         plan.objections.insert(0, "the two sides are the same, or linked by routes, gateways or leafnodes".to_owned());
     }
-    Ok((plan, streams.iter().map(|info| (info.config.name.clone(), survey.saved(info))).collect()))
+    let saved: BTreeMap<_, _> = streams.iter().map(|info| (info.config.name.clone(), survey.saved(info))).collect();
+    // An objection explains better than a server why it would refuse a stream.
+    if plan.objections.is_empty() {
+        let refusals =
+            each(saved.values(), async |it| Ok((&it.config.name, target.refusal(&it.wanted).await?))).await?;
+        let text = |(name, refusal): (&String, Option<_>)| {
+            refusal
+                .map(|error| format!("stream {name}: the target refuses it: {error}; change the stream or the target"))
+        };
+        plan.objections.extend(refusals.into_iter().filter_map(text));
+        plan.objections.sort();
+    }
+    Ok((plan, saved))
+}
+
+/// Checks the leafnode port of the target, and adds to a plan what only a leafnode can see.
+pub(crate) async fn survey_as_leaf(
+    (source, target): (&Side, &Side),
+    state: &State,
+    plan: &mut Plan,
+) -> Result<(), CommandError> {
+    check(plan)?;
+    let mappings = Follower::open(source, target, state).await?.mappings(&state.streams).await;
+    plan.add_mappings(&state.streams, &mappings.target);
+    Ok(())
 }
 
 fn has_strays(name: &str) -> String {
@@ -122,21 +162,32 @@ impl Migration<'_> {
     async fn lift(&mut self, source: &Side) -> Result<(), CommandError> {
         self.invocation.remark("Lifting the fence");
         let hint = "the source may still be fenced; run the command again";
-        lift(source, &self.state).await.map_err(|error| error.hint(hint))?;
+        lift(source, &self.state.streams).await.map_err(|error| error.hint(hint))?;
         self.enter(Phase::Copying)
+    }
+
+    /// The mappings that the cutover has found. One by an earlier release has not, and they are searched now.
+    async fn mappings(&mut self, source: &Side, target: &Side) -> BothMappings {
+        if self.state.mappings.is_none() {
+            match Follower::open(source, target, &self.state).await {
+                Ok(follower) => self.state.mappings = Some(follower.mappings(&self.state.streams).await),
+                Err(error) => warn_of_unknown_mappings(&error),
+            }
+        }
+        self.state.mappings.clone().unwrap_or_default()
     }
 
     /// In a rollback, serves the clients that have never left the old side, and deletes its streams.
     async fn clear(&mut self, source: &Side, target: &Side) -> Result<Option<Forwarder>, CommandError> {
-        let Some(replaced) = &self.state.replaced else { return Ok(None) };
-        let forwarder = Forwarder::open(target, source).await?;
+        let Some(replaced) = self.state.replaced.clone() else { return Ok(None) };
+        let forwarder = Forwarder::open(target, source, self.mappings(source, target).await.reversed()).await?;
         forwarder.release();
         for saved in self.state.streams.values() {
-            forwarder.add(&saved.config).await;
+            forwarder.add(&saved.wanted).await;
         }
         if self.state.phase == Phase::Clearing {
             self.invocation.remark("Deleting the old streams");
-            delete_old(target, replaced).await?;
+            delete_old(target, &replaced).await?;
             self.enter(Phase::Copying)?;
         }
         Ok(Some(forwarder))
@@ -175,8 +226,10 @@ impl Migration<'_> {
         }
         let (plan, streams) = survey(&source, &target, &self.state).await?;
         check(&plan)?;
-        let mut forwarder = Forwarder::open(&source, &target).await?;
+        let mappings = follower.mappings(&streams).await;
+        let mut forwarder = Forwarder::open(&source, &target, mappings.clone()).await?;
         self.state.streams = streams;
+        self.state.mappings = Some(mappings);
         self.enter(Phase::Fencing)?;
         let (invocation, state) = (&*self.invocation, &self.state);
         let cutover = Cutover { follower: &follower, state, scratch: self.scratch(), invocation, step: "".into() };
@@ -217,42 +270,64 @@ impl Migration<'_> {
         self.invocation.remark("Committed; activating the target");
         let activated = switch::activate_streams(&target, &self.state).await;
         forwarder.release();
-        self.serve(Serving { source, target, forwarder, system }, activated.map(|()| Some(began.elapsed())), flags)
-            .await
+        self.serve(Serving { source, target, forwarder, system }, activated, Some(began.elapsed()), flags).await
     }
 
     /// Continues after the commit.
     pub(crate) async fn forward(&mut self, flags: &CutoverFlags) -> Result<(), CommandError> {
-        let target = self.open_active_target().await?;
+        let (target, activated) = self.open_active_target().await?;
         let source = Side::open(self.invocation, &self.state.from).await?;
-        let (forwarder, system) = (Forwarder::open(&source, &target).await?, self.system(flags).await?);
-        switch::guard_fence(&source, &self.state).await?;
+        let system = self.system(flags).await?;
+        let forwarder = self.open_forwarder(&source, &target).await?;
+        self.serve(Serving { source, target, forwarder, system }, activated, None, flags).await
+    }
+
+    /// Serves the publishers of the source after the commit.
+    async fn open_forwarder(&mut self, source: &Side, target: &Side) -> Result<Forwarder, CommandError> {
+        let forwarder = Forwarder::open(source, target, self.mappings(source, target).await).await?;
+        switch::guard_fence(source, &self.state).await?;
         forwarder.release();
         for saved in self.state.streams.values() {
-            forwarder.add(&saved.config).await;
+            forwarder.add(&saved.wanted).await;
         }
-        self.serve(Serving { source, target, forwarder, system }, Ok(None), flags).await
+        Ok(forwarder)
     }
 
-    /// Connects to the target after the commit, and lets it serve. This needs no source.
-    async fn open_active_target(&self) -> Result<Side, CommandError> {
+    /// Connects to the target after the commit, and lets it serve. This needs no source. Also returns whether all streams do.
+    async fn open_active_target(&self) -> Result<(Side, Result<(), CommandError>), CommandError> {
         let target = Side::open(self.invocation, &self.state.to).await?;
-        if self.state.phase == Phase::Committed {
-            switch::activate_streams(&target, &self.state).await?;
-            switch::activate_consumers(&target, &self.state).await?;
+        if self.state.phase != Phase::Committed {
+            return Ok((target, Ok(())));
         }
-        Ok(target)
+        let activated = switch::activate_streams(&target, &self.state).await;
+        let resumed = switch::activate_consumers(&target, &self.state).await;
+        Ok((target, joined([activated, resumed])))
     }
 
-    /// Performs the last steps after the commit.
-    async fn complete(&mut self, source: &Side, target: &Side) -> Result<(), CommandError> {
+    /// Performs the last steps after the commit. The phase stays until all streams serve.
+    async fn complete(
+        &mut self,
+        sides: (&Side, &Side),
+        activated: Result<(), CommandError>,
+    ) -> Result<(), CommandError> {
         if self.state.phase == Phase::Committed {
-            switch::activate_consumers(target, &self.state).await?;
-            switch::copy_late_mirrors(source, target, &self.state, &self.scratch()).await?;
-            std::fs::remove_dir_all(self.scratch()).ok();
+            switch::complete(sides, &self.state, &self.scratch(), activated).await?;
             self.enter(Phase::Active)?;
         }
         Ok(())
+    }
+
+    /// Activates the remaining streams again and again, until the target has accepted all.
+    async fn complete_later(&self, sides: (&Side, &Side)) {
+        let mut pause = WATCH_INTERVAL;
+        loop {
+            sleep(pause).await;
+            pause = RETRY_PAUSE_MAX.min(2 * pause);
+            let activated = switch::activate_streams(sides.1, &self.state).await;
+            if switch::complete(sides, &self.state, &self.scratch(), activated).await.is_ok() {
+                return self.invocation.remark("The target serves all streams");
+            }
+        }
     }
 
     async fn system(&self, flags: &CutoverFlags) -> Result<Option<client::Connection>, CommandError> {
@@ -260,24 +335,36 @@ impl Migration<'_> {
         Ok(Some(side::connect(self.invocation, place).await?.0))
     }
 
-    /// Forwards until another command takes over. `pause` is how the activation of the streams went.
+    /// Forwards until another command takes over, also if the target has not `activated` all streams.
     async fn serve(
         &mut self,
         mut serving: Serving,
-        pause: Result<Option<Duration>, CommandError>,
+        activated: Result<(), CommandError>,
+        pause: Option<Duration>,
         flags: &CutoverFlags,
     ) -> Result<(), CommandError> {
         let interrupted = self.invocation.interrupted();
         let working = async {
-            let pause = pause?;
-            self.complete(&serving.source, &serving.target).await?;
+            let sides = (&serving.source, &serving.target);
+            let mut completed = self.complete(sides, activated).await;
+            if let Err(error) = &completed {
+                warn(&format!("not all streams serve: {}; {INACTIVE_REMEDY}", error.summary()));
+            }
             self.show(pause)?;
             self.invocation.remark("Forwarding publishes from the source; 'nats-rs migrate finish' ends this");
+            let retrying = async {
+                if completed.is_err() {
+                    self.complete_later(sides).await;
+                    completed = self.folder.save(&State { phase: Phase::Active, ..self.state.clone() });
+                }
+                std::future::pending().await
+            };
             tokio::select! {
+                () = retrying => {}
                 () = serving.watch(&self.state, flags, self.invocation) => {}
                 () = self.claim.wanted() => self.invocation.remark(TAKEN_OVER),
             }
-            Ok::<_, CommandError>(())
+            completed.map_err(|error| error.hint(INACTIVE_REMEDY))
         };
         let outcome = tokio::select! {
             outcome = working => outcome.map_err(|error| error.hint("the cutover is committed; run the command again to complete it")),
@@ -308,20 +395,15 @@ impl Migration<'_> {
 
     /// Turns a committed migration into one in the other direction. `leaf` leads to the old source.
     pub(crate) async fn reverse(&mut self, leaf: &str, keeps_backups: bool) -> Result<(), CommandError> {
-        let new = self.open_active_target().await?;
+        let (new, activated) = self.open_active_target().await?;
         let old = Side::open(self.invocation, &self.state.from).await?;
-        self.complete(&old, &new).await?;
-        let mut reverse = State::new(self.state.to.clone(), self.state.from.clone(), leaf.to_owned());
-        (reverse.phase, reverse.replaced) = (Phase::Clearing, Some(self.state.streams.clone()));
-        let mut forwarder = Forwarder::open(&old, &new).await?;
-        // After 'finish', the old side may have other streams under the same names.
-        if self.state.phase == Phase::Active {
-            switch::guard_fence(&old, &self.state).await?;
-            forwarder.release();
-            for saved in self.state.streams.values() {
-                forwarder.add(&saved.config).await;
-            }
+        if let Err(error) = self.complete((&old, &new), activated).await {
+            warn(&format!("not all streams serve, and those return as they were: {}", error.summary()));
         }
+        // After 'finish', the old side may have other streams under the same names.
+        let is_finished = self.state.phase == Phase::Finished;
+        let forwarder = if is_finished { None } else { Some(self.open_forwarder(&old, &new).await?) };
+        let mut reverse = self.state.reversed(&new, leaf).await?;
         let checking = async {
             let (plan, streams) = survey(&new, &old, &reverse).await?;
             check(&plan)?;
@@ -332,9 +414,17 @@ impl Migration<'_> {
             Ok::<_, CommandError>(streams)
         };
         let checked = checking.await;
-        forwarder.close().await;
+        if let Some(mut forwarder) = forwarder {
+            forwarder.close().await;
+        }
         reverse.streams =
             checked.map_err(|error| error.hint("nothing was changed; 'nats-rs migrate cutover' forwards again"))?;
+        let mut staying = self.state.streams.clone();
+        staying.retain(|name, _| reverse.replaced.as_ref().is_some_and(|replaced| !replaced.contains_key(name)));
+        for name in staying.keys() {
+            warn(&format!("the target does not have the stream {name}, so the old one serves again"));
+        }
+        lift(&old, &staying).await?;
         self.state = reverse;
         self.enter(Phase::Clearing)
     }
@@ -355,8 +445,17 @@ impl Migration<'_> {
     /// Ends a committed migration.
     pub(crate) async fn finish(&mut self, deletes_source: bool) -> Result<(), CommandError> {
         if self.state.phase == Phase::Committed {
-            let target = self.open_active_target().await?;
-            self.complete(&Side::open(self.invocation, &self.state.from).await?, &target).await?;
+            let target = self.open_active_target().await?.0;
+            let source = Side::open(self.invocation, &self.state.from).await?;
+            let mut left = self.state.clone();
+            for name in switch::lost_streams(&source, &target, &self.state).await? {
+                warn(&format!("the stream {name} was deleted before it served on the target, and is given up"));
+                left.streams.remove(&name);
+            }
+            let activated = switch::activate_streams(&target, &left).await;
+            let completed = switch::complete((&source, &target), &left, &self.scratch(), activated).await;
+            let give_up = "to finish without a stream, delete it from the target; the source keeps it, fenced";
+            completed.map_err(|error| error.hint(INACTIVE_REMEDY).hint(give_up))?;
         }
         self.enter(Phase::Finished)?;
         if deletes_source {
@@ -376,6 +475,9 @@ impl Migration<'_> {
     }
 }
 
+const INACTIVE_REMEDY: &str = "remove the cause on the target, or go back with 'nats-rs migrate rollback'";
+/// The longest time between two attempts to activate a stream. One may copy a large mirror.
+const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 const TAKEN_OVER: &str = "Another command takes over";
 
 /// Deletes the fenced streams of a side that was left, unless any has messages that exist only there.
@@ -405,7 +507,7 @@ impl Serving {
         let mut last_warning = String::new();
         let mut warn = |text: String| {
             if text != last_warning {
-                output::tell(&format!("warning: {}\n", output::escaped(&text)));
+                warn(&text);
                 last_warning = text;
             }
         };

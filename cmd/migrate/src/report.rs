@@ -2,6 +2,7 @@
 
 use client::redact_servers;
 use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity::{bytes, count, counted};
 use jetstream_api::StreamInfo;
@@ -40,6 +41,11 @@ impl View for Plan {
         let pause = format!("Estimated pause for publishers: {}", seconds(self.estimated_pause_ms));
         vec![Block::Text(text), Block::Table(table), Block::sentence(pause)]
     }
+}
+
+/// Prints a plan before the command that follows it asks or acts.
+pub(crate) fn remark_plan(invocation: &Invocation, plan: &Plan) {
+    invocation.remark_lines(&plan.view().iter().map(Block::plain).collect::<String>());
 }
 
 fn seconds(millis: u64) -> String {
@@ -134,6 +140,7 @@ impl Status {
                     "the source has stored messages since the cutover"
                 }
                 _ if is_committed && stream::is_writable(&info.config) => "the fence was lifted",
+                _ if is_committed && stream::mark(&copy.config, &state.id).is_some() => "not active on the target",
                 _ if is_committed => "",
                 _ if stream::is_parked(&info.config) => "fenced",
                 (_, Some(refusal)) => &refusal.description,

@@ -7,7 +7,7 @@ use client::{Connection, ConnectionSettings, Context, ContextJetStream, JetStrea
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use jetstream_api::{ConsumerInfo, ErrorCode, StreamConfig, StreamInfo};
+use jetstream_api::{ApiError, ConsumerInfo, ErrorCode, PubAckResponse, StreamConfig, StreamInfo};
 
 use crate::rules::Facts;
 use crate::rules::consumer::READER_PREFIX;
@@ -86,13 +86,31 @@ impl Side {
         persist(async || unless_gone(self.jetstream.delete_stream(name).await)).await.map(drop)
     }
 
-    /// Gives the stream that has `config` the `max_bytes` of `wanted`, unless it has that already.
-    pub(crate) async fn set_max_bytes(&self, config: &StreamConfig, wanted: &StreamConfig) -> Result<(), CommandError> {
-        if config.bytes_max() != wanted.bytes_max() {
+    /// Gives the stream that has `config` the `max_bytes` and `consumer_limits` of `wanted`, unless it has these already.
+    pub(crate) async fn set_limits(&self, config: &StreamConfig, wanted: &StreamConfig) -> Result<(), CommandError> {
+        let consumer_limits = wanted.consumer_limits;
+        if config.bytes_max() != wanted.bytes_max() || config.consumer_limits != consumer_limits {
             let max_bytes = if wanted.max_bytes > 0 { wanted.max_bytes } else { -1 };
-            self.jetstream.update_stream(&StreamConfig { max_bytes, ..portable(config) }).await?;
+            self.jetstream.update_stream(&StreamConfig { max_bytes, consumer_limits, ..portable(config) }).await?;
         }
         Ok(())
+    }
+
+    /// Why the servers would refuse a stream's configuration, with their own limits and by the rules of their release.
+    ///
+    /// This is an update under another name, which changes nothing. Observed: nats-server 2.10.26 to 2.15.1 compares the names
+    /// after it has checked the configuration.
+    pub(crate) async fn refusal(&self, config: &StreamConfig) -> Result<Option<ApiError>, CommandError> {
+        let subject = format!("$JS.API.STREAM.UPDATE.{READER_PREFIX}{}", config.name);
+        let body = bytes::Bytes::from(serde_json::json!(config).to_string());
+        persist(async || {
+            let response = self.jetstream.connection().request(&subject, None, body.clone()).await?;
+            match PubAckResponse::decode(&response.payload).ok().and_then(|response| response.error) {
+                Some(error) if error.code == 503 => Err(client::Error::Api { error }),
+                error => Ok(error.filter(|error| !error.is(ErrorCode::StreamMismatch))),
+            }
+        })
+        .await
     }
 
     /// All consumers of a stream; none if it does not exist.

@@ -1,38 +1,49 @@
 //! What follows the commit: the target's streams begin to serve, and the clients move to them.
+//!
+//! The source no longer serves, so a stream that fails in any step here must not keep the others from taking it.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
 use client::{Connection, ask_about_accounts, order_server};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output;
-use jetstream_api::StreamConfig;
+use jetstream_api::{StreamConfig, StreamInfo};
 use monitor_api::ConnectionRequest;
 use monitor_api::server_subject::{ACCOUNT_PING_CONNZ, kick_request};
 use serde_json::{Value, json};
 
 use crate::backup::Backups;
-use crate::cutover::{each, named, resume};
+use crate::cutover::{named, resume};
 use crate::relay::reader::Inboxes;
 use crate::rules::consumer;
-use crate::rules::state::{SavedStream, State};
+use crate::rules::state::{SavedStream, State, opening_waves, waves};
 use crate::rules::stream::{self, Method};
 use crate::side::{CONNECTION_NAME, Side};
-use crate::task::{failed, for_all, persist};
+use crate::task::{failed, for_all, joined, of_stream, persist, warn};
 
 /// How often the fence is checked, and clients are disconnected.
 pub(crate) const WATCH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Gives the streams that are on the target their final configurations. Only for a state that is committed.
 pub(crate) async fn activate_streams(target: &Side, state: &State) -> Result<(), CommandError> {
-    // One stream that fails must not keep the others from serving.
-    let mut outcome = Ok(());
-    for wave in state.waves() {
+    let mut outcomes = Vec::new();
+    for wave in opening_waves(&state.streams) {
         let streams = named(&state.streams, &wave).into_iter().filter(|saved| saved.method != Method::CopyLater);
-        outcome = outcome.and(each(streams, async |saved| activate(target, saved, &state.id).await).await.map(drop));
+        outcomes.push(each_alone(streams, async |saved| activate(target, saved, &state.id).await).await);
     }
-    outcome
+    joined(outcomes)
+}
+
+/// Works on several streams at once. The error names all that have failed.
+async fn each_alone<'a>(
+    streams: impl IntoIterator<Item = &'a SavedStream>,
+    work: impl AsyncFn(&'a SavedStream) -> Result<(), CommandError>,
+) -> Result<(), CommandError> {
+    let mut outcomes = for_all(streams, async |saved| Ok((&saved.config.name, work(saved).await))).await?;
+    outcomes.sort_by_key(|(name, _)| *name);
+    joined(outcomes.into_iter().map(|(name, outcome)| outcome.map_err(of_stream(name))))
 }
 
 async fn activate(target: &Side, saved: &SavedStream, id: &str) -> Result<(), CommandError> {
@@ -70,40 +81,60 @@ impl Side {
 
 /// Resumes the consumers on the target that the migration has paused.
 pub(crate) async fn activate_consumers(target: &Side, state: &State) -> Result<(), CommandError> {
-    let resumed = each(state.streams.values().filter(|saved| !saved.consumers.is_empty()), async |saved| {
+    each_alone(state.streams.values().filter(|saved| !saved.consumers.is_empty()), async |saved| {
         let listed = target.consumers(&saved.config.name).await?;
         let held = listed.iter().filter(|info| info.config.as_ref().is_some_and(consumer::is_held));
         let known = held.filter_map(|info| saved.consumers.get_key_value(&info.name));
-        for_all(known, async |(name, config)| resume(target, &saved.config.name, name, config).await).await
-    });
-    resumed.await.map(drop)
+        for_all(known, async |(name, config)| resume(target, &saved.config.name, name, config).await).await.map(drop)
+    })
+    .await
+}
+
+/// Performs the steps after [`activate_streams`], whose outcome is `activated`. Succeeds if all streams serve.
+pub(crate) async fn complete(
+    (source, target): (&Side, &Side),
+    state: &State,
+    scratch: &Path,
+    activated: Result<(), CommandError>,
+) -> Result<(), CommandError> {
+    let resumed = activate_consumers(target, state).await;
+    let copied = copy_late_mirrors(source, target, state, scratch).await;
+    std::fs::remove_dir_all(scratch).ok();
+    joined([activated, resumed, copied])
+}
+
+/// The streams that were deleted from the target, or from the source before their late copy. Nothing can activate them.
+pub(crate) async fn lost_streams(source: &Side, target: &Side, state: &State) -> Result<Vec<String>, CommandError> {
+    let names = |streams: Vec<StreamInfo>| streams.into_iter().map(|info| info.config.name).collect::<BTreeSet<_>>();
+    let (kept, copied) = (names(source.streams().await?), names(target.streams().await?));
+    let is_lost = |(name, saved): &(&String, &SavedStream)| {
+        !copied.contains(*name) && (saved.method != Method::CopyLater || !kept.contains(*name))
+    };
+    Ok(state.streams.iter().filter(is_lost).map(|(name, _)| name.clone()).collect())
 }
 
 /// Copies the mirrors that were left for after the pause.
-pub(crate) async fn copy_late_mirrors(
-    source: &Side,
-    target: &Side,
-    state: &State,
-    scratch: &Path,
-) -> Result<(), CommandError> {
+async fn copy_late_mirrors(source: &Side, target: &Side, state: &State, scratch: &Path) -> Result<(), CommandError> {
     let late =
         |wave: &Vec<&str>| named(&state.streams, wave).into_iter().filter(|saved| saved.method == Method::CopyLater);
-    let streams: Vec<_> = state.waves().iter().flat_map(late).collect();
+    let streams: Vec<_> = waves(&state.streams).iter().flat_map(late).collect();
     if streams.is_empty() {
         return Ok(());
     }
     let inboxes = Inboxes::open(source).await?;
+    let mut outcomes = Vec::new();
     for saved in streams {
-        each([saved], async |saved| {
+        let copying = async {
             let found = target.find(&saved.config.name).await?;
             if found.is_none_or(|info| stream::mark(&info.config, &state.id).is_some()) {
                 Backups { side: source, inboxes: &inboxes }.copy(saved, (target, &state.id), scratch).await?;
             }
             activate(target, saved, &state.id).await
-        })
-        .await?;
+        };
+        outcomes.push(copying.await.map_err(of_stream(&saved.config.name)));
     }
-    activate_consumers(target, state).await
+    outcomes.push(activate_consumers(target, state).await);
+    joined(outcomes)
 }
 
 /// Fences streams of the source again that an application has updated, and warns.
@@ -113,10 +144,7 @@ pub(crate) async fn guard_fence(source: &Side, state: &State) -> Result<(), Comm
         streams.iter().filter(|it| stream::is_writable(&it.config) && state.streams.contains_key(&it.config.name));
     for_all(open.filter_map(|info| stream::fenced(&info.config)), async |fenced| {
         persist(async || source.jetstream.update_stream(&fenced).await).await?;
-        let name = output::escaped(&fenced.name);
-        output::tell(&format!(
-            "warning: a client lifted the fence of {name}; the source may have stored messages meanwhile\n"
-        ));
+        warn(&format!("a client lifted the fence of {}; the source may have stored messages meanwhile", fenced.name));
         Ok(())
     })
     .await

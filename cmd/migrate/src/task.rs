@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::output;
 use futures_util::{StreamExt, stream};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -65,6 +66,18 @@ pub(crate) fn refused(text: impl Into<String>) -> CommandError {
 
 pub(crate) fn failed(text: impl Into<String>) -> CommandError {
     CommandError::message(CommandErrorKind::Failed, text)
+}
+
+/// Prints a warning, also with `--quiet`.
+pub(crate) fn warn(text: &str) {
+    output::tell(&format!("warning: {}\n", output::escaped(text)));
+}
+
+/// Joins the outcomes of steps that do not depend on each other, so that the error names all that has failed.
+pub(crate) fn joined(outcomes: impl IntoIterator<Item = Result<(), CommandError>>) -> Result<(), CommandError> {
+    let errors: Vec<CommandError> = outcomes.into_iter().filter_map(Result::err).collect();
+    let Some(first) = errors.first() else { return Ok(()) };
+    Err(CommandError::message(first.kind(), errors.iter().map(CommandError::summary).collect::<Vec<_>>().join("; ")))
 }
 
 /// Puts the name of a stream in front of an error.

@@ -39,6 +39,22 @@ fn a_target_without_room_for_max_bytes_fails_before_the_commit() {
 }
 
 #[test]
+fn what_the_target_refuses_is_named_and_blocks_neither_other_streams_nor_the_rollback() {
+    run_script("refusals", "go ours");
+    for sides in ["ours go", "go ours full", "ours go full"].into_iter().filter(|_| test_size::is_long()) {
+        run_script("refusals", sides);
+    }
+}
+
+#[test]
+fn consumers_keep_their_starts_and_forwarded_messages_their_subjects() {
+    run_script("same_messages", "go*3 ours");
+    for sides in ["go ours back", "ours go back", "ours*3 go*3 back"].into_iter().filter(|_| test_size::is_long()) {
+        run_script("same_messages", sides);
+    }
+}
+
+#[test]
 fn switches_move_with_all_that_waits_and_a_target_without_them_is_refused() {
     for sides in ["ours ours", "ours go", "ours*3 ours*3"] {
         run_script("switches", sides);

@@ -31,7 +31,7 @@ pub(crate) struct Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Operation {
     Message(Message),
-    /// `LS+` (true) or `LS-`.
+    /// `LS+` (true) or `LS-`, unless it is of a queue group.
     Interest(String, bool),
     Ping,
     Pong,
@@ -64,6 +64,7 @@ pub(crate) fn decode(input: &mut BytesMut, role: Role) -> Result<Option<Operatio
             let frame = input.split_to(line_len + total + 2).freeze();
             return message(&frame, line_len, role).map(|it| Some(Operation::Message(it))).ok_or(INVALID);
         }
+        b"LS+" | b"LS-" if words(line).nth(2).is_some() => Operation::Other,
         b"LS+" | b"LS-" => Operation::Interest(text(words(line).nth(1).unwrap_or_default()), verb == b"LS+"),
         b"PING" => Operation::Ping,
         b"PONG" => Operation::Pong,

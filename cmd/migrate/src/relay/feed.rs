@@ -34,6 +34,8 @@ const BATCHES_MAX: usize = 24;
 const STREAM_BATCHES_MAX: usize = 3;
 /// Requests for further streams are ignored.
 const FEEDS_MAX: usize = 100_000;
+/// Further subjects of the account are ignored.
+const INTEREST_MAX: usize = 100_000;
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// How often a stream without new messages is read.
 const IDLE_INTERVAL: Duration = Duration::from_millis(200);
@@ -61,6 +63,10 @@ pub(crate) struct Feed {
     /// Whether the source has replaced messages that the mirror holds.
     pub(crate) is_diverged: Cell<bool>,
     pub(crate) problem: RefCell<Option<String>>,
+    /// The sequence from which the mirror was last served after a request, or from which the source could not be read.
+    pub(crate) tried_seq: Cell<u64>,
+    /// The sequence and size of a message that exceeds the target's `max_payload`.
+    pub(crate) oversized: Cell<Option<(u64, usize)>>,
 }
 
 impl Feed {
@@ -82,12 +88,15 @@ pub(crate) struct Feeds {
     pub(crate) inboxes: Rc<Inboxes>,
     /// Whether a new mirror may be told to begin after its first sequence.
     mirrors_skip: bool,
+    payload_max: usize,
     deliver_prefix: String,
     /// What the subjects start with on which mirrors confirm batches to this process.
     confirm_prefix: String,
     feeds: RefCell<BTreeMap<String, Running>>,
     /// The deliver subjects that the target is subscribed to.
     interest: watch::Sender<BTreeSet<String>>,
+    /// The other subjects that it has announced.
+    account_interest: RefCell<BTreeSet<String>>,
     room: Semaphore,
     task: RefCell<Option<Task<()>>>,
 }
@@ -108,10 +117,12 @@ impl Feeds {
             source: source.jetstream.clone(),
             inboxes,
             mirrors_skip: target.facts.mirrors_skip(),
+            payload_max: target.facts.max_payload,
             deliver_prefix: format!("{}.", deliver_prefix(id)),
             confirm_prefix: format!("$MIGRATE.F.{}.", Rng::from_system().alphanumeric(8)),
             feeds: RefCell::default(),
             interest: watch::Sender::default(),
+            account_interest: RefCell::default(),
             room: Semaphore::new(BATCHES_MAX),
             task: RefCell::default(),
         });
@@ -154,6 +165,11 @@ impl Feeds {
 
     pub(crate) fn take_complaint(&self) -> Option<String> {
         self.wire.take_complaint()
+    }
+
+    /// The subscriptions outside of queue groups, and the sources of the mappings, of the target's account.
+    pub(crate) fn account_interest(&self) -> Vec<String> {
+        self.account_interest.borrow().iter().cloned().collect()
     }
 
     async fn wait_for_interest(&self, subject: &str, patience: Duration) -> bool {
@@ -206,6 +222,10 @@ async fn listen(feeds: Weak<Feeds>, mut events: mpsc::Receiver<Event>) {
             Event::Message(message) => feeds.handle_message(message),
             Event::Interest(subject, is_added) if subject.starts_with(&feeds.deliver_prefix) => {
                 feeds.handle_interest(subject, is_added);
+            }
+            Event::Interest(subject, false) => _ = feeds.account_interest.borrow_mut().remove(&subject),
+            Event::Interest(subject, true) if feeds.account_interest.borrow().len() < INTEREST_MAX => {
+                feeds.account_interest.borrow_mut().insert(subject);
             }
             Event::Interest(..) => {}
             Event::Broken => feeds.interest.send_modify(BTreeSet::clear),
@@ -303,7 +323,11 @@ impl Session {
                 }
             };
             let (goal, time) = feed.goal.get();
+            let next_seq = reader.after.saturating_add(1);
             let fetched = reader.fetch(goal).await;
+            if sent.get() == 0 || fetched.is_err() {
+                feed.tried_seq.set(next_seq);
+            }
             feed.is_diverged.set(feed.is_diverged.get() || reader.is_diverged);
             feed.problem.replace(fetched.as_ref().err().map(CommandError::summary));
             let mut batch = match fetched {
@@ -329,6 +353,12 @@ impl Session {
                     return failed(format!("the subject of message {seq} has white space"));
                 };
                 let headers = without_origin_identity(&message.headers);
+                // The target would close the connection, which all streams share.
+                let len = headers.len() + message.payload.len();
+                if len > feeds.payload_max {
+                    feed.oversized.set(Some((seq, len)));
+                    return failed(format!("message {seq} exceeds the target's max_payload"));
+                }
                 codec::encode(&mut out, Role::Leaf, &deliver_subject, &[ack, subject], &headers, &message.payload);
             }
             let confirm = format!("{}{}.{number}", feeds.confirm_prefix, self.stream);

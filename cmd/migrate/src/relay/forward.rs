@@ -3,11 +3,13 @@
 //! It subscribes to a stream's subjects only after the fence has ended the stream's own subscriptions, and unsubscribes before a
 //! fence is lifted. So no message is both stored there and forwarded. It never acknowledges anything itself.
 
+use std::borrow::Cow;
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
 use cmd_base::error::CommandError;
+use cmd_base::quantity::counted;
 use jetstream_api::StreamConfig;
 use protocol::Word;
 use tokio::sync::{mpsc, watch};
@@ -15,9 +17,10 @@ use tokio::time::Instant;
 
 use super::codec::Message;
 use super::wire::{Event, Wire};
+use crate::rules::mapping::{BothMappings, Mappings};
 use crate::rules::stream::forwarded_subjects;
 use crate::side::Side;
-use crate::task::Task;
+use crate::task::{Task, warn};
 
 /// What is held during the pause. Further publishers receive "no responders".
 const HELD_BYTES_MAX: usize = 64 << 20;
@@ -41,6 +44,9 @@ struct Ends {
     reply_prefix: String,
     forwarded: Cell<u64>,
     unanswered: Cell<u64>,
+    mappings: BothMappings,
+    /// The messages that would have arrived on another subject.
+    misled: Cell<u64>,
 }
 
 /// Passes publishes from one side to the other, and their responses back.
@@ -52,13 +58,14 @@ pub(crate) struct Forwarder {
 }
 
 impl Forwarder {
-    /// Connects to both sides. Messages are held until [`Forwarder::release`].
-    pub(crate) async fn open(from: &Side, to: &Side) -> Result<Self, CommandError> {
+    /// Connects to both sides; `from` is the source of the `mappings`. Messages are held until [`Forwarder::release`].
+    pub(crate) async fn open(from: &Side, to: &Side, mappings: BothMappings) -> Result<Self, CommandError> {
         let reply_prefix = format!("{}.", to.jetstream.connection().client().new_inbox());
         let ((from, requests), (to, mut responses)) =
             (Wire::open(&from.settings, None).await?, Wire::open(&to.settings, None).await?);
         to.subscribe(&format!("{reply_prefix}>"), Word::EMPTY).await;
-        let ends = Rc::new(Ends { from, to, reply_prefix, forwarded: Cell::new(0), unanswered: Cell::new(0) });
+        let (forwarded, unanswered, misled) = Default::default();
+        let ends = Rc::new(Ends { from, to, reply_prefix, forwarded, unanswered, mappings, misled });
         let (mode, modes) = watch::channel(Mode::Holding);
         let back = Rc::clone(&ends);
         let responding = Task::spawn(async move {
@@ -126,8 +133,10 @@ impl Forwarder {
     pub(crate) async fn give_back(&self, held: Vec<Message>) {
         let returning = async {
             for message in held {
-                if message.reply.is_empty() {
-                    self.ends.from.publish(&message.subject, &[], &message.headers, &message.payload).await;
+                if message.reply.is_empty()
+                    && let Some(subject) = self.ends.way(&self.ends.mappings.source, &message)
+                {
+                    self.ends.from.publish(&subject, &[], &message.headers, &message.payload).await;
                 }
                 self.ends.reject(&message).await;
             }
@@ -173,12 +182,29 @@ impl Ends {
         }
     }
 
+    /// The subject to publish a message to, so that it keeps its own. Warns if it has none, less often as that repeats.
+    fn way<'a>(&self, mappings: &Mappings, message: &'a Message) -> Option<Cow<'a, [u8]>> {
+        let way = mappings.way_to(&message.subject);
+        if way.is_none() {
+            self.misled.set(self.misled.get() + 1);
+            if self.misled.get().is_power_of_two() {
+                let (subject, count) =
+                    (String::from_utf8_lossy(&message.subject), counted(self.misled.get(), "message"));
+                warn(&format!(
+                    "a mapping could change {subject}, so it is not forwarded ({count} so far); move its publisher"
+                ));
+            }
+        }
+        way
+    }
+
     async fn forward(&self, message: &Message) {
+        let Some(subject) = self.way(&self.mappings.target, message) else { return self.reject(message).await };
         let prefixed = [self.reply_prefix.as_bytes(), &message.reply];
         let reply = if message.reply.is_empty() { &[][..] } else { &prefixed };
         self.forwarded.set(self.forwarded.get() + 1);
         self.unanswered.set(self.unanswered.get() + u64::from(!reply.is_empty()));
-        self.to.publish(&message.subject, reply, &message.headers, &message.payload).await;
+        self.to.publish(&subject, reply, &message.headers, &message.payload).await;
     }
 
     async fn reject(&self, message: &Message) {

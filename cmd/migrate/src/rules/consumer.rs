@@ -2,7 +2,7 @@
 
 use client::switches;
 use clock::Timestamp;
-use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamConfig};
+use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamConfig, StreamInfo};
 
 use super::Facts;
 use super::state::SavedStream;
@@ -36,15 +36,6 @@ pub(crate) fn keeps_config(stream: &StreamConfig, config: &ConsumerConfig, targe
 /// Whether a consumer without a fixed start keeps its deliver policy, because the target resets it while it is paused.
 pub(crate) fn is_rewound(config: &ConsumerConfig, target: &Facts) -> bool {
     target.is_nats_rs && matches!(config.deliver_policy, DeliverPolicy::New | DeliverPolicy::Last)
-}
-
-/// Whether the ack floor of a consumer with the policy `new` hides where it began. It can before the first acknowledgement.
-pub(crate) fn hides_start(config: &ConsumerConfig, info: &ConsumerInfo) -> bool {
-    config.deliver_policy == DeliverPolicy::New
-        && !switches::is_ordered(info)
-        && info.ack_floor.stream_seq == 0
-        && info.num_ack_pending > 0
-        && info.delivered.stream_seq > info.delivered.consumer_seq
 }
 
 /// Whether a consumer may have acknowledged messages after its ack floor that the stream keeps. It would receive them again.
@@ -82,6 +73,58 @@ pub(crate) fn resume_seq(info: &ConsumerInfo, last_seq: u64) -> u64 {
     switches::finished_seq(info).min(last_seq).saturating_add(1)
 }
 
+/// Where a consumer continues.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Position {
+    /// The first sequence that it must receive.
+    pub(crate) seq: u64,
+    /// Whether a new consumer with its configuration receives exactly the right messages.
+    pub(crate) is_fresh: bool,
+}
+
+/// Whether a consumer still has to finish its first delivery.
+pub(crate) fn has_finished_nothing(info: &ConsumerInfo) -> bool {
+    info.ack_floor.consumer_seq == 0 && (info.delivered.consumer_seq == 0 || info.num_ack_pending > 0)
+}
+
+/// Whether the time at which a consumer was created says where it has started. After a restore or a migration it does not.
+pub(crate) fn has_comparable_times(saved: &SavedStream, stream: &StreamInfo) -> bool {
+    !saved.is_returning && (stream.config.mirror.is_some() || stream.state.first_ts >= stream.created)
+}
+
+/// Where a consumer has started, according to the time of its creation.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct StartByTime {
+    /// If the clocks differ as much as they may.
+    pub(crate) earliest: u64,
+    /// If they are equal.
+    pub(crate) likely: u64,
+}
+
+/// The most different messages that a consumer has delivered.
+pub(crate) fn delivered_max(info: &ConsumerInfo) -> u64 {
+    info.delivered.consumer_seq.saturating_sub(info.num_redelivered).max(info.num_ack_pending)
+}
+
+/// Where a consumer with the ack floor 0 has started, or an earlier sequence. `latest` are its messages from the last delivered
+/// one backwards, as far as they are known.
+///
+/// A later sequence would lose a message. Counting the deliveries back never gives one, but each redelivery makes that earlier
+/// than needed. The time is exact only with equal clocks, so it counts only where the numbers allow its result.
+pub(crate) fn first_delivered(info: &ConsumerInfo, latest: &[u64], by_time: Option<StartByTime>) -> u64 {
+    let back = |count: u64| latest.get(usize::try_from(count.checked_sub(1)?).ok()?).copied();
+    let by_count = back(delivered_max(info)).unwrap_or(1);
+    let Some(StartByTime { earliest, likely }) = by_time else { return by_count };
+    let at_most = back(if info.num_redelivered == 0 { delivered_max(info) } else { info.num_ack_pending });
+    if at_most == Some(likely) {
+        likely
+    } else if likely <= at_most.or(latest.last().copied()).unwrap_or(info.delivered.stream_seq) {
+        likely.min(by_count.max(earliest))
+    } else {
+        by_count
+    }
+}
+
 /// How a consumer of a followed stream gets its position.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Placing {
@@ -95,33 +138,24 @@ pub(crate) enum Placing {
     Rewind(Box<ConsumerConfig>),
 }
 
-/// Decides for a consumer with the [`staged`] configuration. `has_backlog` is whether a message from `seq` on matches it.
+/// Decides for a consumer with the [`staged`] configuration. `has_backlog` is whether a message from its position on matches it.
 pub(crate) fn placing(
     stream: &StreamConfig,
     staged: ConsumerConfig,
-    info: &ConsumerInfo,
-    (seq, has_backlog): (u64, bool),
+    Position { seq, is_fresh }: Position,
+    has_backlog: bool,
     target: &Facts,
 ) -> Placing {
-    let is_at_start = seq <= staged.opt_start_seq.max(1);
+    let is_at_start = is_fresh || (has_fixed_start(&staged) && seq <= staged.opt_start_seq.max(1));
     if keeps_config(stream, &staged, target) {
         // A work queue has removed what was acknowledged.
         let needs_no_reset = is_at_start || stream.retention == RetentionPolicy::WorkQueue;
         return if needs_no_reset { Placing::Done } else { Placing::Reset(seq) };
     }
-    let is_new = staged.deliver_policy == DeliverPolicy::New;
-    let (deliver_policy, opt_start_seq, opt_start_time) = match info.created {
-        _ if (is_new && !has_backlog) || (is_at_start && has_fixed_start(&staged)) => {
-            return Placing::Create(Box::new(staged));
-        }
-        Some(created) if hides_start(&staged, info) => {
-            (DeliverPolicy::ByStartTime, 0, Some(Timestamp::from_nanos(created.nanos().saturating_sub(CLOCK_SKEW_NS))))
-        }
-        _ => (DeliverPolicy::ByStartSequence, seq, None),
-    };
-    let place = if opt_start_seq > 0 && is_rewound(&staged, target) { Placing::Rewind } else { Placing::Create };
-    place(Box::new(ConsumerConfig { deliver_policy, opt_start_seq, opt_start_time, ..staged }))
+    if is_at_start || (staged.deliver_policy == DeliverPolicy::New && !has_backlog) {
+        return Placing::Create(Box::new(staged));
+    }
+    let place = if is_rewound(&staged, target) { Placing::Rewind } else { Placing::Create };
+    let deliver_policy = DeliverPolicy::ByStartSequence;
+    place(Box::new(ConsumerConfig { deliver_policy, opt_start_seq: seq, opt_start_time: None, ..staged }))
 }
-
-/// The time of a consumer and those of its messages may come from different servers.
-const CLOCK_SKEW_NS: i64 = 5_000_000_000;

@@ -2,7 +2,9 @@
 
 pub(crate) mod consumer;
 pub(crate) mod holdings;
+pub(crate) mod mapping;
 pub(crate) mod plan;
+pub(crate) mod stall;
 pub(crate) mod state;
 pub(crate) mod stream;
 #[cfg(test)]
@@ -23,6 +25,11 @@ pub(crate) struct Facts {
 impl Facts {
     /// Whether consumers can be paused: since nats-server 2.11.
     pub(crate) fn pauses(&self) -> bool {
+        self.account.api.level >= 1
+    }
+
+    /// Whether messages can be traced without being delivered: since nats-server 2.11.
+    pub(crate) fn traces(&self) -> bool {
         self.account.api.level >= 1
     }
 

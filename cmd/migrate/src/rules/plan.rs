@@ -1,18 +1,21 @@
 //! [`Plan`]: how each stream moves, what is lost, and what forbids the migration.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use client::switches;
 use cmd_base::quantity::{bytes, count};
 use jetstream_api::switches::{ACTIVE_KEY, Switches};
 use jetstream_api::{
-    ConsumerInfo, DeliverPolicy, RetentionPolicy, StorageType, StreamConfig, StreamInfo, consumer_features,
-    first_release, stream_features, unsupported_level,
+    AccountLimits, ConsumerInfo, DeliverPolicy, RetentionPolicy, ServerLimits, StorageType, StreamConfig,
+    StreamContext, StreamInfo, check_stream, check_stream_update, consumer_features, first_release, stream_features,
+    unsupported_level,
 };
 use serde::Serialize;
 use subject::overlap::filters_overlap;
 
-use super::state::{SavedStream, created_ns};
+use super::mapping::Mappings;
+use super::state::{SavedStream, created_ns, opening_waves};
 use super::stream::{self, Method};
 use super::{Facts, consumer};
 
@@ -63,15 +66,29 @@ pub(crate) struct PlannedStream {
     pub(crate) consumers: u64,
 }
 
-const GENERAL_LOSSES: [&str; 5] = [
+const GENERAL_LOSSES: [&str; 6] = [
     "Publishes without a reply subject are lost for a moment at the fence, and while no command forwards them.",
     "Consumers count deliveries from the start. With unacknowledged messages, they repeat all after their ack floor.",
     "Creation times change. Streams of other accounts or domains that source from these may read them again.",
+    "Exports and imports do not cross between the sides. While only one of two accounts has moved, a stream misses what \
+     the clients of the other publish; stop them until both have moved.",
     "Followed streams lose the headers Nats-Expected-* and Nats-Batch-* of stored messages.",
     "The IDs of deleted messages no longer detect duplicates.",
 ];
 
 impl Survey<'_> {
+    /// In a rollback, what was meant to become of a copy that the first migration could not activate.
+    fn inactive(&self, info: &StreamInfo) -> Option<&SavedStream> {
+        self.earlier?.get(&info.config.name).filter(|_| stream::is_marked(&info.config))
+    }
+
+    /// A stream with the configuration that its users gave it. An inactive copy has the messages, but not that.
+    fn intended<'i>(&self, info: &'i StreamInfo) -> Cow<'i, StreamInfo> {
+        let Some(earlier) = self.inactive(info) else { return Cow::Borrowed(info) };
+        let config = StreamConfig { sources: earlier.wanted.sources.clone(), ..earlier.config.clone() };
+        Cow::Owned(StreamInfo { config, ..info.clone() })
+    }
+
     /// What the state file keeps of a stream.
     pub(crate) fn saved(&self, info: &StreamInfo) -> SavedStream {
         let earlier = self.earlier.and_then(|earlier| earlier.get(&info.config.name)).map(|it| &it.config);
@@ -80,14 +97,16 @@ impl Survey<'_> {
             config.metadata.remove(ACTIVE_KEY);
             (name, config)
         });
+        let intended = self.intended(info);
         SavedStream {
             config: stream::portable(&info.config),
-            wanted: stream::wanted(&info.config, earlier, self.source, self.target),
+            wanted: stream::wanted(&intended.config, earlier, self.source, self.target),
             created_ns: created_ns(info),
             reported_ns: info.ts.map_or(0, clock::Timestamp::nanos),
-            method: Method::of(info, self.streams, self.target),
+            method: Method::of(&intended, self.streams, self.target),
             consumers: configs.filter(|(_, config)| consumer::is_moved(config)).collect(),
             final_seq: 0,
+            is_returning: earlier.is_some(),
         }
     }
 
@@ -101,34 +120,76 @@ impl Survey<'_> {
             let (source, target) = (self.source.max_payload, self.target.max_payload);
             plan.objections.push(format!("max_payload is {target} on the target; raise it to the source's {source}"));
         }
+        let mut all = BTreeMap::new();
         for info in self.streams {
             let (saved, name) = (self.saved(info), &info.config.name);
             plan.objections.extend(self.objections(info, &saved).iter().map(|text| format!("stream {name}: {text}")));
-            self.add_losses(&mut plan, info, &saved);
+            self.add_losses(&mut plan, &self.intended(info), &saved);
             let (method, consumers) = (saved.method, saved.consumers.len() as u64);
             let copying = if method == Method::Copy { PAUSE_MS.3 + info.state.bytes / COPIED_PER_MS } else { 0 };
             plan.estimated_pause_ms += PAUSE_MS.1 + PAUSE_MS.2 * consumers + copying;
             let (messages, bytes) = (info.state.messages, info.state.bytes);
             plan.streams.push(PlannedStream { name: name.clone(), method, messages, bytes, consumers });
+            all.insert(name.clone(), saved);
         }
+        plan.objections.extend(self.refused_activations(&all));
         plan.losses.extend(GENERAL_LOSSES.map(|text| Loss { text, affected: Vec::new() }));
         plan
     }
 
+    /// Rehearses the activation, to find the streams that the target would refuse beside the others. Only the target knows
+    /// whether it accepts each configuration by itself.
+    fn refused_activations(&self, streams: &BTreeMap<String, SavedStream>) -> Vec<String> {
+        let before = |saved: &SavedStream| {
+            let mut config = match saved.method {
+                Method::Follow => stream::mirror(&saved.wanted, 0, "id", self.target),
+                Method::Copy | Method::CopyLater => stream::staged(&saved.wanted, "id"),
+            };
+            // A sealed stream is not fenced. Its limit would keep the source from lifting the fence of the others.
+            if saved.wanted.sealed {
+                config.max_msg_size = saved.wanted.max_msg_size;
+            }
+            config
+        };
+        let mut configs: BTreeMap<&str, _> =
+            streams.iter().map(|(name, saved)| (name.as_str(), before(saved))).collect();
+        let mut found = Vec::new();
+        for name in opening_waves(streams).concat() {
+            let (Some(saved), Some(old)) = (streams.get(name), configs.get(name)) else { continue };
+            let find = |name: &str| configs.get(name);
+            let (server, account) = (ServerLimits::default(), AccountLimits::UNLIMITED);
+            let context = StreamContext { server, account, find: &find, is_pedantic: false };
+            if check_stream(&saved.wanted, StreamContext { find: &|_| None, ..context }).is_ok()
+                && let Err(error) = check_stream_update(old, &saved.wanted, false, context)
+            {
+                found.push(format!("stream {name}: the target would refuse it: {error}; change it or its origin"));
+            }
+            configs.insert(name, saved.wanted.clone());
+        }
+        found
+    }
+
     /// Why a stream cannot move.
     pub(crate) fn objections(&self, info: &StreamInfo, saved: &SavedStream) -> Vec<String> {
-        let (config, mut found) = (&info.config, Vec::new());
-        let overlaps = |filter: &str| config.subjects.iter().any(|subject| filters_overlap(subject, filter));
+        let (intended, mut found) = (self.intended(info), Vec::new());
+        let config = &intended.config;
         for other in self.foreign.iter().map(|other| &other.config) {
             if other.name == config.name {
                 found.push("the target already has a stream of this name".to_owned());
-            } else if other.subjects.iter().any(|subject| overlaps(subject)) {
+            } else if stream::overlap(config, other) {
                 found.push(format!("its subjects overlap with those of {} on the target", other.name));
+            }
+        }
+        if let Some(earlier) = self.inactive(info) {
+            let rivals = self.streams.iter().map(|it| &it.config).filter(|other| stream::overlap(config, other));
+            found.extend(rivals.map(|other| format!("its subjects overlap with those of {}; change that", other.name)));
+            if info.state.last_seq < earlier.final_seq {
+                found.push("its copy lacks messages; delete the copy, so that the old stream serves again".to_owned());
             }
         }
         if stream::is_parked(config) {
             found.push("another migration has fenced it".to_owned());
-        } else if overlaps(stream::OWN_SUBJECTS) {
+        } else if config.subjects.iter().any(|subject| filters_overlap(subject, stream::OWN_SUBJECTS)) {
             found.push(format!("its subjects overlap with {}, which the migration uses", stream::OWN_SUBJECTS));
         }
         if config.mirror.as_ref().and_then(|it| it.external.as_ref()).is_some_and(|it| it.api.starts_with("$MIGRATE."))
@@ -204,6 +265,11 @@ impl Survey<'_> {
                 "Origins in other accounts or domains must be reachable from the target.",
             ),
             (
+                config.republish.is_some(),
+                "These streams republish only on the target from the cutover on. Subscribers that have not moved, and \
+                 streams of accounts that import these messages and have not moved, miss them for good.",
+            ),
+            (
                 stream::origins(config)
                     .any(|it| stream::retention_of(it, self.streams) == Some(RetentionPolicy::WorkQueue)),
                 "Jobs that these streams have taken from a work queue, but not acknowledged yet, stay in that queue.",
@@ -249,7 +315,7 @@ impl Survey<'_> {
                     "Dead letters that wait in these consumers are delivered again, and copied if they fail again.";
                 plan.add_loss(text, format!("{name} ({})", count(switches::dying(info))));
             }
-            let is_rewound = consumer::is_rewound(own, self.target) && !consumer::hides_start(own, info);
+            let is_rewound = consumer::is_rewound(own, self.target);
             let text = if !consumer::is_moved(own) {
                 "Ephemeral consumers do not move."
             } else if !is_followed || is_rewound || consumer::keeps_config(config, own, self.target) {
@@ -318,6 +384,17 @@ impl Survey<'_> {
 }
 
 impl Plan {
+    /// Names the streams whose subjects the target maps.
+    pub(crate) fn add_mappings(&mut self, streams: &BTreeMap<String, SavedStream>, target: &Mappings) {
+        let text = "The target has mappings for subjects of these streams. Forwarded publishes keep their subjects. Those \
+                    that cannot, as with weights, get 'no responders' until their client has moved.";
+        for (name, saved) in streams {
+            if stream::forwarded_subjects(&saved.wanted).iter().any(|subject| target.concern(subject)) {
+                self.add_loss(text, name.clone());
+            }
+        }
+    }
+
     fn add_loss(&mut self, text: &'static str, name: String) {
         match self.losses.iter_mut().find(|loss| loss.text == text) {
             Some(loss) => loss.affected.push(name),

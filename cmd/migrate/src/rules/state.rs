@@ -17,6 +17,7 @@ use clock::Timestamp;
 use jetstream_api::{ConsumerConfig, StreamConfig, StreamInfo};
 use serde::{Deserialize, Serialize};
 
+use super::mapping::BothMappings;
 use super::stream::{self, Method, portable};
 
 /// The format of the state file.
@@ -55,6 +56,9 @@ pub(crate) struct State {
     pub(crate) streams: BTreeMap<String, SavedStream>,
     /// In a rollback: the streams of the migration that it reverses, as its target has them.
     pub(crate) replaced: Option<BTreeMap<String, SavedStream>>,
+    /// From the cutover on, unless an earlier release has made that.
+    #[serde(default)]
+    pub(crate) mappings: Option<BothMappings>,
 }
 
 /// A stream of the source as it was before the fence.
@@ -72,6 +76,9 @@ pub(crate) struct SavedStream {
     pub(crate) consumers: BTreeMap<String, ConsumerConfig>,
     /// From the commit on: the last sequence that the source has acknowledged.
     pub(crate) final_seq: u64,
+    /// Whether it came to the source by the migration that this one reverses.
+    #[serde(default)]
+    pub(crate) is_returning: bool,
 }
 
 impl SavedStream {
@@ -156,25 +163,37 @@ impl State {
             (_, Abandoned) => Err("this migration was given up; start another one with --from, --to and --leaf"),
         }
     }
+}
 
-    /// The names of the streams in groups, each stream in a later group than those that it mirrors or sources from.
-    pub(crate) fn waves(&self) -> Vec<Vec<&str>> {
-        let mut open: Vec<&str> = self.streams.keys().map(String::as_str).collect();
-        let mut waves = Vec::new();
-        while !open.is_empty() {
-            let waits = |name: &&str| {
-                let mut origins = self.streams.get(*name).into_iter().flat_map(|it| super::stream::origins(&it.config));
-                origins.any(|origin| open.contains(&origin))
-            };
-            let (later, now): (Vec<&str>, Vec<&str>) = open.iter().copied().partition(waits);
-            if now.is_empty() {
-                // Streams may source from each other, with filters.
-                waves.push(later);
-                break;
-            }
-            waves.push(now);
-            open = later;
+/// The names of the streams in groups, each stream in a later group than those that it mirrors or sources from.
+pub(crate) fn waves(streams: &BTreeMap<String, SavedStream>) -> Vec<Vec<&str>> {
+    let mut open: Vec<&str> = streams.keys().map(String::as_str).collect();
+    let mut waves = Vec::new();
+    while !open.is_empty() {
+        let waits = |name: &&str| {
+            let mut origins = streams.get(*name).into_iter().flat_map(|it| stream::origins(&it.wanted));
+            origins.any(|origin| open.contains(&origin))
+        };
+        let (later, now): (Vec<&str>, Vec<&str>) = open.iter().copied().partition(waits);
+        if now.is_empty() {
+            // Streams may source from each other, with filters.
+            waves.push(later);
+            break;
         }
-        waves
+        waves.push(now);
+        open = later;
     }
+    waves
+}
+
+/// The groups in which streams get their own configurations: on the target after the commit, or when a fence is lifted.
+///
+/// A server checks a stream against its origins, but not against the streams that source from it. So a working account may have
+/// a stream that would be refused beside its origins, as for a lower `max_msg_size`. Such a stream must come first. Mirrors come
+/// after their origins, from which they take `mirror_direct`.
+pub(crate) fn opening_waves(streams: &BTreeMap<String, SavedStream>) -> Vec<Vec<&str>> {
+    let is_mirror = |name: &&str| streams.get(*name).is_some_and(|it| it.wanted.mirror.is_some());
+    let (mirrors, others): (Vec<Vec<&str>>, Vec<Vec<&str>>) =
+        waves(streams).into_iter().map(|wave| wave.into_iter().partition::<Vec<_>, _>(is_mirror)).unzip();
+    others.into_iter().rev().chain(mirrors).collect()
 }

@@ -8,8 +8,10 @@ use jetstream_api::{
     short_hash,
 };
 use serde::{Deserialize, Serialize};
+use subject::overlap::filters_overlap;
 
 use super::Facts;
+use super::consumer::READER_PREFIX;
 
 /// All subjects of a migration.
 pub(crate) const OWN_SUBJECTS: &str = "$MIGRATE.>";
@@ -193,6 +195,17 @@ pub(crate) fn staged(wanted: &StreamConfig, id: &str) -> StreamConfig {
     config = fenced(&config).unwrap_or(config);
     config.metadata.insert(MARK_KEY.to_owned(), format!("{id} {COPY_MARK}"));
     config
+}
+
+/// An empty stream that needs the same servers and room as a mirror that is copied after the commit.
+pub(crate) fn stand_in(wanted: &StreamConfig, id: &str) -> StreamConfig {
+    let name = format!("{READER_PREFIX}{}", short_hash(&wanted.name));
+    staged(&StreamConfig { name, mirror: None, republish: None, sealed: false, ..wanted.clone() }, id)
+}
+
+/// Whether a server would refuse two streams side by side for their subjects.
+pub(crate) fn overlap(one: &StreamConfig, other: &StreamConfig) -> bool {
+    one.subjects.iter().any(|subject| other.subjects.iter().any(|it| filters_overlap(subject, it)))
 }
 
 /// The mark of a stream that the migration `id` has created and not activated.

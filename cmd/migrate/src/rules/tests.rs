@@ -10,10 +10,11 @@ use jetstream_api::{
 };
 
 use super::Facts;
-use super::consumer::{Placing, placing, resume_seq};
+use super::consumer::{Placing, Position, StartByTime, first_delivered, placing, resume_seq};
 use super::holdings::{Holdings, surplus_below};
+use super::mapping::{BothMappings, Mapping, Mappings};
 use super::plan::Survey;
-use super::state::{Action, Phase, State, Verb};
+use super::state::{Action, Phase, SavedStream, State, Verb, opening_waves, waves};
 use super::stream;
 use crate::mutate::fuzz;
 use crate::report::Status;
@@ -204,7 +205,13 @@ fn no_consumer_skips_a_message() {
 
     let config = |deliver_policy| ConsumerConfig { deliver_policy, ..ConsumerConfig::default() };
     let place = |policy, has_backlog, level| {
-        placing(&StreamConfig::default(), config(policy), &consumer, (5, has_backlog), &facts(level))
+        placing(
+            &StreamConfig::default(),
+            config(policy),
+            Position { seq: 5, is_fresh: false },
+            has_backlog,
+            &facts(level),
+        )
     };
     let fixed =
         Placing::Create(Box::new(ConsumerConfig { opt_start_seq: 5, ..config(DeliverPolicy::ByStartSequence) }));
@@ -213,6 +220,54 @@ fn no_consumer_skips_a_message() {
     assert_eq!(place(DeliverPolicy::New, true, 5), fixed);
     assert_eq!(place(DeliverPolicy::Last, false, 5), fixed);
     assert_eq!(place(DeliverPolicy::New, false, 5), Placing::Create(Box::new(config(DeliverPolicy::New))));
+}
+
+#[test]
+fn a_hidden_start_is_found_by_counting_and_a_wrong_clock_skips_no_pending_message() {
+    let start = |deliveries, num_ack_pending, num_redelivered, by_time: Option<(u64, u64)>| {
+        let mut info = ConsumerInfo { num_ack_pending, num_redelivered, ..ConsumerInfo::default() };
+        (info.delivered.stream_seq, info.delivered.consumer_seq) = (90, deliveries);
+        first_delivered(&info, &[90, 80, 70, 60], by_time.map(|(earliest, likely)| StartByTime { earliest, likely }))
+    };
+    assert_eq!([start(1, 1, 0, None), start(3, 1, 0, None), start(4, 2, 2, None)], [90, 70, 80]);
+    assert_eq!([start(3, 1, 0, Some((10, 90))), start(4, 2, 1, Some((90, 90)))], [70, 70]);
+    // After many redeliveries only the time helps, with its margin unless the pending messages confirm it.
+    assert_eq!([None, Some((10, 80)), Some((50, 70))].map(|by_time| start(50, 2, 1, by_time)), [1, 80, 50]);
+}
+
+#[test]
+fn a_stream_that_its_origin_would_get_refused_comes_first_or_is_named() {
+    let orders = info("ORDERS", |it| it.max_msg_size = 2000);
+    let all = info("ALL", |it| (it.max_msg_size, it.sources) = (1000, vec![origin("ORDERS")]));
+    let mirror = Some(Box::new(origin("ORDERS")));
+    let copy = info("COPY", |it| (it.max_msg_size, it.subjects, it.mirror) = (1000, Vec::new(), mirror));
+    let objections = survey(&facts(5), &[orders, all, copy], &[]).plan().objections;
+    assert!(matches!(&objections[..], [only] if only.starts_with("stream COPY: the target would")), "{objections:?}");
+}
+
+#[test]
+fn a_copy_that_was_never_activated_returns_with_its_own_configuration_unless_it_lacks_messages() {
+    let (target, own) = (facts(5), info("S", |it| it.max_msgs = 7));
+    let first = SavedStream { final_seq: 3, ..survey(&target, &[], &[]).saved(&own) };
+    let mut copy = StreamInfo { config: stream::mirror(&own.config, 1, "id", &target), ..own.clone() };
+    let earlier = [("S".to_owned(), first)].into();
+    let back = Survey { earlier: Some(&earlier), ..survey(&target, &[], &[]) };
+    let saved = back.saved(&copy);
+    assert_eq!(
+        (&saved.wanted, saved.method, stream::fenced(&saved.config)),
+        (&own.config, stream::Method::Follow, None)
+    );
+    assert!(back.objections(&copy, &saved).concat().contains("lacks messages"));
+    copy.state.last_seq = 3;
+    assert_eq!(back.objections(&copy, &saved), [""; 0]);
+}
+
+#[test]
+fn a_plan_warns_of_messages_between_accounts() {
+    let republish = Some(jetstream_api::Republish { dest: "seen".to_owned(), ..Default::default() });
+    let losses = survey(&facts(5), &[info("S", |it| it.republish = republish), info("T", |_| {})], &[]).plan().losses;
+    assert!(losses.iter().any(|loss| loss.text.contains("republish") && loss.affected == ["S"]));
+    assert!(losses.iter().any(|loss| loss.text.starts_with("Exports and imports")));
 }
 
 #[test]
@@ -304,7 +359,8 @@ fn origins_come_before_the_streams_that_depend_on_them() {
     let target = facts(5);
     let saved = streams.iter().map(|it| (it.config.name.clone(), survey(&target, &streams, &[]).saved(it)));
     let state = State { streams: saved.collect(), ..state() };
-    assert_eq!(state.waves(), [vec!["C"], vec!["B"], vec!["A"], vec!["X", "Y"]]);
+    assert_eq!(waves(&state.streams), [vec!["C"], vec!["B"], vec!["A"], vec!["X", "Y"]]);
+    assert_eq!(opening_waves(&state.streams).concat(), ["X", "Y", "A", "C", "B"]);
     let written = serde_json::to_vec(&state).expect("it has only texts and numbers");
     assert_eq!(serde_json::from_slice::<State>(&written).expect("it was just written"), state);
 }
@@ -315,12 +371,16 @@ fn a_mutated_state_file_is_rejected_or_can_be_used_and_saved() {
     let saved = streams.iter().map(|it| (it.config.name.clone(), survey(&target, &streams, &[]).saved(it)));
     let mut seed = State { id: "id".to_owned(), from: "nats://u:p@a".to_owned(), streams: saved.collect(), ..state() };
     seed.streams.get_mut("S").unwrap().consumers.insert("C".to_owned(), ConsumerConfig::default());
+    let target_mappings = Mappings::new(vec![Mapping::derive("e.>", &[("e.a".to_owned(), "e.v1.a".to_owned())])]);
+    seed.mappings = Some(BothMappings { target: target_mappings, ..BothMappings::default() });
     fuzz(vec![serde_json::to_vec(&seed).unwrap()], &[], 200, |input| {
         let Ok(state) = serde_json::from_slice::<State>(input) else { return false };
-        let mut ordered = state.waves().concat();
+        let mut ordered = opening_waves(&state.streams).concat();
         ordered.sort_unstable();
         assert!(ordered.into_iter().eq(state.streams.keys().map(String::as_str)), "each stream is in one wave");
         assert!(!Status::new(&state, false).view().is_empty());
+        let way = state.mappings.as_ref().and_then(|mappings| mappings.target.way_to(b"e.v1.a"));
+        assert!(way.is_none_or(|way| !way.is_empty()));
         for saved in state.streams.values() {
             let mirror = stream::mirror(&saved.wanted, saved.created_ns, &state.id, &target);
             assert!(stream::mark(&mirror, &state.id).is_some());
