@@ -42,6 +42,22 @@ fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
     let mut client = cluster.client(0).unwrap();
     let ephemeral = succeed(&mut client, "CONSUMER.CREATE.S", &json!({"stream_name": "S", "config": {}}));
     assert_eq!(Cluster::members(&ephemeral).len(), 1, "{ephemeral}");
+    let filtered =
+        json!({"stream_name": "S", "config": {"durable_name": "F", "filter_subject": "rare", "deliver_subject": "f"}});
+    client.subscribe("f").unwrap();
+    succeed(&mut client, "CONSUMER.CREATE.S.F", &filtered);
+    store(&mut client, "s", "skipped");
+    retry("no lag in /jsz of any replica", || {
+        succeed(&mut client, "CONSUMER.INFO.S.F", &Value::Null);
+        let mut lags = Vec::new();
+        for index in 0..4 {
+            let stream = cluster.monitor(index, "/jsz?consumers=1")?["account_details"][0]["stream_detail"][0].take();
+            let found = stream["consumer_detail"].as_array().into_iter().flatten().find(|it| it["name"] == "F");
+            lags.extend(found.map(|it| it["delivered"]["stream_seq"] != stream["state"]["last_seq"]));
+        }
+        Ok((lags == [false; 3]).then_some(()).ok_or_else(|| format!("{lags:?}"))?)
+    })
+    .unwrap();
     let too_many = json!({"stream_name": "S", "config": {"num_replicas": 5}});
     assert_eq!(error_code(&ask(&mut client, "CONSUMER.CREATE.S", &too_many)), Some(10126));
 }

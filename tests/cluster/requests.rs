@@ -290,6 +290,11 @@ fn requests_without_a_leader_get_the_errors_of_nats_server() {
     // A request that is relayed to a killed server is lost.
     client.set_patience(std::time::Duration::from_secs(5));
     assert_eq!(error_code(&ask(&mut client, "STREAM.INFO.ALONE", &Value::Null)), Some(10118));
+    // The list does not wait for the server, so it overtakes a request that does.
+    let [info, list] = ["STREAM.INFO", "CONSUMER.LIST"]
+        .map(|it| client.send_request(&format!("$JS.API.{it}.ALONE"), &[], b"").unwrap());
+    assert_eq!(error_code(&client.response(&list).unwrap().json()), Some(10118));
+    assert!(client.take_unread().unwrap().iter().all(|response| response.subject != info));
     retry("a warning of the meta leader", || {
         let health = cluster.server(cluster.meta_leader()?).monitor("/healthz")?.text();
         if health.contains("ALONE' is offline, and waits for") { Ok(()) } else { Err(health.into()) }

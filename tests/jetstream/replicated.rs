@@ -75,7 +75,7 @@ fn without_replicas(responses: Vec<String>) -> Vec<String> {
         }
         for info in body.get_mut("consumers").and_then(Value::as_array_mut).into_iter().flatten() {
             if info["config"]["filter_subject"].is_string() {
-                // The leader of a replicated consumer counts what its filter has skipped, see docs/differences.md.
+                // As with nats-server, only a replicated consumer counts what its filter has skipped.
                 info["delivered"]["stream_seq"].take();
             }
         }

@@ -148,6 +148,49 @@ fn a_gateway_keeps_the_jetstreams_of_two_domains_apart() {
 }
 
 #[test]
+fn responses_wait_for_their_gateway_and_direct_gets_stay_with_the_mirror_of_their_cluster() {
+    run(OURS, &[()], |network, ()| {
+        let proxies = [network.proxy("P.gateway", "B1.gateway"), network.proxy("Q.gateway", "B2.gateway")];
+        let start = |name: &str, own: &str, peers: &[&str], other: (&str, &str), more: &str| {
+            network.start(name, &[&jetstream(""), &cluster(own, peers, ""), &gateway(own, &[other], more)])
+        };
+        let east = ["A1", "A2"].map(|name| start(name, "GA", &["A1", "A2"], ("GB", "P"), ""));
+        let west = [("B1", "P"), ("B2", "Q")].map(|(name, proxy)| {
+            start(name, "GB", &["B1", "B2"], ("GA", "A1"), &format!("advertise: \"<{proxy}.gateway>\""))
+        });
+        east.iter().chain(&west).for_each(|node| await_health(node, true));
+        let (writer, readers) = (east[0].client("one"), west.each_ref().map(|node| node.client("one")));
+        east.iter().chain(&west).for_each(|node| node.await_gateways(1));
+        api(
+            &writer,
+            "STREAM.CREATE.S",
+            &json!({ "name": "S", "allow_direct": true, "placement": { "cluster": "GA" } }),
+        );
+        writer.request("S", "value");
+        let mirror = json!({ "name": "M", "mirror": { "name": "S" }, "placement": { "cluster": "GB" } });
+        api(&writer, "STREAM.CREATE.M", &mirror);
+        let responder = |reader: &Client| reader.request("$JS.API.DIRECT.GET.S.S", "").header("Nats-Stream").to_owned();
+        eventually("the mirror responds", ["M", "M"], || readers.each_ref().map(responder));
+        assert_eq!(responder(&writer), "S");
+
+        // A mirror that cannot follow its origin leaves the requests to it.
+        api(&writer, "STREAM.DELETE.M", &Value::Null);
+        let stuck = json!({ "name": "S", "consumer": { "name": "none", "deliver_subject": "nowhere" } });
+        api(&writer, "STREAM.CREATE.N", &json!({ "name": "N", "mirror": stuck, "placement": { "cluster": "GB" } }));
+        eventually("the stream responds", ["S", "S"], || readers.each_ref().map(responder));
+
+        proxies.iter().for_each(|proxy| proxy.block());
+        east.iter().for_each(|node| node.await_gateways(0));
+        let create = json!({ "stream_name": "S", "config": { "durable_name": "C" } }).to_string();
+        let inbox = readers[0].subscribe("fresh.inbox");
+        readers[0].send(&format!("PUB $JS.API.CONSUMER.CREATE.S.C fresh.inbox {}\r\n{create}\r\n", create.len()));
+        api(&writer, "CONSUMER.INFO.S.C", &Value::Null);
+        proxies.iter().for_each(|proxy| proxy.heal());
+        assert_eq!(json_of(&readers[0].next(&inbox))["name"], "C");
+    });
+}
+
+#[test]
 fn a_cluster_without_jetstream_uses_a_domain_behind_a_gateway() {
     run(&["ours", "ours,ours,go"], &[()], |network, ()| {
         let nodes = pair(network, "GA", ["A1", "A2"], &[&jetstream("new"), &gateway("GA", &[], "")]);

@@ -75,7 +75,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
 /// Raise a number only for a step of an existing operation that needs a name and an explanation.
 const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("store", &["BlockStore", "FileStore", "MemoryStore"], 200),
-    ("jetstream", &["Stream"], 153),
+    ("jetstream", &["Stream"], 155),
     ("jetstream-server", &["StreamOwner"], 48),
 ];
 

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use jetstream_api::time::WrittenTime;
 use jetstream_api::{ConsumerConfig, StreamConfig};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -178,13 +179,27 @@ pub fn changes(old: &impl Serialize, new: &impl Serialize) -> Result<Vec<Change>
     let mut changes = Vec::new();
     for (setting, new) in new {
         let old = old.remove(&setting).unwrap_or_default();
-        if old != new {
+        if in_utc(&setting, &old) != in_utc(&setting, &new) {
             changes.push(Change { setting, old, new });
         }
     }
     changes.extend(old.into_iter().map(|(setting, old)| Change { setting, old, new: Value::Null }));
     changes.sort_by(|a, b| a.setting.cmp(&b.setting));
     Ok(changes)
+}
+
+/// Returns a value with all its times in UTC. Another zone is no change, and older servers do not keep it.
+fn in_utc(setting: &str, value: &Value) -> Value {
+    match value {
+        Value::String(text) if settings::TIMES.contains(&setting) => {
+            WrittenTime::parse(text).map_or_else(|| value.clone(), |time| time.in_utc().to_string().into())
+        }
+        Value::Array(items) => items.iter().map(|item| in_utc(setting, item)).collect(),
+        Value::Object(fields) if setting != "metadata" => {
+            Value::Object(fields.iter().map(|(name, field)| (name.clone(), in_utc(name, field))).collect())
+        }
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Object(_) => value.clone(),
+    }
 }
 
 fn unwritable(error: serde_json::Error) -> CommandError {
@@ -215,6 +230,9 @@ mod tests {
             changes(&old, &new).expect("objects").into_iter().map(|change| change.setting).collect();
         assert_eq!(names, ["description", "max_msgs"]);
         assert!(changes(&old, &old).expect("objects").is_empty());
+        let [paris, utc, later] = ["01:00:00+01:00", "00:00:00Z", "01:00:00Z"]
+            .map(|time| serde_json::json!({ "sources": [{ "opt_start_time": format!("2026-01-01T{time}") }] }));
+        assert_eq!([utc, later].map(|other| changes(&paris, &other).expect("objects").len()), [0, 1]);
     }
 
     #[test]

@@ -4,6 +4,7 @@
 //! that already have the API's form stay as they are.
 
 use jetstream_api::json::{self, Strictness};
+use jetstream_api::time::WrittenTime;
 use jetstream_api::{
     AckPolicy, DeliverPolicy, DiscardPolicy, Nanos, PersistMode, PriorityPolicy, ReplayPolicy, RetentionPolicy,
     StorageType, StoreCompression,
@@ -16,6 +17,9 @@ use crate::quantity;
 
 /// Numbers below this are not the nanoseconds of the API: 1 ms.
 const SPAN_MIN: u64 = 1_000_000;
+
+/// The settings that are times.
+pub(crate) const TIMES: &[&str] = &["opt_start_time", "pause_until"];
 
 /// How the value of a setting is written.
 enum Form {
@@ -83,7 +87,7 @@ const SETTINGS: &[(Form, &[&str])] = &[
         ],
     ),
     (Form::Percent, &["sample_freq"]),
-    (Form::Time, &["opt_start_time", "pause_until"]),
+    (Form::Time, TIMES),
     (Form::Word(|text| word(StorageType::ALL, StorageType::as_str, text)), &["storage"]),
     (Form::Word(|text| word(RetentionPolicy::ALL, RetentionPolicy::as_str, text)), &["retention"]),
     (Form::Word(|text| word(DiscardPolicy::ALL, DiscardPolicy::as_str, text)), &["discard"]),
@@ -256,6 +260,7 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
             let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             json!(format!("{}%", human_input::percent(&text).map_err(|error| error.to_string())?))
         }
+        (Form::Time, Value::String(text)) if WrittenTime::parse(text).is_some() => return Ok(()),
         (Form::Time, Value::String(text)) => {
             json!(human_input::time(text).map_err(|error| error.to_string())?.to_string())
         }

@@ -163,7 +163,7 @@ impl JetStream {
     ) -> Result<ConsumerPaused, Error> {
         let path = path(ConsumerVerb::Pause, stream, consumer)?;
         self.require([PAUSE]).await?;
-        self.ask(&path, &ConsumerPauseRequest { pause_until }).await
+        self.ask(&path, &ConsumerPauseRequest { pause_until: pause_until.map(Into::into) }).await
     }
 
     /// Lets another client be pinned to a group.

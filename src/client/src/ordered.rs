@@ -83,7 +83,7 @@ impl ReadStart {
             }
             Self::Time(time) => {
                 config.deliver_policy = DeliverPolicy::ByStartTime;
-                config.opt_start_time = Some(time);
+                config.opt_start_time = Some(time.into());
             }
         }
     }

@@ -10,7 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::json::raw_text::{cannot_unmarshal, words};
 use crate::nanos::Nanos;
 use crate::omit::is_empty;
-use crate::time::{ZERO_TIME, optional_time};
+use crate::stream_config::RetentionPolicy;
+use crate::time::{WrittenTime, ZERO_TIME, optional_time};
 
 words! {
     /// Where a consumer starts.
@@ -90,7 +91,7 @@ pub struct ConsumerConfig {
     pub opt_start_seq: u64,
     /// The time to start at.
     #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
-    pub opt_start_time: Option<Timestamp>,
+    pub opt_start_time: Option<WrittenTime>,
     /// What has to be acknowledged.
     pub ack_policy: AckPolicy,
     /// How long an acknowledgement may take.
@@ -165,7 +166,7 @@ pub struct ConsumerConfig {
     pub metadata: BTreeMap<String, String>,
     /// Until when nothing is sent.
     #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
-    pub pause_until: Option<Timestamp>,
+    pub pause_until: Option<WrittenTime>,
     /// The groups that pull requests name.
     #[serde(skip_serializing_if = "is_empty")]
     pub priority_groups: Vec<String>,
@@ -191,6 +192,24 @@ impl ConsumerConfig {
         self.is_durable() || self.inactive_threshold > Nanos::from(std::time::Duration::from_mins(5))
     }
 
+    /// Whether clients see it as having several replicas, if its stream has several. Its state is stored on all of them anyway.
+    ///
+    /// Observed: nats-server 2.15.1 gives one replica to an ephemeral consumer, unless its stream keeps messages for consumers.
+    #[must_use]
+    pub fn wants_replicas(&self, retention: RetentionPolicy) -> bool {
+        let by_default = self.is_durable() || retention != RetentionPolicy::Limits;
+        self.num_replicas > 1 || (self.num_replicas == 0 && by_default)
+    }
+
+    /// Whether it reports the messages that its filters have skipped as delivered, if its stream has several replicas.
+    ///
+    /// Observed: nats-server 2.15.1 does so only for replicated consumers. Mirrors and sources start after `delivered`, so they get
+    /// the stored position.
+    #[must_use]
+    pub fn counts_skipped(&self, retention: RetentionPolicy) -> bool {
+        !self.filters().is_empty() && !self.sourcing && self.wants_replicas(retention)
+    }
+
     /// Whether clients ask for messages, as against being sent them.
     #[must_use]
     pub fn is_pull(&self) -> bool {
@@ -209,7 +228,7 @@ impl ConsumerConfig {
     /// Until when the consumer is paused; a zero time is no pause.
     #[must_use]
     pub fn paused_until(&self) -> Option<Timestamp> {
-        self.pause_until.filter(|until| *until != ZERO_TIME)
+        self.pause_until.map(WrittenTime::instant).filter(|until| *until != ZERO_TIME)
     }
 
     /// The share of acknowledgements that are reported, in percent; 0 if none or if the text can't be understood.

@@ -15,7 +15,7 @@ use crate::nanos::Nanos;
 use crate::omit::is_empty;
 use crate::state::StreamState;
 use crate::stream_config::{Placement, StreamConfig};
-use crate::time::{optional_time, time_or_zero};
+use crate::time::{WrittenTime, optional_time, time_or_zero};
 
 /// A body of a request with the name that errors give it.
 pub trait Request: DeserializeOwned + Default {
@@ -310,7 +310,7 @@ pub struct RestoreRequest {
 pub struct ConsumerPauseRequest {
     /// Until when.
     #[serde(with = "time_or_zero")]
-    pub pause_until: Option<Timestamp>,
+    pub pause_until: Option<WrittenTime>,
 }
 
 /// `CONSUMER.UNPIN`.

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use clock::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -13,7 +12,7 @@ use crate::nanos::Nanos;
 use crate::omit::is_empty;
 use crate::state::{ConsumerInfo, StoredMessage, StreamInfo, StreamState, null_if_empty};
 use crate::stream_config::StreamConfig;
-use crate::time::time_or_zero;
+use crate::time::{WrittenTime, time_or_zero};
 
 /// What types of answers begin with.
 pub const TYPE_PREFIX: &str = "io.nats.jetstream.api.v1.";
@@ -463,7 +462,7 @@ pub struct ConsumerPaused {
     pub paused: bool,
     /// Until when.
     #[serde(with = "time_or_zero")]
-    pub pause_until: Option<Timestamp>,
+    pub pause_until: Option<WrittenTime>,
     /// For how long still.
     #[serde(skip_serializing_if = "is_empty")]
     pub pause_remaining: Nanos,

@@ -2,14 +2,13 @@
 //!
 //! Field names, order and defaults are those of the JSON. What is valid is decided in [`crate::stream_check`].
 
-use clock::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::json::raw_text::{cannot_unmarshal, words};
 use crate::metadata::Metadata;
 use crate::nanos::Nanos;
 use crate::omit::is_empty;
-use crate::time::optional_time;
+use crate::time::{WrittenTime, optional_time};
 
 words! {
     /// How long messages stay.
@@ -241,7 +240,7 @@ pub struct StreamSource {
     pub opt_start_seq: u64,
     /// The time to start from.
     #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
-    pub opt_start_time: Option<Timestamp>,
+    pub opt_start_time: Option<WrittenTime>,
     /// Which messages are taken.
     #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
@@ -287,6 +286,16 @@ impl ExternalStream {
 }
 
 impl StreamConfig {
+    /// Whether it is equal to `other`, and also has its start times in the same zones.
+    #[must_use]
+    pub fn is_written_as(&self, other: &Self) -> bool {
+        let texts = |config: &Self| -> Vec<String> {
+            let upstreams = config.mirror.as_deref().into_iter().chain(&config.sources);
+            upstreams.filter_map(|upstream| Some(upstream.opt_start_time?.to_string())).collect()
+        };
+        self == other && texts(self) == texts(other)
+    }
+
     /// The limit of messages, if there is one.
     #[must_use]
     pub fn msgs_max(&self) -> Option<u64> {

@@ -2,7 +2,13 @@
 //!
 //! The modules are for serde's `with`.
 
+use std::borrow::Cow;
+use std::fmt;
+
 use clock::Timestamp;
+use jiff::SignedDuration;
+use jiff::civil::DateTime;
+use jiff::fmt::temporal::Pieces;
 use serde::{Deserializer, Serializer};
 
 use crate::json::go_quote;
@@ -28,8 +34,87 @@ pub fn time_text(time: Timestamp) -> String {
     }
 }
 
+/// A time in a configuration. It is written back in its zone, also if its year is beyond those of a [`Timestamp`]: tools such as
+/// Terraform compare the text with their file.
+///
+/// Two are equal if they are the same instant. Earlier releases have stored and sent all times in UTC, and a configuration that is
+/// declared again must still match those.
+#[derive(Clone, Copy, Debug)]
+pub struct WrittenTime {
+    instant: Timestamp,
+    /// The local time, and its offset from UTC in minutes.
+    written: Option<(DateTime, i16)>,
+}
+
+impl WrittenTime {
+    /// Parses an RFC 3339 time.
+    #[must_use]
+    pub fn parse(text: &str) -> Option<Self> {
+        Self::read(text).ok().filter(|time| time.written.is_some())
+    }
+
+    fn read(text: &str) -> Result<Self, String> {
+        let instant = parse_time(text)?;
+        let written = Pieces::parse(&*in_nanoseconds(text)).ok().and_then(|pieces| {
+            let seconds = pieces.to_numeric_offset()?.seconds();
+            // nats-server could not write any other offset, and so not run a stream that has it.
+            let minutes =
+                i16::try_from(seconds / 60).ok().filter(|minutes| seconds % 60 == 0 && minutes.abs() < 24 * 60)?;
+            Some((pieces.date().to_datetime(pieces.time()?), minutes))
+        });
+        Ok(Self { instant, written })
+    }
+
+    /// Returns the instant. Before 1678 it is [`ZERO_TIME`], and after 2262 the greatest one.
+    #[must_use]
+    pub fn instant(self) -> Timestamp {
+        self.instant
+    }
+
+    /// Returns the same time in UTC.
+    #[must_use]
+    pub fn in_utc(self) -> Self {
+        let utc =
+            self.written.and_then(|(local, minutes)| local.checked_sub(SignedDuration::from_mins(minutes.into())).ok());
+        Self { written: utc.filter(|utc| utc.year() >= 0).map(|utc| (utc, 0)), ..self }
+    }
+}
+
+impl PartialEq for WrittenTime {
+    fn eq(&self, other: &Self) -> bool {
+        self.instant == other.instant
+    }
+}
+
+impl Eq for WrittenTime {}
+
+impl From<Timestamp> for WrittenTime {
+    fn from(instant: Timestamp) -> Self {
+        Self { instant, written: None }
+    }
+}
+
+impl From<WrittenTime> for Timestamp {
+    fn from(time: WrittenTime) -> Self {
+        time.instant
+    }
+}
+
+impl fmt::Display for WrittenTime {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.written {
+            None => out.write_str(&time_text(self.instant)),
+            Some((local, 0)) => write!(out, "{local}Z"),
+            Some((local, minutes)) => {
+                let sign = if minutes < 0 { '-' } else { '+' };
+                write!(out, "{local}{sign}{:02}:{:02}", minutes.abs() / 60, minutes.abs() % 60)
+            }
+        }
+    }
+}
+
 /// A time as read; `None` for `null`.
-struct ReadTime(Option<Timestamp>);
+struct ReadTime(Option<WrittenTime>);
 
 impl FromRawText for ReadTime {
     fn from_raw_text(raw: &str) -> Result<Self, String> {
@@ -37,7 +122,7 @@ impl FromRawText for ReadTime {
             return Ok(Self(None));
         }
         let text = raw.strip_prefix('"').and_then(|raw| raw.strip_suffix('"')).unwrap_or(raw);
-        parse_time(text).map(|time| Self(Some(time)))
+        WrittenTime::read(text).map(|time| Self(Some(time)))
     }
 }
 
@@ -46,9 +131,9 @@ impl FromRawText for ReadTime {
 /// # Errors
 /// Go's text for a time that can't be parsed.
 pub(crate) fn parse_time(text: &str) -> Result<Timestamp, String> {
-    let is_rfc_3339 = text.as_bytes().get(10) == Some(&b'T') && !text.contains(['[', ',', 't', 'z']);
+    let is_rfc_3339 = text.as_bytes().get(10) == Some(&b'T') && !text.contains(['[', 't', 'z']);
     if is_rfc_3339 {
-        if let Some(time) = Timestamp::parse(text) {
+        if let Some(time) = Timestamp::parse(&in_nanoseconds(text)) {
             return Ok(time);
         }
         match text.get(..4).and_then(|year| year.parse::<u16>().ok()) {
@@ -61,39 +146,52 @@ pub(crate) fn parse_time(text: &str) -> Result<Timestamp, String> {
     Err(format!("parsing time {quoted} as \"{LAYOUT}\": cannot parse {quoted} as \"2006\""))
 }
 
+/// Drops the digits of a fraction after the ninth, as Go does.
+fn in_nanoseconds(text: &str) -> Cow<'_, str> {
+    let Some((whole, rest)) = text.split_once(['.', ',']) else { return text.into() };
+    let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+    if digits > 9 { format!("{whole}.{}{}", &rest[..9], &rest[digits..]).into() } else { text.into() }
+}
+
 /// A field that is always written; `None` is the zero time.
 pub(crate) mod time_or_zero {
-    use super::{Deserializer, ReadTime, Serializer, Timestamp, ZERO_TEXT, ZERO_TIME, raw_text, time_text};
+    use super::{Deserializer, ReadTime, Serializer, WrittenTime, ZERO_TEXT, ZERO_TIME, raw_text};
 
     #[expect(clippy::ref_option, reason = "the signature that serde's `with` calls")]
-    pub(crate) fn serialize<S: Serializer>(time: &Option<Timestamp>, to: S) -> Result<S::Ok, S::Error> {
-        match time {
-            Some(time) => to.serialize_str(&time_text(*time)),
+    pub(crate) fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(
+        time: &Option<T>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        match time.map(T::into) {
+            Some(time) => to.serialize_str(&time.to_string()),
             None => to.serialize_str(ZERO_TEXT),
         }
     }
 
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Timestamp>, D::Error> {
+    pub(crate) fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
         let ReadTime(time) = raw_text::deserialize_time(from)?;
-        Ok(time.filter(|time| *time != ZERO_TIME))
+        Ok(time.filter(|time| time.instant != ZERO_TIME).map(T::from))
     }
 }
 
 /// A field that may be absent; a zero time that is given stays one ([`ZERO_TIME`]).
 pub(crate) mod optional_time {
-    use super::{Deserializer, ReadTime, Serializer, Timestamp, raw_text, time_text};
+    use super::{Deserializer, ReadTime, Serializer, WrittenTime, raw_text};
 
     #[expect(clippy::ref_option, reason = "the signature that serde's `with` calls")]
-    pub(crate) fn serialize<S: Serializer>(time: &Option<Timestamp>, to: S) -> Result<S::Ok, S::Error> {
-        match time {
-            Some(time) => to.serialize_str(&time_text(*time)),
+    pub(crate) fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(
+        time: &Option<T>,
+        to: S,
+    ) -> Result<S::Ok, S::Error> {
+        match time.map(T::into) {
+            Some(time) => to.serialize_str(&time.to_string()),
             None => to.serialize_none(),
         }
     }
 
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Timestamp>, D::Error> {
+    pub(crate) fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
         let ReadTime(time) = raw_text::deserialize_time(from)?;
-        Ok(time)
+        Ok(time.map(T::from))
     }
 }
 
@@ -107,13 +205,40 @@ pub(crate) mod known_time {
 
     pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Timestamp, D::Error> {
         let ReadTime(time) = raw_text::deserialize_time(from)?;
-        Ok(time.unwrap_or_default())
+        Ok(time.map(Timestamp::from).unwrap_or_default())
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{ZERO_TIME, parse_time, time_text};
+    use super::{WrittenTime, ZERO_TIME, parse_time, time_text};
+
+    #[test]
+    fn a_time_of_a_configuration_comes_back_as_from_nats_server() {
+        let read = |text| WrittenTime::read(text).expect("a time");
+        for text in [
+            "2026-01-01T01:00:00+01:00",
+            "1969-05-01T01:00:00.12-09:30",
+            "2300-05-01T01:00:00Z",
+            "0001-01-01T00:00:00Z",
+        ] {
+            assert_eq!(read(text).to_string(), text);
+        }
+        for (text, back) in [
+            ("2026-01-01T01:00:00.120-00:00", "2026-01-01T01:00:00.12Z"),
+            ("2026-01-01T01:00:00,1234567891+01:00", "2026-01-01T01:00:00.123456789+01:00"),
+            // nats-server rejects these, so it must not find them in a store.
+            ("2026-01-01T01:00+0100", "2026-01-01T01:00:00+01:00"),
+            ("2026-01-02T01:00:00+24:00", "2026-01-01T01:00:00Z"),
+            ("2026-01-01T01:00:00+00:00:30", "2026-01-01T00:59:30Z"),
+            ("2300-13-01T01:00:00Z", "9999-12-31T23:59:59Z"),
+        ] {
+            assert_eq!(read(text).to_string(), back);
+        }
+        assert_eq!(read("2300-05-01T01:00:00+02:00").in_utc().to_string(), "2300-04-30T23:00:00Z");
+        assert_eq!(read("0000-01-01T00:00:00+02:00").in_utc().to_string(), "0001-01-01T00:00:00Z");
+        assert_eq!(read("2026-01-01T01:00:00+01:00"), read("2026-01-01T00:00:00Z"));
+    }
 
     #[test]
     fn times_are_read_and_written_as_in_go() {

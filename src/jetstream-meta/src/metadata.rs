@@ -45,6 +45,8 @@ pub struct ClusterMetadata {
 #[derive(Clone, Default, PartialEq)]
 struct Account {
     streams: Map<String, Arc<StreamRecord>>,
+    /// The mirrors with `mirror_direct`, by the name of their origin. No set is empty.
+    direct_mirrors: Map<String, Set<StreamId>>,
     /// By number of replicas.
     tiers: BTreeMap<i64, Sums>,
 }
@@ -127,6 +129,16 @@ impl ClusterMetadata {
     /// Returns the streams of an account, ordered by name.
     pub fn streams_of<'a>(&'a self, account: &str) -> impl Iterator<Item = &'a Arc<StreamRecord>> + use<'a> {
         self.accounts.get(account).into_iter().flat_map(|account| account.streams.values())
+    }
+
+    /// Returns the mirrors of an account that may respond to direct gets for the stream `origin`, oldest first.
+    pub fn direct_mirrors<'a>(
+        &'a self,
+        account: &str,
+        origin: &str,
+    ) -> impl Iterator<Item = &'a Arc<StreamRecord>> + use<'a> {
+        let ids = self.accounts.get(account).and_then(|account| account.direct_mirrors.get(origin));
+        ids.into_iter().flatten().filter_map(move |id| self.stream(*id))
     }
 
     /// Returns the names and definitions of the consumers that are [kept](StreamRecord::keeps_consumers) for a stream.
@@ -415,6 +427,15 @@ impl ClusterMetadata {
         record.assignment.voters.iter().for_each(|server| add(&mut self.loads, *server, record, sign));
         if let Some(account) = self.accounts.get_mut(&record.account) {
             add(&mut account.tiers, record.config.num_replicas, record, sign);
+            if let Some(mirror) = record.config.mirror.as_ref().filter(|_| record.config.mirror_direct) {
+                let ids = account.direct_mirrors.get(&mirror.name).cloned().unwrap_or_default();
+                let ids = if sign > 0 { ids.insert(record.id) } else { ids.remove(&record.id) };
+                if ids.is_empty() {
+                    account.direct_mirrors.remove_mut(&mirror.name);
+                } else {
+                    account.direct_mirrors.insert_mut(mirror.name.clone(), ids);
+                }
+            }
         }
     }
 

@@ -139,6 +139,8 @@ pub struct Routing<'a, V> {
     pub is_system: bool,
     /// Whether each server of this cluster has got a copy of the request from a hub.
     pub is_copy: bool,
+    /// Whether another server has chosen this one for the request, or it has waited.
+    pub is_relayed: bool,
     /// Whether a mirror on this server responds to direct gets for a stream of the account.
     pub has_mirror: &'a dyn Fn(&str) -> bool,
     /// The body of the request.
@@ -199,6 +201,18 @@ impl<V: ClusterView> Routing<'_, V> {
         }
     }
 
+    /// Whether a request gets its error at once instead of waiting for a leader: it lists the consumers of a stream whose servers are
+    /// all offline. Reports and exporters send one for each stream in turn, so the waits would add up.
+    #[must_use]
+    pub fn fails_at_once(&self, request: ApiRequest<'_>) -> bool {
+        let (ApiRequest::ConsumerList(stream) | ApiRequest::ConsumerNames(stream)) = request else { return false };
+        let is_offline = |record: &Arc<StreamRecord>| {
+            !matches!(record.phase, Phase::Bootstrapping { .. }) && self.cluster.is_offline(record)
+        };
+        // Without a meta leader, this server may be the one that is cut off.
+        self.cluster.meta_leader().is_some() && visible(self.metadata, self.account, stream).is_some_and(is_offline)
+    }
+
     /// The leader of a stream. Only the meta leader knows for certain that a stream does not exist.
     fn leader(&self, account: &str, stream: &str) -> Responder {
         let record = visible(self.metadata, account, stream);
@@ -210,21 +224,25 @@ impl<V: ClusterView> Routing<'_, V> {
         let record = visible(self.metadata, account, stream);
         let origin = record.filter(|record| record.config.allow_direct);
         let leader = origin.and_then(|record| self.cluster.leader_of(record));
+        let mirrors =
+            || self.metadata.direct_mirrors(account, stream).filter_map(|mirror| self.cluster.leader_of(mirror));
         // Of the servers that have a copy of a request, each would choose itself.
         if !self.is_copy {
             let replica = origin.and_then(|record| self.cluster.availability(record.id));
             let has_replica = replica.is_some_and(Availability::is_current);
-            let has_mirror = || (self.has_mirror)(stream);
-            if has_replica || (has_mirror() && !leader.is_some_and(|leader| self.is_near(leader))) {
-                return Responder::Server(self.cluster.id());
+            let (own, is_far) = (self.cluster.id(), !has_replica && !leader.is_some_and(|leader| self.is_near(leader)));
+            if has_replica || (is_far && (self.has_mirror)(stream)) {
+                return Responder::Server(own);
+            }
+            // Only the server of a mirror knows whether it has caught up. If not, that server passes the request to the stream.
+            if is_far
+                && !self.is_relayed
+                && let Some(server) = mirrors().find(|server| *server != own && self.is_near(*server))
+            {
+                return Responder::Server(server);
             }
         }
-        let mirror = || {
-            let mirrors = self.metadata.streams_of(account).filter(|other| {
-                other.config.mirror_direct && other.config.mirror.as_ref().is_some_and(|mirror| mirror.name == stream)
-            });
-            mirrors.filter_map(|mirror| self.cluster.leader_of(mirror)).min_by_key(|server| !self.is_near(*server))
-        };
+        let mirror = || mirrors().min_by_key(|server| !self.is_near(*server));
         // Without either, the stream's leader sends "no responders". It has the latest configuration.
         leader.or_else(mirror).map_or_else(|| self.leader(account, stream), Responder::Server)
     }

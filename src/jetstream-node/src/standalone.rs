@@ -350,7 +350,7 @@ impl Standalone {
         host: &mut impl Host,
     ) -> Result<(), ApiError> {
         self.start(host);
-        if self.stream.config() == config {
+        if self.stream.config().is_written_as(config) {
             host.perform(Effect::Event(Event::Report(id, StreamReport::Serving { config_version })));
             return Ok(());
         }

@@ -19,6 +19,7 @@ use store::{
 
 use crate::applied::{Applied, AppliedConsumer, FoundSnapshot, Group, configured};
 use crate::error::LocalFault;
+use crate::fast_batches::OpenFastBatches;
 use crate::meta_file::{consumer_meta, stream_meta, unsupported_consumer_meta};
 
 /// A snapshot and its maintenance can leave more blocks that wait for a snapshot; a release repeats both this many times at most.
@@ -169,6 +170,7 @@ impl ReplicaFiles {
             consumers.map(|(config, created, state)| AppliedConsumer::of(&config, created, state)).chain(unsupported),
             &handed.ids,
         );
+        applied.fast_batches = Some(OpenFastBatches::of(handed.fast_batches));
         Ok((applied, handed.subscription_changes))
     }
 
@@ -185,6 +187,7 @@ impl ReplicaFiles {
         context: &mut StreamContext<'_>,
     ) -> Result<Stream, LocalFault> {
         let (config, ids): (_, Vec<_>) = (applied.config().clone(), applied.message_ids().collect());
+        let fast_batches = OpenFastBatches::take(&mut applied.fast_batches);
         let mut unfiled = Vec::new();
         for (_, consumer) in applied.consumers() {
             let config = match consumer.config() {
@@ -240,6 +243,7 @@ impl ReplicaFiles {
                 .add_consumer(parts, context)
                 .map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
+        stream.continue_fast_batches(fast_batches, context);
         Ok(stream)
     }
 

@@ -119,6 +119,8 @@ impl LastState {
             | Change::Source { .. }
             | Change::Config(_)
             | Change::ConfigVersion(_)
+            | Change::FastBatch { .. }
+            | Change::FastBatchEnd(_)
             | Change::Check => {}
         }
     }

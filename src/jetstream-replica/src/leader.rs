@@ -1,16 +1,17 @@
 //! [`StreamLeader`]: a replica that runs the stream.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clock::{Moment, Timestamp};
 use jetstream::LogClock;
-use jetstream::{Stream, StreamContext, StreamParts, SubscriptionChange};
+use jetstream::{FastBatchProgress, Stream, StreamContext, StreamParts, SubscriptionChange};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
 use store::Position;
 
 use crate::applied::{Applied, EntryId};
 use crate::change::Change;
 use crate::error::LocalFault;
+use crate::fast_batches::OpenFastBatches;
 use crate::leader_store::LeaderStore;
 
 const ITS_STORE: &str = "a leader's stream is opened on a LeaderStore";
@@ -40,6 +41,8 @@ pub struct StreamLeader {
     stream: Stream,
     /// The consumers that a newer version has configured, by name: the slot, and what this version does not know.
     offline: BTreeMap<String, (u64, String)>,
+    /// The IDs of the fast batches that are open according to its log.
+    recorded_batches: BTreeSet<Vec<u8>>,
 }
 
 impl StreamLeader {
@@ -53,6 +56,7 @@ impl StreamLeader {
         // Damage that the stream finds while it is opened is repaired before it delivers.
         applied.store_mut().set_allows_gaps(true);
         let log_time = applied.time();
+        let fast_batches = OpenFastBatches::take(&mut applied.fast_batches);
         let store = Box::new(LeaderStore::starting_at(applied, start));
         let consumers = store.consumers().collect::<Vec<_>>();
         let mut stream = Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
@@ -77,7 +81,8 @@ impl StreamLeader {
             context.now.wall = wall;
             added.map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
-        let mut leader = Self { stream, offline };
+        stream.continue_fast_batches(fast_batches, context);
+        let mut leader = Self { stream, offline, recorded_batches: BTreeSet::new() };
         leader.applied_mut().store_mut().set_allows_gaps(false);
         Ok(leader)
     }
@@ -151,6 +156,30 @@ impl StreamLeader {
     /// Records a [`Change::Check`].
     pub fn check(&mut self) {
         self.store().record(&Change::Check);
+    }
+
+    /// Sets the level of the cluster. Until then, what needs a higher one than the first is not recorded.
+    pub(crate) fn set_level(&mut self, allowed: level::Level) {
+        self.store().set_level(allowed);
+    }
+
+    /// Whether [`Self::record_fast_batches`] would record anything.
+    pub(crate) fn has_fast_batch_changes(&mut self) -> bool {
+        let batches = self.stream.fast_batches();
+        batches.has_changes() || batches.open_count() != self.recorded_batches.len()
+    }
+
+    /// Records the fast batches that have ended or changed. It must be part of the round that has their messages.
+    pub(crate) fn record_fast_batches(&mut self) {
+        let batches = self.stream.fast_batches();
+        let ended: Vec<_> = self.recorded_batches.extract_if(.., |id| !batches.is_open(id)).collect();
+        for id in ended {
+            self.store().record(&Change::FastBatchEnd(&id));
+        }
+        for (id, FastBatchProgress { reply, last, stream_seq }) in self.stream.fast_batches().take_changes() {
+            self.store().record(&Change::FastBatch { id: &id, reply: &reply, last, stream_seq });
+            self.recorded_batches.insert(id);
+        }
     }
 
     /// About how many bytes the changes since the last round have; 0 if there are none.

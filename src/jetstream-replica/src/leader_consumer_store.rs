@@ -68,6 +68,22 @@ impl ConsumerStore for LeaderConsumerStore {
         self.newer.last_active
     }
 
+    fn skipped_to(&self) -> u64 {
+        self.newer.skipped_to
+    }
+
+    /// Nothing waits for this change, so the consumer's position stays.
+    fn record_skipped(&mut self, stream_seq: u64) {
+        if stream_seq > self.newer.skipped_to.max(self.state().delivered.stream_seq) {
+            let change = Change::Consumer(self.slot, ConsumerChange::Skipped(stream_seq));
+            let mut round = self.recorder.round();
+            if change.level() <= round.allowed {
+                self.newer.skipped_to = stream_seq;
+                round.record(&change);
+            }
+        }
+    }
+
     fn set_starting(&mut self, stream_seq: u64) -> Result<Position> {
         self.change(ConsumerChange::Starting(stream_seq))
     }

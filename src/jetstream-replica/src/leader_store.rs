@@ -195,6 +195,10 @@ impl LeaderStore {
         &mut self.clock
     }
 
+    pub(crate) fn set_level(&self, allowed: level::Level) {
+        self.recorder.round().allowed = allowed;
+    }
+
     /// Frees the room that is kept for the next round.
     pub(crate) fn shrink(&self) {
         self.recorder.round().shrink();

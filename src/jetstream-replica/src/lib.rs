@@ -13,6 +13,7 @@
 mod applied;
 mod change;
 mod error;
+mod fast_batches;
 mod files;
 mod hand_over_message;
 mod in_flight;

@@ -33,13 +33,22 @@ pub(crate) struct Round {
     run: Option<(u64, Delivery, u64)>,
     /// Changes since the leader began.
     count: u64,
+    /// The level of the cluster, for changes that are left out below their own.
+    pub(crate) allowed: Level,
 }
 
 impl Recorder {
     /// A recorder whose entries have no time before `time`.
     pub(crate) fn new(time: Timestamp) -> Self {
-        let round =
-            Round { full: Vec::new(), entry: head(time).to_vec(), time, is_time_used: false, run: None, count: 0 };
+        let round = Round {
+            full: Vec::new(),
+            entry: head(time).to_vec(),
+            time,
+            is_time_used: false,
+            run: None,
+            count: 0,
+            allowed: Level::FIRST,
+        };
         Self { round: Mutex::new(round), applied: AtomicU64::new(0) }
     }
 

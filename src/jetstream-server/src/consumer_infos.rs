@@ -1,10 +1,25 @@
 //! Describes many consumers of a stream without stopping it for long.
 
 use jetstream::{Stream, StreamContext};
-use jetstream_api::ConsumerInfo;
+use jetstream_api::{ConsumerInfo, StreamConfig};
 use server_core::Batch;
 
 use crate::stream_owner::StreamOwner;
+
+/// A consumer as lists and monitoring show it.
+pub(crate) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Option<ConsumerInfo> {
+    let (mut info, skipped_to) = stream
+        .with_consumer(name, turn, |consumer, upstream, turn| (consumer.info(upstream, turn), consumer.skipped_to()))?;
+    count_skipped(&mut info, skipped_to, stream.config());
+    Some(info)
+}
+
+/// Reports the messages up to `skipped_to` as delivered, if the consumer [does so](jetstream_api::ConsumerConfig::counts_skipped).
+pub(crate) fn count_skipped(info: &mut ConsumerInfo, skipped_to: u64, stream: &StreamConfig) {
+    if stream.num_replicas > 1 && info.config.as_ref().is_some_and(|config| config.counts_skipped(stream.retention)) {
+        info.delivered.stream_seq = info.delivered.stream_seq.max(skipped_to);
+    }
+}
 
 /// Removes what only users of the consumer's account may see: a key is the subject of a message, or a part of it.
 pub(crate) fn hide_subjects(info: &mut ConsumerInfo) {
@@ -13,16 +28,11 @@ pub(crate) fn hide_subjects(info: &mut ConsumerInfo) {
     }
 }
 
-/// Returns what `describe` says of the consumers that still exist; `None` if the stream does not serve here.
+/// Describes the consumers that still exist; `None` if the stream does not serve here.
 ///
 /// A description may have to count the consumer's pending messages, which takes long among many subjects. So the stream first
 /// starts to count for all of them together, and runs between any two descriptions.
-pub(crate) fn describe_each(
-    owner: &StreamOwner,
-    names: &[String],
-    batch: &mut Batch,
-    describe: impl Fn(&mut Stream, &str, &mut StreamContext<'_>) -> Option<ConsumerInfo>,
-) -> Option<Vec<ConsumerInfo>> {
+pub(crate) fn describe_each(owner: &StreamOwner, names: &[String], batch: &mut Batch) -> Option<Vec<ConsumerInfo>> {
     for some in names.chunks(jetstream_api::response::INFOS_MAX) {
         owner.with_stream(batch, |stream, turn| {
             for name in some {
@@ -32,7 +42,7 @@ pub(crate) fn describe_each(
     }
     let mut infos = Vec::with_capacity(names.len());
     for name in names {
-        infos.extend(owner.with_stream(batch, |stream, turn| describe(stream, name, turn))?);
+        infos.extend(owner.with_stream(batch, |stream, turn| described(stream, name, turn))?);
     }
     Some(infos)
 }

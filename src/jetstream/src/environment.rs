@@ -21,6 +21,11 @@ pub trait Environment {
         true
     }
 
+    /// Whether the other streams of the account may be on other servers.
+    fn is_clustered(&self) -> bool {
+        false
+    }
+
     /// Whether a stream of this JetStream stores what the account publishes on subjects of `filter`, even without a leader.
     fn has_stream_on(&self, _filter: &str) -> bool {
         false

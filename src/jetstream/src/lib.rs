@@ -26,7 +26,7 @@ pub use input::{Input, InputKind};
 pub use log_clock::LogClock;
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
-    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, HandedOver, Listener, OpenedStream,
-    Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange, TraceResult, WrittenStates,
-    has_ready_consumers, store_config, store_state, take_redefined,
+    BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,
+    HandedOver, Listener, OpenedStream, Purged, StateWrites, Stream, StreamOnDisk, StreamParts, SubscriptionChange,
+    TraceResult, WrittenStates, has_ready_consumers, store_config, store_state, take_redefined,
 };

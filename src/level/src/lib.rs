@@ -7,7 +7,7 @@
 //! |---|---|
 //! | 1 | the formats of commit 7e798bbd |
 //! | 2 | the formats of commit bfa9840d: `HandOverMessage` between replicas; `StreamReport::Consumers`, and `Change::Consumer` of the cluster metadata; `RelayMessage`, `Change::Leafnode`, `MetaMessage::Brings` and `Collides` for leafnodes; consumers with order by key or dead letters, in entries and snapshots |
-//! | 3 | `StreamConfig::first_created` of undeleted streams; the `Lineage` in the snapshots of replicas; the logs of large MQTT sessions |
+//! | 3 | `StreamConfig::first_created` of undeleted streams; `Change::FastBatch` and `FastBatchEnd`; `ConsumerChange::Skipped`; its sequence and the `Lineage` in the snapshots of replicas; the logs of large MQTT sessions |
 //!
 //! # Adding a format
 //!

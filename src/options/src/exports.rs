@@ -54,7 +54,7 @@ pub(crate) const EXPORT: &[Field<ExportDraft>] = &[
     Field::new(
         &["threshold", "response_threshold", "response_max_time", "response_time"],
         FieldKind::StrictDuration,
-        "Maximum response time (2m).",
+        "Maximum time until a response, or until its next part (2m).",
         |d, e, r| d.threshold = r.strict_duration(e),
     ),
     Field::new(&["latency"], FieldKind::TextOrMap, "Latency metrics: a subject or {sampling, subject}.", |d, e, r| {

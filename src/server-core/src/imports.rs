@@ -297,6 +297,13 @@ impl ReplyRoutes {
         Some(if route.until <= now { Followed::Overdue(route) } else { Followed::Route(route) })
     }
 
+    /// Lets the threshold of a route count from `now`, unless its response has ended.
+    fn renew(&self, subject: &[u8], now: Moment) {
+        if let Some(route) = self.shard(subject).lock().routes.get_mut(subject) {
+            route.until = route.until.max(now + route.terms.threshold);
+        }
+    }
+
     /// Takes a route out; returns what its request was measured for, if it was.
     fn remove(&self, subject: &[u8]) -> Option<Box<Measured>> {
         let route = self.shard(subject).lock().remove(subject)?;
@@ -658,6 +665,10 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     }
     let is_only_traced = from.trace.is_some_and(trace::Trace::is_only);
     let delivered = !is_only_traced && deliver_matching(batch, &publisher, &answer);
+    // A part that nobody receives does not count, or a service could keep the route of a requester that has gone.
+    if delivered && route.terms.response != ResponseKind::Singleton {
+        from.account.reply_routes.renew(key, batch.now.mono);
+    }
     if !delivered && !reply.is_empty() {
         route.importer.reply_routes.remove(reply);
     }

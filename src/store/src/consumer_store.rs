@@ -142,6 +142,15 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
         false
     }
 
+    /// The last sequence of [`ConsumerStore::record_skipped`] since the last reset or configuration, or 0.
+    fn skipped_to(&self) -> u64 {
+        0
+    }
+
+    /// Notes for the reports of other replicas that the filters match nothing more up to this sequence. It is not part of the state:
+    /// a work queue would take the skipped messages for acknowledged ones once a wider filter matches them.
+    fn record_skipped(&mut self, _stream_seq: u64) {}
+
     /// Lets the next delivery be the message behind this one.
     ///
     /// # Errors

@@ -223,7 +223,7 @@ impl ConfigFlags {
         config.mem_storage |= kind.memory;
         config.metadata.extend(kind.metadata.iter().cloned());
         if kind.pause.is_some() {
-            config.pause_until = kind.pause;
+            config.pause_until = kind.pause.map(Into::into);
         }
         if kind.ephemeral {
             config.durable_name.clear();
@@ -276,7 +276,7 @@ impl DeliveryFlags {
                 }
                 Start::Time(time) => {
                     config.deliver_policy = DeliverPolicy::ByStartTime;
-                    config.opt_start_time = Some(time);
+                    config.opt_start_time = Some(time.into());
                 }
             }
         }

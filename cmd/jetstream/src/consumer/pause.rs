@@ -29,7 +29,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut until = args.until;
     if args.guard.allows(invocation, &format!("Pause the consumer {} until {until}?", args.name)).await? {
         let paused = jetstream.pause_consumer(&args.stream, &args.name, Some(until)).await?;
-        until = paused.pause_until.unwrap_or(until);
+        until = paused.pause_until.map_or(until, Into::into);
     } else {
         jetstream.dry_run_pause_consumer(&args.stream, &args.name).await?;
     }

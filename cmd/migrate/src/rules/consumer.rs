@@ -19,7 +19,7 @@ pub(crate) fn is_moved(config: &ConsumerConfig) -> bool {
 }
 
 pub(crate) fn is_held(config: &ConsumerConfig) -> bool {
-    config.pause_until == Some(HELD_UNTIL)
+    config.paused_until() == Some(HELD_UNTIL)
 }
 
 /// Whether a consumer keeps running until the fence. One with the policy `new` can keep that policy only if nothing waits for
@@ -56,7 +56,7 @@ fn has_fixed_start(config: &ConsumerConfig) -> bool {
 
 /// The configuration of a consumer on the target, until the commit.
 pub(crate) fn staged(config: &ConsumerConfig, stream: &StreamConfig, target: &Facts) -> ConsumerConfig {
-    let mut config = ConsumerConfig { pause_until: target.pauses().then_some(HELD_UNTIL), ..config.clone() };
+    let mut config = ConsumerConfig { pause_until: target.pauses().then_some(HELD_UNTIL.into()), ..config.clone() };
     config.metadata.retain(|key, _| !key.starts_with("_nats."));
     let needs_all_replicas = stream.retention != RetentionPolicy::Limits && config.num_replicas != stream.num_replicas;
     if config.num_replicas > stream.num_replicas || needs_all_replicas {

@@ -86,6 +86,10 @@ impl<'a> EntryDecoder<'a> {
             Change::Config(config) => ("update-stream", json!({ "config": parse(config) })),
             Change::ConfigVersion(version) => ("config-version", json!({ "version": version })),
             Change::Check => ("check", json!({})),
+            Change::FastBatch { id, last, stream_seq, .. } => {
+                ("fast-batch", json!({ "batch": text(id), "count": last, "seq": stream_seq }))
+            }
+            Change::FastBatchEnd(id) => ("end-fast-batch", json!({ "batch": text(id) })),
             Change::PutConsumer { slot, name, .. } => {
                 self.consumers.insert(*slot, (*name).to_owned());
                 ("add-consumer", json!({ "consumer": name }))
@@ -120,6 +124,7 @@ fn consumer_change(change: &ConsumerChange<'_>) -> (&'static str, Value) {
             ("ack", json!({ "consumer_seq": consumer_seq, "stream_seq": stream_seq }))
         }
         ConsumerChange::Starting(seq) => ("start-after", json!({ "stream_seq": seq })),
+        ConsumerChange::Skipped(seq) => ("no-match-up-to", json!({ "stream_seq": seq })),
         ConsumerChange::StartingRaised(seq) => ("skip-to", json!({ "stream_seq": seq })),
         ConsumerChange::Reset(seq) => ("reset-sequence", json!({ "stream_seq": seq })),
         ConsumerChange::RedeliveredRemoved(seq) => ("forget-redelivered", json!({ "below": seq })),

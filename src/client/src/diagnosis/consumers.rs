@@ -186,7 +186,7 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
     let mut reasons = Vec::new();
     let waiting = format!("{} to deliver", counted(info.num_pending, "message"));
     if info.paused {
-        let text = format!("is paused until {}, with {waiting}", date(config.pause_until));
+        let text = format!("is paused until {}, with {waiting}", date(config.paused_until()));
         reasons.push(Reason::new(Cause::Paused, text, "Resume it with 'nats-rs consumer resume'."));
     } else if is_advancing {
         return vec![Reason::new(Cause::Advancing, format!("is advancing, with {waiting}"), "")];
@@ -262,7 +262,7 @@ fn without_messages(stream: &StreamInfo, config: &ConsumerConfig, now: Timestamp
         return Some(Reason::no_match(config, &source.subjects));
     }
     let last = stream.state.last_seq;
-    let start = match config.opt_start_time.filter(|time| *time > now) {
+    let start = match config.opt_start_time.map(Timestamp::from).filter(|time| *time > now) {
         Some(time) => date(Some(time)),
         None if config.opt_start_seq > last.saturating_add(1) => format!("sequence {}", config.opt_start_seq),
         None => return None,

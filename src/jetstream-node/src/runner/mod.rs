@@ -390,7 +390,7 @@ impl StreamRunner {
     /// The same for [`Self::follow`].
     pub fn start_following(&self, spec: &StreamSpec, host: &impl Host) -> Option<ConfigWrite> {
         let Role::Standalone(standalone) = &self.role else { return None };
-        let is_update = spec.is_standalone && *standalone.stream.config() != *spec.config;
+        let is_update = spec.is_standalone && !standalone.stream.config().is_written_as(&spec.config);
         is_update.then(|| self.start_config_write(&spec.config, host))?
     }
 

@@ -190,6 +190,7 @@ impl World {
             has_jetstream: !is_system,
             is_system,
             is_copy: false,
+            is_relayed: false,
             has_mirror: &|_| false,
             payload: b"",
         };

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use digest::Digests;
-use jetstream::{DirectGets, Input, StreamContext, consumer_store_config, store_config};
+use jetstream::{DirectGets, FastBatchProgress, Input, StreamContext, consumer_store_config, store_config};
 use jetstream_api::{ConsumerConfig, StreamConfig, json, read_consumer_config, read_stream_config};
 use raft_group::Urgency;
 use snapshot::SnapshotPace;
@@ -22,6 +22,7 @@ use store_format::message_ids::MessageId;
 
 use crate::change::{Change, ConsumerChange, StreamEntry};
 use crate::error::LocalFault;
+use crate::fast_batches::OpenFastBatches;
 use crate::message_ids::MessageIds;
 
 pub use digest::Digest;
@@ -48,6 +49,7 @@ pub struct Applied {
     consumers: BTreeMap<u64, AppliedConsumer>,
     slots: BTreeMap<String, u64>,
     ids: MessageIds,
+    pub(crate) fast_batches: Option<Box<OpenFastBatches>>,
     time: Timestamp,
     /// The last entry that was given.
     last: EntryId,
@@ -84,6 +86,8 @@ pub struct AppliedConsumer {
     pub json: Vec<u8>,
     /// The times of the entries that this replica has applied; snapshots do not contain them.
     pub last_active: store::LastActive,
+    /// See [`ConsumerStore::skipped_to`].
+    pub skipped_to: u64,
     pub(crate) store: MemoryConsumerStore,
 }
 
@@ -107,6 +111,7 @@ impl AppliedConsumer {
             ConsumerChange::Config(config, json) => {
                 store.update_config(*config, json)?;
                 self.json = json.to_vec();
+                self.skipped_to = 0;
             }
             ConsumerChange::Delivered(first, len) => {
                 for step in 0..*len {
@@ -121,9 +126,11 @@ impl AppliedConsumer {
             ConsumerChange::Reset(seq) => {
                 store.reset(*seq)?;
                 self.last_active = store::LastActive::default();
+                self.skipped_to = 0;
             }
             ConsumerChange::Replaced(state) => _ = store.force_update(ConsumerState::clone(state))?,
             ConsumerChange::Switch(change) => _ = store.update_switches(change.clone())?,
+            ConsumerChange::Skipped(seq) => self.skipped_to = *seq,
         }
         Ok(())
     }
@@ -152,13 +159,21 @@ impl AppliedConsumer {
             created,
             json: json::encode(config),
             last_active: store::LastActive::default(),
+            skipped_to: 0,
             store,
         }
     }
 
     pub(crate) fn new(name: &str, created: Timestamp) -> Self {
         let store = MemoryConsumerStore::new(ConsumerStoreConfig::new(AckPolicy::None));
-        Self { name: name.to_owned(), created, json: Vec::new(), last_active: store::LastActive::default(), store }
+        Self {
+            name: name.to_owned(),
+            created,
+            json: Vec::new(),
+            last_active: store::LastActive::default(),
+            skipped_to: 0,
+            store,
+        }
     }
 }
 
@@ -170,6 +185,7 @@ impl Clone for AppliedConsumer {
             created: self.created,
             json: self.json.clone(),
             last_active: self.last_active,
+            skipped_to: self.skipped_to,
             store,
         }
     }
@@ -189,6 +205,7 @@ impl Applied {
             consumers: BTreeMap::new(),
             slots: BTreeMap::new(),
             ids: MessageIds::default(),
+            fast_batches: None,
             time: Timestamp::EPOCH,
             last: EntryId::default(),
             settled: EntryId::default(),
@@ -219,7 +236,7 @@ impl Applied {
     /// Returns the lowest level that can express the state.
     #[must_use]
     pub fn level(&self) -> level::Level {
-        if self.lineage.last().is_some() {
+        if self.lineage.last().is_some() || self.consumers.values().any(|consumer| consumer.skipped_to > 0) {
             return level::Level::THIRD;
         }
         let has_switches = self.consumers.values().any(|consumer| consumer.state().switches.is_some());
@@ -356,6 +373,13 @@ impl Applied {
                 self.config = Arc::new(config);
             }
             Change::ConfigVersion(version) => self.config_version = Some(*version),
+            Change::FastBatch { id, reply, last, stream_seq } => {
+                let progress = FastBatchProgress { reply: reply.to_vec(), last: *last, stream_seq: *stream_seq };
+                self.fast_batches.get_or_insert_default().of_term(self.last.term).insert(id.to_vec(), progress);
+            }
+            Change::FastBatchEnd(id) => {
+                _ = self.fast_batches.get_or_insert_default().of_term(self.last.term).remove(*id)
+            }
             Change::PutConsumer { slot, created, name } => {
                 self.put_consumer(*slot, AppliedConsumer::new(name, *created))
             }

@@ -11,7 +11,7 @@
 //! | the stream's configuration | bytes of JSON |
 //! | its version plus 1, or 0 | number |
 //! | the hash of all entries; how many erasures and purges there were | numbers |
-//! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, u8 (1 if the state was set), state |
+//! | consumers | count, then slot, name, creation time, JSON, ack policy, maximum deliveries, flags u8 (1: the state was set; 2: the next number exists, from level 3 on), how far the filters have skipped, state |
 //! | message IDs | count, then sequence, time, bytes |
 //! | from level 3 on: the [`Lineage`] | up to the end: group, term, index |
 
@@ -281,7 +281,11 @@ impl Applied {
             put_time(out, consumer.created);
             put_counted(out, &consumer.json);
             put_consumer_config(out, consumer.store.config());
-            out.push(consumer.store.is_set().into());
+            let has_skipped = consumer.skipped_to > 0;
+            out.push(u8::from(consumer.store.is_set()) | if has_skipped { HAS_SKIPPED } else { 0 });
+            if has_skipped {
+                put_uvarint(out, consumer.skipped_to);
+            }
             consumer.state().encode_exact(out);
         }
         if Bug::IdsNotInSnapshot.is_on() {
@@ -293,6 +297,9 @@ impl Applied {
         bytes
     }
 }
+
+/// The flag of a consumer whose filters have skipped messages.
+const HAS_SKIPPED: u8 = 2;
 
 /// The snapshot that a replica finds when it starts. Nothing is cut off before [`FoundSnapshot::open`].
 #[derive(Debug)]
@@ -409,10 +416,14 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     for _ in 0..number(cursor)? {
         let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
         let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
-        let (config, is_set) = (consumer_config(cursor)?, cursor.u8("a consumer")? != 0);
+        let (config, flags) = (consumer_config(cursor)?, cursor.u8("a consumer")?);
+        let is_set = flags & !HAS_SKIPPED != 0;
+        let skipped_to = if flags & HAS_SKIPPED == 0 { 0 } else { number(cursor)? };
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?, is_set);
-        consumers
-            .push((slot, AppliedConsumer { name, created, json, last_active: store::LastActive::default(), store }));
+        consumers.push((
+            slot,
+            AppliedConsumer { name, created, json, last_active: store::LastActive::default(), skipped_to, store },
+        ));
     }
     Ok((
         group,

@@ -21,12 +21,14 @@
 //! | 16, 17 | `PutConsumer`; `DropConsumer` | slot, creation time, name; slot |
 //! | 18 | `ConfigVersion` | version |
 //! | 19 | `Check` | nothing |
+//! | 28, 29 | `FastBatch`; `FastBatchEnd` (level 3) | last sequence in the batch, in the stream, ID, reply subject; ID |
 //! | 32 | `Consumer`: configuration | slot, ack policy u8, maximum deliveries (0 for none), JSON |
 //! | 33 | `Consumer`: deliveries | slot, first consumer sequence, first stream sequence, delivery count, time, length of the run |
 //! | 34 | `Consumer`: acknowledgement | slot, consumer sequence, stream sequence |
 //! | 35 to 38 | `Consumer`: start, raised start, reset, forgotten redeliveries | slot, stream sequence |
 //! | 39 | `Consumer`: complete state | slot, [`ConsumerState::encode_exact`]; level 2 if it has switches |
 //! | 40, 41 | `Consumer`: head; dying message (level 2) | slot, the fields of [`SwitchChange`] |
+//! | 47 | `Consumer`: skipped messages (level 3) | slot, stream sequence |
 
 use clock::Timestamp;
 use level::Level;
@@ -34,6 +36,8 @@ use store::{AckPolicy, ConsumerStoreConfig, Delivery, Filter, NewMessage, Purge,
 use store_format::FormatError;
 use store_format::consumer::ConsumerState;
 use store_format::cursor::{Cursor, put_counted, put_uvarint, put_varint};
+
+use crate::fast_batches::FAST_BATCH_LEVEL;
 
 /// The longest entry, unless it has only one change.
 pub const ENTRY_LEN_MAX: usize = 1 << 20;
@@ -114,6 +118,19 @@ pub enum Change<'a> {
     ConfigVersion(u64),
     /// Makes every replica record its [`Digest`](crate::Digest) after this round.
     Check,
+    /// Sets how far a fast batch is stored after this round; see [`jetstream::FastBatchProgress`].
+    FastBatch {
+        /// Its ID.
+        id: &'a [u8],
+        /// The reply subject of its first message.
+        reply: &'a [u8],
+        /// The place of its last message in the batch.
+        last: u64,
+        /// The sequence of its last stored message.
+        stream_seq: u64,
+    },
+    /// Forgets the fast batch with this ID.
+    FastBatchEnd(&'a [u8]),
     /// Creates a consumer in place of any with the same name. Its configuration follows in the same round.
     PutConsumer {
         /// The number by which later changes name it.
@@ -155,6 +172,8 @@ pub enum ConsumerChange<'a> {
     Replaced(Box<ConsumerState>),
     /// Changes the heads or the dying messages.
     Switch(SwitchChange),
+    /// Notes how far the filters have skipped messages, for reports only.
+    Skipped(u64),
 }
 
 impl<'a> StreamEntry<'a> {
@@ -230,6 +249,8 @@ impl<'a> Change<'a> {
     #[must_use]
     pub fn level(&self) -> Level {
         match self {
+            Self::FastBatch { .. } | Self::FastBatchEnd(_) => FAST_BATCH_LEVEL,
+            Self::Consumer(_, ConsumerChange::Skipped(_)) => Level::THIRD,
             Self::Consumer(_, ConsumerChange::Switch(_)) => Level::SECOND,
             Self::Consumer(_, ConsumerChange::Replaced(state)) if state.switches.is_some() => Level::SECOND,
             Self::Append { .. }
@@ -341,6 +362,12 @@ impl<'a> Change<'a> {
             Self::Config(json) => (15, json),
             Self::ConfigVersion(version) => numbers(out, 18, &[*version]),
             Self::Check => (19, &[]),
+            Self::FastBatch { id, reply, last, stream_seq } => {
+                numbers(out, 28, &[*last, *stream_seq]);
+                put_counted(out, id);
+                (28, reply)
+            }
+            Self::FastBatchEnd(id) => (29, id),
             Self::PutConsumer { slot, created, name } => {
                 put_uvarint(out, *slot);
                 put_time(out, *created);
@@ -388,6 +415,11 @@ impl<'a> Change<'a> {
             17 => Self::DropConsumer(number(fields)?),
             18 => Self::ConfigVersion(number(fields)?),
             19 => Self::Check,
+            28 => {
+                let (last, stream_seq) = (number(fields)?, number(fields)?);
+                Self::FastBatch { last, stream_seq, id: fields.counted("a batch")?, reply: rest(fields)? }
+            }
+            29 => Self::FastBatchEnd(rest(fields)?),
             _ => Self::Consumer(number(fields)?, ConsumerChange::decode(kind, fields)?),
         })
     }
@@ -415,6 +447,7 @@ impl<'a> ConsumerChange<'a> {
                 (39, &[])
             }
             Self::Switch(change) => (change.encode(40, out), &[]),
+            Self::Skipped(seq) => numbers(out, 47, &[*seq]),
         }
     }
 
@@ -436,6 +469,7 @@ impl<'a> ConsumerChange<'a> {
             38 => Self::RedeliveredRemoved(number(fields)?),
             39 => Self::Replaced(Box::new(ConsumerState::decode_exact(fields)?)),
             40 | 41 => Self::Switch(SwitchChange::decode(kind == 40, fields)?),
+            47 => Self::Skipped(number(fields)?),
             _ => return Err(inconsistent("a change is of an unknown kind")),
         })
     }

@@ -6,7 +6,7 @@ use store_format::consumer::{Pending, SequencePair};
 use super::*;
 use crate::{Applied, EntryId};
 
-const KINDS: u64 = 31;
+const KINDS: u64 = 34;
 
 /// One change of each kind and scope, by number.
 fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
@@ -60,7 +60,10 @@ fn change<'a>(kind: u64, rng: &mut Rng, bytes: &'a [u8]) -> Change<'a> {
             redelivered: [(b, a)].into(),
             ..ConsumerState::default()
         }))),
-        29 => Change::DropConsumer(a),
+        29 => consumer(ConsumerChange::Skipped(a)),
+        30 => Change::FastBatch { id: one, reply: two, last: a, stream_seq: b },
+        31 => Change::FastBatchEnd(one),
+        32 => Change::DropConsumer(a),
         _ => Change::DropConsumer(1),
     }
 }
@@ -108,7 +111,8 @@ fn a_cut_entry_never_has_a_part_of_a_change() {
     let mut counts = Vec::new();
     for len in 0..=bytes.len() {
         if let Ok(cut) = StreamEntry::decode(&bytes[..len]) {
-            assert_eq!(cut.encode(), bytes[..len]);
+            // The level in the first byte is that of the changes that are left.
+            assert_eq!(cut.encode()[1..], bytes[1..len]);
             assert!(entry.changes.starts_with(&cut.changes));
             counts.push(cut.changes.len());
         }

@@ -16,6 +16,7 @@ use store::Position;
 
 use super::{ReplicaOutput, StreamSpec};
 use crate::change::level_of;
+use crate::fast_batches::FAST_BATCH_LEVEL;
 use crate::{LocalFault, StreamLeader};
 
 /// Messages that one consumer may deliver before others get their turn.
@@ -37,6 +38,8 @@ pub(super) struct Leading {
     unproposed: VecDeque<Bytes>,
     /// Whether an API request waits for the recorded changes.
     is_urgent: bool,
+    /// Whether the group was handing the leadership over at the last proposal.
+    was_handing_over: bool,
     /// When the recorded changes are proposed at the latest, unless entries are in flight.
     round_due: Option<Moment>,
     /// The stream's own deadline, as it was last returned.
@@ -54,6 +57,7 @@ impl Leading {
             start,
             unproposed: VecDeque::new(),
             is_urgent: true,
+            was_handing_over: false,
             round_due: None,
             timer_due: None,
             config_version: leader.applied().config_version(),
@@ -70,6 +74,7 @@ impl Leading {
     ///
     /// The first leader always does, so the log does not depend on the configuration with which a replica was created.
     pub(super) fn configure(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+        self.leader.set_level(spec.level);
         if self.config_version < Some(spec.config_version) {
             self.leader.configure((*spec.config).clone(), spec.config_version, context)?;
             (self.config_version, self.is_urgent) = (Some(spec.config_version), true);
@@ -104,7 +109,12 @@ impl Leading {
         must: bool,
     ) -> Result<(), LocalFault> {
         let now = context.now;
-        let bytes = self.leader.recorded_bytes();
+        // The successor may have started from a snapshot, which has no batches.
+        if !std::mem::replace(&mut self.was_handing_over, group.is_handing_over()) && self.was_handing_over {
+            self.leader.stream().fast_batches().repeat_all();
+        }
+        let has_batches = allowed >= FAST_BATCH_LEVEL && self.leader.has_fast_batch_changes();
+        let bytes = self.leader.recorded_bytes() + usize::from(has_batches);
         if bytes == 0 {
             self.is_urgent = false;
         } else {
@@ -114,6 +124,9 @@ impl Leading {
                 || bytes >= ROUND_BYTES_MAX
                 || (has_room && (self.is_urgent || due <= now.mono || self.leader.stream().has_waiting()))
             {
+                if has_batches {
+                    self.leader.record_fast_batches();
+                }
                 self.unproposed.extend(self.leader.take_entries(now.wall).into_iter().map(Bytes::from));
                 (self.is_urgent, self.round_due) = (false, None);
             }

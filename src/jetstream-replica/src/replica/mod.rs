@@ -49,6 +49,7 @@ use raft_group::{
 };
 use store::{Durability, Position, StoreDirectory};
 
+use crate::fast_batches::FAST_BATCH_LEVEL;
 use crate::store_sync::{StoreSync, SyncInput};
 use crate::{Applied, LocalFault, ReplicaFiles, StreamLeader, SyncSettings};
 use contents::Contents;
@@ -449,6 +450,12 @@ impl StreamReplica {
     /// Returns the stream of a leader, even if it may not respond to requests.
     pub fn led_stream(&mut self) -> Option<&mut Stream> {
         self.contents.leading().map(|leading| leading.leader.stream())
+    }
+
+    /// Whether it leads, and a change of leader would end a fast batch because the level of the cluster is too low to record it.
+    pub fn would_end_fast_batch(&mut self) -> bool {
+        self.spec.level < FAST_BATCH_LEVEL
+            && self.led_stream().is_some_and(|stream| stream.fast_batches().open_count() > 0)
     }
 
     /// See [`RaftGroup::set_taking_over`].

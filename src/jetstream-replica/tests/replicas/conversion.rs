@@ -107,6 +107,31 @@ fn a_stream_keeps_everything_in_both_directions() {
 }
 
 #[test]
+fn a_fast_batch_continues_in_both_directions() {
+    let files = replica_files(&SimDisk::new(1), &config(r#""allow_batched":true"#), false);
+    let send = |stream: &mut Stream, place: &str, context: &mut StreamContext<'_>| {
+        let reply = format!("_I.b.10.fail.{place}.$FI");
+        let input =
+            Input { kind: InputKind::Publish, subject: b"s.a", reply: reply.as_bytes(), headers: b"", payload: b"x" };
+        stream.handle(&input, context);
+    };
+    let ((), sent) = with_context(|context| {
+        let applied = files.create(config(r#""allow_batched":true"#)).unwrap();
+        let mut stream = files.release(applied, &Group::default(), None, context).unwrap();
+        send(&mut stream, "1.0", context);
+        let applied = files.adopt(stream, context).unwrap().0;
+        let mut stream = files.release(applied, &Group::default(), None, context).unwrap();
+        send(&mut stream, "2.1", context);
+        let (applied, account) = (files.adopt(stream, context).unwrap().0, "A".to_owned());
+        let parts = LeaderParts { applied, created: START, account, domain: None, start: Position::default() };
+        let mut leader = StreamLeader::new(parts, context).unwrap();
+        send(leader.stream(), "3.2", context);
+        commit(&mut leader, context);
+    });
+    assert!(sent.ends_with(r#""seq":3,"batch":"b","count":3}"#), "{sent}");
+}
+
+#[test]
 fn a_stream_keeps_the_consumers_that_a_clean_stop_has_not_synced_and_ids_from_a_slow_clock() {
     let (config, disk) = (stream_config("file"), SimDisk::new(1));
     let later = |disk: &SimDisk| ReplicaFiles {

@@ -139,6 +139,23 @@ impl Trio {
         trio
     }
 
+    /// Changes what the meta group says of the stream.
+    pub(crate) fn respecify(&mut self, change: impl FnOnce(&mut StreamSpec)) {
+        change(&mut self.spec);
+        let replicas = self.servers.iter_mut().filter_map(|server| server.replica.as_mut());
+        replicas.for_each(|replica| replica.handle_spec(self.spec.clone()));
+        self.settle();
+    }
+
+    /// Hands the leadership to a server.
+    pub(crate) fn hand_over(&mut self, to: usize) {
+        let (at, id) = (self.leader(), self.servers[to].liveness.server());
+        let begun =
+            self.with(at, |replica, servers, context| replica.step_down(servers, context.now.mono, |it| it == id));
+        assert_eq!(begun, Some(Ok(id)));
+        self.wait_until(|trio| trio.leader() == to);
+    }
+
     fn now(&self) -> Now {
         Now { wall: START + self.elapsed - self.clock_lag, mono: Moment::default() + self.elapsed }
     }

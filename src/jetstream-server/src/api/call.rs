@@ -151,7 +151,7 @@ impl Api {
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let detour = self.response_detour(message, answer.headers.len() + answer.payload.len());
         let sending = Sending { message: Arc::clone(message), account: account.cloned(), answer, audit, detour };
-        let needs_api_thread = detour.is_some() || lacks_interest(&message.as_delivery());
+        let needs_api_thread = detour.is_some() || lacks_interest(&self.context, &message.as_delivery());
         match pending {
             // A stream publishes in its own account, which must not receive the response to the system account.
             Some((owner, receipt)) if needs_api_thread || owner.account().name() != message.account.name.as_str() => {
@@ -229,7 +229,7 @@ impl Sending {
             let is_response = output.subject == request.reply.as_bytes();
             match detour.filter(|_| is_response) {
                 Some(server) => api.send_response(server, &request, (headers, payload), batch),
-                None if is_response && lacks_interest(&request.as_delivery()) => {
+                None if is_response && lacks_interest(&api.context, &request.as_delivery()) => {
                     let (headers, payload, bytes) = (headers.to_vec(), payload.to_vec(), output.body.len());
                     after_interest(
                         &api.context,

@@ -11,6 +11,7 @@ use jetstream_api::response::{
     INFOS_MAX, NAMES_MAX, Page,
 };
 use jetstream_api::switches::ACTIVE_KEY;
+use jetstream_api::time::WrittenTime;
 use jetstream_api::{
     ApiError, ConsumerConfig, ConsumerInfo, ErrorCode, RetentionPolicy, add_answer_metadata, headers, is_valid_group,
     set_consumer_level,
@@ -21,8 +22,7 @@ use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::stream::find;
-use crate::consumer_infos::{describe_each, hide_subjects};
-use crate::consumer_replicas::is_replicated;
+use crate::consumer_infos::{describe_each, described, hide_subjects};
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
@@ -31,21 +31,6 @@ type Names<'a> = (&'a str, &'a str);
 
 fn not_found() -> ApiError {
     ErrorCode::ConsumerNotFound.error()
-}
-
-/// A consumer as lists show it.
-pub(super) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Option<ConsumerInfo> {
-    // Observed: nats-server 2.15.1 counts the messages that the filters have skipped as delivered only for replicated consumers.
-    // Mirrors and sources start after `delivered`, so they get the stored position.
-    let config = stream.consumer(name)?.config();
-    let counts_skipped = is_replicated(config, stream.config()) && !config.sourcing && !config.filters().is_empty();
-    stream.with_consumer(name, turn, |consumer, upstream, turn| {
-        let mut info = consumer.info(upstream, turn);
-        if counts_skipped {
-            info.delivered.stream_seq = info.delivered.stream_seq.max(consumer.skipped_to());
-        }
-        info
-    })
 }
 
 /// A consumer as answers about it alone show it.
@@ -102,7 +87,7 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let names = call.read_stream(&owner, public_names)?;
     let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
     let shown = names.get(range).unwrap_or_default();
-    let consumers = describe_each(&owner, shown, call.batch, described).ok_or_else(|| call.ended())?;
+    let consumers = describe_each(&owner, shown, call.batch).ok_or_else(|| call.ended())?;
     let total = total + offline.len() as u64;
     let mut list =
         ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline };
@@ -195,10 +180,11 @@ pub(super) fn pause(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<C
     let request: ConsumerPauseRequest = call.decode_optional()?;
     let account = call.admit()?;
     let owner = find(call.api.cluster(), account, stream)?;
+    let pause_until = request.pause_until.map(WrittenTime::in_utc);
     let paused = call.change(&owner, |stream, turn| {
         stream.with_consumer(name, turn, |consumer, upstream, turn| {
             let mut config = consumer.config().clone();
-            config.pause_until = request.pause_until;
+            config.pause_until = pause_until;
             set_consumer_level(&mut config);
             let meta = crate::assets::consumer_meta(&config, consumer.created());
             consumer.update(config, &meta, upstream, turn)?;
@@ -207,7 +193,7 @@ pub(super) fn pause(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<C
     })?;
     let (pause, is_held) =
         paused.ok_or_else(not_found)?.map_err(|error| ErrorCode::ConsumerStoreFailed.because(error))?;
-    let (pause_until, pause_remaining) = (request.pause_until, pause.remaining);
+    let pause_remaining = pause.remaining;
     let holds = is_held.then(|| (owner, name.to_owned()));
     Ok(Done { holds, ..ConsumerPaused { paused: pause.is_paused, pause_until, pause_remaining }.into() })
 }

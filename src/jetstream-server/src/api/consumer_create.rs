@@ -10,6 +10,7 @@ use jetstream_api::api_subjects::ConsumerCreateSubject;
 use jetstream_api::request::{ConsumerAction, CreateConsumerRequest};
 use jetstream_api::response::ConsumerCreated;
 use jetstream_api::switches::{self, Switches};
+use jetstream_api::time::WrittenTime;
 use jetstream_api::{
     AccountLimits, AckPolicy, ApiError, ConsumerConfig, ConsumerContext, ConsumerInfo, ErrorCode, Nanos,
     RetentionPolicy, SERVER_VERSION_KEY, ServerLimits, StreamConfig, check_consumer, check_consumer_request,
@@ -251,6 +252,10 @@ impl Adding<'_> {
             }
         }
         complete_changed_consumer(&mut config, &old);
+        // Observed: nats-server 2.15.1 keeps the zone of a pause only until the first update.
+        if config != old {
+            config.pause_until = config.pause_until.map(WrittenTime::in_utc);
+        }
         let others = core.consumers_overlapping(config.filters());
         let others = others.filter(|consumer| consumer.name() != name && is_limitable(consumer.config()));
         check_work_queue_update(self.stream, &config, others.map(|consumer| consumer.config().filters()))?;

@@ -146,9 +146,7 @@ impl Looking<'_> {
             (stream.info(false, turn.now), names)
         });
         let served = served.and_then(|(info, names)| {
-            let consumers = crate::consumer_infos::describe_each(owner, &names, self.batch, |stream, name, turn| {
-                stream.with_consumer(name, turn, |it, upstream, turn| it.info(upstream, turn))
-            });
+            let consumers = crate::consumer_infos::describe_each(owner, &names, self.batch);
             Some((Some(info), consumers?))
         });
         let followed = || {

@@ -43,7 +43,7 @@ pub(super) fn follower_consumers(applied: &Applied, now: Timestamp) -> Vec<Consu
             stream_seq: pair.stream_seq,
             last_active,
         });
-        Some(ConsumerInfo {
+        let mut info = ConsumerInfo {
             stream_name: applied.config().name.clone(),
             name: consumer.name.clone(),
             created: Some(consumer.created),
@@ -55,7 +55,9 @@ pub(super) fn follower_consumers(applied: &Applied, now: Timestamp) -> Vec<Consu
             num_redelivered: state.redelivered.len() as u64,
             ts: Some(now),
             ..ConsumerInfo::default()
-        })
+        };
+        crate::consumer_infos::count_skipped(&mut info, consumer.skipped_to, applied.config());
+        Some(info)
     });
     infos.collect()
 }

@@ -235,7 +235,7 @@ impl<'a> Shell<'a> {
 
     fn configure(&self, config: Arc<StreamConfig>) {
         let (owner, old) = (self.owner, self.owner.config());
-        if old != config {
+        if !Arc::ptr_eq(&old, &config) && !old.is_written_as(&config) {
             owner.config.store(Arc::clone(&config));
             // An owner that is not in the account has no reservation.
             if let Some(me) = owner.account.stream(&owner.name).filter(|listed| std::ptr::eq(&**listed, owner)) {
@@ -399,6 +399,10 @@ impl Environment for Surroundings<'_> {
 
     fn has_interest(&self, subject: &[u8]) -> bool {
         self.0.account.state().has_receiver(subject)
+    }
+
+    fn is_clustered(&self) -> bool {
+        self.0.context.is_clustered()
     }
 
     fn has_stream_on(&self, filter: &str) -> bool {

@@ -82,6 +82,9 @@ impl Consumer {
         if matches!(step, Step::Done | Step::Yield) {
             return Delivered::More;
         }
+        if self.config.counts_skipped(upstream.retention) {
+            self.store.record_skipped(self.cursor.skipped_to());
+        }
         if self.settings.is_pull {
             let is_due = self.waiting.deadline().is_some_and(|at| at <= now);
             // A request that came during a count was not checked, and `max_ack_pending` may hide the end of the stream.

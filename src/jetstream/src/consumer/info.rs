@@ -8,10 +8,11 @@ use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
 
 impl Consumer {
-    /// The end of the stream when the consumer last found no further message for its filters; 0 before that. It is not stored.
+    /// The end of the stream when the consumer last found no further message for its filters, also under an earlier leader; 0 before
+    /// that.
     #[must_use]
     pub fn skipped_to(&self) -> u64 {
-        self.cursor.skipped_to()
+        self.cursor.skipped_to().max(self.store.skipped_to())
     }
 
     /// Returns the first unacknowledged message from a sequence on, and the bytes that were read for it.

@@ -35,6 +35,7 @@ impl Consumer {
         let now = self.read_time(context);
         let config = *self.store.config();
         self.store.update_config(config, meta)?;
+        let until = until.map(Into::into);
         if self.config.pause_until != until {
             self.config.pause_until = until;
             self.record_pause(now);
@@ -88,7 +89,8 @@ impl Consumer {
     /// Tells whether the consumer is paused.
     pub(super) fn advise_pause(&self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
         let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
-        let (paused, pause_until) = (self.activity.paused_until.is_some(), self.config.pause_until);
+        let (paused, pause_until) =
+            (self.activity.paused_until.is_some(), self.config.pause_until.map(Timestamp::from));
         let domain = advisory_domain(upstream);
         self.advise(Event::ConsumerPause { stream, consumer, paused, pause_until, domain }, context);
     }

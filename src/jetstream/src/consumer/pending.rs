@@ -71,7 +71,7 @@ impl Cursor {
             DeliverPolicy::Last if filters.is_empty() => state.last_seq,
             DeliverPolicy::Last => store.filtered_state(filters, 1)?.last_seq,
             DeliverPolicy::New => state.last_seq + 1,
-            DeliverPolicy::ByStartTime => match config.opt_start_time {
+            DeliverPolicy::ByStartTime => match config.opt_start_time.map(Timestamp::from) {
                 Some(time) if filters.is_empty() => store.seq_from_time(time)?,
                 // Observed: nats-server 2.15.1 starts at the first match of the stream, unless that is its last message.
                 Some(time) => {

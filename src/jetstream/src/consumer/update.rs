@@ -103,7 +103,7 @@ impl Consumer {
         }
         check_consumer_reset(&self.config, seq)?;
         if self.config.deliver_policy == DeliverPolicy::ByStartTime {
-            let start_time = self.config.opt_start_time.unwrap_or_default();
+            let start_time = self.config.opt_start_time.map(clock::Timestamp::from).unwrap_or_default();
             let first = upstream.store.seq_from_time(start_time).map_err(|error| refusal(&error))?;
             if seq < first {
                 return Err(ErrorCode::ConsumerInvalidReset.because("below start time"));

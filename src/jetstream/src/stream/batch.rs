@@ -202,7 +202,8 @@ impl AtomicBatches {
 impl Stream {
     /// Forgets the batches of both kinds that are not complete, because the stream ends.
     pub fn abandon_batches(&mut self, environment: &dyn Environment) {
-        let open = [(BatchKind::Atomic, self.publishing.atomic.len()), (BatchKind::Fast, self.publishing.fast.len())];
+        let open =
+            [(BatchKind::Atomic, self.publishing.atomic.len()), (BatchKind::Fast, self.publishing.fast.open_count())];
         self.publishing.atomic = AtomicBatches::default();
         self.publishing.fast = FastBatches::default();
         for (kind, count) in open {

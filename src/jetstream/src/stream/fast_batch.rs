@@ -1,5 +1,8 @@
 //! Fast batches: messages in a row, acknowledged every so often, as the publisher's reply subjects say.
 //!
+//! A batch outlives its leader: the next one continues after the last message that was committed, see [`FastBatchProgress`]. Messages
+//! that were lost in between are a gap like any other, which ends the batch unless its publisher allows gaps.
+//!
 //! Source: ADR-50, batch publishing.
 
 use std::borrow::Cow;
@@ -95,6 +98,17 @@ pub(super) struct FastPlace {
     sequence: u64,
 }
 
+/// What a stream needs to continue the fast batch of an earlier leader.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FastBatchProgress {
+    /// The reply subject of its first message, which has its ID and its settings.
+    pub reply: Vec<u8>,
+    /// The batch sequence of the last message that came.
+    pub last: u64,
+    /// The stream sequence of the last one that was stored.
+    pub stream_seq: u64,
+}
+
 /// A batch under way.
 #[derive(Debug)]
 struct FastBatch {
@@ -104,6 +118,8 @@ struct FastBatch {
     last: u64,
     /// The stream sequence of the last durable one.
     stream_seq: u64,
+    /// The stream sequence of the last stored one, durable or not.
+    stored_seq: u64,
     /// The batch sequence up to which everything is durable.
     durable: u64,
     /// The batch sequence of the last acknowledgement.
@@ -117,6 +133,9 @@ struct FastBatch {
     gap_ok: bool,
     /// Whether no more messages are taken.
     is_ending: bool,
+    /// Whether [`FastBatches::take_changes`] has ever returned it, and whether it has changed since.
+    is_recorded: bool,
+    is_changed: bool,
     /// The reply subject of its first message.
     first_reply: Vec<u8>,
     /// The reply subject of the message that has ended the batch.
@@ -125,6 +144,10 @@ struct FastBatch {
 }
 
 impl FastBatch {
+    fn progress(&self) -> FastBatchProgress {
+        FastBatchProgress { reply: self.first_reply.clone(), last: self.last, stream_seq: self.stored_seq }
+    }
+
     fn send_ack(&self, reply: &[u8], outputs: &mut Outputs) {
         send_flow(reply, &BatchFlow::Ack { seq: self.acknowledged, msgs: self.ack_msgs }, outputs);
     }
@@ -150,7 +173,7 @@ impl FastBatch {
 
 /// The fast batches of a stream.
 #[derive(Debug, Default)]
-pub(super) struct FastBatches {
+pub struct FastBatches {
     /// Those that take messages, by id.
     open: BTreeMap<Vec<u8>, FastBatch>,
     /// Those that take no more and wait for the device, by number; their ids are free.
@@ -160,13 +183,48 @@ pub(super) struct FastBatches {
 }
 
 impl FastBatches {
-    pub(super) fn len(&self) -> usize {
+    /// How many take messages.
+    #[must_use]
+    pub fn open_count(&self) -> usize {
         self.open.len()
     }
 
-    /// Sends each publisher how far its batch is stored, because the next leader does not know the batch.
+    /// Whether the batch with this ID takes messages.
+    #[must_use]
+    pub fn is_open(&self, id: &[u8]) -> bool {
+        self.open.contains_key(id)
+    }
+
+    /// Whether [`Self::take_changes`] would return any.
+    #[must_use]
+    pub fn has_changes(&self) -> bool {
+        self.open.values().any(|batch| batch.is_changed)
+    }
+
+    /// Returns the open batches that have changed since the last call, with their IDs. The caller records them for the next leader,
+    /// together with all messages so far.
+    pub fn take_changes(&mut self) -> Vec<(Vec<u8>, FastBatchProgress)> {
+        let mut changes = Vec::new();
+        for (id, batch) in self.open.iter_mut().filter(|(_, batch)| batch.is_changed) {
+            (batch.is_recorded, batch.is_changed) = (true, false);
+            changes.push((id.clone(), batch.progress()));
+        }
+        changes
+    }
+
+    /// Lets [`Self::take_changes`] return all open batches.
+    pub fn repeat_all(&mut self) {
+        self.open.values_mut().for_each(|batch| batch.is_changed = true);
+    }
+
+    /// Returns the open batches by ID.
+    pub(super) fn progress(&self) -> BTreeMap<Vec<u8>, FastBatchProgress> {
+        self.open.iter().map(|(id, batch)| (id.clone(), batch.progress())).collect()
+    }
+
+    /// Sends the publishers how far their batches are stored, unless the next leader does that when it continues them.
     pub(super) fn report_progress(&self, outputs: &mut Outputs) {
-        for batch in self.open.values().chain(self.ending.values()) {
+        for batch in self.open.values().filter(|batch| !batch.is_recorded).chain(self.ending.values()) {
             send_flow(&batch.first_reply, &BatchFlow::Ack { seq: batch.durable, msgs: batch.ack_msgs }, outputs);
         }
     }
@@ -197,6 +255,7 @@ impl FastBatches {
         let deadline = context.now.mono + limits.batch_timeout;
         if let Some(batch) = self.open.get_mut(fast.id) {
             batch.deadline = deadline;
+            batch.is_changed = true;
             return Ok(());
         }
         if fast.sequence != 1 {
@@ -214,6 +273,7 @@ impl FastBatches {
             number,
             last: 0,
             stream_seq: 0,
+            stored_seq: 0,
             durable: 0,
             acknowledged: 0,
             pending: 0,
@@ -221,6 +281,8 @@ impl FastBatches {
             ack_msgs_max: fast.flow,
             gap_ok: fast.gap_ok,
             is_ending: false,
+            is_recorded: false,
+            is_changed: true,
             first_reply: reply.to_vec(),
             end_reply: Vec::new(),
             deadline,
@@ -423,6 +485,32 @@ impl FastBatches {
 }
 
 impl Stream {
+    /// Returns its fast batches, for a leader that records them.
+    pub fn fast_batches(&mut self) -> &mut FastBatches {
+        &mut self.publishing.fast
+    }
+
+    /// Continues the fast batches of an earlier leader, whose messages are durable. Each publisher hears how far its batch is
+    /// stored, or that there is no room for it here.
+    pub fn continue_fast_batches(
+        &mut self,
+        batches: impl Iterator<Item = FastBatchProgress>,
+        context: &mut StreamContext<'_>,
+    ) {
+        for FastBatchProgress { reply, last, stream_seq } in batches {
+            let Some(FastReply::Of(fast)) = FastReply::read(&reply) else { continue };
+            if let Err(error) = self.publishing.fast.open(&fast, &reply, context) {
+                self.refuse(&reply, error, context);
+            } else if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
+                (batch.last, batch.durable, batch.acknowledged) = (last, last, last);
+                (batch.stream_seq, batch.stored_seq) = (stream_seq, stream_seq);
+                if !self.config.no_ack {
+                    batch.send_ack(&reply, context.outputs);
+                }
+            }
+        }
+    }
+
     /// Takes a message of a fast batch.
     pub(super) fn publish_fast(
         &mut self,
@@ -492,10 +580,11 @@ impl Stream {
         };
         let number = self.publishing.fast.open.get(fast.id).map_or(0, |batch| batch.number);
         extra.fast_batch = Some(FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence });
-        self.store_as(message, Some(extra), Place::Next, context)?;
+        let stored_seq = self.store_as(message, Some(extra), Place::Next, context)?;
         self.counters.extend(stage.into_counters());
         if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
             batch.pending += 1;
+            batch.stored_seq = stored_seq;
         }
         Ok(())
     }

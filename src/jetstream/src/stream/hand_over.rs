@@ -1,5 +1,6 @@
 //! [`HandedOver`]: what a stream with one replica leaves to the replica that continues it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use clock::Timestamp;
@@ -8,7 +9,7 @@ use store::StreamStore;
 use store_format::consumer::ConsumerState;
 use store_format::message_ids::MessageId;
 
-use super::{Stream, SubscriptionChange};
+use super::{FastBatchProgress, Stream, SubscriptionChange};
 use crate::environment::StreamContext;
 
 /// The state of a stream that has ended. The store also has its schedules and the positions of its sources.
@@ -22,6 +23,8 @@ pub struct HandedOver {
     pub consumers: Vec<(ConsumerConfig, Timestamp, Option<ConsumerState>)>,
     /// The message IDs of the duplicate window, oldest first.
     pub ids: Vec<MessageId>,
+    /// The open fast batches by ID.
+    pub fast_batches: BTreeMap<Vec<u8>, FastBatchProgress>,
     /// The subscriptions of mirrors and sources that end.
     pub subscription_changes: Vec<SubscriptionChange>,
 }
@@ -34,10 +37,11 @@ impl Stream {
     /// The store fails.
     pub fn hand_over(mut self, context: &mut StreamContext<'_>) -> Result<HandedOver, store::Error> {
         self.stop_sourcing();
-        self.abandon_batches(context.environment);
         while let Some(request) = self.start_sync(context) {
             self.handle_synced(request.run(), context);
         }
+        let fast_batches = self.publishing.fast.progress();
+        self.abandon_batches(context.environment);
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         if self.dedupe.take_unread() {
             let from = self.dedupe.first_of_window(self.store.as_mut(), self.last.seq, context.now.wall)?;
@@ -56,6 +60,7 @@ impl Stream {
             store: self.store,
             consumers,
             ids: self.dedupe.all(),
+            fast_batches,
             subscription_changes,
         })
     }

@@ -120,7 +120,7 @@ impl Stream {
     }
 
     /// Ends the stream on a server that no longer leads it. Waiting pull requests receive `409 Leadership Change`; publishers of
-    /// messages in flight receive no response, except that fast batches are acknowledged as far as they are stored.
+    /// messages in flight receive no response, except that fast batches which end here are acknowledged as far as they are stored.
     /// Only [`Stream::next_subscription_change`] and [`Stream::into_store`] may follow.
     pub fn resign(&mut self, context: &mut StreamContext<'_>) {
         self.stop_sourcing();

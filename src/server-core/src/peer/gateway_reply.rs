@@ -18,6 +18,7 @@ use parking_lot::Mutex;
 use protocol::{Queues, Word, WordBuf};
 
 use super::{Ingress, Peer, PeerKind, to_peer};
+use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::deliver::{Message, Publisher};
 use crate::imports::deliver_matching;
@@ -71,6 +72,17 @@ impl Gateways {
     pub fn to(&self, cluster: &str) -> Option<Arc<Peer>> {
         let hash = name_hash(cluster);
         self.outbound.load().iter().find(|peer| peer.traits.hash == hash && !peer.is_closed()).cloned()
+    }
+
+    /// Whether a request with this reply subject has just come from a cluster to which there is no outbound connection, so that a
+    /// response would be lost.
+    #[must_use]
+    pub fn lacks_way_back(&self, account: &AccountState, reply: &[u8]) -> bool {
+        account.interest.gateway_replies.get(reply).is_some_and(|redirect| {
+            let is_from = |cluster: &NameHash| redirect.prefix[GATEWAY_REPLIES.len()..].starts_with(cluster);
+            !is_from(&self.cluster)
+                && !self.outbound.load().iter().any(|peer| is_from(&peer.traits.hash) && !peer.is_closed())
+        })
     }
 
     /// Removes one.

@@ -1,6 +1,7 @@
 //! Seeded simulations of clusters, gateways and leafnodes.
 
 mod network;
+mod responses;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -274,7 +274,7 @@ fn connection(id: u64, kind: ConnectionKind, port: u16, link: Box<dyn Link>) -> 
 fn view(options: &options::Options, directory: &AccountDirectory, id: String) -> ServerView {
     let state = |name: &str| directory.get_or_create(&AccountName::new(name), &AccountCounters::default());
     let graph = AccountGraph::build(&options.accounts.accounts, options.system_account().as_ref())
-        .expect("there are no imports");
+        .expect("the imports are valid");
     let entries = graph.accounts().map(|view| {
         (
             view.name().clone(),
@@ -288,7 +288,8 @@ fn view(options: &options::Options, directory: &AccountDirectory, id: String) ->
         info_line: InfoLine::new(&info),
         accounts: entries.collect(),
         authenticator: Arc::new(
-            Authenticator::compile(&options.auth.config, &[], &AuthContext::default()).expect("there are no users"),
+            Authenticator::compile(&options.auth.config, &options.accounts.accounts, &AuthContext::default())
+                .expect("the users are valid"),
         ),
         trusted_proxies: TrustedProxies::default(),
         global_account: state(AccountName::GLOBAL),

@@ -47,6 +47,7 @@ pub(crate) fn route(
         has_jetstream: account.is_some() || concerned != message.account.name.as_str(),
         is_system,
         is_copy: message.arrival == Arrival::Copied,
+        is_relayed: message.arrival == Arrival::Relayed,
         has_mirror: &|stream| account.is_some_and(|account| account.mirrors().any(stream).is_some()),
         payload: message.payload,
     };
@@ -71,7 +72,7 @@ pub(crate) fn route(
     if responder == Responder::Anyone || responder == Responder::Server(own) {
         // The error for a missing stream can return on the link to a leafnode, and needs no interest there.
         let has_detour = responder == Responder::Anyone && envelope.as_ref().is_some_and(|it| it.entrance.is_some());
-        if is_traffic && !has_detour && lacks_interest(message) {
+        if is_traffic && !has_detour && lacks_interest(context, message) {
             let account = account.cloned();
             after_interest(context, Arc::new(message.to_message()), (0, batch.now.mono), move |api, batch, request| {
                 route_again(&api.context(), account.as_ref(), batch, request);
@@ -105,6 +106,10 @@ pub(crate) fn route(
     let mut envelope = envelope.unwrap_or_else(|| Envelope::of(context, message));
     if crosses_leafnode {
         envelope.entrance.get_or_insert_with(|| Entrance::here(cluster, message.account));
+    }
+    if request.is_some_and(|request| routing.fails_at_once(request)) {
+        give_up(context, account, message, envelope);
+        return false;
     }
     let hop = envelope.state.count_hop();
     if hop.is_none() || !send(batch, &envelope.around(message).as_delivery()) {
@@ -164,6 +169,16 @@ pub(in crate::api) fn hold(
             return;
         }
     }
+    give_up(context, account, message, envelope);
+}
+
+/// Lets this server respond that no other one can.
+fn give_up(
+    context: &ApiContext,
+    account: Option<&Arc<JsAccount>>,
+    message: &InternalDelivery<'_>,
+    mut envelope: Envelope,
+) {
     envelope.state.give_up();
     if let Some(account) = account {
         pulls::remember(context, account, message, None);
@@ -177,8 +192,13 @@ pub(in crate::api) fn hold(
 /// has, which relays it. That way can be the faster one, so the server that responds waits for the interest. A stream responds to
 /// pull requests and direct gets by itself, so these wait before the stream takes them. Other requests are executed at once, to
 /// keep their order, and only their responses wait.
-pub(in crate::api) fn lacks_interest(request: &InternalDelivery<'_>) -> bool {
-    request.arrival == Arrival::Relayed && !request.reply.is_empty() && !request.account.has_receiver(request.reply)
+///
+/// Shortly after a start, a request may also come from a cluster to which this server has not connected its gateway yet.
+pub(in crate::api) fn lacks_interest(context: &ApiContext, request: &InternalDelivery<'_>) -> bool {
+    let (account, reply) = (request.account, request.reply);
+    let lacks_gateway =
+        || context.published.view().gateways.as_ref().is_some_and(|it| it.lacks_way_back(account, reply));
+    request.arrival == Arrival::Relayed && !reply.is_empty() && (!account.has_receiver(reply) || lacks_gateway())
 }
 
 /// Has an API thread run `then`, which holds `bytes`, once the interest has arrived. It is dropped if none arrives, or if too many
@@ -207,7 +227,7 @@ fn look_for_interest<F>(
     let (account, dropped) = (request.account.name.clone(), &context.requests.dropped_relayed);
     let Some(pause) = pause_for_interest(waited) else { return dropped.record(DropCause::NoInterest, &account, now) };
     let is_held = context.requests.hold(Held::Interest, &account, (pause, bytes), move |api, batch| {
-        if lacks_interest(&request.as_delivery()) {
+        if lacks_interest(&api.context(), &request.as_delivery()) {
             look_for_interest(&api.context(), request, bytes, (waited + pause, batch.now.mono), then);
         } else {
             then(api, batch, &request);

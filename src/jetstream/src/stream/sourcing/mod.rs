@@ -469,10 +469,10 @@ fn stored_block<'a>(block: &'a [u8], is_unwanted: impl Fn(&[u8]) -> bool) -> std
 }
 
 /// Where a message of a stream begins if there is no better place.
-fn start_at(seq: u64, time: Option<clock::Timestamp>) -> Start {
+fn start_at(seq: u64, time: Option<jetstream_api::time::WrittenTime>) -> Start {
     match (seq, time) {
         (1.., _) => Start::Seq(seq),
-        (0, Some(time)) => Start::Time(time),
+        (0, Some(time)) => Start::Time(time.instant()),
         (0, None) => Start::Beginning,
     }
 }

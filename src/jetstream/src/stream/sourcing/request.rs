@@ -183,7 +183,7 @@ impl Wanted<'_> {
         let (deliver_policy, opt_start_seq, opt_start_time) = match start {
             Start::Beginning => (DeliverPolicy::All, 0, None),
             Start::Seq(seq) => (DeliverPolicy::ByStartSequence, *seq, None),
-            Start::Time(time) => (DeliverPolicy::ByStartTime, 0, Some(*time)),
+            Start::Time(time) => (DeliverPolicy::ByStartTime, 0, Some((*time).into())),
         };
         let key = |what: &str| format!("_nats.{}.{what}", role.key());
         let mut metadata: std::collections::BTreeMap<_, _> =

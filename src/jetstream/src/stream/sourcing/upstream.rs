@@ -35,7 +35,7 @@ const JITTER: Duration = Duration::from_millis(100);
 const CREATION_WAIT: Duration = Duration::from_secs(30);
 /// The same for a durable consumer, which is there already.
 const RESET_WAIT: Duration = Duration::from_secs(5);
-/// The waits for the first requests in a row to another domain or account. A leafnode connection that breaks loses requests
+/// The waits for the first requests in a row that may go to another server. A connection that breaks loses requests and responses
 /// without notice, so they are repeated soon. The waits grow, because the other server may only be slow.
 const SHORT_WAITS: [Duration; 5] = [
     Duration::from_secs(2),
@@ -182,7 +182,7 @@ pub(super) struct Upstream {
     requested_at: Option<Moment>,
     /// The subject of the last request if it has reached no server, and when to check that again.
     unreached: Option<(String, Moment)>,
-    /// Requests in a row that had no answer.
+    /// Requests in a row that had no answer, or have found no leader.
     unanswered: usize,
     heard_at: Option<Moment>,
     failures: u32,
@@ -280,7 +280,7 @@ impl Upstream {
         if is_asking {
             self.unanswered += 1;
         }
-        if is_asking && self.short_wait().is_none() {
+        if is_asking && self.short_wait(context).is_none() {
             self.failures += 1;
             self.error = Some(self.setup_failed("no answer to the request for a consumer"));
         }
@@ -293,8 +293,9 @@ impl Upstream {
     }
 
     /// How long the next answer may take, if a missing one is more likely lost than late.
-    fn short_wait(&self) -> Option<Duration> {
-        SHORT_WAITS.get(self.unanswered).copied().filter(|_| self.config.external.is_some() && self.unreached.is_none())
+    fn short_wait(&self, context: &StreamContext<'_>) -> Option<Duration> {
+        let may_leave_server = self.config.external.is_some() || context.environment.is_clustered();
+        SHORT_WAITS.get(self.unanswered).copied().filter(|_| may_leave_server && self.unreached.is_none())
     }
 
     /// A durable consumer that didn't answer was heard.
@@ -398,7 +399,7 @@ impl Upstream {
         context.outputs.request(subject.as_bytes(), reply.as_bytes(), &headers, &body);
         self.unreached = (!context.environment.is_reachable(subject.as_bytes()))
             .then_some((subject, context.now.mono + REACH_CHECK));
-        let wait = self.short_wait().map_or(wait, |short| short.min(wait));
+        let wait = self.short_wait(context).map_or(wait, |short| short.min(wait));
         self.state = State::Asking { answers, until: context.now.mono + wait, deliver_subject, offer };
     }
 
@@ -412,7 +413,8 @@ impl Upstream {
     ) -> Option<(Accepted, ConsumerInfo)> {
         let State::Asking { offer, .. } = &self.state else { return None };
         let offer = *offer;
-        (self.unreached, self.unanswered) = (None, 0);
+        self.unreached = None;
+        let unanswered = std::mem::take(&mut self.unanswered);
         let answer = match decode_response::<ConsumerCreated>(input.payload) {
             Ok(answer) => answer,
             // What isn't an answer may be somebody else's; patience decides.
@@ -429,6 +431,14 @@ impl Upstream {
             Ok(None) => self.setup_failed("invalid consumer create response"),
             Err(refusal) => refusal,
         };
+        // After a start or a failure, the origin has a leader again within seconds.
+        if refusal.is(ErrorCode::ClusterNotAvail) || refusal.is(ErrorCode::StreamOffline) {
+            self.unanswered = unanswered + 1;
+            if unanswered < SHORT_WAITS.len() {
+                self.refuse(refusal, subscription_changes, context);
+                return None;
+            }
+        }
         self.take_refusal(refusal, offer, ask, subscription_changes, context);
         None
     }

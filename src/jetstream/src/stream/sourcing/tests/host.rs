@@ -19,13 +19,17 @@ use crate::stream::{Listener, Stream, StreamParts, SubscriptionChange, store_con
 const START: i64 = 1_700_000_000_000_000_000;
 const BUDGET: usize = 1000;
 
-/// Who listens to what.
+/// Who listens to what, and whether there are other servers.
 #[derive(Debug, Default)]
-pub(super) struct Ears(pub(super) BTreeSet<Vec<u8>>);
+pub(super) struct Ears(pub(super) BTreeSet<Vec<u8>>, pub(super) bool);
 
 impl Environment for Ears {
     fn has_interest(&self, subject: &[u8]) -> bool {
         self.0.contains(subject)
+    }
+
+    fn is_clustered(&self) -> bool {
+        self.1
     }
 
     fn pressure(&self, _subject: &[u8]) -> u8 {

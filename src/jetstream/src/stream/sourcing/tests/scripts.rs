@@ -79,6 +79,7 @@ impl Runner {
                 self.host().publish(subject, "", payload);
             }
             "from" => self.sender = rest.parse::<usize>().expect("a number") - 1,
+            "cluster" => self.host().ears.1 = true,
             "hold" => self.host().holds_syncs = true,
             "sync" => {
                 self.host().holds_syncs = false;
