@@ -20,6 +20,8 @@ no_auth_user: app";
 
 const EXTENDS: &str = "store_dir: \"@DIR@/store\", domain: all, extension_hint: will_extend";
 
+const BOTH_STORE: &str = "streams with the same subjects on both sides both store a message";
+
 /// The cluster `C` with the domain `all`, and the leafnode ports of its servers.
 fn start_hub(size: usize) -> (Cluster, Vec<ReservedPort>) {
     let ports: Vec<_> = (0..size).map(|_| ReservedPort::new().unwrap()).collect();
@@ -61,6 +63,32 @@ fn wait_for_health(server: &Server, text: &str) {
         if health.contains(text) { Ok(()) } else { Err(health.into()) }
     };
     retry(text, reported).unwrap_or_else(|error| panic!("{error}\n{}", server.log()));
+}
+
+/// Waits until a leafnode that cannot join is healthy and warns of it.
+fn wait_for_conflict(server: &Server, cause: &str) {
+    let reported = || {
+        let health = server.monitor("/healthz")?.json()?;
+        let warnings = health["warnings"].to_string();
+        let is_reported = warnings.contains(cause) && warnings.contains(BOTH_STORE);
+        if health["status"] == "ok" && is_reported { Ok(()) } else { Err(health.to_string().into()) }
+    };
+    retry(cause, reported).unwrap_or_else(|error| panic!("{error}\n{}", server.log()));
+    wait_for_log(server, BOTH_STORE);
+}
+
+/// Waits until a message of `from` reaches `to`, and checks that none on `blocked` has arrived before it.
+fn expect_crossing(from: &Server, to: &Server, user: &str, blocked: &[&str]) {
+    let [mut sender, mut receiver] = [from, to].map(|server| Client::connect(server.address(), user).unwrap());
+    receiver.subscribe("*.*.crossing").unwrap();
+    receiver.set_patience(Duration::from_millis(100));
+    let cross = || {
+        for prefix in blocked.iter().chain(&["plain.message"]) {
+            sender.publish(&format!("{prefix}.crossing"), "", &[], b"")?;
+        }
+        receiver.next_message()
+    };
+    assert_eq!(retry("a message", cross).unwrap().subject, "plain.message.crossing");
 }
 
 fn api(server: &Server, request: &str, body: &Value) -> Value {
@@ -211,11 +239,11 @@ fn a_single_server_whose_streams_collide_with_those_of_the_hub_does_not_join_and
     let (joined, refused, own) = if names.to_string().contains("\"S\"") { (0, 1, "T") } else { (1, 0, "S") };
     wait_for_health(&leafnodes[joined], "\"ok\"");
     wait_for_info(&leafnodes[refused], own, |info| info["state"]["messages"] == 1);
-    wait_for_health(&leafnodes[refused], "give it another domain");
+    wait_for_conflict(&leafnodes[refused], "give it another domain");
     leafnodes[refused].kill().unwrap();
     leafnodes[refused].restart().unwrap();
-    wait_for_health(&leafnodes[refused], "give it another domain");
-    store(&leafnodes[refused], "S", 2..=2);
+    wait_for_conflict(&leafnodes[refused], "give it another domain");
+    Client::connect(leafnodes[refused].address(), "").unwrap().request("S", &[], b"").unwrap();
     wait_for_info(&leafnodes[refused], own, |info| info["state"]["messages"] == 2);
     assert!(!leafnodes[refused].log().contains("orphan"));
 }
@@ -234,21 +262,24 @@ fn a_leafnode_with_a_copy_of_the_store_of_another_keeps_the_stream_that_was_dele
         hub.api(&format!("STREAM.DELETE.{stream}"), &Value::Null).unwrap();
     }
     copy.restart().unwrap();
-    wait_for_health(&copy, "give it another domain");
+    wait_for_conflict(&copy, "give it another domain");
     wait_for_info(&copy, "S", |info| info["state"]["messages"] == 1);
 }
 
 #[test]
-fn a_server_of_a_cluster_whose_stream_collides_joins_when_the_hub_has_deleted_its_own() {
-    let ((hub, ports), route) = (start_hub(1), ReservedPort::new().unwrap());
-    hub.create_stream(&json!({"name": "S"})).unwrap();
-    let cluster = format!("cluster {{ name: E, listen: \"{0}\", routes: [\"nats://{0}\"] }}", route.address());
-    let mut leafnode = former_single_server("L", ("S", "S"), &format!("{cluster}\n{}", remotes(&ports[0], &["SYS"])));
-    leafnode.restart().unwrap();
-    wait_for_health(&leafnode, "collides with a stream of its hub (stream name already in use");
-    hub.api("STREAM.DELETE.S", &Value::Null).unwrap();
-    wait_for_info(hub.server(0), "S", |info| info["cluster"]["leader"] == "L" && info["state"]["messages"] == 1);
-    wait_for_health(&leafnode, "\"ok\"");
+fn the_servers_of_a_cluster_whose_streams_collide_begin_a_cluster_of_their_own() {
+    let ((hub, ports), routes) = (start_hub(1), [(); 2].map(|()| ReservedPort::new().unwrap()));
+    let urls = routes.each_ref().map(|route| format!("nats://{}", route.address()));
+    let mut leafnodes = [("L1", "S", 0), ("L2", "T", 1)].map(|(name, stream, at)| {
+        hub.create_stream(&json!({"name": stream})).unwrap();
+        let cluster = format!("cluster {{ name: E, listen: \"{}\", routes: {urls:?} }}", routes[at].address());
+        former_single_server(name, (stream, stream), &format!("{cluster}\n{}", remotes(&ports[0], &["SYS"])))
+    });
+    leafnodes.iter_mut().for_each(|server| server.restart().unwrap());
+    for (leafnode, stream) in leafnodes.iter().zip(["T", "S"]) {
+        wait_for_conflict(leafnode, "give it another domain");
+        wait_for_info(leafnode, stream, |info| info["cluster"]["name"] == "E" && info["state"]["messages"] == 1);
+    }
 }
 
 #[test]
@@ -263,7 +294,11 @@ fn a_leafnode_with_streams_of_another_cluster_keeps_them_and_joins_without_them(
     hub.create_stream(&json!({"name": "HUB"})).unwrap();
 
     reload(&leafnode, &nowhere.address().to_string(), &ports[0].address().to_string());
-    wait_for_health(&leafnode, "give it another domain");
+    wait_for_conflict(&leafnode, "give it another domain");
+    expect_crossing(&leafnode, hub.server(0), "app", &["$JS.API", "$KV.bucket"]);
+    expect_crossing(hub.server(0), &leafnode, "app", &["$JS.API", "$KV.bucket"]);
+    let report = String::from_utf8(command(&hub, "sys", "doctor").output().unwrap().stdout).unwrap();
+    assert!(report.contains(BOTH_STORE) && !report.contains("disagree about its leader"), "{report}");
     store(&leafnode, "OWN", 1..=1);
     assert_eq!(api(&leafnode, "STREAM.NAMES", &Value::Null)["streams"], json!(["OWN"]));
     Client::connect(leafnode.address(), "").unwrap().request("$JS.API.STREAM.DELETE.OWN", &[], b"").unwrap();
@@ -295,7 +330,7 @@ fn a_leafnode_without_jetstream_uses_that_of_the_domain_which_it_names() {
 }
 
 #[test]
-fn a_nats_server_on_either_side_is_refused_and_both_log_it() {
+fn a_nats_server_on_either_side_stays_connected_and_both_log_it() {
     let ((hub, ports), port) = (start_hub(1), ReservedPort::new().unwrap());
     let servers = [
         start(Implementation::NatsServer, "go-leaf", EXTENDS, &remotes(&ports[0], &["SYS"])),
@@ -305,6 +340,83 @@ fn a_nats_server_on_either_side_is_refused_and_both_log_it() {
     for server in servers.iter().chain(hub.servers()) {
         wait_for_log(server, "JetStream cannot be extended between nats-rs and nats-server");
     }
+    wait_for_conflict(hub.server(0), "go-leaf");
+    expect_crossing(&servers[0], hub.server(0), "sys", &["$NRG.AE"]);
+    expect_crossing(&servers[1], &servers[2], "sys", &["$NRG.AE"]);
+    // It does not wait for a hub that it can never join.
+    wait_for_conflict(&servers[2], "nats-server");
+    assert!(api(&servers[2], "STREAM.CREATE.S", &json!({"name": "S"}))["error"].is_null());
+}
+
+#[test]
+fn a_single_leafnode_without_the_hint_keeps_its_connections_and_its_jetstream() {
+    let (hub, ports) = start_hub(1);
+    let jetstream = "store_dir: \"@DIR@/store\", domain: all";
+    let leafnode = start(Implementation::NatsRs, "L", jetstream, &remotes(&ports[0], &["APP", "SYS"]));
+    wait_for_conflict(&leafnode, "extension_hint: will_extend");
+    wait_for_log(hub.server(0), BOTH_STORE);
+    for (server, other) in [(&leafnode, hub.server(0)), (hub.server(0), &leafnode)] {
+        assert_eq!(api(server, "STREAM.CREATE.S", &json!({"name": "S"}))["did_create"], true);
+        expect_crossing(server, other, "app", &["$JS.API", "$KV.bucket"]);
+        expect_crossing(server, other, "sys", &["$JS.API", "$NRG.AE"]);
+    }
+    let output = command(&hub, "sys", "doctor").output().unwrap();
+    assert!(String::from_utf8_lossy(&output.stdout).contains(BOTH_STORE), "{output:?}");
+}
+
+#[test]
+fn a_leafnode_that_the_meta_leader_keeps_refusing_begins_a_jetstream_of_its_own() {
+    let (hub, ports) = start_hub(1);
+    let more = format!("cluster {{ name: E }}\n{}", remotes(&ports[0], &["APP", "SYS"]));
+    let leafnode = start(Implementation::NatsRs, &Cluster::name(0), EXTENDS, &more);
+    wait_for_conflict(&leafnode, "another server has the name");
+    assert_eq!(api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S"}))["cluster"]["name"], "E");
+    expect_crossing(&leafnode, hub.server(0), "app", &["$JS.API"]);
+}
+
+#[test]
+fn a_leafnode_with_other_names_for_its_accounts_uses_the_streams_of_the_hub() {
+    support::needs_configured_accounts("an account has one key on all servers");
+    let (hub, ports) = start_hub(1);
+    let config = format!("{ACCOUNTS}\njetstream {{ {EXTENDS} }}\n{}", remotes(&ports[0], &["APP", "SYS"]));
+    let config = format!("server_name: L\n{}", config.replace("APP", "EDGE").replace("SYS", "ADMIN"));
+    let leafnode = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+    hub.create_stream(&json!({"name": "OF_HUB"})).unwrap();
+    wait_for_info(&leafnode, "OF_HUB", |info| info["cluster"]["name"] == "C");
+    add_queue(&leafnode, "JOBS", &Value::Null);
+    assert_eq!(api(hub.server(0), "STREAM.NAMES", &Value::Null)["streams"], json!(["JOBS", "OF_HUB"]));
+    let mut client = Client::connect(leafnode.address(), "").unwrap();
+    assert_eq!(client.request("JOBS", &[], b"job").unwrap().json()["seq"], 1);
+    let job = client.pull("JOBS", "C", &json!({"batch": 1})).unwrap();
+    client.request(&job.reply, &[], b"+ACK").unwrap();
+    wait_for_info(&leafnode, "JOBS", |info| info["state"]["messages"] == 0);
+    let refused = api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S", "placement": {"cluster": "L"}}));
+    assert_eq!(refused["error"]["err_code"], 10035, "{refused}");
+    let mut admin = Client::connect(leafnode.address(), "sys").unwrap();
+    let stepped = admin.api("META.LEADER.STEPDOWN", &json!({"placement": {"cluster": "L"}})).unwrap();
+    assert_eq!(stepped["error"]["err_code"], 10005, "{stepped}");
+
+    // Without the account's connection, its streams are unavailable, and not missing.
+    reload(hub.server(0), "password: app", "password: withdrawn");
+    wait_for_info(&leafnode, "JOBS", |info| info["error"]["err_code"] == 10008);
+}
+
+#[test]
+fn a_leafnode_extends_through_a_server_without_jetstream_also_after_the_next_one_has_restarted() {
+    let port = ReservedPort::new().unwrap();
+    let launch = Cluster::launch(Implementation::NatsRs, 2).accounts(ACCOUNTS).jetstream("domain: all");
+    let plain = format!("jetstream {{ enabled: false, domain: all }}\n{}", accept(&port));
+    let mut hub = launch.without_jetstream(1).config_of(1, plain).start().unwrap();
+    let leafnode = start_leafnode("L", &port, &["APP", "SYS"]);
+    assert_eq!(api(&leafnode, "STREAM.CREATE.S", &json!({"name": "S"}))["cluster"]["leader"], "L");
+    store(hub.server(0), "S", 1..=1);
+    hub.kill(0).unwrap();
+    hub.restart(0).unwrap();
+    wait_for_info(hub.server(1), "S", |info| info["cluster"]["leader"] == "L" && info["state"]["messages"] == 1);
+    hub.api("STREAM.UPDATE.S", &json!({"name": "S", "placement": {"cluster": "C"}})).unwrap();
+    wait_for_info(&leafnode, "S", |info| {
+        info["cluster"]["leader"] == *Cluster::name(0) && info["state"]["messages"] == 1
+    });
 }
 
 #[test]

@@ -34,6 +34,8 @@ pub(crate) struct Settings {
     pub(crate) has_store_limit: bool,
     /// The domain.
     pub(crate) domain: Option<String>,
+    /// Whether accounts are loaded when they are needed, as in operator mode.
+    pub(crate) has_resolver: bool,
     /// Whether the subjects of acknowledgements and flow control name the domain and the account.
     pub(crate) has_long_ack_subjects: bool,
     /// How requests are read.
@@ -130,6 +132,7 @@ impl Settings {
             is_temporary,
             has_store_limit: jetstream.store_bytes_max.is_some(),
             domain: jetstream.domain.clone(),
+            has_resolver: options.operator.is_enabled(),
             has_long_ack_subjects: options.server.has_long_ack_subjects(),
             strictness: if jetstream.is_strict { Strictness::Strict } else { Strictness::Lenient },
             durability: if is_lazy { Durability::Written } else { Durability::Synced },

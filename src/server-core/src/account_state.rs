@@ -1,6 +1,6 @@
 //! The living part of an account: its interest, its counters and the routes for replies.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use account::AccountName;
@@ -81,6 +81,8 @@ pub struct AccountState {
     pub counters: AccountCounters,
     /// The largest message that a hub with the same JetStream takes in this account, as it has last announced; 0 without such a hub.
     pub hub_payload_max: AtomicU64,
+    /// Whether its remote logs in to an account of another name on that hub. The hub then takes its JetStream requests.
+    pub is_renamed_by_hub: AtomicBool,
     /// Where answers to requests from other accounts go.
     pub reply_routes: ReplyRoutes,
     /// Answers of measured services that its own clients wait for; the lock is a leaf.
@@ -107,6 +109,7 @@ impl AccountState {
     pub fn continuing(name: AccountName, counters: &AccountCounters) -> Arc<Self> {
         Arc::new(Self {
             hub_payload_max: AtomicU64::new(0),
+            is_renamed_by_hub: AtomicBool::new(false),
             word: Word::required(name.as_str()).map(Word::to_owned),
             name,
             interest: Interest::default(),

@@ -156,6 +156,11 @@ pub trait InternalReceiver: Send + Sync {
         false
     }
 
+    /// Whether it takes the JetStream requests of an account that has streams on this server.
+    fn has_streams(&self) -> bool {
+        false
+    }
+
     /// Whether other servers learn of its subscriptions.
     fn is_announced(&self) -> bool {
         true

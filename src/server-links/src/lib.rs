@@ -6,11 +6,13 @@
 mod compression;
 mod credentials;
 mod exchange;
+mod forwarding;
 mod gateway;
 mod input_buffer;
 mod leafnode;
 mod permission;
 mod probation;
+mod probe;
 mod replication;
 mod route;
 mod s2;
@@ -21,6 +23,7 @@ mod topology;
 mod wire;
 
 pub use credentials::{Credentials, CredentialsError};
+pub use forwarding::Forwarding;
 pub use s2::{Chunk, Compressor, S2Error, decode_chunk};
 pub use session::{PeerSession, PeerSetup};
 pub use settings::{Listener, OwnAddresses, PeerSettings, PortKind, SettingsError, configured_cluster_name};

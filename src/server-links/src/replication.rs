@@ -13,7 +13,7 @@ use server_core::{Batch, FrameReceiver, LogLine, Published, ReplicationSender};
 use crate::settings::PortKind;
 use crate::topology::Purpose;
 use crate::wire::{Failure, Handled, Wire};
-use crate::{gateway, route};
+use crate::{forwarding, gateway, route};
 
 /// The content of a frame: the largest entry, and the other items before it.
 pub(crate) const CONTENT_BYTES_MAX: usize = 72 << 20;
@@ -25,7 +25,7 @@ pub(crate) const SILENCE_MAX: Duration = Duration::from_secs(10);
 const PERIODS: u32 = 4;
 
 /// The delay before the next attempt, if the other server has responded and the connection has failed anyway.
-const ERROR_DELAY: Duration = Duration::from_secs(1);
+pub(crate) const ERROR_DELAY: Duration = Duration::from_secs(1);
 
 const LANES: [&str; 2] = ["log", "bulk"];
 
@@ -33,10 +33,26 @@ const LANES: [&str; 2] = ["log", "bulk"];
 const DUPLICATE: &str = "Duplicate JetStream Connection";
 
 /// The error of a server whose JetStream has stopped.
-const STOPPED: &str = "JetStream Not Running";
+pub(crate) const STOPPED: &str = "JetStream Not Running";
+
+/// Server heartbeats arrive five times a second. After such a gap, the routes to the server may be stuck.
+const OUTAGE_MIN: Duration = Duration::from_secs(2);
+
+/// Whose frames a connection carries.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Load {
+    #[default]
+    Log,
+    Bulk,
+    /// Those of a leafnode, see [`crate::forwarding`].
+    Forwarded,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct ReplicationLink {
+    load: Load,
+    /// When bytes have last arrived after the handshake.
+    last_traffic: Option<Moment>,
     /// Set after the handshake.
     receiver: Option<Box<dyn FrameReceiver>>,
     name: String,
@@ -70,8 +86,12 @@ impl ReplicationLink {
         if self.is_open() {
             return Err(Failure::violation("The other server has sent an unexpected INFO"));
         }
+        if let Some(receiver) = forwarding::open(wire, batch, info)? {
+            (self.load, self.name, self.receiver) = (Load::Forwarded, info.server_name.clone(), Some(receiver));
+            return Ok(());
+        }
         let is_bulk = match wire.dial.as_ref().map(|dial| (dial.target, &dial.purpose)) {
-            Some((target, Purpose::ReplicationLink { is_bulk, gateway })) => {
+            Some((target, Purpose::ReplicationLink { is_bulk, gateway, .. })) => {
                 wire.check_port(info)?;
                 let is_named = gateway.as_ref().is_none_or(|name| *name == info.gateway);
                 if !is_named || !wire.peering.change(|topology| topology.identify_replication(target, info)) {
@@ -114,14 +134,27 @@ impl ReplicationLink {
             cluster: if wire.kind == PortKind::Gateway { &info.gateway } else { &info.cluster }.clone(),
         };
         (self.name, self.server_id) = (info.server_name.clone(), info.server_id.clone());
+        self.load = if is_bulk { Load::Bulk } else { Load::Log };
+        self.record_reached(wire, batch.now.mono);
         self.receiver = Some(host.open(link, batch));
         Ok(())
     }
 
     /// Notes that bytes have arrived.
-    pub(crate) fn handle_traffic(&mut self, batch: &mut Batch) {
+    pub(crate) fn handle_traffic(&mut self, wire: &Wire, batch: &mut Batch) {
         self.silent_periods = 0;
+        // A server of another cluster sends no heartbeats.
+        if self.receiver.as_ref().is_some_and(|receiver| !receiver.is_foreign()) {
+            self.record_reached(wire, batch.now.mono);
+        }
         self.receiver.iter_mut().for_each(|receiver| receiver.handle_traffic(batch));
+    }
+
+    /// Probes the routes to a server that is reached for the first time or after an outage, before JetStream counts it as live.
+    fn record_reached(&mut self, wire: &Wire, now: Moment) {
+        if self.load == Load::Log && self.last_traffic.replace(now).is_none_or(|last| now.since(last) >= OUTAGE_MIN) {
+            wire.peering.probe(&self.name);
+        }
     }
 
     pub(crate) fn handle_frame(&mut self, wire: &mut Wire, batch: &mut Batch, frame: Frame<'_>) -> Handled {
@@ -166,7 +199,8 @@ impl ReplicationLink {
             );
             return Err(Failure::logged(ClosedReason::StaleConnection, text));
         }
-        if self.silent_periods > 1 {
+        // The PONG of a server that forwards would count as traffic of its leafnode.
+        if self.silent_periods > 1 && (self.load != Load::Forwarded || wire.dial.is_some()) {
             wire.send(batch, b"PING\r\n");
         }
         // If only the URL of a route has changed, the routes return within a period, and no election is needed.

@@ -103,6 +103,10 @@ impl Route {
             info.ip = format!("nats-route://{}/", SocketAddr::new(wire.connection.remote.ip(), info.port));
         }
         let added = wire.peering.change(|topology| topology.add_route(wire.connection.id, &info, wire.dial.as_ref()));
+        // The other server may have given up a route whose end is stuck on its way here.
+        if added == Err(RouteRefusal::Duplicate) && wire.dial.is_none() && !info.implementation.is_empty() {
+            wire.peering.probe(&info.server_name);
+        }
         let slot = added.map_err(|refusal| match refusal {
             RouteRefusal::Duplicate => Failure::quiet(ClosedReason::DuplicateRoute).retry_after(Duration::ZERO),
             RouteRefusal::Invalid(text) => Failure::sent(ClosedReason::ProtocolViolation, text),

@@ -16,7 +16,7 @@ use crate::{compression, permission};
 /// The protocol between servers, with message traces.
 pub(crate) const PROTOCOL: i64 = 3;
 /// The version of the frames of replicated JetStream.
-const REPLICATION_VERSION: u8 = 1;
+pub(crate) const REPLICATION_VERSION: u8 = 1;
 const AUTH_TIMEOUT: Duration = Duration::from_secs(2);
 /// How much longer than a TLS handshake a login may take by default.
 const TLS_EXTRA: Duration = Duration::from_secs(1);

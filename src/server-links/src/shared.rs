@@ -132,9 +132,14 @@ impl Peering {
         state.connections.values().map(|entry| (Arc::clone(&entry.connection), entry.purpose.clone())).collect()
     }
 
-    /// Why this server stays disconnected from a hub, with the remedy.
-    pub fn domain_conflict(&self) -> Option<String> {
-        self.read(Topology::domain_conflict)
+    /// Why this leafnode has a JetStream of its own under the domain of its hub, with the remedy.
+    pub fn hub_conflict(&self) -> Option<String> {
+        self.read(Topology::hub_conflict)
+    }
+
+    /// The same for a leafnode of this server that is a nats-server, and so does not report it itself.
+    pub fn leafnode_conflict(&self) -> Option<String> {
+        self.read(Topology::leafnode_conflict)
     }
 
     /// The connections that have completed their handshake, by number.
@@ -161,6 +166,16 @@ impl Peering {
         }
         problems.insert(key_of(problem).to_owned(), now);
         true
+    }
+
+    /// Has the routes and gateway connections with a server show that they work, because that server has just been reached.
+    pub(crate) fn probe(&self, server_name: &str) {
+        let state = self.state.lock();
+        for PeerRecord { peer, info, .. } in state.connections.values().filter_map(|entry| entry.record.as_ref()) {
+            if !peer.kind.is_leafnode() && info.server_name == server_name && !peer.set_in_doubt(true) {
+                peer.connection.send(ConnectionCommand::Reauthorize);
+            }
+        }
     }
 
     pub(crate) fn has_problem(&self, problem: &str, now: Moment) -> bool {

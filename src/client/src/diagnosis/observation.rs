@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use monitor_api::{AccountInfo, Healthz, Jsz, Leafz, MqttRefusals, ServerInfo, ServerTopology, Varz};
+use monitor_api::{AccountInfo, HealthFindingKind, Healthz, Jsz, Leafz, MqttRefusals, ServerInfo, ServerTopology, Varz};
 
 use crate::quantity::counted;
 use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams};
@@ -47,6 +47,13 @@ pub struct ServerReports {
     pub unread: Vec<String>,
 }
 
+impl ServerReports {
+    /// Whether it is a leafnode that has a JetStream of its own under the domain of its hub. The two must not be compared.
+    fn is_apart_from_hub(&self) -> bool {
+        self.health.iter().flat_map(|health| &health.warnings).any(|it| it.kind == HealthFindingKind::Connection)
+    }
+}
+
 /// What servers reported at one time.
 #[derive(Clone, Debug, Default)]
 pub struct Observation {
@@ -80,7 +87,10 @@ impl Observation {
         let (mut answers, mut unsurveyed) = (Vec::new(), BTreeSet::new());
         for server in &mut servers {
             match server.jsz.take() {
-                Some(jsz) => {
+                Some(mut jsz) => {
+                    if server.is_apart_from_hub() {
+                        jsz.config.domain = format!("{} (leafnode {})", jsz.config.domain, server.info.cluster);
+                    }
                     if jsz.assets.streams > 0 && jsz.account_details.iter().all(|it| it.streams.is_empty()) {
                         server.unread.push("its streams: its report does not list them".to_owned());
                         unsurveyed.insert(server.info.name.clone());
@@ -177,6 +187,8 @@ impl Observation {
 
     /// Adds to a command what it needs to reach a domain from any server; nothing if all servers are in it.
     pub(super) fn directed(&self, command: &str, domain: &str) -> String {
+        // What follows the name marks a leafnode that is apart from its hub.
+        let domain = domain.split(' ').next().unwrap_or_default();
         let has_others = self.scope == Scope::AllServers && self.servers.iter().any(|it| it.info.domain != domain);
         crate::shell::with_global_option(command, "--js-domain", if has_others { domain } else { "" })
     }

@@ -70,6 +70,8 @@ pub(super) struct Discovery {
     pub(super) head: Option<Head>,
     /// Whether this server has the metadata of that cluster.
     pub(super) has_metadata: bool,
+    /// Whether the hub does not admit this leafnode.
+    pub(super) is_rejected: bool,
     routes: Option<Routes>,
     /// The names of connected servers of another JetStream domain.
     strangers: BTreeMap<ServerId, String>,
@@ -200,8 +202,14 @@ impl Discovery {
             return true;
         }
         let claimant = self.claimant.take().filter(|_| follows_claims);
-        let offered =
-            || self.metadata_versions().filter(|(server, _)| *server != context.own()).map(|(_, cluster)| cluster);
+        let avoids_hub = self.avoids_hub();
+        if avoids_hub && self.clusters_of_hub().any(|it| self.head.as_ref().is_some_and(|own| own.cluster == it.id)) {
+            self.head = None;
+            return true;
+        }
+        let counts =
+            |server| server != context.own() && !(avoids_hub && self.peers.kind(server) == Some(LinkKind::Hub));
+        let offered = || self.metadata_versions().filter(|(server, _)| counts(*server)).map(|(_, cluster)| cluster);
         let current = || offered().filter(|it| offered().all(|other| !other.former.contains(&it.id)));
         let best = || current().min_by_key(|it| (it.is_provisional, it.id));
         let rescued = self.head.as_ref().and_then(|own| current().find(|it| it.former.contains(&own.cluster)));
@@ -236,6 +244,20 @@ impl Discovery {
     /// Whether a server of a hub is connected that has metadata.
     pub(super) fn has_hub(&self) -> bool {
         self.clusters_of_hub().next().is_some()
+    }
+
+    /// Whether this leafnode gives up its hub after a rejection, and looks for a cluster among its neighbours alone.
+    fn avoids_hub(&self) -> bool {
+        let has_joined = |hello: &Hello| {
+            hello
+                .cluster
+                .as_ref()
+                .is_some_and(|its| its.has_metadata && self.clusters_of_hub().any(|it| it.id == its.id))
+        };
+        self.is_rejected
+            && !self.has_metadata
+            && self.routes.as_ref().is_some_and(|routes| routes.missing.is_empty())
+            && !self.peers.direct().any(|(_, hello)| has_joined(hello))
     }
 
     /// Returns the cluster of the hub, unless this server belongs to it or follows its rescue.
@@ -361,7 +383,7 @@ impl Discovery {
         let has_waited = self.peers.direct().count() >= SERVERS_WITHOUT_WAIT || self.started.is_over(now);
         let may_begin = !self.has_metadata
             && (is_forced || (routes.missing.is_empty() && self.head.is_none() && has_waited))
-            && !self.has_hub()
+            && (!self.has_hub() || self.avoids_hub())
             && self.peers.direct().all(|(_, hello)| is_free(hello));
         let candidates = self.peers.direct().filter(|_| may_begin);
         candidates.min_by_key(|(server, hello)| (&hello.info.name, *server)).map(|(server, _)| server)

@@ -6,7 +6,9 @@
 //!
 //! A leafnode without a cluster may have streams too, such as a former single server. It names them to the meta leader, which admits
 //! it only if none collides with a stream of the hub. After a collision, a single server begins a cluster of its own, so that its
-//! streams continue. A server of a cluster waits instead: its neighbours may have joined the hub, or be out of reach.
+//! streams continue. The servers of a cluster do so together, when all are connected and none has joined the hub. Otherwise a server
+//! waits: a second cluster beside that of its neighbours would close its routes. A leafnode that the meta leader
+//! keeps refusing for another reason, such as its name, does the same, and does not try again before its next start.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +28,17 @@ use crate::settings::MetaContext;
 const NAMING_PAUSE: Duration = Duration::from_secs(1);
 const COLLISION_PAUSE: Duration = Duration::from_secs(5);
 
+/// A refusal that lasts so long is not about an earlier run of this server, which the hub has yet to find offline.
+const REFUSAL_PATIENCE: Duration = Duration::from_secs(5);
+
+/// The refusals that a leafnode has received since it was last a member.
+#[derive(Default)]
+pub(super) struct Refusals {
+    since: Option<Moment>,
+    /// The reason, once they have lasted.
+    lasting: Option<String>,
+}
+
 /// The streams that a server has on its disk before it has a cluster.
 #[derive(Default)]
 pub(super) struct OwnStreams {
@@ -44,7 +57,7 @@ impl Meta {
     /// Returns how this server stands with the JetStream of a hub.
     #[must_use]
     pub fn hub_standing(&self) -> HubStanding {
-        match self.hub_conflict.as_ref().or(self.own_streams.collision.as_ref()) {
+        match self.hub_conflict.as_ref().or(self.rejection()) {
             Some(conflict) => HubStanding::Conflict(conflict.clone()),
             None if self.discovery.has_metadata && self.is_leafnode() => HubStanding::Member,
             None => HubStanding::Unrelated,
@@ -59,7 +72,11 @@ impl Meta {
     /// Sends the servers of the hub the streams that this leafnode brings along, until it is a member. Their leader responds.
     pub(super) fn name_own_streams(&mut self, turn: MetaContext<'_>) {
         let (now, brings_streams) = (turn.now.mono, turn.observations.brings_streams());
-        if !brings_streams || self.discovery.has_metadata && self.is_leafnode() {
+        let has_joined = self.discovery.has_metadata && self.is_leafnode();
+        if has_joined {
+            self.refusals = Refusals::default();
+        }
+        if !brings_streams || has_joined {
             self.own_streams = OwnStreams::default();
         }
         if !brings_streams || self.replica.is_member() || now < self.own_streams.due {
@@ -86,14 +103,32 @@ impl Meta {
         }
     }
 
-    /// Whether this leafnode is beginning its own cluster after a collision. It must not choose that of its hub again meanwhile.
+    /// Takes any other reason of the hub's meta leader for not admitting this leafnode. The leader repeats it.
+    pub(super) fn handle_hub_refusal(&mut self, refused: &MemberState, now: Moment) {
+        if self.discovery.has_metadata || self.is_parting_from_hub() {
+            return;
+        }
+        if now >= *self.refusals.since.get_or_insert(now) + REFUSAL_PATIENCE {
+            self.refusals.lasting = Some(format!("{refused}; correct that, and restart this server"));
+            if self.settings.is_single_server {
+                self.bootstrap(Vec::new());
+            }
+        }
+    }
+
+    /// Returns why the hub does not admit this leafnode.
+    pub(super) fn rejection(&self) -> Option<&String> {
+        self.own_streams.collision.as_ref().or(self.refusals.lasting.as_ref())
+    }
+
+    /// Whether this leafnode is beginning its own cluster after a rejection. It must not choose that of its hub again meanwhile.
     pub(super) fn is_parting_from_hub(&self) -> bool {
-        self.settings.is_single_server && self.own_streams.collision.is_some()
+        self.settings.is_single_server && self.rejection().is_some()
     }
 
     /// Notes whether streams keep this server from joining the cluster of its hub. Returns whether it may join now.
     ///
-    /// A conflict lasts while the hub is out of reach, because its accounts must not connect before the system account has.
+    /// A conflict lasts while the hub is out of reach, because its other accounts may connect before the system account does.
     pub(super) fn review_hub(&mut self, turn: MetaContext<'_>) -> bool {
         let (is_connected, other) = (self.discovery.has_hub(), self.discovery.other_cluster_of_hub());
         if !is_connected && self.hub_conflict.is_none() {
@@ -122,7 +157,7 @@ impl Meta {
             (Some(_), None) if !is_connected => {}
             (None, _) | (Some(_), None) => self.hub_conflict = None,
         }
-        stream.is_none() && self.knows_all_streams(turn, metadata, side)
+        stream.is_none() && self.refusals.lasting.is_none() && self.knows_all_streams(turn, metadata, side)
     }
 
     /// Whether this server offers no stream, and none of `servers` may know of one that `metadata` lacks.

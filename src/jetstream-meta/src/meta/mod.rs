@@ -24,7 +24,7 @@ use raft_group::{
 };
 
 use self::discovery::{Discovery, Holdings};
-use self::extension::OwnStreams;
+use self::extension::{OwnStreams, Refusals};
 use self::outbox::Outbox;
 use self::replica::MetaReplica;
 use self::transfers::Transfers;
@@ -69,6 +69,7 @@ pub struct Meta {
     /// Why this leafnode does not join the cluster of its hub.
     hub_conflict: Option<String>,
     own_streams: OwnStreams,
+    refusals: Refusals,
     shown: Shown,
     tick_due: Moment,
     seal_due: Option<Moment>,
@@ -128,6 +129,7 @@ impl Meta {
             has_served: false,
             hub_conflict: None,
             own_streams: OwnStreams::default(),
+            refusals: Refusals::default(),
             shown: Shown::default(),
             tick_due: Moment::default(),
             seal_due: None,
@@ -348,11 +350,14 @@ impl Meta {
             MetaMessage::Collides(reason) => self.handle_collision(reason),
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
             MetaMessage::Refused(reason) if !self.replica.is_member() => {
-                let obstacle = Some(MemberState::Refused(reason));
-                if let Some(obstacle) = obstacle.as_ref().filter(|_| self.shown.obstacle != obstacle) {
+                let obstacle = MemberState::Refused(reason);
+                if self.shown.obstacle.as_ref() != Some(&obstacle) {
                     tracing::error!("{obstacle}");
                 }
-                self.shown.obstacle = obstacle;
+                if kind == LinkKind::Hub {
+                    self.handle_hub_refusal(&obstacle, turn.now.mono);
+                }
+                self.shown.obstacle = Some(obstacle);
             }
             MetaMessage::Removed(cluster) if Some(cluster) == self.cluster_id() => self.leave(MemberState::Removed),
             MetaMessage::Refused(_) | MetaMessage::Removed(_) => {}
@@ -598,6 +603,7 @@ impl Meta {
         let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
         let is_empty = !has_streams && self.knows_all_streams(turn, metadata, metadata.servers().map(|it| it.id));
         let holdings = Holdings { follows_claims: is_alone || is_empty, is_provisional, has_streams, may_join_hub };
+        self.discovery.is_rejected = self.rejection().is_some();
         let is_changed = !self.is_parting_from_hub() && self.discovery.choose_cluster(turn, holdings);
         if has_leader || !self.discovery.has_metadata {
             self.end = None;

@@ -82,6 +82,11 @@ pub trait LocalState {
     /// Whether the account has JetStream here.
     fn has_account(&self) -> bool;
 
+    /// Whether the configuration lacks the account, and no resolver can load it.
+    fn is_account_unknown(&self) -> bool {
+        false
+    }
+
     /// Returns the stream that runs under the name.
     fn running(&mut self) -> Option<RunningStream>;
 

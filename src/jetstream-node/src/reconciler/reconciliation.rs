@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use clock::Timestamp;
-use jetstream_api::StorageType;
+use jetstream_api::{ErrorCode, StorageType};
 use jetstream_meta::{ClusterMetadata, FileAction, Offer, Phase, StoredStream, StreamRecord, StreamReport};
 use jetstream_replica::StreamSpec;
 use raft_group::{BootstrapServer, Bug, ServerId};
@@ -397,17 +397,21 @@ impl Reconciliation {
         }
         let Some(record) = self.wanted(own).filter(|record| record.phase != Phase::Restoring) else { return };
         debug_assert!(self.actions.is_empty(), "a stream that is released does not start");
+        let (bootstrap_server, incarnation) = (record.assignment.bootstrap_server, local.incarnation());
+        // A failure drops the record, so it is reported only for a stream that cannot have acknowledged anything.
+        let may_fail = files == Files::Missing
+            && (record.is_standalone || matches!(record.phase, Phase::Bootstrapping { .. }))
+            && bootstrap_server == (BootstrapServer { server: own, incarnation });
         if !local.has_account() {
             self.actions.push_back(Action::LoadAccount);
+            // The servers of a cluster get an account one after the other, but a leafnode may never have it.
+            if may_fail && self.metadata.is_leafnode(own) && local.is_account_unknown() {
+                self.actions.push_back(Action::Report(record.id, StreamReport::Failed(ErrorCode::NoAccount.error())));
+            }
             self.idle = Some(Idle::WithoutAccount);
             return;
         }
-        let (bootstrap_server, incarnation) = (record.assignment.bootstrap_server, local.incarnation());
-        // A failure drops the record, so it is reported only for a stream that cannot have acknowledged anything.
-        if files == Files::Missing
-            && (record.is_standalone || matches!(record.phase, Phase::Bootstrapping { .. }))
-            && bootstrap_server == (BootstrapServer { server: own, incarnation })
-        {
+        if may_fail {
             self.on_failure = Some(Action::Report(record.id, creation_report(&record, false)));
         }
         let spec = self.spec(&record);

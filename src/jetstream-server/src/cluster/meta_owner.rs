@@ -316,18 +316,12 @@ impl Driver {
 
     /// Lets the leafnode connections know whether they may carry the subjects of this JetStream.
     fn show_standing(&self, standing: HubStanding) {
-        let is_conflict = matches!(standing, HubStanding::Conflict(_));
         let state = match standing {
             HubStanding::Member => HubState::Member,
             HubStanding::Conflict(text) => HubState::Conflict(text),
             HubStanding::Unrelated => self.cluster.node.hub_refusal().map_or(HubState::Unrelated, HubState::Conflict),
         };
-        if self.context.published.hub_state.set(state.clone())
-            && is_conflict
-            && let HubState::Conflict(text) = state
-        {
-            tracing::error!("{text}");
-        }
+        self.context.published.hub_state.set(state);
     }
 
     /// Returns the response to a preview, which the core does not queue.

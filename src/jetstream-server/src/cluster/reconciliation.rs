@@ -180,6 +180,11 @@ impl LocalState for Local<'_> {
         self.account.is_some()
     }
 
+    fn is_account_unknown(&self) -> bool {
+        let context = self.pass.context;
+        !context.settings().has_resolver && !context.published.view().accounts.contains_key(&*self.name.0)
+    }
+
     fn running(&mut self) -> Option<RunningStream> {
         let owner = self.owner.as_ref()?;
         Some(RunningStream {

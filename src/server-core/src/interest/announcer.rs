@@ -165,14 +165,14 @@ impl Interest {
     /// Whether a connection has brought its interest in `subjects`.
     ///
     /// Nothing marks the end of the interest that a new connection brings. On an older one, what is missing is missing for another
-    /// reason, such as permissions, and does not count.
+    /// reason, such as permissions, and does not count. But its changes may be stuck after an outage of the network.
     pub fn has_arrived(&self, from: &Arc<Peer>, subjects: &[String], now: Timestamp) -> bool {
         let is_wanted = |subject: &String| {
             let mut matches = Matches::default();
             self.matches(subject.as_bytes(), &mut matches);
             matches.remote.iter().any(|found| Arc::ptr_eq(&found.destination.peer, from))
         };
-        !from.is_new(now) || subjects.iter().all(is_wanted)
+        if from.is_new(now) { subjects.iter().all(is_wanted) } else { !from.is_in_doubt() }
     }
 
     /// The route that carries this account to the server with a hash.

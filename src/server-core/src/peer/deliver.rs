@@ -15,7 +15,7 @@ use crate::batch::Batch;
 use crate::deliver::{Delivery, Message, Publisher, grant_reply};
 use crate::interest::RemoteMatch;
 use crate::outbound::Appended;
-use crate::subscription::SubscriptionRef;
+use crate::subscription::{Receiver, SubscriptionRef};
 use crate::wire_trace;
 
 /// The peers that were chosen for queue groups, each with the names of these groups.
@@ -51,7 +51,10 @@ impl<'a> Delivery<'a> {
             } else if from.ingress.is_some_and(|ingress| !ingress.serves(queue)) {
                 None
             } else if queue == SERVER_QUEUE && !local.is_empty() {
-                self.to_queue(batch, local).then_some(Member::Local)
+                match self.hub_for_request(local, remote) {
+                    Some(hub) => Some(Member::Remote(hub)),
+                    None => self.to_queue(batch, local).then_some(Member::Local),
+                }
             } else {
                 self.serve_group(batch, local, remote)
             };
@@ -86,6 +89,19 @@ impl<'a> Delivery<'a> {
             delivered |= self.to_destination(batch, to, queues);
         }
         delivered
+    }
+
+    /// The hub that takes a JetStream request in place of this server, because it has another name for the account.
+    fn hub_for_request(&self, local: &[SubscriptionRef], remote: &'a [RemoteMatch]) -> Option<&'a RemoteMatch> {
+        let has_streams =
+            |member: &SubscriptionRef| matches!(&member.receiver, Receiver::Internal(it) if it.has_streams());
+        if !self.from.account.is_renamed_by_hub.load(Ordering::Relaxed) || local.iter().any(has_streams) {
+            return None;
+        }
+        remote.iter().find(|member| {
+            let to = &member.destination;
+            member.is_permitted && to.peer.extends_jetstream() && self.from.reaches(to, self.message.subject)
+        })
     }
 
     /// Delivers to a local member of a queue group, or chooses a peer. The clients of this cluster come first, with equal

@@ -22,6 +22,15 @@ impl Peer {
         self.is_other_domain.store(is_other_domain, Ordering::Relaxed);
     }
 
+    /// Sets whether the two sides of a leafnode connection have one JetStream.
+    pub fn set_extends_jetstream(&self, extends_jetstream: bool) {
+        self.extends_jetstream.store(extends_jetstream, Ordering::Relaxed);
+    }
+
+    pub(super) fn extends_jetstream(&self) -> bool {
+        self.extends_jetstream.load(Ordering::Relaxed)
+    }
+
     /// Whether it depends on the streams that exist if a subject may cross the connection.
     #[inline]
     pub(super) fn guards(&self, subject: &[u8]) -> bool {
@@ -44,7 +53,7 @@ impl Peer {
         let is_outside = match self.kind {
             PeerKind::Route => false,
             PeerKind::Gateway => self.is_other_domain.load(Ordering::Relaxed),
-            PeerKind::Spoke | PeerKind::Hub => !self.traits.extends_jetstream,
+            PeerKind::Spoke | PeerKind::Hub => !self.extends_jetstream(),
         };
         let headers = || message.body.get(..message.header_length.unwrap_or(0)).unwrap_or_default();
         is_outside

@@ -116,8 +116,6 @@ pub struct PeerTraits {
     pub has_response_mark: bool,
     /// It must not learn the interest of other leafnodes.
     pub is_isolated: bool,
-    /// It is on a leafnode connection whose two sides have one JetStream.
-    pub extends_jetstream: bool,
     /// What it understands of leafnodes.
     pub origins: OriginSupport,
     /// Its `LS-` names no cluster: it has `lnoc` without `lnocu`.
@@ -144,6 +142,9 @@ pub struct Peer {
     origin: WordBuf,
     pings: fence::Pings,
     is_other_domain: AtomicBool,
+    /// It is on a leafnode connection whose two sides have one JetStream.
+    extends_jetstream: AtomicBool,
+    is_in_doubt: AtomicBool,
     is_closed: AtomicBool,
 }
 
@@ -153,8 +154,30 @@ impl Peer {
     pub fn new(connection: Arc<Connection>, kind: PeerKind, traits: PeerTraits, may_receive: PeerRules) -> Arc<Self> {
         let may_receive = ArcSwap::from_pointee(may_receive);
         let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
-        let (pings, is_other_domain, is_closed) = Default::default();
-        Arc::new(Self { connection, kind, traits, may_receive, origin, pings, is_other_domain, is_closed })
+        let (pings, is_other_domain, extends_jetstream, is_in_doubt, is_closed) = Default::default();
+        Arc::new(Self {
+            connection,
+            kind,
+            traits,
+            may_receive,
+            origin,
+            pings,
+            is_other_domain,
+            extends_jetstream,
+            is_in_doubt,
+            is_closed,
+        })
+    }
+
+    /// Whether the connection has yet to show that it works after an outage of the network.
+    #[must_use]
+    pub fn is_in_doubt(&self) -> bool {
+        self.is_in_doubt.load(Ordering::Relaxed)
+    }
+
+    /// Sets that, and returns the previous value.
+    pub fn set_in_doubt(&self, is_in_doubt: bool) -> bool {
+        self.is_in_doubt.swap(is_in_doubt, Ordering::Relaxed)
     }
 
     /// Whether the connection is so young that its interest, or other connections of a start, may still be on their way.

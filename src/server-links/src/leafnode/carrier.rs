@@ -7,6 +7,7 @@ use clock::Moment;
 use protocol::{ClosedReason, Frame, PeerInfo};
 use server_core::{Batch, FrameReceiver, LeafnodeCarrier};
 
+use crate::forwarding::Forwarding;
 use crate::replication::SILENCE_MAX;
 use crate::wire::{Failure, Handled, Wire};
 
@@ -80,6 +81,10 @@ impl Carrier {
 
     fn open(&mut self, wire: &Wire) {
         if self.receiver.is_some() {
+            return;
+        }
+        if wire.dial.is_none() && !wire.settings.options.jetstream.is_enabled {
+            self.receiver = Some(Forwarding::begin(wire, &self.peer));
             return;
         }
         let Some(host) = wire.published.replication_host.lock().clone() else { return };

@@ -3,21 +3,16 @@
 //! They are meant to if they have the same domain and share the system account. The leafnode then joins the hub's meta group,
 //! and replicates inside the connection of the system account. A leafnode without JetStream only sends its requests to the hub.
 //!
-//! If they are meant to and cannot, two JetStreams would run under one name: both would store each message and respond to each
-//! publisher. So the leafnode stays disconnected from that hub in all accounts, and keeps checking whether the cause remains.
-
-use std::time::Duration;
+//! If they are meant to and cannot, each side keeps a JetStream of its own, as if the domains differed, and all connections stay
+//! open. That conflict is reported for as long as it lasts, because two JetStreams then run under one name.
 
 use account::Permissions;
-use options::{LEAFNODE_PORT, Options, RemoteLeafOptions};
-use protocol::{ClosedReason, PeerConnect, PeerInfo};
+use options::{Options, RemoteLeafOptions};
+use protocol::{PeerConnect, PeerInfo};
 use server_core::HubState;
 
-use crate::topology::{DomainConflict, HubFinding};
+use crate::topology::HubFinding;
 use crate::wire::{Failure, Handled, Wire};
-
-/// The delay before the hub is checked again.
-const RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// A subject on which nats-servers replicate. Permissions that deny it keep a leafnode out of JetStream, with both servers.
 const REPLICATION_SUBJECT: &[u8] = b"$NRG.AE._meta_";
@@ -27,6 +22,13 @@ const REPLICATION_SUBJECT: &[u8] = b"$NRG.AE._meta_";
 pub(super) const ADDED_HEADER_BYTES_MAX: usize = 8 << 10;
 
 const SEPARATE: &str = "give the two sides different domains, or remove the remote for the system account";
+
+/// Adds to the cause of a conflict what follows from it.
+pub(super) fn conflict(cause: &str) -> String {
+    format!(
+        "{cause}. Until then, each side has its own JetStream, and streams with the same subjects on both sides both store a message"
+    )
+}
 
 /// What both sides of a leafnode connection log if one of them is a nats-server.
 pub(super) fn mixed_error(domain: &str) -> String {
@@ -50,12 +52,14 @@ pub(super) enum Sharing {
 impl Sharing {
     /// What the configuration of this leafnode and the first INFO of a hub call for.
     pub(super) fn with_hub(options: &Options, hub: &PeerInfo) -> Self {
-        let is_named = !hub.domain.is_empty() || options.will_extend();
+        let is_named = is_named(options);
+        // A server without JetStream may forward the frames to one that has it.
+        let has_jetstream = hub.jetstream || hub.frames > 0 || hub.shares_jetstream;
         if !has_domain(options, &hub.domain) || options.system_remotes().next().is_none() {
             Self::Separate
         } else if !options.jetstream.is_enabled {
             if is_named { Self::Requests } else { Self::Separate }
-        } else if is_named || hub.jetstream && options.has_clustered_jetstream() {
+        } else if is_named || has_jetstream && options.has_clustered_jetstream() {
             Self::Extended
         } else {
             Self::Separate
@@ -74,6 +78,11 @@ impl Sharing {
             Self::Separate
         }
     }
+}
+
+/// Whether the configuration says that this server belongs to a JetStream, also if it runs none.
+pub(super) fn is_named(options: &Options) -> bool {
+    options.jetstream.domain.as_ref().is_some_and(|domain| !domain.is_empty()) || options.will_extend()
 }
 
 /// Whether this server has a domain, which may be empty. `default_js_domain` with an empty one rules an extension out.
@@ -98,61 +107,52 @@ pub(super) fn is_system_remote(options: &Options, remote: &RemoteLeafOptions) ->
     options.system_remotes().any(|system| system.is_same_remote(remote))
 }
 
-/// Checks that a remote does not lead to a hub whose JetStream this server is meant to extend, and cannot.
+/// Records whether the remote of the system account leads to a hub whose JetStream this server extends, or is meant to and cannot.
 ///
-/// The remote of the system account is judged only after its login, so that the hub logs the error too.
-pub(super) fn check(wire: &Wire, remote: &RemoteLeafOptions, hub: &PeerInfo) -> Handled {
+/// # Errors
+/// This server is a member, and another server of the hub may relay for it although this one does not.
+pub(super) fn review(wire: &Wire, remote: &RemoteLeafOptions, hub: &PeerInfo) -> Handled {
     let (Some(dial), options) = (&wire.dial, &*wire.settings.options) else { return Ok(()) };
-    let (is_system, is_extended) =
-        (is_system_remote(options, remote), Sharing::with_hub(options, hub) == Sharing::Extended);
-    let name = [&hub.cluster, &hub.server_name, &hub.server_id].into_iter().find(|name| !name.is_empty());
-    let name = name.cloned().unwrap_or_default();
-    let state = wire.published.hub_state.get();
-    let cause =
-        (is_extended && shares_system_account(options, remote)).then(|| obstacle(options, hub, is_system, &state));
-    let cause = cause.flatten();
-    if is_system && is_extended && !hub.connect_info {
+    let is_extended = Sharing::with_hub(options, hub) == Sharing::Extended;
+    // Only the response to the login shows what the hub grants.
+    if !is_system_remote(options, remote) || is_extended && !hub.connect_info {
         return Ok(());
     }
-    // The system account stays connected, so that this server learns when the cause has ended.
-    let (stays, mut text) = (is_system && cause.is_none(), cause);
-    if let (HubState::Conflict(conflict), true) = (state, is_extended) {
-        text.get_or_insert(conflict);
-    }
-    let conflict = text.map(|text| DomainConflict { text, hub: name.clone() });
-    let found = wire.peering.change(|topology| {
-        topology.set_hub_finding(dial.target, HubFinding { is_extended, conflict });
-        topology.domain_conflict_with(&name).filter(|_| is_extended && !stays)
-    });
-    if let Some(text) = found {
-        let sent = if is_system { text.clone() } else { String::new() };
-        return Err(Failure { sent, ..Failure::logged(ClosedReason::ProtocolViolation, text) }.retry_after(RETRY_DELAY));
-    }
-    if is_system && is_extended && !hub.jetstream {
+    let state = wire.published.hub_state.get();
+    let cause = match &state {
+        HubState::Member => None,
+        HubState::Unrelated => obstacle(options, hub),
+        HubState::Conflict(cause) => obstacle(options, hub).or_else(|| Some(cause.clone())),
+    };
+    let finding = HubFinding { is_extended, conflict: cause.filter(|_| is_extended).as_deref().map(conflict) };
+    wire.peering.change(|topology| topology.set_hub_finding(dial.target, finding));
+    let has_choice = remote.urls.len() > 1 || hub.leafnode_urls.as_ref().is_some_and(|urls| urls.len() > 1);
+    if state == HubState::Member && is_extended && !hub.jetstream && !hub.shares_jetstream && has_choice {
         return Err(Failure::violation(format!(
-            "The hub's server {:?} has no JetStream, and cannot relay the replication of this leafnode; give the remote for the system account the URLs of servers with JetStream",
+            "The hub's server {:?} has no JetStream, and does not relay the replication of this leafnode; trying another one",
             hub.server_name
         )));
     }
     Ok(())
 }
 
-/// Why this server cannot extend the JetStream of a hub, with the remedy.
-fn obstacle(options: &Options, hub: &PeerInfo, is_system: bool, state: &HubState) -> Option<String> {
+/// Why the handshake of the system account shows that this server cannot extend the JetStream of a hub, with the remedy.
+fn obstacle(options: &Options, hub: &PeerInfo) -> Option<String> {
     let (cause, remedy) = if hub.implementation.is_empty() {
         return Some(mixed_error(&hub.domain));
     } else if !options.has_clustered_jetstream() {
         ("the leafnode is a single server", "set \"extension_hint: will_extend\" on the leafnode")
-    } else if !hub.jetstream {
-        return None;
     } else if hub.frames == 0 {
-        ("the hub is a single server, or has an older build", "make the hub a cluster of current builds")
-    } else if !is_system || !hub.connect_info || hub.shares_jetstream || *state == HubState::Member {
+        (
+            "the hub is a single server, has no JetStream, or has an older build",
+            "make the hub a JetStream cluster of current builds",
+        )
+    } else if hub.shares_jetstream {
         return None;
     } else if hub.acc_is_sys {
         (
-            "the hub does not admit the user to replication",
-            "allow it \"$NRG.>\", and remove empty values of default_js_domain",
+            "the hub has an older build, or does not admit the user to replication",
+            "upgrade it, allow the user \"$NRG.>\", and remove empty values of default_js_domain",
         )
     } else {
         ("the remote for the system account logs in to another account", "use a user of the hub's system account")
@@ -161,11 +161,4 @@ fn obstacle(options: &Options, hub: &PeerInfo, is_system: bool, state: &HubState
     Some(format!(
         "The leafnode has the JetStream domain of its hub ({domain:?}) and shares its system account, but cannot extend its JetStream: {cause}; {remedy}, or {SEPARATE}"
     ))
-}
-
-/// Whether the system account has a remote with a URL of `remote`. The other accounts then do not connect before it does.
-fn shares_system_account(options: &Options, remote: &RemoteLeafOptions) -> bool {
-    let port = |url: &options::ServerUrl| (url.host.to_ascii_lowercase(), url.port.unwrap_or(LEAFNODE_PORT));
-    let mut urls = options.system_remotes().flat_map(|other| &other.urls);
-    urls.any(|url| remote.urls.iter().any(|own| port(own) == port(url)))
 }

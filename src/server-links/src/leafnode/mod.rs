@@ -53,6 +53,12 @@ pub(crate) struct Leafnode {
     uses_hub_jetstream: bool,
     /// What the hub has granted.
     sharing: Sharing,
+    /// Why the leafnode cannot extend the JetStream of its hub, as last reported on this connection.
+    reported_conflict: Option<String>,
+    /// Whether there is such a conflict. The hub learns it from the leafnode.
+    has_conflict: bool,
+    /// Whether the two sides have different names for the account, and it is not the system account.
+    is_renamed: bool,
     pub(crate) carrier: Option<Carrier>,
     interest: Option<LeafInterest>,
     limits: AccountLimits,
@@ -94,6 +100,9 @@ impl Leafnode {
             if wire.exchange.is_none() {
                 let mode = wire.settings.options.leafnodes.compression.clone();
                 wire.negotiate(batch, &mode, &info.compression, &greeting(wire))?;
+            } else if info.connect_info {
+                self.has_conflict = !info.shares_jetstream;
+                self.refresh(wire, batch)?;
             }
             return Ok(());
         };
@@ -119,6 +128,12 @@ impl Leafnode {
             let urls = if dial.url.is_websocket() { &info.ws_connect_urls } else { urls };
             wire.peering.change(|topology| topology.discover_hubs(dial.target, urls));
         }
+        // A server that forwards the frames says whether its cluster has a server to take them.
+        let forwards = !self.info.jetstream && (info.shares_jetstream || self.info.shares_jetstream);
+        if forwards && info.frames != self.info.frames {
+            Arc::make_mut(&mut self.info).frames = info.frames;
+            self.refresh(wire, batch)?;
+        }
         if info.connect_info || info.import.is_some() || info.export.is_some() {
             let payload_max = u64::try_from(info.max_payload).unwrap_or(0);
             self.info = Arc::new(PeerInfo {
@@ -133,10 +148,11 @@ impl Leafnode {
                 return self.refresh(wire, batch);
             }
             wire.published.hub_state.watch(&wire.connection);
-            extension::check(wire, &remote, &self.info)?;
+            extension::review(wire, &remote, &self.info)?;
             let wanted = Sharing::with_hub(&wire.settings.options, &self.info);
             self.sharing = if self.info.shares_jetstream { wanted } else { Sharing::Separate };
             let account = self.bind(wire, &local_account(&remote))?;
+            self.is_renamed = info.remote_account != account.name.as_str() && !wire.view.is_system_account(&account);
             if self.sharing == Sharing::Extended {
                 account.hub_payload_max.store(payload_max, Ordering::Relaxed);
             }
@@ -154,7 +170,9 @@ impl Leafnode {
         let (name, domain) = (&self.info.server_name, &self.info.domain);
         match (wanted, self.sharing) {
             (_, Sharing::Extended) => {
-                wire.log(LogLine::Info(extending(domain, name)));
+                if !self.has_conflict {
+                    wire.log(LogLine::Info(extending(domain, name)));
+                }
                 self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
             }
             (Sharing::Separate, _) | (_, Sharing::Requests) => {}
@@ -163,6 +181,7 @@ impl Leafnode {
                 wire.send_error(batch, &text);
                 wire.log(LogLine::Error(text));
             }
+            (Sharing::Extended, Sharing::Separate) if self.has_conflict => {}
             (Sharing::Extended, Sharing::Separate) => wire.log(LogLine::Error(format!(
                 "The hub's server {name:?} does not relay the replication of this leafnode; use a user of its system account that may use \"$NRG.>\""
             ))),
@@ -178,7 +197,7 @@ impl Leafnode {
                 self.info.version
             )));
         }
-        extension::check(wire, remote, &self.info)?;
+        extension::review(wire, remote, &self.info)?;
         let offer = PeerInfo {
             compression: compression::offer(&remote.compression).to_owned(),
             client_id: wire.connection.id.0,
@@ -211,7 +230,8 @@ impl Leafnode {
             remote_account: local_account(remote).to_string(),
             protocol: PROTOCOL,
             uses_hub_jetstream: rules::has_empty_default_domain(&wire.settings.options, &local_account(remote)),
-            shares_jetstream: Sharing::with_hub(options, &self.info) != Sharing::Separate,
+            shares_jetstream: Sharing::with_hub(options, &self.info) != Sharing::Separate
+                && (options.has_clustered_jetstream() || !options.jetstream.is_enabled),
             implementation: if extension::is_system_remote(options, remote) { implementation } else { String::new() },
             response_mark: true,
             ..PeerConnect::default()
@@ -289,10 +309,11 @@ impl Leafnode {
         self.sharing = Sharing::with_leafnode(&options, connect);
         // Only a remote of the leafnode's system account names its implementation.
         let wants_frames = self.sharing == Sharing::Extended && !connect.implementation.is_empty();
-        if wants_frames && !(is_system && options.jetstream.is_enabled && extension::may_replicate(&grant.permissions))
-        {
+        let takes_frames = options.jetstream.is_enabled || options.cluster.listen.port.is_some();
+        if wants_frames && !(is_system && takes_frames && extension::may_replicate(&grant.permissions)) {
             self.sharing = Sharing::Separate;
         }
+        self.is_renamed = connect.remote_account != account.name.as_str() && !is_system;
         let mut response = PeerInfo {
             shares_jetstream: self.sharing != Sharing::Separate,
             client_id: connection.id.0,
@@ -325,13 +346,7 @@ impl Leafnode {
             wire.log(LogLine::Info(extending(&connect.domain, &connect.name)));
             self.carrier = Some(Carrier::new(wire, &self.info, batch.now.mono));
         } else if is_system && extension::is_mixed(&options, connect) {
-            let text = extension::mixed_error(&connect.domain);
-            // Without a domain or without JetStream, the leafnode may not be meant to extend anything.
-            if connect.jetstream && !connect.domain.is_empty() {
-                return Err(Failure { sent: text.clone(), ..Failure::violation(text) });
-            }
-            wire.send_error(batch, &text);
-            wire.log(LogLine::Error(text));
+            report_nats_server(wire, batch, connect);
         }
         Ok(())
     }
@@ -363,8 +378,7 @@ impl Leafnode {
         is_isolated: bool,
     ) -> Handled {
         let is_isolated = is_isolated || wire.settings.options.leafnodes.isolates_interest;
-        let (cluster, extends_jetstream) = (self.info.cluster.clone(), self.sharing == Sharing::Extended);
-        let traits = PeerTraits { cluster, is_isolated, extends_jetstream, ..wire.traits(&self.info) };
+        let traits = PeerTraits { cluster: self.info.cluster.clone(), is_isolated, ..wire.traits(&self.info) };
         let logged = format!("Leafnode connection created for account: {} - Remote: {}", account.name, traits.name);
         wire.connection.update_details(|details| {
             (details.account, details.name, details.version) =
@@ -384,11 +398,12 @@ impl Leafnode {
     /// Applies the rules of both servers, and the limits and imports of the account.
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let Some(account) = wire.exchange.as_ref().and_then(|exchange| exchange.account.clone()) else { return Ok(()) };
-        self.remote.iter().try_for_each(|remote| extension::check(wire, remote, &self.info))?;
+        self.follow_hub(wire, batch, &account)?;
         self.limits = wire.view.accounts.get(&account.name).ok_or_else(|| missing_account(&account.name))?.limits;
         self.limits = self.limits.for_user(wire.connection.details().jwt_user.as_deref());
         let (rules, announced) = self.rules(wire, &account).map_err(Failure::violation)?;
         let (Some(exchange), Some(interest)) = (&mut wire.exchange, &mut self.interest) else { return Ok(()) };
+        exchange.peer.set_extends_jetstream(self.sharing == Sharing::Extended && !self.has_conflict);
         if **exchange.peer.may_receive.load() != rules.to_peer {
             exchange.peer.may_receive.store(Arc::new(rules.to_peer));
             interest.invalidate_matches();
@@ -398,6 +413,32 @@ impl Leafnode {
         exchange.announcing.set_rules(batch, announced);
         exchange.announcing.set_accounts(batch, std::iter::once(account));
         interest.follow_imports(batch, &wire.view);
+        Ok(())
+    }
+
+    /// Takes over how this leafnode stands with the JetStream of its hub, and lets the hub know of a conflict.
+    fn follow_hub(&mut self, wire: &mut Wire, batch: &mut Batch, account: &AccountState) -> Handled {
+        let Some(remote) = &self.remote else { return Ok(()) };
+        extension::review(wire, remote, &self.info)?;
+        if Sharing::with_hub(&wire.settings.options, &self.info) != Sharing::Extended {
+            return Ok(());
+        }
+        let is_member = wire.published.hub_state.get() == HubState::Member;
+        let is_renamed = self.is_renamed && is_member && self.sharing == Sharing::Extended;
+        account.is_renamed_by_hub.store(is_renamed, Ordering::Relaxed);
+        let conflict = wire.peering.hub_conflict().filter(|_| !is_member);
+        if self.has_conflict != conflict.is_some() && !self.info.implementation.is_empty() {
+            let notice = PeerInfo { connect_info: true, shares_jetstream: conflict.is_none(), ..PeerInfo::default() };
+            wire.send(batch, &notice.line());
+        }
+        self.has_conflict = conflict.is_some();
+        if conflict != self.reported_conflict && extension::is_system_remote(&wire.settings.options, remote) {
+            if let Some(text) = &conflict {
+                wire.send_error(batch, text);
+                wire.log(LogLine::Error(text.clone()));
+            }
+            self.reported_conflict = conflict;
+        }
         Ok(())
     }
 
@@ -419,10 +460,11 @@ impl Leafnode {
             domain,
             view.is_system_account(account),
             self.remote.is_none(),
+            self.is_renamed,
         );
-        let rules = shared
-            .filter(|_| !is_early)
-            .unwrap_or_else(|| LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream))?;
+        let separate =
+            || LeafRules::of_jetstream(options, view, account, domain, self.uses_hub_jetstream, self.has_conflict);
+        let rules = shared.filter(|_| !is_early && !self.has_conflict).unwrap_or_else(separate)?;
         let rules = match &self.remote {
             None => rules.and(user.subscribe.as_ref(), None)?.and(Some(&denying(&self.unwanted)), None)?.of_user(user),
             Some(remote) => {
@@ -496,6 +538,12 @@ impl Leafnode {
     pub(crate) fn handle_closed(wire: &Wire) {
         if let Some(Exchange { account: Some(account), .. }) = &wire.exchange {
             account.counters.leafnodes.fetch_sub(1, Ordering::AcqRel);
+            // While the account has a remote, its requests must not fall back to the streams of its own name.
+            let settings = wire.peering.settings();
+            let mut remotes = settings.options.leafnodes.remotes.iter();
+            if !remotes.any(|remote| !remote.is_disabled && local_account(remote) == account.name) {
+                account.is_renamed_by_hub.store(false, Ordering::Relaxed);
+            }
         }
     }
 
@@ -526,6 +574,19 @@ pub(crate) fn delay_after(error: &str) -> Option<Duration> {
     delays.into_iter().find(|(text, _)| error.contains(text)).map(|(_, delay)| delay)
 }
 
+/// Reports a leafnode that is a nats-server and expects to share the JetStream of this hub, also in its own log.
+fn report_nats_server(wire: &mut Wire, batch: &mut Batch, connect: &PeerConnect) {
+    let mut text = extension::mixed_error(&connect.domain);
+    // Without a domain, the leafnode may not be meant to extend anything. It does not say whether it has JetStream.
+    if wire.settings.options.jetstream.is_enabled && !connect.domain.is_empty() {
+        text = extension::conflict(&text);
+        let conflict = format!("Leafnode {:?}: {text}", connect.name);
+        wire.peering.change(|topology| topology.set_leafnode_conflict(wire.connection.id, conflict));
+    }
+    wire.send_error(batch, &text);
+    wire.log(LogLine::Error(text));
+}
+
 /// The line that both sides log when their connection begins to carry frames.
 fn extending(domain: &str, server: &str) -> String {
     format!("Extending JetStream domain {domain:?} over the system account's connection with server {server:?}")
@@ -535,6 +596,10 @@ fn greeting(wire: &Wire) -> PeerInfo {
     let mut info = PeerInfo { client_id: wire.connection.id.0, nonce: wire.nonce.clone(), ..wire.own_info() };
     if wire.compression.is_excluded {
         info.compression.clear();
+    }
+    // A cluster of leafnodes would take this for an offer to extend a JetStream without a domain.
+    if !info.jetstream && !extension::is_named(&wire.settings.options) {
+        info.frames = 0;
     }
     info
 }

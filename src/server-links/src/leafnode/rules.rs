@@ -23,13 +23,14 @@ pub(super) fn has_empty_default_domain(options: &Options, account: &AccountName)
 }
 
 impl LeafRules {
-    /// What JetStream denies in an account.
+    /// What JetStream denies in an account. `has_conflict`: the two sides are meant to have one JetStream, and have not.
     pub(super) fn of_jetstream(
         options: &Options,
         view: &ServerView,
         account: &std::sync::Arc<AccountState>,
         peer_domain: &str,
         peer_uses_own: bool,
+        has_conflict: bool,
     ) -> Result<Self, PermissionError> {
         let mut denied = JETSTREAM_SUBJECTS.to_vec();
         if view.is_system_account(account) {
@@ -41,23 +42,32 @@ impl LeafRules {
             return Self::default().and(Some(&denying(&denied)), None);
         }
         let domain = &view.info.domain;
-        let own_domain =
-            (!domain.is_empty() && domain != peer_domain).then(|| denying(&[format!("$JS.{domain}.API.>")]));
+        // An account that has the domain as its default has no JetStream here, and means that of the other side.
+        let is_own =
+            domain != peer_domain || has_conflict && !options.accounts.default_js_domains.contains_key(&account.name);
+        let own_domain = (!domain.is_empty() && is_own).then(|| denying(&[format!("$JS.{domain}.API.>")]));
         Self::default().and(Some(&denying(&denied)), Some(&denying(&denied)))?.and(own_domain.as_ref(), None)
     }
 
-    /// What JetStream denies in an account, if the two sides have one JetStream. `None` if they do not.
+    /// What JetStream denies in an account, if the two sides have one JetStream. `None` if they do not. `is_renamed`: they
+    /// have different names for the account.
     pub(super) fn of_shared_jetstream(
         sharing: Sharing,
         domain: &str,
         is_system: bool,
         is_hub: bool,
+        is_renamed: bool,
     ) -> Option<Result<Self, PermissionError>> {
         let mut both: Vec<_> = REPLICATION_SUBJECTS.iter().filter(|_| is_system).map(|it| (*it).to_owned()).collect();
         let mut to_leafnode: Vec<&str> = Vec::new();
         match sharing {
             Sharing::Separate => return None,
             Sharing::Requests => to_leafnode.extend(JETSTREAM_SUBJECTS.iter().filter(|_| is_hub)),
+            // Only the hub knows the account's streams.
+            Sharing::Extended if is_renamed => {
+                both.extend((!domain.is_empty()).then(|| format!("$JS.{domain}.API.>")));
+                to_leafnode.push(JETSTREAM_SUBJECTS[0]);
+            }
             // Each side has a server that takes the request, and relays it if it must.
             Sharing::Extended => {
                 both.push(JETSTREAM_SUBJECTS[0].to_owned());
@@ -65,7 +75,8 @@ impl LeafRules {
             }
         }
         let (both, to_leafnode) = (denying(&both), denying(&to_leafnode));
-        Some(Self::default().and(Some(&both), Some(&both)).and_then(|rules| rules.and(Some(&to_leafnode), None)))
+        let (to_peer, from_peer) = (is_hub.then_some(&to_leafnode), (!is_hub).then_some(&to_leafnode));
+        Some(Self::default().and(Some(&both), Some(&both)).and_then(|rules| rules.and(to_peer, from_peer)))
     }
 
     /// Lets the permissions of the connection's user decide whether MQTT sessions pass the allow lists.

@@ -17,6 +17,7 @@ use crate::credentials::Credentials;
 use crate::gateway::Gateway;
 use crate::leafnode::{Carrier, Leafnode};
 use crate::probation::Probation;
+use crate::probe::Probe;
 use crate::replication::{self, ReplicationLink};
 use crate::route::Route;
 use crate::s2::Compressor;
@@ -76,6 +77,7 @@ pub struct PeerSession {
     role: Role,
     login: Login,
     input: Input,
+    probe: Probe,
     /// When the next part of the existing interest is announced.
     announce_at: Moment,
     /// Set once the session has decided to close the connection.
@@ -147,6 +149,7 @@ impl PeerSession {
             role,
             login: Login::default(),
             input: Input::default(),
+            probe: Probe::default(),
             announce_at: Moment::default(),
             failure: None,
         }
@@ -259,8 +262,9 @@ impl PeerSession {
             self.refresh(batch);
         }
         if let Role::ReplicationLink(replication) = &mut self.role {
-            replication.handle_traffic(batch);
+            replication.handle_traffic(&self.wire, batch);
         }
+        self.probe.handle_traffic(batch.now.mono);
         self.role.carrier().into_iter().for_each(|carrier| carrier.handle_traffic(batch));
         self.take_input(batch, bytes);
         // Much interest may precede the response that confirms a connection.
@@ -340,6 +344,7 @@ impl PeerSession {
     fn handle_pong(&mut self, batch: &mut Batch) -> Handled {
         let wire = &mut self.wire;
         wire.exchange.iter().for_each(|exchange| exchange.peer.handle_pong());
+        self.probe.handle_pong(wire);
         wire.timers.pings_out = 0;
         if wire.timers.last_ping.take_if(|ping| ping.is_answered()).is_none() {
             return Ok(());
@@ -406,6 +411,7 @@ impl PeerSession {
         wire.connection.traced.store(wire.view.settings.wire_trace.is_on, Ordering::Relaxed);
         self.login.renew_jwt(wire, batch.now)?;
         login::check_own(wire)?;
+        self.probe.begin_if_in_doubt(wire, batch.now.mono);
         wire.exchange.iter_mut().for_each(|exchange| exchange.publishers.clear());
         match &mut self.role {
             Role::Route(route) => route.refresh(wire, batch)?,
@@ -429,16 +435,16 @@ impl PeerSession {
     pub fn next_deadline(&self) -> Option<Moment> {
         let announce_at =
             self.wire.exchange.as_ref().filter(|exchange| !exchange.announcing.is_complete()).map(|_| self.announce_at);
-        let replication = match &self.role {
+        let of_role = match &self.role {
             Role::ReplicationLink(replication) => replication.next_deadline(),
             Role::Leafnode(leafnode) => leafnode.carrier.as_ref().map(Carrier::next_deadline),
-            Role::Route(_) | Role::Gateway(_) => None,
+            Role::Route(_) | Role::Gateway(_) => self.probe.next_deadline(),
         };
         [self.wire.timers.handshake_until, self.wire.timers.ping_at, announce_at, self.login.expires_at]
             .into_iter()
             .chain([
                 self.wire.probation.next_deadline(),
-                replication,
+                of_role,
                 self.wire.delayed_failure.as_ref().map(|(at, _)| *at),
             ])
             .flatten()
@@ -477,6 +483,9 @@ impl PeerSession {
             return self.settle(batch, handled);
         }
         if let Some(Err(failure)) = self.role.carrier().map(|carrier| carrier.handle_deadline(&self.wire, now)) {
+            return self.fail(batch, failure);
+        }
+        if let Err(failure) = self.probe.handle_deadline(&self.wire, now) {
             return self.fail(batch, failure);
         }
         let Some(exchange) = self.wire.exchange.as_mut().filter(|_| self.failure.is_none()) else { return };

@@ -29,6 +29,8 @@ pub(super) struct AcceptedLeafnode {
     key: LeafnodeKey,
     /// When it replaced an earlier connection, if it has.
     replaced_at: Option<Moment>,
+    /// Set for a nats-server that is meant to extend this server's JetStream.
+    conflict: Option<String>,
 }
 
 /// Which connection a new one of a leafnode replaces.
@@ -46,22 +48,14 @@ pub(crate) enum Replaced {
 pub(crate) struct HubFinding {
     /// Whether this server is meant to extend it.
     pub(crate) is_extended: bool,
-    pub(crate) conflict: Option<DomainConflict>,
+    /// Why it cannot, with the remedy.
+    pub(crate) conflict: Option<String>,
 }
 
 impl Target {
-    fn conflict(&self) -> Option<&DomainConflict> {
+    fn conflict(&self) -> Option<&String> {
         self.finding.as_ref()?.conflict.as_ref()
     }
-}
-
-/// A hub whose JetStream this server is meant to extend, and cannot.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct DomainConflict {
-    /// The name of its cluster, or else of the server.
-    pub(crate) hub: String,
-    /// The cause and the remedy.
-    pub(crate) text: String,
 }
 
 impl Topology {
@@ -78,13 +72,7 @@ impl Topology {
                 .values_mut()
                 .find(|target| matches!(&target.goal, Goal::Leafnode(known) if remote.is_same_remote(known)))
             {
-                Some(target) => {
-                    target.goal = goal;
-                    // The reload may have ended the conflict.
-                    if target.conflict().is_some() {
-                        target.due = Moment::default();
-                    }
-                }
+                Some(target) => target.goal = goal,
                 None => {
                     let turn = if remote.no_randomize { 0 } else { self.rng.next_u64() };
                     self.add_target(Target::new(goal, remote.urls.clone(), turn));
@@ -98,7 +86,7 @@ impl Topology {
         Some(Dial { timeout: remote.timeouts.1.unwrap_or(self.settings.options.leafnodes.dial_timeout), ..dial })
     }
 
-    /// Notes what a remote has found. After a new conflict, the connections of the other remotes check their hubs.
+    /// Notes what a remote has found. When a conflict begins or ends, the connections of all remotes follow.
     pub(crate) fn set_hub_finding(&mut self, id: TargetId, finding: HubFinding) {
         let Some(target) = self.targets.get_mut(&id) else { return };
         let is_news = target.conflict() != finding.conflict.as_ref();
@@ -110,27 +98,29 @@ impl Topology {
         self.effects.extend(remotes.filter_map(|target| Some((target.connection?, Effect::Refresh))));
     }
 
-    pub(crate) fn domain_conflict(&self) -> Option<String> {
-        self.targets.values().find_map(|target| Some(target.conflict()?.text.clone()))
+    /// Why this server cannot extend the JetStream of its hub.
+    pub(crate) fn hub_conflict(&self) -> Option<String> {
+        self.targets.values().find_map(Target::conflict).cloned()
     }
 
-    pub(crate) fn domain_conflict_with(&self, hub: &str) -> Option<String> {
-        let mut conflicts = self.targets.values().filter_map(Target::conflict);
-        conflicts.find(|conflict| conflict.hub == hub).map(|conflict| conflict.text.clone())
+    /// Why one of its leafnodes, a nats-server, cannot extend that of this server.
+    pub(crate) fn leafnode_conflict(&self) -> Option<String> {
+        self.accepted_leafnodes.values().find_map(|leafnode| leafnode.conflict.clone())
     }
 
     /// Returns what the remotes mean for replicated JetStream.
     ///
-    /// A hub with the same JetStream counts as unanswered for good, so that its leafnodes never begin a cluster of their own.
-    /// So does one that has not responded yet, unless another one has shown that the domains differ.
+    /// A hub with the same JetStream counts as unanswered until there is a conflict, so that its leafnodes do not begin a cluster
+    /// of their own. So does one that has not responded yet, unless another one has shown that the domains differ.
     pub(super) fn hub_neighbours(&self) -> Neighbours {
         let options = &self.settings.options;
         let is_of_system = |target: &&Target| matches!(&target.goal, Goal::Leafnode(own) if options.system_remotes().any(|it| it.is_same_remote(own)));
         let remotes = || self.targets.values().filter(is_of_system);
         let has_answer = remotes().any(|target| target.finding.is_some());
-        let hubs = remotes().filter(|target| target.finding.as_ref().map_or(!has_answer, |it| it.is_extended));
-        let urls: Vec<_> = hubs.flat_map(|target| &target.configured).map(ServerUrl::authority).collect();
-        let has_hub = !urls.is_empty();
+        let hubs = || remotes().filter(|target| target.finding.as_ref().map_or(!has_answer, |it| it.is_extended));
+        let awaited = hubs().filter(|target| target.conflict().is_none());
+        let urls: Vec<_> = awaited.flat_map(|target| &target.configured).map(ServerUrl::authority).collect();
+        let has_hub = hubs().next().is_some();
         Neighbours {
             unanswered: if options.awaits_hub() { urls } else { Vec::new() },
             has_hub,
@@ -172,6 +162,10 @@ impl Topology {
     }
 
     pub(crate) fn add_leafnode(&mut self, connection: ConnectionId, key: LeafnodeKey, replaced_at: Option<Moment>) {
-        self.accepted_leafnodes.insert(connection, AcceptedLeafnode { key, replaced_at });
+        self.accepted_leafnodes.insert(connection, AcceptedLeafnode { key, replaced_at, conflict: None });
+    }
+
+    pub(crate) fn set_leafnode_conflict(&mut self, connection: ConnectionId, conflict: String) {
+        self.accepted_leafnodes.entry(connection).and_modify(|leafnode| leafnode.conflict = Some(conflict));
     }
 }

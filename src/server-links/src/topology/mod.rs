@@ -4,6 +4,7 @@
 //! [`Topology::poll_dials`] compares what exists with what should, so no order of events can leave one out.
 
 mod domains;
+mod forwarding;
 mod gateways;
 mod leafnodes;
 mod replication;
@@ -18,10 +19,10 @@ use clock::{Moment, Rng};
 use protocol::{ClosedReason, PeerInfo};
 use server_core::ConnectionId;
 
-use crate::settings::{PeerSettings, PortKind, configured_cluster_name};
+use crate::settings::{PeerSettings, PortKind, REPLICATION_VERSION, configured_cluster_name};
 
 use leafnodes::AcceptedLeafnode;
-pub(crate) use leafnodes::{DomainConflict, HubFinding, LeafnodeKey, Replaced};
+pub(crate) use leafnodes::{HubFinding, LeafnodeKey, Replaced};
 use replication::{REPLICATION_RETRY_DELAY, ReplicationLinks};
 use routes::Server;
 pub(crate) use routes::{NameVerdict, RouteRefusal, Slot};
@@ -149,6 +150,9 @@ impl Topology {
             }
             PortKind::Leafnode => {
                 info.cluster.clone_from(&self.cluster);
+                if !info.jetstream && self.may_forward() {
+                    info.frames = REPLICATION_VERSION;
+                }
                 info.ws_connect_urls = self.client_urls(&[], |other| &other.ws_connect_urls);
                 info.leafnode_urls
                     .get_or_insert_default()
@@ -211,6 +215,7 @@ impl Topology {
             Goal::Gateway(name) => self.gateway_dial(id, target, name),
             Goal::Leafnode(remote) => self.leafnode_dial(id, target, remote),
             Goal::ReplicationLink(goal) => self.replication_dial(id, target, goal),
+            Goal::Forwarding(forwarding) => self.forwarding_dial(id, target, forwarding),
         }
     }
 
@@ -248,7 +253,8 @@ impl Topology {
         self.inbound_gateways.remove(&connection);
         self.accepted_leafnodes.remove(&connection);
         self.gateway_closed(connection);
-        self.route_closed(connection, now);
+        self.end_forwarding(connection);
+        self.route_closed(connection, delay.filter(|delay| !delay.is_zero()).unwrap_or(RETRY_DELAY), now);
         self.replication_closed(connection, delay, now);
         if let Some((id, _)) = self.targets.iter().find(|(_, target)| target.connection == Some(connection)) {
             self.retry(*id, HANDSHAKE_RETRIES, delay, now);
@@ -278,6 +284,7 @@ impl Topology {
                 )
             }
             Goal::Leafnode(_) => (options.leafnodes.reconnect_interval, false, 0, true),
+            Goal::Forwarding(_) => (RETRY_DELAY, false, 0, true),
             Goal::ReplicationLink(goal) => {
                 // A delay is given if the other server has responded.
                 if delay.is_none() {

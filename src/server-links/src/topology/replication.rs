@@ -158,7 +158,8 @@ impl Topology {
             return None;
         }
         let options = &self.settings.options;
-        let purpose = Purpose::ReplicationLink { is_bulk: goal.is_bulk, gateway: goal.gateway.clone() };
+        let purpose =
+            Purpose::ReplicationLink { is_bulk: goal.is_bulk, gateway: goal.gateway.clone(), forwarding: None };
         if let Some(name) = &goal.gateway {
             let remote = options.gateway.gateways.iter().find(|remote| remote.name == *name);
             let mut urls = remote.map(|remote| remote.urls.clone()).unwrap_or_default();
@@ -167,12 +168,22 @@ impl Topology {
             let dial = target.dial(id, purpose, options.gateway.tls_for(name).as_ref(), &urls)?;
             return Some(dial.or_login(&options.gateway.auth));
         }
-        let cluster = &options.cluster;
+        self.dial_route_port(id, target, &goal.server_id, purpose)
+    }
+
+    /// An attempt at the route port of a server: by the URL of its route if there is one, else by that of `target`.
+    pub(super) fn dial_route_port(
+        &self,
+        id: TargetId,
+        target: &Target,
+        server_id: &str,
+        purpose: Purpose,
+    ) -> Option<Dial> {
+        let cluster = &self.settings.options.cluster;
         // A balancer leads to the right server only by chance, so it takes turns with the address of that server.
         let may_balance = target.failures % 2 == 1;
-        let route = self
-            .route_targets()
-            .find(|(_, route)| route.leads_to(&goal.server_id) && (may_balance || !route.is_balanced));
+        let route =
+            self.route_targets().find(|(_, route)| route.leads_to(server_id) && (may_balance || !route.is_balanced));
         let source = route.map_or(target, |(source, _)| source);
         let dial = source.dial(id, purpose, cluster.tls.as_ref(), &cluster.routes)?;
         let dial = if source.is_configured() { dial } else { dial.or_login(&cluster.auth) };
@@ -263,7 +274,11 @@ impl Topology {
                 Goal::Route(route) if !is_bulk && route.server_id.is_empty() && route.own_addresses.is_empty() => {
                     target.due = now;
                 }
-                Goal::ReplicationLink(_) | Goal::Route(_) | Goal::Gateway(_) | Goal::Leafnode(_) => {}
+                Goal::ReplicationLink(_)
+                | Goal::Route(_)
+                | Goal::Gateway(_)
+                | Goal::Leafnode(_)
+                | Goal::Forwarding(_) => {}
             }
         }
     }

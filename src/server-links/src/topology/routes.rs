@@ -10,7 +10,7 @@ use protocol::{ClosedReason, PeerInfo};
 use server_core::ConnectionId;
 
 use super::target::{Dial, Goal, Purpose, RouteGoal, Target, TargetId, is_address, is_same_port, parse_url};
-use super::{Effect, JITTER_MILLIS, RETRY_DELAY, Topology};
+use super::{Effect, JITTER_MILLIS, Topology};
 use crate::settings::{PeerSettings, PortKind};
 
 /// Values of `gossip_mode`: who forwards the INFO of the route that results from gossip.
@@ -386,7 +386,7 @@ impl Topology {
         }
     }
 
-    pub(super) fn route_closed(&mut self, connection: ConnectionId, now: Moment) {
+    pub(super) fn route_closed(&mut self, connection: ConnectionId, delay: Duration, now: Moment) {
         let found =
             self.servers.iter_mut().find(|(_, server)| server.routes.values().any(|route| *route == connection));
         let Some((id, server)) = found else { return };
@@ -402,7 +402,7 @@ impl Topology {
             {
                 // The other servers may have lost it as well.
                 route.gossip_mode = GOSSIP_BY_BOTH;
-                target.due = now + RETRY_DELAY + Duration::from_millis(self.rng.below(JITTER_MILLIS));
+                target.due = now + delay + Duration::from_millis(self.rng.below(JITTER_MILLIS));
             }
         }
     }

@@ -11,6 +11,7 @@ use server_core::ConnectionId;
 
 use super::leafnodes::HubFinding;
 use super::replication::ReplicationLinkGoal;
+use crate::forwarding::Forwarding;
 use crate::settings::PortKind;
 
 /// How long the TCP connection of a route or gateway may take.
@@ -63,6 +64,8 @@ pub enum Purpose {
         is_bulk: bool,
         /// The cluster of the other server, unless it is this one.
         gateway: Option<String>,
+        /// Set if the frames are those of a leafnode of this server.
+        forwarding: Option<Arc<Forwarding>>,
     },
 }
 
@@ -98,6 +101,7 @@ pub(super) enum Goal {
     Gateway(String),
     Leafnode(Arc<RemoteLeafOptions>),
     ReplicationLink(ReplicationLinkGoal),
+    Forwarding(Arc<Forwarding>),
 }
 
 /// What is known of the server behind the URL of a route.

@@ -1,6 +1,7 @@
 //! Seeded simulations of clusters, gateways and leafnodes.
 
 mod network;
+mod partitions;
 mod responses;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -50,6 +50,8 @@ struct End {
     written: Pipe,
     /// How much of the other end's bytes it has read.
     read: usize,
+    /// Whether nothing arrives at this end any more.
+    is_stuck: bool,
 }
 
 pub(crate) struct Network {
@@ -147,6 +149,12 @@ impl Network {
         self.connections.iter_mut().flatten().for_each(|end| close(end, &mut self.batch));
     }
 
+    /// Refuses new connections, and lets the open ones wait for ever, as TCP does for a time after a partition.
+    pub(crate) fn partition(&mut self) {
+        self.is_down = true;
+        self.connections.iter_mut().flatten().for_each(|end| end.is_stuck = true);
+    }
+
     /// Stops a server. Its oldest connections close first, and its ports refuse new ones.
     pub(crate) fn stop(&mut self, server: usize) {
         self.stopped.push(server);
@@ -186,6 +194,7 @@ impl Network {
                 let (waiting, has_ended) =
                     (ends[1 - side].written.0.lock()[ends[side].read..].to_vec(), ends[1 - side].session.is_none());
                 let end = &mut ends[side];
+                let (waiting, has_ended) = if end.is_stuck { (Vec::new(), false) } else { (waiting, has_ended) };
                 let Some(session) = &mut end.session else { continue };
                 let count = match self.rng.below(4) {
                     0 => 0,
@@ -252,7 +261,7 @@ impl Network {
                 session.greet(&mut self.batch);
                 session.handle_opened(self.now.mono);
                 self.batch.flush();
-                End { session: Some(session), written, read: 0 }
+                End { session: Some(session), written, read: 0, is_stuck: false }
             },
         );
         self.connections.push(ends);

@@ -185,10 +185,10 @@ impl Reports {
             None if self.jetstream.was_removed() => (JetStreamHealth::NotRunning, Vec::new()),
             None => (JetStreamHealth::NotConfigured, Vec::new()),
             Some(jetstream) => match options.scope() {
-                HealthScope::Assets | HealthScope::Meta => match self.obstacle() {
-                    None => jetstream.health(options),
-                    Some(obstacle) => {
-                        let finding = HealthFinding::new(HealthFindingKind::JetStream, obstacle);
+                HealthScope::Assets | HealthScope::Meta => match check_disk() {
+                    Ok(()) => jetstream.health(options),
+                    Err(error) => {
+                        let finding = HealthFinding::new(HealthFindingKind::JetStream, error.to_string());
                         (JetStreamHealth::Checked(vec![finding]), Vec::new())
                     }
                 },
@@ -200,6 +200,13 @@ impl Reports {
         if disk::may_wait() && disk::hangs() {
             warnings.push(HealthFinding::new(HealthFindingKind::JetStream, Error::DiskHangs.to_string()));
         }
+        // `doctor` knows a leafnode that is apart from its hub by this kind, which no other warning has.
+        if let Some(conflict) = self.shared.peering.hub_conflict() {
+            warnings.push(HealthFinding::new(HealthFindingKind::Connection, conflict));
+        }
+        if let Some(conflict) = self.shared.peering.leafnode_conflict() {
+            warnings.push(HealthFinding::new(HealthFindingKind::JetStream, conflict));
+        }
         let health = monitor_api::healthz(options, HealthzSource { not_ready, jetstream, warnings });
         if let Some(first) = health.errors.first() {
             tracing::warn!("Healthcheck failed: {} errors, the first: {first}", health.errors.len());
@@ -207,11 +214,6 @@ impl Reports {
             tracing::warn!("Healthcheck failed: {:?}", health.error);
         }
         health
-    }
-
-    /// Returns why JetStream is unhealthy, whatever the state of its streams is.
-    fn obstacle(&self) -> Option<String> {
-        self.shared.peering.domain_conflict().or_else(|| check_disk().err().map(|error| error.to_string()))
     }
 
     /// Whether clients were let in before all streams were recovered.

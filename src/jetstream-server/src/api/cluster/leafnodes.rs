@@ -7,6 +7,9 @@
 //! The response is published as usual if the interest in it has arrived, so that it follows the interest of a new stream. But the
 //! request can overtake that interest, and an account may have no leafnode connection. The response then returns on the link,
 //! and so does one that exceeds the hub's `max_payload`.
+//!
+//! An account that has another name on the hub is the exception. The cluster knows its streams under the hub's name, so its
+//! requests cross its own leafnode connection, like those of a leafnode without JetStream.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -21,6 +24,7 @@ use server_core::{AccountState, Arrival, Batch, InternalDelivery, InternalMessag
 use super::envelope::Envelope;
 use super::routing::{is_traffic, route_again};
 use super::survey::send_carried;
+use crate::account::JsAccount;
 use crate::api::call::Api;
 use crate::api::queue::Held;
 use crate::cluster::Cluster;
@@ -34,6 +38,9 @@ const CARRIED_BYTES_MAX: usize = 48 << 20;
 pub(super) struct Carried {
     is_response: bool,
     account: String,
+    /// The system account may have another name on the receiver. Older builds ignore this.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_system: bool,
     subject: String,
     reply: String,
     #[serde(with = "jetstream_api::base64")]
@@ -62,12 +69,25 @@ fn is_cut_off(cluster: &Cluster, account: &AccountState) -> bool {
     cluster.metadata().is_leafnode(cluster.node().id()) && account.counters.leafnodes.load(Ordering::Relaxed) == 0
 }
 
+/// Whether a request would have gone to the hub, which has another name for its account, if that connection were open.
+pub(super) fn has_missed_hub(account: Option<&Arc<JsAccount>>, request: &InternalDelivery<'_>) -> bool {
+    request.account.is_renamed_by_hub.load(Ordering::Relaxed)
+        && request.arrival != Arrival::Relayed
+        && account.is_none_or(|account| account.stream_count() == 0)
+}
+
 /// Sends a request on the link to a server. Returns whether there is one.
-pub(super) fn send_request(cluster: &Cluster, to: ServerId, request: &InternalDelivery<'_>, batch: &mut Batch) -> bool {
+pub(super) fn send_request(
+    cluster: &Cluster,
+    to: ServerId,
+    (request, is_system): (&InternalDelivery<'_>, bool),
+    batch: &mut Batch,
+) -> bool {
     let InternalMessage { subject, reply, headers, payload, account, others, .. } = request.to_message();
     let others = (others == OtherReceivers::Subscribers, others == OtherReceivers::Services);
     let account = account.name.to_string();
-    send_carried(cluster, to, Carried { is_response: false, account, subject, reply, headers, payload, others }, batch)
+    let request = Carried { is_response: false, account, is_system, subject, reply, headers, payload, others };
+    send_carried(cluster, to, request, batch)
 }
 
 impl Api {
@@ -95,7 +115,9 @@ impl Api {
     ) {
         let (account, subject) = (request.account.name.to_string(), request.reply.clone());
         let (headers, payload) = (headers.to_vec(), payload.to_vec());
-        let response = Carried { is_response: true, account, subject, headers, payload, ..Carried::default() };
+        let is_system = self.is_system(&request.account);
+        let response =
+            Carried { is_response: true, account, is_system, subject, headers, payload, ..Carried::default() };
         if let Some(cluster) = self.cluster() {
             send_carried(cluster, to, response, batch);
         }
@@ -105,7 +127,8 @@ impl Api {
     pub(super) fn take_carried(&self, from: ServerId, carried: Carried, waited: Duration, batch: &mut Batch) {
         let (context, Some(cluster)) = (self.context(), self.cluster()) else { return };
         let view = context.published.view();
-        let state = view.accounts.get(carried.account.as_str()).map(|entry| Arc::clone(&entry.state));
+        let named = || view.accounts.get(carried.account.as_str()).map(|entry| Arc::clone(&entry.state));
+        let state = if carried.is_system { view.system_account.clone() } else { named() };
         if carried.is_response {
             let subjects = (carried.subject.as_bytes(), &b""[..]);
             state.iter().for_each(|state| _ = self.publish(batch, state, subjects, &carried.headers, &carried.payload));
@@ -144,6 +167,6 @@ impl Api {
         };
         let arrival = Arrival::Relayed;
         let request = InternalMessage { subject, reply, headers, payload, account, from: None, others, arrival };
-        route_again(&context, self.account(&name).as_ref(), batch, &request);
+        route_again(&context, self.account(request.account.name.as_str()).as_ref(), batch, &request);
     }
 }

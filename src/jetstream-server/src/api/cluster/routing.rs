@@ -34,6 +34,10 @@ pub(crate) fn route(
     message: &InternalDelivery<'_>,
 ) -> bool {
     let Some(cluster) = context.cluster() else { return true };
+    if leafnodes::has_missed_hub(account, message) {
+        give_up(context, account, message, Envelope::of(context, message));
+        return false;
+    }
     let (concerned, request) = request_of(context, message);
     let is_traffic = request.is_some_and(is_traffic);
     let envelope = Envelope::read(message);
@@ -89,7 +93,7 @@ pub(crate) fn route(
     let send = |batch: &mut Batch, message: &InternalDelivery<'_>| {
         let is_sent = server.as_ref().is_some_and(|to| {
             if crosses_leafnode {
-                leafnodes::send_request(cluster, to.id, message, batch)
+                leafnodes::send_request(cluster, to.id, (message, is_system), batch)
             } else {
                 relay(batch, &context.published.view(), message, (&to.name, &to.cluster))
             }
@@ -172,7 +176,7 @@ pub(in crate::api) fn hold(
     give_up(context, account, message, envelope);
 }
 
-/// Lets this server respond that no other one can.
+/// Has this server respond that no leader is available.
 fn give_up(
     context: &ApiContext,
     account: Option<&Arc<JsAccount>>,
