@@ -188,6 +188,11 @@ impl StreamLeader {
         self.store().recorded_bytes()
     }
 
+    /// How many of these bytes only reports need.
+    pub(crate) fn note_bytes(&mut self) -> usize {
+        self.store().note_bytes()
+    }
+
     /// Ends the round, as [`LeaderStore::take_entries`].
     pub fn take_entries(&mut self, now: Timestamp) -> Vec<Vec<u8>> {
         self.stream.end_round();

@@ -195,6 +195,10 @@ impl LeaderStore {
         &mut self.clock
     }
 
+    pub(crate) fn note_bytes(&self) -> usize {
+        self.recorder.round().note_bytes()
+    }
+
     pub(crate) fn set_level(&self, allowed: level::Level) {
         self.recorder.round().allowed = allowed;
     }

@@ -33,8 +33,10 @@ pub(crate) struct Round {
     run: Option<(u64, Delivery, u64)>,
     /// Changes since the leader began.
     count: u64,
-    /// The level of the cluster, for changes that are left out below their own.
+    /// The level of the cluster. Notes above it are left out.
     pub(crate) allowed: Level,
+    /// The bytes of the notes, see [`Round::record_note`].
+    note_bytes: usize,
 }
 
 impl Recorder {
@@ -48,6 +50,7 @@ impl Recorder {
             run: None,
             count: 0,
             allowed: Level::FIRST,
+            note_bytes: 0,
         };
         Self { round: Mutex::new(round), applied: AtomicU64::new(0) }
     }
@@ -93,6 +96,23 @@ impl Round {
         self.position()
     }
 
+    /// Records a change that only reports need, if the cluster can read it. Returns whether it has.
+    pub(crate) fn record_note(&mut self, change: &Change<'_>) -> bool {
+        if change.level() > self.allowed {
+            return false;
+        }
+        self.end_run();
+        let before = self.len_bytes();
+        self.record(change);
+        self.note_bytes += self.len_bytes() - before;
+        true
+    }
+
+    /// How many of [`Self::len_bytes`] are notes.
+    pub(crate) fn note_bytes(&self) -> usize {
+        self.note_bytes
+    }
+
     /// Records a change that uses the entry's time. Returns that time too: `now`, unless the clock went back.
     pub(crate) fn record_at(&mut self, change: &Change<'_>, now: Timestamp) -> (Position, Timestamp) {
         self.advance(now);
@@ -132,6 +152,7 @@ impl Round {
         next.extend_from_slice(&head(self.time));
         self.full.push(std::mem::replace(&mut self.entry, next));
         self.is_time_used = false;
+        self.note_bytes = 0;
         std::mem::take(&mut self.full)
     }
 

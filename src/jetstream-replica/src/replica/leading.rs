@@ -26,6 +26,8 @@ const ENTRIES_IN_FLIGHT_MAX: u64 = 2;
 const ROUND_BYTES_MAX: usize = 64 << 10;
 /// How long a round is held back if no client waits for it.
 const ROUND_DELAY: Duration = Duration::from_millis(10);
+/// The same if only reports need it. Among many filtered consumers, such rounds would otherwise come between any two messages.
+const NOTE_DELAY: Duration = Duration::from_millis(50);
 
 /// A replica for the time of one leadership.
 #[derive(Debug)]
@@ -118,7 +120,9 @@ impl Leading {
         if bytes == 0 {
             self.is_urgent = false;
         } else {
-            let due = *self.round_due.get_or_insert(now.mono + ROUND_DELAY);
+            let latest = now.mono + if bytes == self.leader.note_bytes() { NOTE_DELAY } else { ROUND_DELAY };
+            let due = self.round_due.map_or(latest, |due| due.min(latest));
+            self.round_due = Some(due);
             let has_room = group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX;
             if must
                 || bytes >= ROUND_BYTES_MAX
