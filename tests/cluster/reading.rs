@@ -51,7 +51,8 @@ fn every_server_reads_what_was_acknowledged_and_consumers_work_through_it() {
         succeed(&mut client, "CONSUMER.INFO.S.F", &Value::Null);
         let mut lags = Vec::new();
         for index in 0..4 {
-            let stream = cluster.monitor(index, "/jsz?consumers=1")?["account_details"][0]["stream_detail"][0].take();
+            let jsz = cluster.monitor(index, "/jsz?consumers=1")?;
+            let stream = &jsz["account_details"][0]["stream_detail"][0];
             let found = stream["consumer_detail"].as_array().into_iter().flatten().find(|it| it["name"] == "F");
             lags.extend(found.map(|it| it["delivered"]["stream_seq"] != stream["state"]["last_seq"]));
         }
