@@ -648,14 +648,13 @@ pub(crate) fn send_answer(batch: &mut Batch, from: &Publisher<'_>, message: &Mes
     if let Some((body, header_length)) = &rewritten {
         answer = Message { body, header_length: Some(*header_length), ..answer };
     }
-    let may_command = route.may_command;
     // Only this server has the answer, wherever it came from.
     let mut publisher = Publisher {
         account: &route.importer,
         ingress: None,
         follows_redirects: true,
         import_chain: Some(&import_chain),
-        may_command,
+        may_command: route.may_command,
         ..*from
     };
     // Answers are never traced into the account that asked.
