@@ -242,7 +242,7 @@ fn mirrors_and_sources_that_exist_first_start_when_the_leafnode_connects() {
 }
 
 #[test]
-fn a_leafnode_with_the_domain_and_system_account_of_its_hub_stays_disconnected() {
+fn a_leafnode_with_the_domain_and_system_account_of_its_hub_stays_connected_and_warns() {
     run(&["ours", "go,ours"], &["H", "P"], |network, other_way| {
         let _proxy = network.proxy("P.leaf", "H.leaf");
         let h = network.start("H", &[&jetstream("same"), &hub("")]);
@@ -251,12 +251,14 @@ fn a_leafnode_with_the_domain_and_system_account_of_its_hub_stays_disconnected()
         h.await_leafnodes(1);
         await_health(&l, true);
         l.reload(&[&jetstream("same"), &spoke(&remotes)]);
-        await_health(&l, false);
-        assert!(l.get("/healthz").to_string().contains("give the two sides different domains"));
+        let warns = || l.get("/healthz")["warnings"].to_string().contains("give the two sides different domains");
+        eventually("the leafnode warns", true, warns);
         l.await_log("give the two sides different domains");
-        h.await_leafnodes(0);
-        l.reload(&[&jetstream("same"), &spoke(&remotes[..1])]);
         await_health(&l, true);
+        h.await_leafnodes(2);
+        sync_all(&[h.client("one"), l.client("one")]);
+        l.reload(&[&jetstream("same"), &spoke(&remotes[..1])]);
+        eventually("the leafnode warns", false, warns);
     });
 }
 
