@@ -145,11 +145,11 @@ fn the_cap_drops_whole_consumers_before_streams() {
         metrics.into_text()
     };
     let all = text(DEFAULT_ASSET_SERIES_MAX);
-    let [accounts, streams, consumers] =
-        ["jetstream_account_", "jetstream_stream_", "jetstream_consumer_"].map(|start| count(&all, start));
+    let [accounts, streams, own, consumers] =
+        ["jetstream_account_", "jetstream_stream_", "natsrs_stream_", "jetstream_consumer_"].map(|it| count(&all, it));
     assert!(consumers > 0, "{all}");
     for room in 0..consumers {
-        let text = text(accounts + streams + room);
+        let text = text(accounts + streams + own + room);
         assert_eq!(count(&text, "jetstream_stream_"), streams);
         let [first, last] = ["jetstream_consumer_delivered_consumer_seq", "jetstream_consumer_num_pending"];
         assert_eq!(count(&text, first), count(&text, last));
