@@ -136,11 +136,12 @@ fn files_are_short_enough_to_be_read() {
 }
 
 /// Files outside the crate `platform` that use what only Linux has. Each leaves that out on other systems.
-const LINUX_FILES: [&str; 6] = [
+const LINUX_FILES: [&str; 7] = [
     "cmd/src/allocator.rs",
     "cmd/src/commands/signal.rs",
     "cmd/src/hidden_arguments.rs",
     "cmd/src/main.rs",
+    "src/disk/src/error.rs",
     "src/disk/src/real.rs",
     "src/store-lock/src/process.rs",
 ];

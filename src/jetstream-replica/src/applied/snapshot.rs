@@ -86,7 +86,7 @@ pub(super) struct SnapshotPace {
     /// The length of the last snapshot.
     len: u64,
     /// The entry of the snapshot that is being written, and how many of `entry_bytes` it covers.
-    making: Option<(EntryId, u64)>,
+    making: Option<Box<(EntryId, u64)>>,
     /// `None` until a snapshot has damaged messages.
     damage: Option<Box<SnapshottedDamage>>,
 }
@@ -120,7 +120,7 @@ impl Applied {
     /// owner also makes one before the first entry, when the log needs space, and before a catch-up. A stream in memory has none.
     #[must_use]
     pub fn is_snapshot_due(&self, now: Moment) -> bool {
-        let SnapshotPace { entry_bytes, started_at, len, making, .. } = self.snapshots;
+        let SnapshotPace { entry_bytes, started_at, len, ref making, .. } = self.snapshots;
         let waiting = self.store.blocks_awaiting_snapshot();
         making.is_none()
             && self.config.storage == jetstream_api::StorageType::File
@@ -148,7 +148,7 @@ impl Applied {
         let request = self.store.start_snapshot(self.encode(group))?;
         if request.is_some() {
             (self.snapshots.making, self.snapshots.started_at) =
-                (Some((self.settled, self.snapshots.entry_bytes)), now);
+                (Some(Box::new((self.settled, self.snapshots.entry_bytes))), now);
             let damaged = self.damaged();
             if !damaged.is_empty() || self.snapshots.damage.is_some() {
                 self.snapshots.damage.get_or_insert_default().making = damaged;
@@ -162,7 +162,7 @@ impl Applied {
     /// # Errors
     /// The snapshot before still counts. The replica can continue unless [`Applied::failure`] says otherwise.
     pub fn handle_snapshot_written(&mut self, outcome: SnapshotOutcome) -> Result<EntryId, LocalFault> {
-        let (entry, entry_bytes) = self.snapshots.making.take().unwrap_or_default();
+        let (entry, entry_bytes) = self.snapshots.making.take().map(|making| *making).unwrap_or_default();
         self.snapshots.len = self.store.handle_snapshot_written(outcome)?;
         self.snapshots.entry_bytes -= entry_bytes;
         if let Some(damage) = &mut self.snapshots.damage {

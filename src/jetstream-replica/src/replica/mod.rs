@@ -128,7 +128,7 @@ pub struct StreamReplica {
     stage: Stage,
     snapshots: Snapshots,
     sync: Box<StoreSync>,
-    follower_reads: FollowerReads,
+    follower_reads: Box<FollowerReads>,
     maintenance: MaintenancePace,
     /// The last position that a leadership has used. The next one continues after it, so a position names its leadership.
     position: Position,
@@ -223,7 +223,7 @@ impl StreamReplica {
             contents,
             stage: if is_closed { Stage::Closed } else { Stage::Running },
             snapshots,
-            follower_reads: FollowerReads::default(),
+            follower_reads: Box::default(),
             maintenance,
             position: Position::default(),
             lacks_space: false,
