@@ -120,14 +120,14 @@ impl Leading {
         if bytes == 0 {
             self.is_urgent = false;
         } else {
-            let latest = now.mono + if bytes == self.leader.note_bytes() { NOTE_DELAY } else { ROUND_DELAY };
+            let is_only_notes = bytes == self.leader.note_bytes();
+            let latest = now.mono + if is_only_notes { NOTE_DELAY } else { ROUND_DELAY };
             let due = self.round_due.map_or(latest, |due| due.min(latest));
             self.round_due = Some(due);
             let has_room = group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX;
-            if must
-                || bytes >= ROUND_BYTES_MAX
-                || (has_room && (self.is_urgent || due <= now.mono || self.leader.stream().has_waiting()))
-            {
+            // While entries are in flight, clients wait for those, and not for notes.
+            let is_awaited = !(is_only_notes && group.entries_in_flight() > 0) && self.leader.stream().has_waiting();
+            if must || bytes >= ROUND_BYTES_MAX || (has_room && (self.is_urgent || due <= now.mono || is_awaited)) {
                 if has_batches {
                     self.leader.record_fast_batches();
                 }
