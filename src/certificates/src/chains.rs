@@ -34,8 +34,15 @@ pub fn verified_chains(
         let mut chain = vec![own.clone()];
         chain.extend(path.intermediate_certificates().map(|one| one.der().into_owned()));
         chain.extend(root.map(|(_, root)| CertificateDer::clone(root)));
+        // Many peers also send their root, which WebPKI then takes for an intermediate that has signed itself.
+        let repeats_root = path.intermediate_certificates().any(|one| {
+            webpki::anchor_from_trusted_cert(&one.der()).is_ok_and(|one| {
+                one.subject[..] == path.anchor().subject[..]
+                    && one.subject_public_key_info[..] == path.anchor().subject_public_key_info[..]
+            })
+        });
         let mut chains = chains.borrow_mut();
-        if !chains.contains(&chain) {
+        if !repeats_root && !chains.contains(&chain) {
             chains.push(chain);
         }
         // WebPKI then searches on, within its limit on signatures.

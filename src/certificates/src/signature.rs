@@ -26,8 +26,7 @@ pub fn is_signed_by(
 }
 
 /// Whether the owner of `key` has signed `message`; `algorithm` is what the signature names, without tag and length.
-#[must_use]
-pub fn verify_signature(
+pub(crate) fn verify_signature(
     algorithms: &WebPkiSupportedAlgorithms,
     key: &SubjectPublicKeyInfo<'_>,
     algorithm: &[u8],

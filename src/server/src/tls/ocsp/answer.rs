@@ -8,7 +8,7 @@ use certificates::der::{
     self, BIT_STRING, ENUMERATED, Element, GENERALIZED_TIME, INTEGER, OBJECT_ID, OCTET_STRING, Reader, SEQUENCE,
     explicit,
 };
-use certificates::{is_signed_by, verify_signature};
+use certificates::verify_ocsp_signature;
 use clock::Timestamp;
 use ring::digest;
 use rustls::crypto::WebPkiSupportedAlgorithms;
@@ -145,7 +145,7 @@ impl<'a> Signed<'a> {
         now: Option<Timestamp>,
     ) -> Result<(), AnswerError> {
         let is_by = |key: &SubjectPublicKeyInfo<'_>| {
-            verify_signature(algorithms, key, self.algorithm, self.data.whole, self.signature)
+            verify_ocsp_signature(algorithms, key, self.algorithm, self.data.whole, self.signature)
         };
         if is_by(issuer.public_key()) {
             return Ok(());
@@ -154,7 +154,7 @@ impl<'a> Signed<'a> {
         while let Some(element) = certificates.next() {
             if let Ok((_, delegate)) = x509_parser::parse_x509_certificate(element.whole)
                 && may_answer(&delegate, now)
-                && is_signed_by(&delegate, issuer, algorithms)
+                && is_issued_by(&delegate, issuer, algorithms)
                 && is_by(delegate.public_key())
             {
                 return Ok(());
@@ -162,6 +162,19 @@ impl<'a> Signed<'a> {
         }
         Err(AnswerError::Signature)
     }
+}
+
+/// Whether `issuer` has signed the certificate of a delegate, with any signature that a response may have.
+fn is_issued_by(
+    delegate: &X509Certificate<'_>,
+    issuer: &X509Certificate<'_>,
+    algorithms: &WebPkiSupportedAlgorithms,
+) -> bool {
+    let mut parts = Reader(delegate.as_raw()).enter(SEQUENCE).unwrap_or(Reader(&[]));
+    let (Some(data), Some(algorithm)) = (parts.take(SEQUENCE), parts.take(SEQUENCE)) else { return false };
+    let signature = &delegate.signature_value.data;
+    delegate.issuer().as_raw() == issuer.subject().as_raw()
+        && verify_ocsp_signature(algorithms, issuer.public_key(), algorithm.contents, data.whole, signature)
 }
 
 /// Whether a certificate was made for answering, and has not expired.
