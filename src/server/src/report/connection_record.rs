@@ -28,7 +28,6 @@ pub(crate) fn connection_record(connection: &Connection, closed: Option<ClosedRe
         is_global_account: account == AccountName::GLOBAL,
         proxy_key: details.proxy_key.clone(),
         mqtt_client: details.mqtt_client.clone(),
-        ..ConnectionOwner::default()
     };
     ConnectionRecord {
         cid: connection.id.0,
