@@ -130,9 +130,10 @@ fn run_all(format: &str) {
             program.args(arguments.split_whitespace().map(&filled));
             let run = finish(program);
             let is_json = format == "json" && !WITHOUT_JSON.contains(&command);
+            let has_worked = if status == "*" { !run.stdout.is_empty() } else { run.status.to_string() == status };
             if let Some(line) = misplaced(&run, is_json) {
                 faults.push(format!("{command}: {line:?}"));
-            } else if run.status.to_string() != status {
+            } else if !has_worked {
                 faults.push(format!("{command}: {run:?}"));
             } else if is_json && !run.stdout.is_empty() {
                 run.json();
