@@ -1,9 +1,7 @@
 //! A stream is deleted under load while servers fail, and is undeleted. It keeps its history, so all promises to its clients hold.
 
-use std::path::Path;
 use std::sync::Arc;
 
-use disk::{Disk, OpenMode};
 use jetstream_api::leftovers::{Leftover, LeftoverState};
 use jetstream_meta::{Phase, Request, StoredStream, StreamRecord};
 use jetstream_node::{keep_identity, latest_replicas};
@@ -35,18 +33,16 @@ impl World {
             |(name, _): (&'static str, _)| Some((name, self.records().into_iter().find(|it| it.name() == name)?));
         let (name, record) = self.pick(Vec::from_iter(KINDS.into_iter().filter_map(find))).expect("a stream");
         self.settle();
-        // The operating systems have written the metadata by now. Files without it would stay as orphans.
-        for disk in self.servers.iter().map(|server| &server.files.disk) {
-            let paths = disk.files().into_iter().map(|(path, _)| path);
-            for path in paths.filter(|path| path.file_stem().is_some_and(|stem| stem == "meta")) {
-                disk.open(&path, OpenMode::Write).and_then(|file| file.sync_all()).expect("the disk works");
-            }
-            disk::sync_tree(disk, Path::new("/data"), 0).expect("the disk works");
-        }
         let identity = self.identity_of(record.id);
         (self.load, self.oracle.healthy_since) = (Some(10 * MS), None);
         self.delete_amid_failures(name, &record);
 
+        // A power failure can take the metadata of a new replica. Nothing then proves whose files they are, so they must stay.
+        if self.slots().any(|slot| self.is_orphan(slot, name)) {
+            self.count("deletions that left an orphan");
+            self.load = Some(100 * MS);
+            return;
+        }
         let kept: Vec<_> = self.slots().flat_map(|slot| self.kept_on(slot, &record)).collect();
         let replicas = kept.iter().map(|(_, _, summary)| summary.clone()).collect();
         let mut chosen = latest_replicas(replicas, false).pop().expect("a deleted stream is kept");
@@ -100,7 +96,8 @@ impl World {
                 }
                 let mut slots = world.slots();
                 let has_files = |slot: &usize| {
-                    storage(&world.process(*slot).settings).stream_names().iter().any(|(_, it)| it == name)
+                    let names = storage(&world.process(*slot).settings).stream_names();
+                    names.iter().any(|(_, it)| it == name) && !world.is_orphan(*slot, name)
                 };
                 slots.find(has_files).map(|slot| format!("s{slot} has the stream"))
             })
