@@ -96,7 +96,7 @@ fn the_newest_server_and_a_dry_run_reject_more_replicas_without_a_cluster() {
 
 #[test]
 fn a_dry_run_follows_older_releases() {
-    for release in ["2.10.26", "2.12.8"] {
+    for release in ["2.10.26", "2.12.8"].into_iter().take(test_size::size(1, 2, 2)) {
         check_dry_runs(&JetStream::start_release(release));
     }
 }

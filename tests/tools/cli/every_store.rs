@@ -103,6 +103,9 @@ const TIMED: &[&str] = &["store watch", "store repair plan", "store recovery-est
 /// Stores on which commands run more than once, and change something: one of each kind, since every run takes its time.
 const THOROUGH: &[&str] = &["go-store-chacha", "go-store-cluster"];
 
+/// The other stores of a sample: a killed one, a compressed one and the oldest.
+const SAMPLE: &[&str] = &["go-store-kill", "go-store-s2", "go-store-old210"];
+
 /// All files of a store with their contents.
 fn files(store_dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
@@ -283,6 +286,9 @@ fn every_command_works_on_every_store() {
         }
     }
     assert!(stores.len() >= 14, "{stores:?}");
+    if !test_size::is_long() {
+        stores.retain(|(name, _)| THOROUGH.contains(&name.as_str()) || SAMPLE.contains(&name.as_str()));
+    }
     let (next, ran) = (AtomicUsize::new(0), Mutex::new(BTreeSet::new()));
     let work = || {
         while let Some((fixture, part)) = stores.get(next.fetch_add(1, Ordering::Relaxed)) {
