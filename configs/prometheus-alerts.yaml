@@ -61,6 +61,14 @@ groups:
         expr: natsrs_lost_messages > 0
         labels: {severity: warning, runbook: a-log-or-store-is-damaged}
         annotations: {summary: "{{ $labels.instance }} has lost {{ $value }} messages to disk damage"}
+      - alert: NatsStoreFaults
+        expr: natsrs_store_faults > 0
+        labels: {severity: warning, runbook: a-log-or-store-is-damaged}
+        annotations: {summary: "{{ $labels.instance }} has {{ $value }} unreadable blocks or damaged files"}
+      - alert: NatsNoInodes
+        expr: natsrs_disk_lacks_inodes > 0
+        labels: {severity: critical, runbook: a-disk-fills}
+        annotations: {summary: "The disk of {{ $labels.instance }} has no inodes left"}
       - alert: NatsStorageNearlyFull
         expr: |
           {__name__=~"(gnatsd|nats)_varz_jetstream_stats_storage"}
