@@ -86,7 +86,7 @@ fn expect_crossing(from: &Server, to: &Server, user: &str, blocked: &[&str]) {
         for prefix in blocked.iter().chain(&["plain.message"]) {
             sender.publish(&format!("{prefix}.crossing"), "", &[], b"")?;
         }
-        receiver.next_message()
+        Ok(receiver.next_message()?)
     };
     assert_eq!(retry("a message", cross).unwrap().subject, "plain.message.crossing");
 }

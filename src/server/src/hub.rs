@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -311,11 +311,7 @@ impl Hub {
             drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
         }));
         let switch = Arc::downgrade(&jetstream);
-        let cluster = move || {
-            let on = switch.upgrade().and_then(|switch| switch.get());
-            on.map(|on| mqtt::ClusterFacts { size: on.cluster_size(), forbids_session_logs: !on.allows_session_logs() })
-                .unwrap_or_default()
-        };
+        let cluster = move || cluster_facts(&switch);
         let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster));
         let shared = Arc::new(Shared {
             published,
@@ -692,6 +688,12 @@ impl Hub {
         tracing::info!("Server Exiting..");
         if failed == 0 { Ok(()) } else { Err(ServerFault) }
     }
+}
+
+/// What MQTT sessions need to know of the JetStream cluster.
+fn cluster_facts(switch: &Weak<JetStreamSwitch>) -> mqtt::ClusterFacts {
+    let Some(jetstream) = switch.upgrade().and_then(|switch| switch.get()) else { return Default::default() };
+    mqtt::ClusterFacts { size: jetstream.cluster_size(), forbids_session_logs: !jetstream.allows_session_logs() }
 }
 
 /// Closes the MQTT connections, and waits until their sessions have stored their wills. JetStream must still be running.

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use monitor_api::{AccountInfo, HealthFindingKind, Healthz, Jsz, Leafz, MqttRefusals, ServerInfo, ServerTopology, Varz};
+use monitor_api::{
+    AccountInfo, HealthFindingKind, Healthz, Jsz, Leafz, MqttRefusals, ServerInfo, ServerTopology, Varz,
+};
 
 use crate::quantity::counted;
 use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams};
