@@ -465,7 +465,7 @@ impl Backing for FileBacking {
         }
         let mut plain = self.read_decrypted(number)?;
         plain.truncate(self.current.written_len());
-        let is_damaged = self.length_files().restore(number, &mut plain);
+        let is_damaged = self.length_files().restore_durably(number, &mut plain);
         Ok(BlockFile { plain, is_compressed: false, is_damaged })
     }
 

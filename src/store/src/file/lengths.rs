@@ -1,6 +1,6 @@
 //! [`LengthFiles`]: the second copy of the lengths that the checksums of a block's records do not cover.
 //!
-//! The files are not synced, and failing to write or read one is no error: a block without its file is only as protected as
+//! The files are synced only after damage, and failing to write or read one is no error: a block without its file is only as protected as
 //! nats-server's are, until the scrub writes it. A file that is outdated does no harm, see [`store_format::lengths`].
 
 use std::path::{Path, PathBuf};
@@ -36,6 +36,19 @@ impl<'a> LengthFiles<'a> {
     /// Corrects damaged lengths in the plain bytes of a block. Returns whether there were any.
     pub fn restore(&self, number: u64, plain: &mut [u8]) -> bool {
         self.read(number).is_some_and(|lengths| lengths.restore(plain))
+    }
+
+    /// As [`LengthFiles::restore`], and syncs a file that was needed. Until the block is rewritten, it has the only right lengths,
+    /// and a power failure would otherwise bring the damage back unseen.
+    pub(super) fn restore_durably(&self, number: u64, plain: &mut [u8]) -> bool {
+        let is_restored = self.restore(number, plain);
+        if is_restored && let Some(path) = self.path(number) {
+            let _ = self.disk.open(&path, OpenMode::Read).and_then(|file| file.sync_all());
+            for dir in path.ancestors().skip(1).take(2) {
+                let _ = self.disk.sync_dir(dir);
+            }
+        }
+        is_restored
     }
 
     /// Records the lengths of an intact block. Returns whether that has worked.

@@ -80,7 +80,7 @@ impl FileBacking {
     /// Unpacks a decrypted block, and corrects its lengths. The file counts as damaged if one was wrong, so it is rewritten.
     fn unpack(&self, number: u64, decrypted: Vec<u8>) -> BlockFile {
         let mut file = BlockFile::unpack(decrypted, &Hasher::for_block(self.stream(), number));
-        file.is_damaged |= self.length_files().restore(number, &mut file.plain);
+        file.is_damaged |= self.length_files().restore_durably(number, &mut file.plain);
         file
     }
 }
