@@ -242,8 +242,11 @@ impl World {
                 running.iter().for_each(|slot| self.stop_cleanly(*slot));
                 running.iter().for_each(|slot| self.start(*slot));
             }
-            let start = self.now;
-            self.expect("writes", 10 * SECOND, |world| world.any_stream(|world, it| world.lacks_write(it, start)));
+            // A log learns with the second entry that the first is committed. Before that, it is a tail that any leader may replace.
+            for _ in 0..2 {
+                let start = self.now;
+                self.expect("writes", 10 * SECOND, |world| world.any_stream(|world, it| world.lacks_write(it, start)));
+            }
             let span = self.between(100 * MS, SECOND);
             self.run_for(span);
         }
