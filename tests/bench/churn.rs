@@ -10,9 +10,6 @@ use crate::round::Round;
 const STANDING: u64 = 10_000;
 
 /// Runs the scenario and counts SUB and UNSUB pairs.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(round: &Round<'_>, pairs: u64) -> Result<Figures, BenchError> {
     let pairs = round.scaled(pairs);
     let mut connection = round.connect()?;

@@ -8,9 +8,6 @@ use crate::measure::{Figures, Latency, Span};
 use crate::round::Round;
 
 /// Runs the scenario and counts connections; latency is from connecting to the PONG.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(round: &Round<'_>, threads: u64, each: u64) -> Result<Figures, BenchError> {
     let each = round.scaled(each);
     let span = Span::begin(round.server)?;

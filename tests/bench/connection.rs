@@ -23,7 +23,6 @@ const HELLO: &[u8] =
 
 /// A connection that has got its PONG.
 pub struct Connection {
-    /// The socket.
     pub stream: Stream,
     /// What was read and not yet looked at.
     pub inbox: Inbox,
@@ -31,17 +30,11 @@ pub struct Connection {
 
 impl Connection {
     /// Connects, reads INFO, puts TLS on if settings are given, sends CONNECT and PING and waits for the PONG.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn open(address: SocketAddr, tls: Option<&Arc<ClientConfig>>) -> Result<Self, BenchError> {
         Self::log_in(connect(address)?, tls)
     }
 
     /// Does the same over WebSocket without TLS.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn open_websocket(address: SocketAddr, offers_deflate: bool) -> Result<Self, BenchError> {
         Self::log_in(connect(address)?.into_websocket("/", if offers_deflate { OFFERS_DEFLATE } else { "" })?, None)
     }
@@ -66,9 +59,6 @@ impl Connection {
     }
 
     /// Sends PING and waits for the PONG; messages that come before it are thrown away.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn ping(&mut self) -> Result<(), BenchError> {
         self.send(b"PING\r\n")?;
         self.wait_for(|frame| matches!(frame, Frame::Pong))
@@ -99,17 +89,14 @@ fn connect(address: SocketAddr) -> Result<Stream, BenchError> {
 
 /// One thing that the server says.
 pub enum Frame<'a> {
-    /// INFO.
     Info,
     /// PING, to be answered.
     Ping,
-    /// PONG.
     Pong,
     /// MSG or HMSG.
     Message {
         /// The reply subject, empty if there is none.
         reply: &'a [u8],
-        /// The payload.
         payload: &'a [u8],
     },
 }

@@ -19,7 +19,6 @@ pub struct Delivery {
     pub publishers: usize,
     /// Connections that subscribe, all on one thread.
     pub subscribers: usize,
-    /// Bytes of the payload.
     pub payload_bytes: usize,
     /// HPUB with 70 bytes of headers instead of PUB.
     pub has_headers: bool,
@@ -58,9 +57,6 @@ impl Delivery {
     }
 
     /// Runs the scenario and counts deliveries.
-    ///
-    /// # Errors
-    /// Any error of a socket or the server.
     pub fn run(&self, round: &Round<'_>) -> Result<Figures, BenchError> {
         let mut subscribers = self.subscribe(round)?;
         let mut publishers: Vec<Connection> =
@@ -123,9 +119,6 @@ impl Delivery {
 }
 
 /// Publishes without subscribers; the span ends with the PONG behind the last message.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn publish_only(
     round: &Round<'_>,
     payload_bytes: usize,

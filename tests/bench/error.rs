@@ -12,7 +12,6 @@ pub enum BenchError {
     /// A socket failed; timeouts included.
     #[error("{doing}: {source}")]
     Io {
-        /// What was being done.
         doing: &'static str,
         /// The reason that the system gave.
         source: io::Error,
@@ -27,16 +26,12 @@ pub enum BenchError {
     },
     /// The server closed a connection.
     #[error("the server closed a connection {while_doing}")]
-    Closed {
-        /// What was being done.
-        while_doing: &'static str,
-    },
+    Closed { while_doing: &'static str },
     /// A loop took longer than its bound.
     #[error("{what}: not done within {bound:?}")]
     TooSlow {
         /// The loop.
         what: &'static str,
-        /// The bound.
         bound: Duration,
     },
     /// Another thread of the round has failed first.

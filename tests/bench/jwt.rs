@@ -24,20 +24,14 @@ const PING_PAUSE: Duration = Duration::from_millis(1);
 #[derive(Clone, Copy, Debug)]
 pub enum JwtTask {
     /// Different users of one account connect and close, on two threads.
-    Logins {
-        /// How many.
-        count: u64,
-    },
+    Logins { count: u64 },
     /// The start until a login succeeds, and the memory for each stored account.
     Start {
         /// Files in the resolver's directory.
         accounts: u64,
     },
     /// One user of each stored account sends CONNECT at once. The latency is that of another client's PINGs.
-    FirstUses {
-        /// How many.
-        accounts: u64,
-    },
+    FirstUses { accounts: u64 },
 }
 
 /// Starts a server and runs the task.

@@ -39,20 +39,13 @@ pub enum LinkedTask {
     Requests {
         /// Connections that request.
         requesters: usize,
-        /// Requests in all.
         messages: u64,
     },
     /// Subscriptions on the first server, until all servers know them. The memory is that of the second server.
-    Interest {
-        /// How many.
-        count: u64,
-    },
+    Interest { count: u64 },
 }
 
 /// Starts the servers and runs the task.
-///
-/// # Errors
-/// Any error of a socket or a server.
 pub fn run(
     implementation: Implementation,
     topology: Topology,
@@ -88,9 +81,6 @@ pub fn run(
 /// Waits until `learner` knows the subscriptions that `owner` has now.
 ///
 /// Servers announce interest in order, so it is enough that a message reaches one more subscription.
-///
-/// # Errors
-/// Any error of a socket or a server.
 pub fn await_interest(learner: &Server, owner: &Server) -> Result<(), BenchError> {
     let mut subscriber = owner.open()?;
     let subject = format!("probe.{}.{}", owner.address().port(), subscriber.info()?["client_id"]);

@@ -51,7 +51,6 @@ impl Figures {
 /// Percentiles of a latency, in µs.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Latency {
-    /// The median.
     pub p50: f64,
     /// 99 of 100 were faster.
     pub p99: f64,
@@ -74,9 +73,7 @@ impl Latency {
 /// Resident memory before and after something was put into the server.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Memory {
-    /// Before, in bytes.
     pub before_bytes: u64,
-    /// After, in bytes.
     pub after_bytes: u64,
     /// How many items were put in.
     pub items: u64,

@@ -15,9 +15,6 @@ pub const SETTLE_BEFORE: Duration = Duration::from_millis(300);
 pub const SETTLE_AFTER: Duration = Duration::from_millis(2500);
 
 /// Opens idle connections with one subscription each.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn idle_connections(round: &Round<'_>, count: u64) -> Result<Figures, BenchError> {
     let count = round.scaled(count);
     thread::sleep(SETTLE_BEFORE);
@@ -38,9 +35,6 @@ pub fn idle_connections(round: &Round<'_>, count: u64) -> Result<Figures, BenchE
 }
 
 /// Puts many subscriptions on one connection.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn subscriptions(round: &Round<'_>, count: u64) -> Result<Figures, BenchError> {
     let count = round.scaled(count);
     let mut connection = round.connect()?;

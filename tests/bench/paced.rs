@@ -17,9 +17,6 @@ const FILLER: [u8; 112] = [b'x'; 112];
 const PAUSE: Duration = Duration::from_micros(100);
 
 /// Runs the scenario and counts messages; latency is from formatting a message to parsing it.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(round: &Round<'_>, messages: u64, per_second: u64) -> Result<Figures, BenchError> {
     let messages = round.scaled(messages);
     let mut subscriber = round.connect()?;

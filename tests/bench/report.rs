@@ -18,7 +18,6 @@ pub struct Report {
     pub scale: f64,
     /// Geometric mean of the CPU ratios of the rows with a CPU goal.
     pub cpu_geometric_mean: Option<f64>,
-    /// The rows.
     pub rows: Vec<Row>,
 }
 

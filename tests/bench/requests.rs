@@ -32,9 +32,6 @@ pub enum Inboxes {
 }
 
 /// Runs the scenario and counts requests; when the bound of 30 s comes first, those that were done.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(round: &Round<'_>, requesters: usize, messages: u64, inboxes: Inboxes) -> Result<Figures, BenchError> {
     let mut responder = round.connect_subscriber(0)?;
     responder.send(b"SUB svc.echo 1\r\n")?;

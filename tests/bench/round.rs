@@ -40,17 +40,11 @@ pub struct Round<'a> {
 
 impl Round<'_> {
     /// Opens a client connection.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn connect(&self) -> Result<Connection, BenchError> {
         self.connect_to(self.server)
     }
 
     /// Opens a connection for a subscriber: to the other servers in turn, or to the only server.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn connect_subscriber(&self, index: usize) -> Result<Connection, BenchError> {
         self.connect_to(self.peers.iter().cycle().nth(index).unwrap_or(self.server))
     }
@@ -63,9 +57,6 @@ impl Round<'_> {
     }
 
     /// Waits until the first server knows the subscriptions of the others.
-    ///
-    /// # Errors
-    /// Any error of a socket or a server.
     pub fn await_interest(&self) -> Result<(), BenchError> {
         self.peers.iter().try_for_each(|peer| linked::await_interest(self.server, peer))
     }

@@ -30,11 +30,9 @@ pub struct Scenario {
 pub enum Work {
     /// One publisher, nobody listens.
     Publish {
-        /// Bytes of the payload.
         payload_bytes: usize,
         /// Bytes written at once.
         block_bytes: usize,
-        /// Messages in all.
         messages: u64,
     },
     /// Publishers and subscribers.
@@ -50,16 +48,10 @@ pub enum Work {
     Requests {
         /// Connections that request.
         requesters: usize,
-        /// Requests in all.
         messages: u64,
     },
     /// One publisher at a fixed rate, one subscriber.
-    Paced {
-        /// Messages in all.
-        messages: u64,
-        /// Messages per second.
-        per_second: u64,
-    },
+    Paced { messages: u64, per_second: u64 },
     /// Subscribing and unsubscribing beside 10,000 standing subscriptions.
     Churn {
         /// SUB and UNSUB pairs.
@@ -89,15 +81,9 @@ pub enum Work {
     /// Stopping or starting with many streams or consumers.
     Reopen(Reopening),
     /// Memory of idle connections.
-    IdleConnections {
-        /// How many.
-        count: u64,
-    },
+    IdleConnections { count: u64 },
     /// Memory of subscriptions on one connection.
-    Subscriptions {
-        /// How many.
-        count: u64,
-    },
+    Subscriptions { count: u64 },
     /// Memory of a server that has just started.
     JustStarted,
 }

@@ -15,7 +15,6 @@ const P99_RATIO_MAX: f64 = 1.0;
 
 /// All rounds of one scenario.
 pub struct Rounds {
-    /// The scenario.
     pub scenario: Scenario,
     /// The figures of each round, in order.
     pub rounds: Vec<Pair>,
@@ -26,9 +25,7 @@ pub struct Rounds {
 /// One round of both servers; a server that didn't take part or failed has no figures.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Pair {
-    /// Ours.
     pub ours: Option<Figures>,
-    /// Go's.
     pub go: Option<Figures>,
 }
 
@@ -45,7 +42,6 @@ impl Pair {
 /// One row of the report.
 #[derive(Debug, Serialize)]
 pub struct Row {
-    /// The scenario's name.
     pub name: &'static str,
     /// Rounds that count.
     pub rounds: usize,
@@ -72,7 +68,6 @@ pub struct Side {
     pub cpu_micros: f64,
     /// The smallest and the largest of it.
     pub cpu_micros_range: (f64, f64),
-    /// Messages per second.
     pub rate: f64,
     /// Peak memory, bytes.
     pub rss_peak_bytes: f64,
@@ -95,11 +90,9 @@ pub struct Ratios {
     pub cpu: f64,
     /// The smallest and the largest of it.
     pub cpu_range: (f64, f64),
-    /// Messages per second.
     pub rate: f64,
     /// Peak memory.
     pub rss_peak: f64,
-    /// Median latency.
     pub p50: Option<f64>,
     /// 99th percentile of the latency.
     pub p99: Option<f64>,

@@ -19,16 +19,10 @@ pub enum WebsocketTask {
         is_compressed: bool,
     },
     /// Memory of idle connections that have agreed to compression, as browsers do.
-    Idle {
-        /// How many.
-        count: u64,
-    },
+    Idle { count: u64 },
 }
 
 /// Runs a task once with a fresh server.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(
     implementation: Implementation,
     task: WebsocketTask,

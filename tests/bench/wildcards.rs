@@ -32,9 +32,6 @@ const LAG_MAX: u64 = 200_000;
 const MESSAGE_BYTES: usize = 43;
 
 /// Runs the scenario and counts publishes.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(round: &Round<'_>, unique_subjects: bool, messages: u64) -> Result<Figures, BenchError> {
     let messages = round.scaled(messages);
     let mut subscriber = round.connect()?;

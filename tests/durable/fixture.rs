@@ -13,7 +13,6 @@ pub struct Fixture {
 }
 
 impl Fixture {
-    /// Unpacks a fixture.
     pub fn unpack(name: &str) -> Self {
         let from: PathBuf = Path::new(env!("CARGO_MANIFEST_DIR")).join("fixtures").join(name);
         let folder = tempfile::tempdir().expect("a folder");

@@ -25,7 +25,6 @@ authorization { timeout: 60 }
 
 /// One server and the clients that are connected to it.
 pub struct Side {
-    /// The server.
     pub server: Server,
     /// The number of the last connection before the first client's.
     pub base: u64,
@@ -123,7 +122,6 @@ fn ask(server: &Server, path: &str) -> Result<HttpResponse> {
 
 /// Our server and Go's.
 pub struct Sides {
-    /// Ours.
     pub ours: Side,
     /// Go's.
     pub theirs: Side,

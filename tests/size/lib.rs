@@ -26,19 +26,16 @@ pub fn size<T>(sample: T, long: T, soak: T) -> T {
 }
 
 /// Returns whether this run is larger than a sample.
-#[must_use]
 pub fn is_long() -> bool {
     size(false, true, true)
 }
 
 /// Returns the seeds of `TEST_SEED`, or else as many from 0 as the size of this run has.
-#[must_use]
 pub fn seeds(sample: u64, long: u64, soak: u64) -> Range<u64> {
     chosen_seeds().unwrap_or_else(|| 0..size(sample, long, soak))
 }
 
 /// Returns the seed for a test that has only one: the first of `TEST_SEED`, or else 1.
-#[must_use]
 pub fn seed() -> u64 {
     chosen_seeds().map_or(1, |seeds| seeds.start)
 }
@@ -47,20 +44,17 @@ pub fn seed() -> u64 {
 ///
 /// # Panics
 /// If it is neither a number nor a range with at least one number.
-#[must_use]
 pub fn chosen_seeds() -> Option<Range<u64>> {
     let text = variable("TEST_SEED")?;
     Some(parse_seeds(&text).unwrap_or_else(|| panic!("TEST_SEED is a number or a range such as 5..10, not {text:?}")))
 }
 
 /// Returns the part of a name that `TEST_ONLY` has, if it is set.
-#[must_use]
 pub fn only() -> Option<String> {
     variable("TEST_ONLY")
 }
 
 /// Returns whether the case with this name runs.
-#[must_use]
 pub fn is_chosen(name: &str) -> bool {
     only().is_none_or(|part| name.contains(&part))
 }

@@ -30,27 +30,18 @@ impl Client {
     pub const INBOX_SID: &str = "0";
 
     /// Connects as `user`, whose password is the same word; without a user if it is empty.
-    ///
-    /// # Errors
-    /// As of [`Peer::handshake`].
     pub fn connect(address: SocketAddr, user: &str) -> Result<Self> {
         let fields = if user.is_empty() { String::new() } else { login(user, user).to_string() };
         Self::connect_with(address, fields.replacen('{', ",", 1).trim_end_matches('}'))
     }
 
     /// Connects with more fields in CONNECT, each with a comma before it.
-    ///
-    /// # Errors
-    /// As of [`Peer::handshake`].
     pub fn connect_with(address: SocketAddr, login: &str) -> Result<Self> {
         let inbox = format!("_INBOX.{}-{}.*", std::process::id(), CLIENTS.fetch_add(1, Ordering::Relaxed));
         Self::connect_with_inbox(address, login, &inbox)
     }
 
     /// The same with the subject on which responses arrive. Its last token is a wildcard.
-    ///
-    /// # Errors
-    /// As of [`Peer::handshake`].
     pub fn connect_with_inbox(address: SocketAddr, login: &str, inbox: &str) -> Result<Self> {
         let mut peer = Peer::open(address)?;
         peer.set_patience(PATIENCE);
@@ -82,9 +73,6 @@ impl Client {
     }
 
     /// Sends operations as they are, and waits until the server has handled them.
-    ///
-    /// # Errors
-    /// As of [`Client::flush`].
     pub fn send(&mut self, operations: impl AsRef<[u8]>) -> Result<()> {
         self.peer.send(operations)?;
         self.flush()
@@ -146,9 +134,6 @@ impl Client {
     }
 
     /// Sends a request and waits for its first response.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn request(&mut self, subject: &str, headers: &[(&str, &str)], payload: &[u8]) -> Result<Message> {
         let reply = self.send_request(subject, headers, payload)?;
         self.wait_for(&format!("a response to {subject}"), |message| {
@@ -159,18 +144,12 @@ impl Client {
     /// Sends a request and waits for the next message of the inbox, whichever request it belongs to.
     ///
     /// So it also returns a pulled message, and a test notices a second response to an earlier request.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn ask(&mut self, subject: &str, payload: &[u8]) -> Result<Message> {
         self.send_request(subject, &[], payload)?;
         self.wait_for(&format!("a response to {subject}"), |message| message.sid == Self::INBOX_SID)
     }
 
     /// Sends a pull request for one message, and waits for that message or a status.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn pull(&mut self, stream: &str, consumer: &str, body: &Value) -> Result<Message> {
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{stream}.{consumer}");
         let reply = self.send_request(&subject, &[], body.to_string().as_bytes())?;
@@ -181,9 +160,6 @@ impl Client {
     }
 
     /// Sends a request to `$JS.API.<request>`; `Value::Null` is an empty body.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn api(&mut self, request: &str, body: &Value) -> Result<Value> {
         Ok(self.request(&format!("$JS.API.{request}"), &[], &api_body(body))?.json())
     }
@@ -200,9 +176,6 @@ impl Client {
     }
 
     /// Makes a backup of a stream on this client's server. Returns the body of the request that restores it, and its chunks.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn back_up(&mut self, stream: &str) -> Result<(Value, Vec<Vec<u8>>)> {
         let subject = format!("{}.backup.{}", self.inbox, self.last_number);
         let sid = self.subscribe(&subject)?;
@@ -218,25 +191,16 @@ impl Client {
     }
 
     /// Waits for the next message of a subscription.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn next(&mut self, sid: &str) -> Result<Message> {
         self.wait_for(&format!("a message for the subscription {sid}"), |message| message.sid == sid)
     }
 
     /// Waits for the next message of any subscription, or of the inbox.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn next_message(&mut self) -> Result<Message> {
         self.wait_for("a message", |_| true)
     }
 
     /// Waits for the first message that `is_wanted` accepts.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn wait_for(&mut self, what: &str, is_wanted: impl Fn(&Message) -> bool) -> Result<Message> {
         let deadline = Instant::now() + self.patience;
         if let Some(found) = self.kept.iter().position(&is_wanted).and_then(|place| self.kept.remove(place)) {
@@ -252,9 +216,6 @@ impl Client {
     }
 
     /// Waits until the client's own server has handled everything that was sent.
-    ///
-    /// # Errors
-    /// As of [`Client::response`].
     pub fn flush(&mut self) -> Result<()> {
         self.peer.send("PING\r\n")?;
         let deadline = Instant::now() + self.patience.max(PATIENCE);
@@ -268,9 +229,6 @@ impl Client {
     }
 
     /// Returns the messages that have arrived and were not asked for, such as second responses.
-    ///
-    /// # Errors
-    /// As of [`Client::flush`].
     pub fn take_unread(&mut self) -> Result<Vec<Message>> {
         self.flush()?;
         Ok(self.kept.drain(..).collect())

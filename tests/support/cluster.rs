@@ -103,9 +103,6 @@ impl ClusterLaunch {
     }
 
     /// Starts the servers without waiting for a meta leader.
-    ///
-    /// # Errors
-    /// As of [`Launch::start`].
     pub fn spawn(self) -> Result<Cluster> {
         let ports = (0..self.size).map(|_| Ports::reserve(self.has_proxies)).collect::<Result<_>>()?;
         let mut cluster = Cluster { servers: Vec::new(), away: BTreeSet::new(), ports, launch: self };
@@ -207,52 +204,34 @@ impl Cluster {
     }
 
     /// Connects to a server without a user, so in the account `APP`.
-    ///
-    /// # Errors
-    /// As of [`Client::connect`].
     pub fn client(&self, index: usize) -> Result<Client> {
         self.client_as(index, "")
     }
 
     /// Connects to a server as a user, such as `sys`.
-    ///
-    /// # Errors
-    /// As of [`Client::connect`].
     pub fn client_as(&self, index: usize, user: &str) -> Result<Client> {
         Client::connect(self.servers[index].address(), user)
     }
 
     /// Kills a server (SIGKILL).
-    ///
-    /// # Errors
-    /// As of [`Server::kill`].
     pub fn kill(&mut self, index: usize) -> Result<()> {
         self.away.insert(index);
         self.servers[index].kill()
     }
 
     /// Stops a server cleanly (SIGTERM).
-    ///
-    /// # Errors
-    /// As of [`Server::stop`].
     pub fn stop(&mut self, index: usize) -> Result<()> {
         self.away.insert(index);
         self.servers[index].stop().map(drop)
     }
 
     /// Starts a killed or stopped server again, with its directory and ports.
-    ///
-    /// # Errors
-    /// As of [`Server::restart`].
     pub fn restart(&mut self, index: usize) -> Result<()> {
         self.away.remove(&index);
         self.servers[index].restart()
     }
 
     /// Kills a server, and starts one with the same name and ports and an empty directory.
-    ///
-    /// # Errors
-    /// As of [`Launch::start`].
     pub fn replace(&mut self, index: usize) -> Result<()> {
         self.servers[index].kill()?;
         self.servers[index] = self.start_server(index)?;
@@ -261,9 +240,6 @@ impl Cluster {
     }
 
     /// Starts one more server, and returns its index.
-    ///
-    /// # Errors
-    /// As of [`Launch::start`].
     pub fn grow(&mut self) -> Result<usize> {
         let index = self.servers.len();
         self.ports.push(Ports::reserve(self.launch.has_proxies)?);
@@ -273,18 +249,12 @@ impl Cluster {
     }
 
     /// Pauses a server (SIGSTOP). Its connections stay open.
-    ///
-    /// # Errors
-    /// As of [`Server::signal`].
     pub fn pause(&mut self, index: usize) -> Result<()> {
         self.away.insert(index);
         self.servers[index].signal(Signal::STOP)
     }
 
     /// Lets a paused server continue.
-    ///
-    /// # Errors
-    /// As of [`Server::signal`].
     pub fn resume(&mut self, index: usize) -> Result<()> {
         self.away.remove(&index);
         self.servers[index].signal(Signal::CONT)
@@ -374,9 +344,6 @@ impl Cluster {
     }
 
     /// Creates a stream and waits as [`Cluster::wait_current`] does. Returns the index of its leader.
-    ///
-    /// # Errors
-    /// As of [`Cluster::api`].
     pub fn create_stream(&self, config: &Value) -> Result<usize> {
         let name = config["name"].as_str().unwrap_or_default();
         self.api(&format!("STREAM.CREATE.{name}"), config)?;

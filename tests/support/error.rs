@@ -25,7 +25,6 @@ pub enum Error {
     /// A call of the operating system failed.
     #[error("{doing}: {source}")]
     Io {
-        /// What was being done.
         doing: String,
         /// The reason that the system gave.
         source: io::Error,
@@ -37,7 +36,6 @@ pub enum Error {
         implementation: Implementation,
         /// Exit code or signal.
         status: String,
-        /// The log file.
         log: PathBuf,
         /// Its last lines.
         tail: String,
@@ -55,7 +53,6 @@ pub enum Error {
     /// The server closed a connection on which more was expected.
     #[error("{what}: the server closed the connection; unread: \"{unread}\"")]
     Closed {
-        /// What was expected.
         what: String,
         /// The bytes that had arrived, escaped.
         unread: String,

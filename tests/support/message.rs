@@ -30,13 +30,11 @@ pub enum Operation {
 pub struct Message {
     /// The subscription's own name.
     pub sid: String,
-    /// The subject.
     pub subject: String,
     /// Where an answer goes; empty for nowhere.
     pub reply: String,
     /// The header block; empty for none.
     pub headers: String,
-    /// The payload.
     pub payload: Vec<u8>,
 }
 
@@ -129,9 +127,6 @@ impl Message {
 
 impl Peer {
     /// Reads one operation, and sends nothing. An operation that is incomplete after `patience` stays unread.
-    ///
-    /// # Errors
-    /// As of [`Peer::read_line`].
     pub fn read_operation(&mut self, patience: Duration) -> Result<Operation> {
         let (operation, size) = self.wait_within(patience, || "reading an operation".into(), Operation::parse)?;
         self.unread.drain(..size);
@@ -139,9 +134,6 @@ impl Peer {
     }
 
     /// Reads up to the next message; what else the server says is skipped, and its PINGs are answered.
-    ///
-    /// # Errors
-    /// As of [`Peer::read_line`].
     pub fn read_message(&mut self) -> Result<Message> {
         loop {
             match self.read_operation(self.patience)? {

@@ -127,9 +127,6 @@ impl Peer {
     }
 
     /// Sends CONNECT with this JSON and PING, and does not wait.
-    ///
-    /// # Errors
-    /// As of [`Peer::send`].
     pub fn begin_login(&mut self, connect_json: &str) -> Result<()> {
         self.send(format!("CONNECT {connect_json}\r\nPING\r\n"))
     }
@@ -178,9 +175,6 @@ impl Peer {
     }
 
     /// Reads the next line that is not PING.
-    ///
-    /// # Errors
-    /// As of [`Peer::read_line`].
     pub fn next_line(&mut self) -> Result<String> {
         loop {
             let line = self.read_line()?;

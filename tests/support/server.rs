@@ -111,9 +111,6 @@ impl Server {
     }
 
     /// Opens a connection, reads INFO, sends a CONNECT without credentials and waits for the PONG.
-    ///
-    /// # Errors
-    /// As of [`Peer::handshake`].
     pub fn connect(&self) -> Result<Peer> {
         let mut peer = self.open()?;
         peer.handshake("{\"verbose\":false,\"pedantic\":false,\"headers\":true,\"no_responders\":true}")?;
@@ -121,9 +118,6 @@ impl Server {
     }
 
     /// Gets a path of the monitoring port, `/varz` for example. The configuration must name `@HTTP_PORT@`.
-    ///
-    /// # Errors
-    /// As of [`http_get`].
     pub fn monitor(&self, path: &str) -> Result<HttpResponse> {
         let response = http_get((Ipv4Addr::LOCALHOST, self.http_port).into(), &with_keys(path))?;
         Ok(HttpResponse { body: bytes_with_names(response.body), ..response })
@@ -190,9 +184,6 @@ impl Server {
     }
 
     /// Starts a stopped server again: same folder, configuration, ports and arguments; the log is appended to.
-    ///
-    /// # Errors
-    /// As of [`crate::Launch::start`].
     pub fn restart(&mut self) -> Result<()> {
         let log = log_path(self.folder(), self.implementation);
         // A start may have failed before it was ready.

@@ -42,9 +42,6 @@ impl Stream {
 
     /// The same with segments so small that the system keeps few bytes on their way: what the peer does not read soon stays
     /// with the server.
-    ///
-    /// # Errors
-    /// As of [`Stream::connect`].
     pub fn connect_narrow(address: SocketAddr) -> Result<Self> {
         let connect = || {
             let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;

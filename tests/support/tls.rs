@@ -22,9 +22,7 @@ pub struct TestAuthority {
 /// A certificate with its private key, both in PEM.
 #[derive(Clone, Debug)]
 pub struct Certificate {
-    /// The certificate.
     pub certificate_pem: String,
-    /// The private key.
     pub key_pem: String,
 }
 

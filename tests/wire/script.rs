@@ -35,7 +35,6 @@ const USUAL_CONNECT: &str = r#"{"verbose":false,"pedantic":false,"echo":true,"he
 pub struct Case {
     /// `file/title`.
     pub name: String,
-    /// The server's configuration.
     pub config: String,
     /// Whether sends are cut at every byte as well.
     pub is_split: bool,
@@ -46,7 +45,6 @@ pub struct Case {
 /// One line of a script: who and what.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// The connection.
     pub connection: String,
     /// What is done with it.
     pub action: Action,

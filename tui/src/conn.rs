@@ -37,7 +37,6 @@ pub enum AssetDepth {
     /// Nothing.
     #[default]
     None,
-    /// The streams.
     Streams,
     /// The streams with their consumers.
     Consumers,
@@ -111,7 +110,6 @@ impl Query {
 pub struct Sample {
     /// The server as a whole.
     pub server: Server,
-    /// Its connections.
     pub connections: Connections,
     /// Its streams and consumers, when they were asked for.
     pub assets: Option<Assets>,
@@ -124,7 +122,6 @@ pub struct Sample {
 pub enum Update {
     /// A sample of one server, and the name of its source.
     Server(Box<Sample>, String),
-    /// A sample of all servers.
     Servers(ServersSample),
     /// A diagnosis.
     Findings(Findings),
@@ -223,7 +220,6 @@ impl Source {
     }
 
     /// Where the samples come from, for a title.
-    #[must_use]
     pub fn name(&self) -> String {
         match self {
             Self::Http(source) => source.address().to_owned(),

@@ -8,7 +8,6 @@ pub enum Error {
     Unreachable {
         /// Host and port that were tried.
         address: String,
-        /// What the system said.
         source: std::io::Error,
     },
     /// The address is not `http://host:port` or `https://host:port`.
@@ -34,7 +33,6 @@ pub enum Error {
         address: String,
         /// The endpoint that was asked.
         path: String,
-        /// HTTP status code.
         status: u16,
         /// First line of the answer.
         text: String,
@@ -52,7 +50,6 @@ pub enum Error {
     TooLarge {
         /// Who was asked.
         address: String,
-        /// The limit.
         max_bytes: usize,
     },
     /// The answer is not the JSON that the endpoint promises.
@@ -67,22 +64,17 @@ pub enum Error {
     },
     /// The files for TLS could not be used.
     #[error("{source}")]
-    TlsFiles {
-        /// Why.
-        source: client::Error,
-    },
+    TlsFiles { source: client::Error },
     /// The handshake failed.
     #[error("TLS with {address} failed: {reason}")]
     Tls {
         /// Who was asked.
         address: String,
-        /// Why.
         reason: String,
     },
     /// A request over the system account failed.
     #[error("{source}")]
     Request {
-        /// What happened.
         #[from]
         source: client::Error,
     },
@@ -91,7 +83,6 @@ pub enum Error {
     Declined {
         /// The subject that was asked.
         subject: String,
-        /// What the server said.
         reason: String,
     },
     /// No server of that name or id answered.
@@ -102,14 +93,10 @@ pub enum Error {
     },
     /// The filter given at the start cannot be read.
     #[error("invalid filter: {reason}")]
-    Filter {
-        /// Why.
-        reason: String,
-    },
+    Filter { reason: String },
     /// The terminal could not be set up, drawn to or read.
     #[error("the terminal failed: {source}")]
     Terminal {
-        /// What the system said.
         #[from]
         source: std::io::Error,
     },
@@ -117,7 +104,6 @@ pub enum Error {
 
 impl Error {
     /// A command or setting that helps, when one is known.
-    #[must_use]
     pub fn hint(&self) -> Option<&'static str> {
         match self {
             Self::Unreachable { .. } => Some(

@@ -69,7 +69,6 @@ impl HttpSource {
     }
 
     /// The address as given.
-    #[must_use]
     pub fn address(&self) -> &str {
         &self.address
     }

@@ -77,9 +77,7 @@ pub enum Motion {
     Up,
     /// One row down.
     Down,
-    /// One page up.
     PageUp,
-    /// One page down.
     PageDown,
     /// To the first row.
     First,

@@ -15,7 +15,6 @@ pub struct Logins {
 
 impl Logins {
     /// Takes the login of `source`, and those of further accounts.
-    #[must_use]
     pub fn new(source: &Source, mut accounts: Vec<AccountSource>) -> Self {
         let mut system = None;
         match source {

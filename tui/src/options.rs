@@ -46,7 +46,6 @@ pub struct Options {
     pub filter: String,
     /// The first screen.
     pub view: StartView,
-    /// Whether colours are used.
     pub color: ColorChoice,
     /// Forbids pauses, resumes and step-downs.
     pub is_read_only: bool,
@@ -86,7 +85,6 @@ pub enum StartView {
     Connections,
     /// The streams of all accounts.
     Streams,
-    /// Their consumers.
     Consumers,
     /// All servers that share the system account.
     Servers,

@@ -22,7 +22,6 @@ pub enum ColorChoice {
 
 impl ColorChoice {
     /// Whether colours are used, given the environment of this process.
-    #[must_use]
     pub fn is_on(self) -> bool {
         let has_no_color = env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let is_dumb = env::var_os("TERM").is_some_and(|value| value == "dumb");
@@ -42,7 +41,6 @@ pub struct Theme {
 
 impl Theme {
     /// The styles with or without colours.
-    #[must_use]
     pub const fn new(has_color: bool) -> Self {
         Self { has_color }
     }

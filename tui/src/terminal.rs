@@ -33,7 +33,6 @@ const RESULTS_MAX: usize = 1;
 const LOOKUPS_MAX: usize = 64;
 
 /// Whether standard output is a terminal, on which the dashboard can be shown. One that calls itself dumb can't.
-#[must_use]
 pub fn is_available() -> bool {
     let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     std::io::stdout().is_terminal() && std::io::stdin().is_terminal() && !is_dumb

@@ -28,7 +28,6 @@ const PENDING_BYTES_MAX_DEFAULT: u64 = 64 * 1024 * 1024;
 /// One finding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
-    /// How bad it is.
     pub severity: Severity,
     /// One line for people.
     pub text: String,

@@ -74,9 +74,6 @@ pub fn words(text: &str) -> Result<WordList, String> {
 }
 
 /// As [`words`], but an empty text is a list too: it removes what was set.
-///
-/// # Errors
-/// As there.
 pub fn words_or_none(text: &str) -> Result<WordList, String> {
     if text.trim().is_empty() { Ok(WordList(Vec::new())) } else { words(text) }
 }

@@ -37,9 +37,6 @@ impl ExpressionFlag {
     }
 
     /// Keeps those that meet the condition.
-    ///
-    /// # Errors
-    /// As of [`ExpressionFlag::is_met`].
     pub fn retain<T: Serialize>(&self, items: &mut Vec<T>) -> Result<(), CommandError> {
         retain(items, |item| self.is_met(item))
     }

@@ -11,7 +11,6 @@ const SHOWN_MAX: usize = 5;
 const INDENT: usize = 10;
 
 /// Returns text in lines of at most 80 columns. The first starts with `label`, and the others are indented as far.
-#[must_use]
 pub fn wrapped(label: &str, text: &str) -> String {
     let indent = label.chars().count();
     let (mut lines, mut column) = (label.to_owned(), indent);
@@ -31,7 +30,6 @@ pub fn wrapped(label: &str, text: &str) -> String {
 }
 
 /// Returns a paragraph for each finding. Unless `is_complete`, it only counts the rest of many of a kind.
-#[must_use]
 pub fn blocks(findings: &[Finding], is_complete: bool) -> Vec<Block> {
     let shown = if is_complete { usize::MAX } else { SHOWN_MAX };
     let labelled = |label: &str, text: &str| wrapped(&format!("{label:INDENT$}"), text);

@@ -60,13 +60,11 @@ impl GlobalArgs {
     }
 
     /// Whether the user may be asked for more than a yes: unless `--yes` or `--no-input` forbids it.
-    #[must_use]
     pub fn allows_questions(&self) -> bool {
         !self.output.yes && !self.output.no_input
     }
 
     /// The form of the output.
-    #[must_use]
     pub fn format(&self) -> OutputFormat {
         self.output.format()
     }
@@ -244,7 +242,6 @@ impl OutputArgs {
 }
 
 /// The flags of every command, hidden, for commands whose help refers to that of the program.
-#[must_use]
 pub fn hidden_options() -> Vec<Arg> {
     let options = GlobalArgs::augment_args(Command::new(""));
     options.get_arguments().map(|option| option.clone().hide(true)).collect()

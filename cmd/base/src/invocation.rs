@@ -42,7 +42,6 @@ impl Invocation {
 
     /// A run for something that is done again and again, in another context if one is named, with a connection that stays open if
     /// that is wanted. Flags about servers and logins do not apply to other contexts.
-    #[must_use]
     pub fn for_later(&self, context: Option<&str>, keeps_connection: bool) -> Self {
         let mut global = self.global.clone();
         if let Some(name) = context {
@@ -267,9 +266,6 @@ impl Invocation {
     }
 
     /// Prints the planned changes and asks for confirmation. Prints nothing if no question is needed.
-    ///
-    /// # Errors
-    /// As of [`Invocation::confirm`].
     pub async fn confirm_changes(&self, changes: &[Block], question: &str) -> Result<(), CommandError> {
         if !self.global.output.yes && self.can_ask() {
             output::report_blocks(changes, self.color());

@@ -42,7 +42,6 @@ pub struct PayloadArgs {
 pub enum Body {
     /// A text with functions.
     Template(Template),
-    /// Bytes as they are.
     Bytes(Bytes),
 }
 

@@ -18,7 +18,6 @@ pub enum Personality {
 
 impl Personality {
     /// Decides by the name that the program was called by.
-    #[must_use]
     pub fn of_program(program: &OsStr) -> Self {
         match Path::new(program).file_stem() {
             Some(name) if name == "nats" => Self::Official,
@@ -27,7 +26,6 @@ impl Personality {
     }
 
     /// Whether this is the official tool's.
-    #[must_use]
     pub const fn is_official(self) -> bool {
         matches!(self, Self::Official)
     }

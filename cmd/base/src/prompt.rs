@@ -54,9 +54,6 @@ pub async fn ask(question: &str) -> Result<String, CommandError> {
 }
 
 /// Asks for a secret, which the terminal does not show.
-///
-/// # Errors
-/// As of [`ask`].
 pub async fn ask_secret(question: &str) -> Result<String, CommandError> {
     let _hidden = Hidden::new()?;
     let answer = ask(question).await;

@@ -12,7 +12,6 @@ pub struct Question {
 
 impl Question {
     /// A question that the official tool does not ask: its scripts give no `--force` there.
-    #[must_use]
     pub fn of_ours(text: impl Into<String>) -> Self {
         Self { text: text.into(), is_official: false }
     }

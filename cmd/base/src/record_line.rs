@@ -19,11 +19,9 @@ pub struct RecordLine {
 pub struct ApiMessage {
     /// The subject that it is stored under.
     pub subject: String,
-    /// Its sequence.
     pub seq: u64,
     /// Every header with its values.
     pub headers: BTreeMap<String, Vec<String>>,
-    /// The body.
     pub body: Vec<u8>,
 }
 

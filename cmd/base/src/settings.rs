@@ -37,11 +37,9 @@ enum Form {
     Word(fn(&str) -> Result<&'static str, String>),
     /// True or false.
     Flag,
-    /// A list of names.
     List,
     /// A name, which is text without quotes or spaces around it.
     Name,
-    /// Text.
     Text,
     /// Names and values that are the user's own; both are text.
     Notes,
@@ -169,7 +167,6 @@ fn setting(name: &str) -> Option<(&'static str, &'static Form)> {
 }
 
 /// Whether files can have this setting.
-#[must_use]
 pub fn is_known(name: &str) -> bool {
     setting(name).is_some_and(|(known, _)| known == name)
 }
@@ -210,7 +207,6 @@ pub fn decode<T: DeserializeOwned + Default>(mut document: Value, shape: &'stati
 }
 
 /// The value of a setting as people write it: `7d`, `1 GiB`, `unlimited`; empty if it is not set.
-#[must_use]
 pub fn to_text(name: &str, value: &Value) -> String {
     let number = value.as_i64();
     match (setting(name).map(|(_, form)| form), value) {
@@ -231,7 +227,6 @@ pub fn to_text(name: &str, value: &Value) -> String {
 }
 
 /// The configuration in what `info` prints of a stream or consumer; any other document is one itself.
-#[must_use]
 pub fn configuration_of(mut document: Value) -> Value {
     let config = document.as_object_mut().and_then(|fields| {
         let name = fields.keys().find(|name| name.eq_ignore_ascii_case("config"))?.clone();

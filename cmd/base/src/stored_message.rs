@@ -18,10 +18,8 @@ use crate::translate::{Words, translate};
 /// A message of a stream for programs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct StoredRecord {
-    /// The stream.
     #[serde(default)]
     pub stream: String,
-    /// Its sequence there.
     #[serde(default)]
     pub seq: u64,
     /// When it was stored, RFC 3339, UTC.
@@ -44,7 +42,6 @@ pub struct StoredRecord {
     /// The body as it is, for people.
     #[serde(skip)]
     pub body: Vec<u8>,
-    /// When it was stored.
     #[serde(skip)]
     pub stored: Timestamp,
 }

@@ -11,13 +11,11 @@ use crate::invocation::Invocation;
 const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";
 
 /// Whether the error of a request to `$SYS` means that the user is not one of the system account.
-#[must_use]
 pub const fn is_outside(error: &client::Error) -> bool {
     matches!(error, client::Error::NoResponders { .. } | client::Error::PermissionDenied { .. })
 }
 
 /// Adds the usual reason to the error of a request to `$SYS`.
-#[must_use]
 pub fn system_error(error: client::Error) -> CommandError {
     let is_unheard = is_outside(&error);
     let made = CommandError::from(error);
@@ -25,7 +23,6 @@ pub fn system_error(error: client::Error) -> CommandError {
 }
 
 /// Returns the error for a request to which no server responded.
-#[must_use]
 pub fn no_answer() -> CommandError {
     CommandError::message(CommandErrorKind::Timeout, "no server responded").hint(SYSTEM_HINT)
 }

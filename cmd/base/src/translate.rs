@@ -65,9 +65,6 @@ pub async fn translate(words: &[String], subject: &str, body: &[u8]) -> Result<V
 }
 
 /// Runs a program and returns its standard output.
-///
-/// # Errors
-/// As [`translate`].
 pub async fn run(words: &[String], variables: &[(&str, &str)], input: Option<&[u8]>) -> Result<Vec<u8>, String> {
     let (program, arguments) = words.split_first().ok_or("the command is empty")?;
     let stdin = if input.is_some() { Stdio::piped() } else { Stdio::null() };

@@ -77,7 +77,6 @@ impl BucketFlags {
         u8::try_from(self.replicas.unwrap_or(1)).map_err(|_| CommandError::usage("--replicas must be from 1 to 5"))
     }
 
-    /// The notes.
     pub(crate) fn notes(&self) -> BTreeMap<String, String> {
         self.metadata.iter().cloned().collect()
     }

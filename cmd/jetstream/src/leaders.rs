@@ -19,7 +19,6 @@ use serde_json::json;
 /// A stream or a consumer.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Asset<'a> {
-    /// The name of the stream.
     pub(crate) stream: &'a str,
     /// The name of the consumer, if it is one.
     pub(crate) consumer: Option<&'a str>,

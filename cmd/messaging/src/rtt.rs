@@ -25,7 +25,6 @@ struct RoundTrip {
     url: String,
     /// One of the addresses behind its name.
     address: String,
-    /// The connected server's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     server_name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -19,13 +19,10 @@ impl AccountName {
     pub const SYSTEM: &'static str = "$SYS";
 
     /// Takes a name as it is.
-    #[must_use]
     pub fn new(name: &str) -> Self {
         Self(Arc::from(name))
     }
 
-    /// The name.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -49,7 +46,6 @@ pub struct MessageTraceConfig {
 /// An account as the configuration describes it; users stand in [`crate::AuthConfig`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AccountConfig {
-    /// The account's name.
     pub name: AccountName,
     /// Its public nkey, if one is configured.
     pub nkey: Option<String>,
@@ -71,7 +67,6 @@ pub struct AccountConfig {
 
 impl AccountConfig {
     /// An account without users, exports, imports or limits.
-    #[must_use]
     pub fn empty(name: AccountName) -> Self {
         Self {
             name,

@@ -32,7 +32,6 @@ pub enum PermissionError {
 pub struct RoleError {
     /// The entry as written.
     pub role: String,
-    /// What is wrong.
     pub problem: RoleProblem,
 }
 
@@ -75,33 +74,20 @@ pub enum AuthError {
     Permissions {
         /// The user's name or nkey.
         user: String,
-        /// What is wrong.
         source: PermissionError,
     },
     /// Two users have the same name.
     #[error("Duplicate user {user:?} detected")]
-    UserDuplicate {
-        /// The name.
-        user: String,
-    },
+    UserDuplicate { user: String },
     /// Two users have the same nkey.
     #[error("Duplicate nkey {nkey:?} detected")]
-    NkeyDuplicate {
-        /// The public key.
-        nkey: String,
-    },
+    NkeyDuplicate { nkey: String },
     /// There is a `no_auth_user`, but no users at all.
     #[error("no_auth_user: {user:?} present, but users/nkeys are not defined")]
-    NoAuthUserAlone {
-        /// The name.
-        user: String,
-    },
+    NoAuthUserAlone { user: String },
     /// The `no_auth_user` is none of the users.
     #[error("no_auth_user: {user:?} not present as user or nkey in authorization block or account configuration")]
-    NoAuthUserUnknown {
-        /// The name.
-        user: String,
-    },
+    NoAuthUserUnknown { user: String },
     /// The key of a trusted proxy is none.
     #[error("proxy trusted key {key:?} is invalid")]
     ProxyKeyInvalid {
@@ -118,10 +104,7 @@ pub enum TranslationError {
     Transform(#[from] TransformError),
     /// The way back is not clear: a wildcard stands for two tokens.
     #[error("invalid mapping destination: not reversible in {destination}")]
-    NotReversible {
-        /// The local subject.
-        destination: String,
-    },
+    NotReversible { destination: String },
 }
 
 /// What is wrong with a mapping.
@@ -130,7 +113,6 @@ pub enum MappingError {
     /// The source is not a subject.
     #[error("invalid subject")]
     SourceInvalid,
-    /// A destination is empty.
     #[error("empty destination")]
     DestinationEmpty,
     /// Two destinations have the same subject.
@@ -155,10 +137,7 @@ pub enum MappingError {
 pub enum GraphErrorKind {
     /// An account that is not configured.
     #[error("account {account:?} is not defined")]
-    AccountUnknown {
-        /// Its name.
-        account: AccountName,
-    },
+    AccountUnknown { account: AccountName },
     /// Not a valid subject, or no `*` where the account's token should be.
     #[error("sublist: invalid subject")]
     InvalidSubject,
@@ -191,9 +170,7 @@ pub enum GraphErrorKind {
         "Duplicate service import subject {local:?}, previously used in import for account {account:?}, subject {remote:?}"
     )]
     ServiceDuplicate {
-        /// The local subject.
         local: String,
-        /// The exporting account.
         account: String,
         /// The subject there.
         remote: String,
@@ -209,9 +186,7 @@ pub enum GraphErrorKind {
     StreamTranslation {
         /// The exporter's subject.
         remote: String,
-        /// The local subject.
         local: String,
-        /// Why not.
         source: TranslationError,
     },
     /// The local subject of a service does not fit the exporter's.
@@ -219,9 +194,7 @@ pub enum GraphErrorKind {
     ServiceTranslation {
         /// The exporter's subject.
         remote: String,
-        /// The local subject.
         local: String,
-        /// Why not.
         source: TranslationError,
     },
     /// A mapping that is not valid.
@@ -229,7 +202,6 @@ pub enum GraphErrorKind {
     Mapping {
         /// The destination, if the mapping has but one, with all its weight.
         destination: Option<String>,
-        /// What is wrong.
         source: MappingError,
     },
 }
@@ -237,28 +209,21 @@ pub enum GraphErrorKind {
 /// Which entry of an account's configuration is at fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AccountItem {
-    /// This one of its exports, of a stream.
     StreamExport(usize),
-    /// This one of its exports, of a service.
     ServiceExport(usize),
-    /// This one of its stream imports.
     StreamImport(usize),
-    /// This one of its service imports.
     ServiceImport(usize),
-    /// This one of its mappings.
     Mapping(usize),
 }
 
 /// An entry of an account that cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GraphError {
-    /// The account.
     pub account: AccountName,
     /// The entry; indices count from zero in the lists of [`crate::AccountConfig`].
     pub place: AccountItem,
     /// The subject of the entry.
     pub subject: String,
-    /// What is wrong.
     pub kind: GraphErrorKind,
 }
 

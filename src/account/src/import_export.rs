@@ -45,7 +45,6 @@ pub struct ServiceExport {
     pub response: ResponseKind,
     /// How long a reply route lives; `None` means the default of 2 minutes.
     pub threshold: Option<Duration>,
-    /// Latency measurement.
     pub latency: Option<LatencyConfig>,
     /// Message traces cross the boundary.
     pub allow_trace: bool,
@@ -76,7 +75,6 @@ pub struct Export {
 /// A stream of another account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamImport {
-    /// The exporting account.
     pub account: AccountName,
     /// The subject in the exporting account.
     pub subject: String,
@@ -91,7 +89,6 @@ pub struct StreamImport {
 /// A service of another account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceImport {
-    /// The exporting account.
     pub account: AccountName,
     /// The subject in the exporting account.
     pub subject: String,

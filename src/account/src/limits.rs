@@ -24,13 +24,11 @@ impl AccountLimits {
     }
 
     /// Whether an account that has this many clients takes one more.
-    #[must_use]
     pub fn takes_connection(&self, connections: u64) -> bool {
         self.connections_max.is_none_or(|max| connections < max)
     }
 
     /// Whether an account that has this many leafnodes takes one more.
-    #[must_use]
     pub fn takes_leafnode(&self, leafnodes: u64) -> bool {
         self.leafnodes_max.is_none_or(|max| leafnodes < max)
     }
@@ -39,7 +37,6 @@ impl AccountLimits {
 /// Limits of one connection, as the server, the account or the user sets them; `None` means no limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ConnectionLimits {
-    /// Subscriptions of the connection.
     pub subscriptions_max: Option<u64>,
     /// Bytes of one message, headers included.
     pub payload_max: Option<u64>,
@@ -49,7 +46,6 @@ impl ConnectionLimits {
     /// What holds for a connection: of the server's, the account's and the user's limits each time the lowest.
     ///
     /// A user without limits of its own has [`ConnectionLimits::default`].
-    #[must_use]
     pub fn resolve(server: Self, account: &AccountLimits, user: Self) -> Self {
         let lowest = |limits: [Option<u64>; 3]| limits.into_iter().flatten().min();
         Self {

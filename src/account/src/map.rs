@@ -22,20 +22,17 @@ pub struct AccountMap<V> {
 
 impl<V> AccountMap<V> {
     /// The value of an account.
-    #[must_use]
     pub fn get<Q: Borrow<str> + ?Sized>(&self, name: &Q) -> Option<&V> {
         let page = self.pages.get(self.page_of(name.borrow()))?;
         find(page, name.borrow()).ok().map(|at| &page[at].1)
     }
 
     /// Whether an account has a value.
-    #[must_use]
     pub fn contains_key<Q: Borrow<str> + ?Sized>(&self, name: &Q) -> bool {
         self.get(name).is_some()
     }
 
     /// Whether no account has a value.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.pages.is_empty()
     }

@@ -33,7 +33,6 @@ pub struct Mapping {
 
 impl Mapping {
     /// Whether a mapped subject can match `filter`. A function counts as any tokens from its place on.
-    #[must_use]
     pub fn may_lead_to(&self, filter: &str) -> bool {
         let is_place = |token: &str| token.strip_prefix('$').is_some_and(|number| number.parse::<u32>().is_ok());
         self.destinations.iter().any(|destination| {
@@ -115,7 +114,6 @@ impl Mappings {
     }
 
     /// Whether there is no mapping, so that [`Mappings::map`] need not be asked.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -123,7 +121,6 @@ impl Mappings {
     /// What becomes of a message that is published to `subject` in a server of `cluster`.
     ///
     /// `random` decides among weighted destinations and serves the function `random`; the same value has the same outcome.
-    #[must_use]
     pub fn map(&self, subject: &[u8], cluster: Option<&str>, random: u64) -> Mapped {
         let Some(entry) = self.find(subject) else { return Mapped::Unchanged };
         let shares = cluster.and_then(|cluster| entry.clusters.get(cluster)).unwrap_or(&entry.everywhere);
@@ -136,7 +133,6 @@ impl Mappings {
     }
 
     /// Whether a mapping decides about `subject`; where none does, every message stays unchanged.
-    #[must_use]
     pub fn concern(&self, subject: &[u8]) -> bool {
         self.find(subject).is_some()
     }

@@ -40,7 +40,6 @@ const OF_TOPICS: [&str; 2] = [MESSAGES, RETAINED];
 const OF_SESSIONS: [&str; 6] = [UNRELEASED, SESSIONS, OUT, MESSAGE_DELIVERIES, RELEASE_DELIVERIES, RESPONSES];
 
 /// The subject of the topic that a subject ends with, if it is that of a stored message.
-#[must_use]
 pub fn topic_of(subject: &[u8]) -> Option<&[u8]> {
     OF_TOPICS.iter().find_map(|prefix| subject.strip_prefix(prefix.as_bytes()))
 }

@@ -45,7 +45,6 @@ impl PeerRules {
     }
 
     /// Whether a message may cross, for a queue group or for plain subscriptions.
-    #[must_use]
     pub fn allow_message(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
             return is_allowed;
@@ -56,13 +55,11 @@ impl PeerRules {
     }
 
     /// Whether the topic in the subject of a stored MQTT message may not cross.
-    #[must_use]
     pub fn withhold(&self, stored: &[u8]) -> bool {
         self.parts.iter().any(|part| part.is_withheld(stored, None))
     }
 
     /// Whether interest may cross a route: it must lie within the allowed subjects.
-    #[must_use]
     pub fn allow_interest(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
             return is_allowed;
@@ -71,7 +68,6 @@ impl PeerRules {
     }
 
     /// Whether interest may cross a leafnode connection: it must include an allowed subject.
-    #[must_use]
     pub fn allow_part_of(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         if let Some(is_allowed) = self.allow_mqtt(subject, queue) {
             return is_allowed;

@@ -36,7 +36,6 @@ pub struct ReplyPermits {
 
 impl ReplyPermits {
     /// Starts with no permits.
-    #[must_use]
     pub fn new(permission: ResponsePermission) -> Self {
         Self { permission, permits_max: PERMITS_MAX, permits: HashMap::new(), order: VecDeque::new() }
     }
@@ -76,13 +75,11 @@ impl ReplyPermits {
     }
 
     /// How many reply subjects are open.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.permits.len()
     }
 
     /// Whether no reply subject is open.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.permits.is_empty()
     }

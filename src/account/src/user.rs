@@ -12,7 +12,6 @@ pub enum ConnectionType {
     Standard,
     /// A NATS client over WebSocket.
     Websocket,
-    /// A leafnode.
     Leafnode,
     /// A leafnode over WebSocket.
     LeafnodeWs,
@@ -30,7 +29,6 @@ pub enum Credential {
     /// User name and password; the password may be a bcrypt hash (`$2a$…`). With `verify_and_map` the name is matched
     /// against the certificate, and the password, if there is one, is asked for beside it.
     Password {
-        /// The user name.
         user: String,
         /// The password or its bcrypt hash.
         password: String,

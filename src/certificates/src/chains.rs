@@ -13,7 +13,6 @@ use crate::direct::{Authorities, Usage};
 /// The peer chooses what it shows, so none of its other certificates means anything unless it is part of such a chain.
 ///
 /// Source: Go's documentation of `crypto/tls.ConnectionState.VerifiedChains`.
-#[must_use]
 pub fn verified_chains(
     shown: &[CertificateDer<'_>],
     roots: &[CertificateDer<'static>],

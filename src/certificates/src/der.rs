@@ -20,7 +20,6 @@ pub const GENERALIZED_TIME: u8 = 0x18;
 pub const SEQUENCE: u8 = 0x30;
 
 /// The tag of `[number] EXPLICIT`.
-#[must_use]
 pub const fn explicit(number: u8) -> u8 {
     0xa0 | number
 }
@@ -83,7 +82,6 @@ impl<'a> Reader<'a> {
 }
 
 /// A `GeneralizedTime` such as `20260131235959Z`.
-#[must_use]
 pub fn time(contents: &[u8]) -> Option<Timestamp> {
     let text = std::str::from_utf8(contents).ok()?.strip_suffix('Z')?;
     if text.len() != 14 || !text.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -96,7 +94,6 @@ pub fn time(contents: &[u8]) -> Option<Timestamp> {
 }
 
 /// An element made of `parts`.
-#[must_use]
 pub fn element(tag: u8, parts: &[&[u8]]) -> Vec<u8> {
     let length: usize = parts.iter().map(|part| part.len()).sum();
     let mut bytes = vec![tag];

@@ -18,14 +18,12 @@ use crate::signature::is_signed_by;
 pub enum Usage {
     /// The client of a connection.
     Client,
-    /// Its server.
     Server,
 }
 
 /// Trusted certificates.
 #[derive(Clone, Debug)]
 pub struct Authorities {
-    /// The certificates.
     pub roots: Vec<CertificateDer<'static>>,
     /// The signatures that are understood.
     pub algorithms: WebPkiSupportedAlgorithms,
@@ -34,7 +32,6 @@ pub struct Authorities {
 impl Authorities {
     /// Whether a certificate is valid now, may be used like this, and is signed by an authority itself or is one of them. The
     /// names in it are not checked.
-    #[must_use]
     pub fn vouch_for(&self, own: &CertificateDer<'_>, usage: Usage, now: UnixTime) -> bool {
         let seconds = i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
         parse(own)
@@ -52,7 +49,6 @@ impl Authorities {
 }
 
 /// Whether WebPKI rejects a certificate for its version, or since it calls itself an authority.
-#[must_use]
 pub fn is_about_form(refusal: &Error) -> bool {
     let Error::InvalidCertificate(CertificateError::Other(other)) = refusal else { return false };
     matches!(
@@ -66,7 +62,6 @@ fn parse<'a>(certificate: &'a CertificateDer<'_>) -> Option<X509Certificate<'a>>
 }
 
 /// The public key of a certificate of any version.
-#[must_use]
 pub fn key_of(certificate: &CertificateDer<'_>) -> Option<SubjectPublicKeyInfoDer<'static>> {
     parse(certificate).map(|parsed| SubjectPublicKeyInfoDer::from(parsed.public_key().raw.to_vec()))
 }

@@ -18,7 +18,6 @@ use rustls::{Error, NamedGroup, PeerMisbehaved, ProtocolVersion};
 pub static X25519_MLKEM768: &dyn SupportedKxGroup = &Hybrid;
 
 /// Returns the defaults of rustls with ring, and [`X25519_MLKEM768`] as the first choice.
-#[must_use]
 pub fn provider() -> CryptoProvider {
     let mut provider = rustls::crypto::ring::default_provider();
     provider.kx_groups.insert(0, X25519_MLKEM768);

@@ -14,7 +14,6 @@ use crate::signature::verify_signature;
 
 /// Whether the owner of `key` has signed an OCSP response, or the certificate of a responder. `algorithm` is what the signature
 /// names, without tag and length.
-#[must_use]
 pub fn verify_ocsp_signature(
     algorithms: &WebPkiSupportedAlgorithms,
     key: &SubjectPublicKeyInfo<'_>,

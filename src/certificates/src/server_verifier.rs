@@ -8,7 +8,6 @@ use rustls::{DigitallySignedStruct, Error, SignatureScheme};
 /// What a server presents in a handshake.
 #[derive(Clone, Copy, Debug)]
 pub struct Presented<'a> {
-    /// Its certificate.
     pub own: &'a CertificateDer<'a>,
     /// The rest of its chain.
     pub others: &'a [CertificateDer<'a>],

@@ -7,7 +7,6 @@ use x509_parser::x509::SubjectPublicKeyInfo;
 use crate::der::{Reader, SEQUENCE};
 
 /// Whether `issuer` has signed `certificate`.
-#[must_use]
 pub fn is_signed_by(
     certificate: &X509Certificate<'_>,
     issuer: &X509Certificate<'_>,

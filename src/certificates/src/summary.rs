@@ -11,20 +11,17 @@ use x509_parser::extensions::GeneralName;
 pub struct Summary {
     /// Whom it is about.
     pub subject: String,
-    /// Who signed it.
     pub issuer: String,
     /// Host names, addresses and others that it is valid for.
     pub names: Vec<String>,
     /// Its number, in hexadecimal.
     pub serial: String,
-    /// When it expires.
     pub end: Timestamp,
     /// Whether it may sign others.
     pub is_authority: bool,
 }
 
 /// Reads a certificate; `None` if it is none.
-#[must_use]
 pub fn summary(certificate: &CertificateDer<'_>) -> Option<Summary> {
     let (_, parsed) = x509_parser::parse_x509_certificate(certificate).ok()?;
     let names = parsed.subject_alternative_name().ok().flatten();

@@ -70,9 +70,6 @@ impl AckWindow {
     }
 
     /// Waits for an answer, if one is missing.
-    ///
-    /// # Errors
-    /// As of [`AckWindow::publish`].
     pub async fn take(&mut self) -> Result<Option<NumberedAck>, Error> {
         if self.unanswered.is_empty() { Ok(None) } else { self.next_ack().await.map(Some) }
     }

@@ -46,9 +46,7 @@ pub struct SnapshotOptions {
 /// What a server said of a stream when its backup began, as it said it, so that nothing is lost that is not known here.
 #[derive(Clone, Debug)]
 pub struct SnapshotHead {
-    /// The configuration.
     pub config: Value,
-    /// The state.
     pub state: Value,
 }
 

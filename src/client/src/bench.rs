@@ -44,17 +44,13 @@ pub struct BenchResult {
 /// Figures of one client or of all.
 #[derive(Clone, Debug, Serialize)]
 pub struct BenchRow {
-    /// Messages.
     pub messages: u64,
     /// Bytes of bodies.
     pub bytes: u64,
     /// Time spent.
     pub seconds: f64,
-    /// Messages per second.
     pub messages_per_second: f64,
-    /// Bytes per second.
     pub bytes_per_second: f64,
-    /// Latencies of single operations.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub latency: Option<BenchLatency>,
 }
@@ -64,9 +60,7 @@ pub struct BenchRow {
 pub struct BenchRates {
     /// The slowest client's.
     pub min: f64,
-    /// The mean.
     pub mean: f64,
-    /// The fastest client's.
     pub max: f64,
     /// The standard deviation of the population.
     pub standard_deviation: f64,
@@ -75,13 +69,10 @@ pub struct BenchRates {
 /// Latencies in microseconds.
 #[derive(Clone, Debug, Serialize)]
 pub struct BenchLatency {
-    /// The shortest.
     pub min_us: f64,
-    /// The mean.
     pub mean_us: f64,
     /// The longest.
     pub max_us: f64,
-    /// The median.
     pub p50_us: f64,
     /// Nine of ten are shorter.
     pub p90_us: f64,
@@ -97,7 +88,6 @@ impl BenchResult {
     /// Joins the samples of all clients; `prefix` names clients in tables, `P` for publishers and `S` for subscribers.
     ///
     /// `None` without samples.
-    #[must_use]
     pub fn of(name: &str, run_id: String, prefix: char, samples: &[BenchSample]) -> Option<Self> {
         let start = samples.iter().map(|sample| sample.start).min()?;
         let end = samples.iter().map(|sample| sample.end).max()?;
@@ -114,7 +104,6 @@ impl BenchResult {
     }
 
     /// The clients as comma-separated values with the official tool's columns.
-    #[must_use]
     pub fn to_csv(&self) -> String {
         let has_latency = self.total.latency.is_some();
         let mut text = "#RunID,ClientID,MsgCount,MsgBytes,MsgsPerSec,BytesPerSec,DurationSecs".to_owned();

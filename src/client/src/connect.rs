@@ -24,9 +24,6 @@ const HEAD_START_MAX: Duration = Duration::from_secs(1);
 
 /// Connects to the first server that lets the client in. They are tried in their order; one that fails is followed by the next
 /// at once, one that is silent after [`HEAD_START_MAX`] at the latest.
-///
-/// # Errors
-/// As of [`crate::Connection::open`].
 pub(crate) async fn connect(
     settings: &ConnectionSettings,
     lookup: &(dyn Lookup + Sync),

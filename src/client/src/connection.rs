@@ -63,7 +63,6 @@ pub struct ConnectionSettings {
 pub struct Notice {
     /// Its class.
     pub kind: NoticeKind,
-    /// Its words.
     pub text: String,
 }
 
@@ -126,19 +125,16 @@ impl Connection {
     }
 
     /// The client library's handle.
-    #[must_use]
     pub fn client(&self) -> &Client {
         &self.client
     }
 
     /// The certificates that the server has shown, its own first, in DER; none without TLS.
-    #[must_use]
     pub fn server_certificates(&self) -> Vec<CertificateDer<'static>> {
         self.dialer.certificates()
     }
 
     /// Time allowed for one request.
-    #[must_use]
     pub fn timeout(&self) -> Duration {
         self.timeout
     }
@@ -152,7 +148,6 @@ impl Connection {
     }
 
     /// Takes the oldest complaint that nobody has seen.
-    #[must_use]
     pub fn take_notice(&self) -> Option<Notice> {
         self.notices.lock().queue.pop_front()
     }
@@ -220,9 +215,6 @@ impl Connection {
     }
 
     /// Sends a request whose answer may take longer than usual.
-    ///
-    /// # Errors
-    /// As of [`Connection::request`].
     pub async fn request_within(&self, subject: &str, payload: Bytes, timeout: Duration) -> Result<Message, Error> {
         self.request_for(subject, None, payload, timeout).await
     }

@@ -35,7 +35,6 @@ const PULL_PAUSE: Duration = Duration::from_millis(100);
 /// What became of a request for messages.
 #[derive(Debug)]
 pub struct Pulled {
-    /// The messages.
     pub messages: Vec<Message>,
     /// Why there are no more: the server's status, as "404 No Messages"; `None` when all came that were asked for.
     pub end: Option<String>,
@@ -61,9 +60,6 @@ impl JetStream {
     }
 
     /// A stream's consumers.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn consumers(&self, stream: &str) -> Result<Listed<ConsumerInfo>, Error> {
         let path = format!("CONSUMER.LIST.{}", stream_name(stream)?);
         let (mut listed, mut paging) = (Listed::default(), Paging::default());
@@ -79,18 +75,12 @@ impl JetStream {
     }
 
     /// A consumer.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn consumer(&self, stream: &str, consumer: &str) -> Result<ConsumerInfo, Error> {
         let answer: ConsumerInfoGiven = self.ask_plainly(&path(ConsumerVerb::Info, stream, consumer)?).await?;
         Ok(answer.info.unwrap_or_default())
     }
 
     /// Creates or changes a consumer; one without a name gets one from the server.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn create_consumer(
         &self,
         stream: &str,
@@ -142,9 +132,6 @@ impl JetStream {
     }
 
     /// Deletes a consumer.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn delete_consumer(&self, stream: &str, consumer: &str) -> Result<(), Error> {
         let path = path(ConsumerVerb::Delete, stream, consumer)?;
         let ConsumerDeleted { success: _ } = self.ask_plainly(&path).await?;
@@ -152,9 +139,6 @@ impl JetStream {
     }
 
     /// Pauses a consumer until a time, or lets it go on.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn pause_consumer(
         &self,
         stream: &str,
@@ -167,9 +151,6 @@ impl JetStream {
     }
 
     /// Lets another client be pinned to a group.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn unpin_consumer(&self, stream: &str, consumer: &str, group: &str) -> Result<(), Error> {
         let path = path(ConsumerVerb::Unpin, stream, consumer)?;
         self.require([UNPIN]).await?;
@@ -178,9 +159,6 @@ impl JetStream {
     }
 
     /// Lets a consumer go on at a sequence, or behind its ack floor if that is 0.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn reset_consumer(&self, stream: &str, consumer: &str, seq: u64) -> Result<ConsumerReset, Error> {
         let path = path(ConsumerVerb::Reset, stream, consumer)?;
         self.require([RESET]).await?;
@@ -201,9 +179,6 @@ impl JetStream {
     }
 
     /// Asks a pull consumer for messages that are taken one by one, as they come.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn begin_pull(&self, stream: &str, consumer: &str, request: &NextRequest) -> Result<Pull, Error> {
         let subject = self.subject(&path(ConsumerVerb::MsgNext, stream, consumer)?);
         let span = request.expires.positive().filter(|_| request.max_bytes == 0 && !self.is_single_server());
@@ -253,9 +228,6 @@ pub struct Pull {
 
 impl Pull {
     /// The next message; none when all have come that were asked for, or the server has ended the request.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn next(&mut self) -> Result<Option<Message>, Error> {
         while self.missing > 0 && self.end.is_none() {
             let answer = match (tokio::time::timeout(self.patience, self.answers.next()).await, self.ends_at) {
@@ -309,7 +281,6 @@ impl Pull {
     }
 
     /// Why there are no more: the server's status, as "404 No Messages"; `None` when all came that were asked for.
-    #[must_use]
     pub fn end(&self) -> Option<&str> {
         self.end.as_deref()
     }

@@ -20,7 +20,6 @@ const DEFAULT_URL: &str = "nats://127.0.0.1:4222";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Context {
-    /// A sentence for people.
     pub description: String,
     /// Server addresses, separated by commas; may hold user names and passwords.
     pub url: String,
@@ -29,7 +28,6 @@ pub struct Context {
     /// Token, user and credentials.
     #[serde(flatten)]
     pub login: ContextLogin,
-    /// Certificate files.
     #[serde(flatten)]
     pub tls: ContextTls,
     /// Legacy lookup through `nsc`; replaced by an `nsc://` value of `creds` on save.
@@ -37,7 +35,6 @@ pub struct Context {
     /// Where JetStream is reached.
     #[serde(flatten)]
     pub jetstream: ContextJetStream,
-    /// Prefix of inbox subjects.
     pub inbox_prefix: String,
     /// User JWT, or a reference to one.
     pub user_jwt: String,
@@ -47,7 +44,6 @@ pub struct Context {
     pub color_scheme: String,
     /// Whether TLS starts before the server's INFO.
     pub tls_first: bool,
-    /// The Windows certificate store.
     #[serde(flatten)]
     pub windows: ContextWindows,
     /// Fields that another program wrote.
@@ -61,11 +57,9 @@ pub struct Context {
 pub struct ContextLogin {
     /// Token, sent in addition to the others.
     pub token: String,
-    /// User name.
     pub user: String,
     /// Password of `user`.
     pub password: String,
-    /// Credentials file.
     pub creds: String,
     /// File with an nkey seed.
     pub nkey: String,
@@ -87,13 +81,10 @@ pub struct ContextTls {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ContextJetStream {
-    /// Domain.
     #[serde(rename = "jetstream_domain")]
     pub domain: String,
-    /// Prefix of API subjects.
     #[serde(rename = "jetstream_api_prefix")]
     pub api_prefix: String,
-    /// Prefix of advisories.
     #[serde(rename = "jetstream_event_prefix")]
     pub event_prefix: String,
 }
@@ -102,7 +93,6 @@ pub struct ContextJetStream {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ContextWindows {
-    /// Which store.
     #[serde(rename = "windows_cert_store")]
     pub store: String,
     /// Subject or issuer.
@@ -142,19 +132,16 @@ impl Context {
     }
 
     /// The bytes of its file: indented by two blanks, without a final line break, without a name.
-    #[must_use]
     pub fn to_json(&self) -> Vec<u8> {
         serde_json::to_vec_pretty(self).expect("a context holds only strings, flags and JSON values")
     }
 
     /// The addresses to connect to.
-    #[must_use]
     pub fn servers(&self) -> &str {
         if self.url.is_empty() { DEFAULT_URL } else { &self.url }
     }
 
     /// The addresses with user names and passwords hidden.
-    #[must_use]
     pub fn servers_redacted(&self) -> String {
         redact_servers(self.servers())
     }
@@ -187,7 +174,6 @@ impl Context {
 }
 
 /// Hides the user information of each address in a comma list.
-#[must_use]
 pub fn redact_servers(servers: &str) -> String {
     let redacted = servers.split(',').map(|server| {
         let (scheme, rest) = server.split_once("://").map_or(("", server), |(scheme, rest)| (scheme, rest));

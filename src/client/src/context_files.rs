@@ -37,7 +37,6 @@ pub fn validate_context_name(name: &str) -> Result<(), Error> {
 
 impl ContextFiles {
     /// The contexts below a configuration root, such as `~/.config`.
-    #[must_use]
     pub fn at(root: impl Into<PathBuf>) -> Self {
         Self { root: root.into() }
     }
@@ -56,7 +55,6 @@ impl ContextFiles {
     }
 
     /// The file of a context, whether it exists or not.
-    #[must_use]
     pub fn path(&self, name: &str) -> PathBuf {
         self.folder().join(format!("{name}.json"))
     }
@@ -95,9 +93,6 @@ impl ContextFiles {
     }
 
     /// Loads a context by name, or by path when the name ends in `.json` or holds a slash.
-    ///
-    /// # Errors
-    /// As [`ContextFiles::load`].
     pub fn load_named(&self, name: &str) -> Result<Context, Error> {
         if name.ends_with(".json") || name.contains(['/', '\\']) {
             return read_context(Path::new(name), name);

@@ -18,9 +18,6 @@ use crate::ordered::ReadMessage;
 
 impl JetStream {
     /// The message that a request names, asked for directly where the stream's configuration allows that; `None` if there is none.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn read_one(&self, config: &StreamConfig, request: &MsgGetRequest) -> Result<Option<ReadMessage>, Error> {
         if !config.allow_direct {
             return Ok(self.message(&config.name, request).await?.map(ReadMessage::from));

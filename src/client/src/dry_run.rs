@@ -54,9 +54,6 @@ impl JetStream {
     }
 
     /// Whether a stream could get another configuration. Returns what could not be checked, as a sentence.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
     pub async fn dry_run_update_stream(&self, config: &StreamConfig) -> Result<Option<String>, Error> {
         let mut dry_run = DryRun::of(self).await?;
         let old = dry_run.stream(&config.name)?.clone();
@@ -94,26 +91,17 @@ impl JetStream {
     }
 
     /// Whether a consumer could get another configuration.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
     pub async fn dry_run_update_consumer(&self, stream: &str, config: &ConsumerConfig) -> Result<(), Error> {
         DryRun::of(self).await?.create_consumer(stream, config, ConsumerAction::Update).await
     }
 
     /// Whether a consumer could be paused or resumed.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
     pub async fn dry_run_pause_consumer(&self, stream: &str, consumer: &str) -> Result<(), Error> {
         self.require([PAUSE]).await?;
         self.consumer(stream, consumer).await.map(drop)
     }
 
     /// Whether the client of a consumer's priority group could be unpinned.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
     pub async fn dry_run_unpin_consumer(&self, stream: &str, consumer: &str, group: &str) -> Result<(), Error> {
         self.require([UNPIN]).await?;
         let config = self.consumer(stream, consumer).await?.config.unwrap_or_default();
@@ -121,9 +109,6 @@ impl JetStream {
     }
 
     /// Whether a consumer could be reset to a sequence.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
     pub async fn dry_run_reset_consumer(&self, stream: &str, consumer: &str, seq: u64) -> Result<(), Error> {
         self.require([RESET]).await?;
         let config = self.consumer(stream, consumer).await?.config.unwrap_or_default();
@@ -140,9 +125,6 @@ impl JetStream {
 
     /// Whether a backup could be restored beside the existing streams. What depends on the bytes of the backup only shows
     /// when it is restored.
-    ///
-    /// # Errors
-    /// As of [`JetStream::dry_run_delete_message`].
     pub async fn dry_run_restore(&self, head: &SnapshotHead) -> Result<(), Error> {
         let config: StreamConfig = serde_json::from_value(head.config.clone())
             .map_err(|error| refused(ErrorCode::InvalidJson.because(error)))?;
@@ -164,9 +146,6 @@ pub struct DryRun {
 
 impl DryRun {
     /// Begins with what the account has.
-    ///
-    /// # Errors
-    /// As of [`JetStream::streams`].
     pub async fn of(jetstream: &JetStream) -> Result<Self, Error> {
         let streams = jetstream.streams("").await?.items.into_iter().map(|info| info.config).collect();
         Ok(Self {
@@ -192,9 +171,6 @@ impl DryRun {
     }
 
     /// Changes a stream.
-    ///
-    /// # Errors
-    /// As of [`DryRun::create_stream`].
     pub async fn update_stream(&mut self, config: &StreamConfig) -> Result<(), Error> {
         self.jetstream.require_for_stream(config).await?;
         let old = self.stream(&config.name)?.clone();
@@ -213,9 +189,6 @@ impl DryRun {
     }
 
     /// Deletes a stream.
-    ///
-    /// # Errors
-    /// As of [`DryRun::create_stream`].
     pub fn delete_stream(&mut self, name: &str) -> Result<(), Error> {
         self.stream(name)?;
         self.streams.retain(|stream| stream.name != name);
@@ -224,9 +197,6 @@ impl DryRun {
     }
 
     /// Creates or changes a consumer that has a name.
-    ///
-    /// # Errors
-    /// As of [`DryRun::create_stream`].
     pub async fn create_consumer(
         &mut self,
         stream: &str,
@@ -254,9 +224,6 @@ impl DryRun {
     }
 
     /// Deletes a consumer.
-    ///
-    /// # Errors
-    /// As of [`DryRun::create_stream`].
     pub async fn delete_consumer(&mut self, stream: &str, name: &str) -> Result<(), Error> {
         self.stream(stream)?;
         let consumers = self.consumers_of(stream).await?;
@@ -266,7 +233,6 @@ impl DryRun {
     }
 
     /// The streams after the changes so far.
-    #[must_use]
     pub fn streams(&self) -> &[StreamConfig] {
         &self.streams
     }

@@ -39,7 +39,6 @@ pub enum Error {
     /// A context file is not the JSON object it should be.
     #[error("context file {} is not valid JSON", path.display())]
     ContextParse {
-        /// The file.
         path: PathBuf,
         /// What is wrong with it.
         source: serde_json::Error,
@@ -55,9 +54,7 @@ pub enum Error {
     File {
         /// What was attempted, as "cannot read".
         action: &'static str,
-        /// The file.
         path: PathBuf,
-        /// What the system said.
         source: io::Error,
     },
     /// A secret that a setting refers to could not be obtained. Never holds the secret.
@@ -65,7 +62,6 @@ pub enum Error {
     Secret {
         /// The setting, as `creds`.
         field: &'static str,
-        /// What went wrong.
         reason: String,
     },
     /// A setting has no meaning here.
@@ -73,7 +69,6 @@ pub enum Error {
     Setting {
         /// The setting, as `url`.
         setting: &'static str,
-        /// Why it is refused.
         reason: String,
     },
     /// No connection could be made.
@@ -91,7 +86,6 @@ pub enum Error {
     ConnectTimeout {
         /// The servers tried, without user names and passwords.
         servers: String,
-        /// The time allowed.
         timeout: Duration,
     },
     /// Nobody listens on the subject of a request.
@@ -105,39 +99,20 @@ pub enum Error {
     RequestTimeout {
         /// The subject asked.
         subject: String,
-        /// The time allowed.
         timeout: Duration,
     },
     /// The server refused what was asked.
     #[error("{text}")]
-    PermissionDenied {
-        /// The server's words.
-        text: String,
-    },
+    PermissionDenied { text: String },
     /// A server refused a request over the system account.
     #[error("the server {server} rejected the request: {description}")]
-    Refused {
-        /// The server's name.
-        server: String,
-        /// Its words.
-        description: String,
-    },
+    Refused { server: String, description: String },
     /// The message or the subject is not acceptable to the server.
     #[error("cannot send to {subject:?}: {reason}")]
-    Send {
-        /// The subject.
-        subject: String,
-        /// The client library's words.
-        reason: String,
-    },
+    Send { subject: String, reason: String },
     /// The subject can't be subscribed to.
     #[error("cannot subscribe to {subject:?}: {reason}")]
-    Subscribe {
-        /// The subject.
-        subject: String,
-        /// Why not.
-        reason: String,
-    },
+    Subscribe { subject: String, reason: String },
     /// The connection ended while it was needed.
     #[error("the connection to the server was lost")]
     ConnectionLost,
@@ -151,10 +126,7 @@ pub enum Error {
     },
     /// JetStream refused a request.
     #[error("{error}")]
-    Api {
-        /// Its words.
-        error: ApiError,
-    },
+    Api { error: ApiError },
     /// The server does not know a feature, and would ignore it.
     #[error(
         "the server does not support {features}, which needs JetStream API level {needed} (nats-server {}); the server has level {level}",
@@ -165,7 +137,6 @@ pub enum Error {
         features: String,
         /// The API level that has all of them.
         needed: u64,
-        /// The server's API level.
         level: u64,
     },
     /// The server would store the metadata for order by key or dead letters, and not act on it.
@@ -190,29 +161,17 @@ pub enum Error {
     /// A stream of another domain stores messages that were meant for the domain asked for.
     #[error("messages on {subject:?} go to the stream {stream} of another JetStream domain ({domain:?})")]
     OtherDomain {
-        /// The subject.
         subject: String,
         /// The stream that stores them.
         stream: String,
-        /// Its domain.
         domain: String,
     },
     /// The system account cannot make a request for another account.
     #[error("only a user of the account {account:?} can do this: {reason}")]
-    OtherAccount {
-        /// The account.
-        account: String,
-        /// Why not.
-        reason: &'static str,
-    },
+    OtherAccount { account: String, reason: &'static str },
     /// A server that responds did not send a report.
     #[error("no report from the server {server}: {reason}")]
-    Unreported {
-        /// Its name.
-        server: String,
-        /// Why not.
-        reason: String,
-    },
+    Unreported { server: String, reason: String },
     /// Nobody answers for JetStream.
     #[error("no JetStream on {prefix}")]
     JetStreamUnavailable {
@@ -248,7 +207,6 @@ pub enum Error {
     /// A key that was to be new has a value.
     #[error("the key {key} already has a value, with revision {revision}")]
     KeyExists {
-        /// The key.
         key: String,
         /// The revision of its value.
         revision: u64,
@@ -256,11 +214,9 @@ pub enum Error {
     /// A key has changed meanwhile.
     #[error("the revision of key {key} is not {expected}")]
     WrongRevision {
-        /// The key.
         key: String,
         /// The revision it was to have.
         expected: u64,
-        /// The server's words.
         error: ApiError,
     },
     /// An object does not exist.
@@ -276,7 +232,6 @@ pub enum Error {
     ObjectDamaged {
         /// The object store.
         bucket: String,
-        /// The object.
         object: String,
         /// What differs.
         fault: ObjectFault,
@@ -291,32 +246,16 @@ pub enum Error {
     },
     /// What was to be stored could not be read.
     #[error("cannot read the input: {source}")]
-    Input {
-        /// What the system said.
-        source: io::Error,
-    },
+    Input { source: io::Error },
     /// What was read could not be written.
     #[error("cannot write the output: {source}")]
-    Output {
-        /// What the system said.
-        source: io::Error,
-    },
+    Output { source: io::Error },
     /// A server gave up sending a backup.
     #[error("the server aborted the backup of the stream {stream}: {description}")]
-    SnapshotFailed {
-        /// The stream.
-        stream: String,
-        /// The server's words.
-        description: String,
-    },
+    SnapshotFailed { stream: String, description: String },
     /// A message could not be had directly.
     #[error("the stream {stream} did not return the message: {description}")]
-    DirectRefused {
-        /// The stream.
-        stream: String,
-        /// The server's words.
-        description: String,
-    },
+    DirectRefused { stream: String, description: String },
     /// An answer could not be understood.
     #[error("invalid response on {subject:?}")]
     Answer {
@@ -330,11 +269,9 @@ pub enum Error {
 /// The kind of credentials that a server received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LoginKind {
-    /// None.
     None,
     /// A user name and a password.
     Password,
-    /// A token.
     Token,
     /// The signature of an nkey.
     Nkey,
@@ -363,13 +300,11 @@ pub enum ConnectFailure {
 
 impl Error {
     /// Whether a stream isn't there, or not any more.
-    #[must_use]
     pub fn is_unknown_stream(&self) -> bool {
         matches!(self, Self::Api { error } if error.error_code() == Some(jetstream_api::ErrorCode::StreamNotFound))
     }
 
     /// Whether JetStream has no leader for what was requested. nats-server does not always respond then.
-    #[must_use]
     pub fn is_leaderless(&self) -> bool {
         // Temporarily unavailable; the stream is offline; the consumer is offline.
         matches!(self, Self::Api { error } if [10008, 10118, 10119].contains(&error.err_code))

@@ -85,9 +85,6 @@ impl FastPublisher {
     }
 
     /// Ends the batch and waits until all of it is stored; `None` if nothing was published.
-    ///
-    /// # Errors
-    /// As of [`FastPublisher::publish`].
     pub async fn finish(mut self) -> Result<Option<PubAck>, Error> {
         if self.sent == 0 {
             return Ok(None);

@@ -61,9 +61,6 @@ impl JetStream {
     }
 
     /// Fails unless the server knows all settings of a stream.
-    ///
-    /// # Errors
-    /// As of [`JetStream::require`].
     pub async fn require_for_stream(&self, config: &StreamConfig) -> Result<(), Error> {
         let mut upstreams = config.sources.iter().chain(config.mirror.as_deref());
         let named = upstreams.any(|upstream| upstream.consumer.is_some()).then_some(NAMED_CONSUMER);
@@ -71,9 +68,6 @@ impl JetStream {
     }
 
     /// Fails unless the server acts upon the headers of a message.
-    ///
-    /// # Errors
-    /// As of [`JetStream::require`].
     pub(crate) async fn require_headers(&self, headers: Option<&HeaderMap>) -> Result<(), Error> {
         match headers {
             None => Ok(()),

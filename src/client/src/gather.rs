@@ -26,7 +26,6 @@ impl Patience {
     pub const UNTIL_QUIET: Self = Self { expected: None, quiet: Duration::from_millis(300) };
 
     /// Waits for so many answers, at most for the connection's timeout.
-    #[must_use]
     pub const fn for_answers(expected: usize) -> Self {
         Self { expected: Some(expected), quiet: Duration::ZERO }
     }

@@ -45,32 +45,27 @@ impl Histogram {
     }
 
     /// How many times were counted.
-    #[must_use]
     pub fn count(&self) -> u64 {
         self.buckets.len()
     }
 
     /// The shortest time; zero without any.
-    #[must_use]
     pub fn min(&self) -> Duration {
         Duration::from_nanos(if self.buckets.is_empty() { 0 } else { self.min_nanos })
     }
 
     /// The longest time.
-    #[must_use]
     pub fn max(&self) -> Duration {
         Duration::from_nanos(self.max_nanos)
     }
 
     /// The arithmetic mean; zero without any.
-    #[must_use]
     pub fn mean(&self) -> Duration {
         let mean = self.sum_nanos.checked_div(u128::from(self.count())).unwrap_or(0);
         Duration::from_nanos(u64::try_from(mean).unwrap_or(u64::MAX))
     }
 
     /// The standard deviation of the population; zero without any.
-    #[must_use]
     pub fn standard_deviation(&self) -> Duration {
         if self.buckets.is_empty() {
             return Duration::ZERO;
@@ -82,7 +77,6 @@ impl Histogram {
     }
 
     /// The time that this share of all times (0 to 100) does not exceed, within 1 %.
-    #[must_use]
     pub fn percentile(&self, percent: f64) -> Duration {
         let top = self.buckets.value_at_quantile(percent.clamp(0.0, 100.0) / 100.0);
         Duration::from_nanos(top).clamp(self.min(), self.max())

@@ -63,7 +63,6 @@ impl<T> Listed<T> {
 
 impl JetStream {
     /// Addresses the API as a context says: by its prefix, else by its domain, else as usual.
-    #[must_use]
     pub fn new(connection: Connection, settings: &ContextJetStream) -> Self {
         let prefix = match (settings.api_prefix.trim_end_matches('.'), settings.domain.as_str()) {
             ("", "") => API_PREFIX.to_owned(),
@@ -74,8 +73,6 @@ impl JetStream {
         Self { connection, prefix, domain, account: None, api_level: Arc::default() }
     }
 
-    /// The connection.
-    #[must_use]
     pub fn connection(&self) -> &Connection {
         &self.connection
     }
@@ -92,7 +89,6 @@ impl JetStream {
     }
 
     /// Whether the connected server is nats-rs, which names its compiler where nats-server names the version of Go.
-    #[must_use]
     pub fn is_nats_rs(&self) -> bool {
         self.connection.client().server_info().go.starts_with("rust")
     }

@@ -32,13 +32,11 @@ pub struct KeyValue {
 /// A value of a key, or that it has none any more.
 #[derive(Clone, Debug)]
 pub struct KeyValueEntry {
-    /// The key.
     pub key: String,
     /// The value; empty for deletions.
     pub value: Bytes,
     /// Its sequence in the stream.
     pub revision: u64,
-    /// When it was stored.
     pub created: Timestamp,
     /// How many entries came after it when it was read.
     pub delta: u64,
@@ -85,7 +83,6 @@ impl KeyValue {
     }
 
     /// The bucket that a stream is.
-    #[must_use]
     pub fn of(jetstream: &JetStream, name: BucketName, info: StreamInfo) -> Self {
         let mut prefix = name.subject("");
         let mut write_prefix = jetstream.bucket_subject(&prefix);
@@ -101,13 +98,10 @@ impl KeyValue {
     }
 
     /// The stream that holds it, as it was when the bucket was opened.
-    #[must_use]
     pub fn info(&self) -> &StreamInfo {
         &self.info
     }
 
-    /// Its name.
-    #[must_use]
     pub fn name(&self) -> &str {
         self.name.as_str()
     }
@@ -213,9 +207,6 @@ impl KeyValue {
     }
 
     /// Follows the entries of some keys, which may hold wildcards; none are all.
-    ///
-    /// # Errors
-    /// As of [`JetStream::read`].
     pub async fn watch(
         &self,
         filters: &[String],
@@ -238,9 +229,6 @@ impl KeyValue {
     }
 
     /// The entries that are there now, in the order in which they were stored.
-    ///
-    /// # Errors
-    /// As of [`JetStream::read`].
     pub async fn entries(
         &self,
         filters: &[String],
@@ -281,15 +269,11 @@ impl KeyValue {
 
 impl KeyValueWatch {
     /// How many entries there were when it began.
-    #[must_use]
     pub fn waiting_at_start(&self) -> u64 {
         self.reader.waiting_at_start()
     }
 
     /// Waits for the next entry.
-    ///
-    /// # Errors
-    /// As of [`OrderedReader::next`].
     pub async fn next(&mut self) -> Result<KeyValueEntry, Error> {
         loop {
             let message = self.reader.next().await?;
@@ -300,9 +284,6 @@ impl KeyValueWatch {
     }
 
     /// The next entry of those that were there when it began; `None` behind the last of them.
-    ///
-    /// # Errors
-    /// As of [`OrderedReader::next`].
     pub async fn next_present(&mut self) -> Result<Option<KeyValueEntry>, Error> {
         while let Some(message) = self.reader.next_present().await? {
             if let Some(entry) = entry_of(&self.prefix, message) {

@@ -36,9 +36,6 @@ impl JetStream {
     }
 
     /// Lets the leader of a consumer step down, in favour of a server if one is named.
-    ///
-    /// # Errors
-    /// As of [`JetStream::step_down_stream`].
     pub async fn step_down_consumer(&self, stream: &str, consumer: &str, preferred: Option<&str>) -> Result<(), Error> {
         let verb = ConsumerVerb::LeaderStepDown.as_str();
         let path = format!("{verb}.{}.{}", stream_name(stream)?, consumer_name(consumer)?);
@@ -47,9 +44,6 @@ impl JetStream {
     }
 
     /// Takes a server's copy of a stream away; another server gets one.
-    ///
-    /// # Errors
-    /// As of [`JetStream::step_down_stream`].
     pub async fn remove_stream_peer(&self, stream: &str, peer: &str) -> Result<(), Error> {
         let path = format!("{}.{}", StreamVerb::PeerRemove.as_str(), stream_name(stream)?);
         let StreamPeerRemoved { success: _ } = self.ask(&path, &RemovePeerRequest { peer: peer.to_owned() }).await?;
@@ -57,9 +51,6 @@ impl JetStream {
     }
 
     /// Moves a server's replica of a stream to another server, which catches up before the old replica is removed.
-    ///
-    /// # Errors
-    /// As of [`JetStream::step_down_stream`].
     pub async fn evacuate_stream_peer(&self, stream: &str, peer: &str) -> Result<(), Error> {
         let path = format!("{}.{}", StreamVerb::PeerEvacuate.as_str(), stream_name(stream)?);
         let StreamPeerEvacuated { success: _ } = self.ask(&path, &RemovePeerRequest { peer: peer.to_owned() }).await?;
@@ -118,18 +109,12 @@ impl JetStream {
     }
 
     /// Removes a server from the meta group; only the system account may.
-    ///
-    /// # Errors
-    /// As of [`JetStream::account_info`].
     pub async fn remove_server(&self, server: &ServerRemoveRequest) -> Result<(), Error> {
         let ServerRemoved { success: _ } = self.ask("SERVER.REMOVE", server).await?;
         Ok(())
     }
 
     /// Moves all replicas off a server; only the system account may.
-    ///
-    /// # Errors
-    /// As of [`JetStream::account_info`].
     pub async fn evacuate_server(&self, server: &ServerRemoveRequest) -> Result<(), Error> {
         let ServerEvacuated { success: _ } = self.ask("SERVER.EVACUATE", server).await?;
         Ok(())
@@ -153,9 +138,6 @@ impl JetStream {
     }
 
     /// Raises the format level of the cluster; only the system account may.
-    ///
-    /// # Errors
-    /// As of [`JetStream::account_info`].
     pub async fn upgrade_meta(&self, level: level::Level) -> Result<(), Error> {
         let MetaUpgraded { success: _ } =
             self.ask("META.UPGRADE", &MetaUpgradeRequest { level: level.0.into() }).await?;

@@ -22,9 +22,6 @@ fn patience(leftover: &Leftover) -> Duration {
 
 impl JetStream {
     /// Lists the deleted streams that can be brought back, the newest first. With a name, they have their configurations.
-    ///
-    /// # Errors
-    /// As of [`JetStream::account_info`].
     pub async fn deleted_streams(&self, name: Option<&str>) -> Result<Leftovers, Error> {
         let stream = name.map(stream_name).transpose()?.unwrap_or_default().to_owned();
         self.ask("STREAM.DELETED", &DeletedStreamsRequest { stream }).await
@@ -52,9 +49,6 @@ impl JetStream {
     }
 
     /// Lists the directories in which a server keeps copies of damaged files.
-    ///
-    /// # Errors
-    /// See [`JetStream::orphans`].
     pub async fn quarantines(&self, server: &str) -> Result<Vec<Leftover>, Error> {
         self.leftovers(OrphanRequest { server: server.to_owned(), damaged: true, ..Default::default() }).await
     }
@@ -70,9 +64,6 @@ impl JetStream {
     }
 
     /// Returns the next messages of an orphan or of a running stream, and advances the request.
-    ///
-    /// # Errors
-    /// See [`JetStream::orphans`].
     pub async fn next_stamps(&self, request: &mut OrphanRequest) -> Result<Vec<MessageStamp>, Error> {
         let MessageStamps { messages } = self.ask_within(OrphanVerb::Messages.as_str(), request, PATIENCE).await?;
         request.first_seq = messages.last().map_or(request.first_seq, |last| last.seq.saturating_add(1));
@@ -80,9 +71,6 @@ impl JetStream {
     }
 
     /// Removes the files of an orphan, or with `damaged` those of one of the [`JetStream::quarantines`].
-    ///
-    /// # Errors
-    /// See [`JetStream::orphans`].
     pub async fn remove_orphan(&self, orphan: &Leftover, damaged: bool) -> Result<(), Error> {
         let request =
             OrphanRequest { server: orphan.server.clone(), dir: orphan.dir.clone(), damaged, ..Default::default() };

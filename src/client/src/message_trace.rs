@@ -43,7 +43,6 @@ impl TraceCollector {
     ///
     /// A report can overtake that of the server before it, which announces it. Counting alone would then take the one for the
     /// other. Hop `1.2` is announced by hop `1`.
-    #[must_use]
     pub fn is_complete(&self) -> bool {
         let announced = |report: &MessageTraceEvent| u64::from(report.hops);
         let expected: u64 = self.root.iter().chain(self.by_hop.values()).map(announced).sum();

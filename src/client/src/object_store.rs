@@ -42,11 +42,8 @@ pub struct ObjectStore {
 /// What an object is to be.
 #[derive(Clone, Debug, Default)]
 pub struct NewObject {
-    /// Its name.
     pub name: String,
-    /// What it is.
     pub description: String,
-    /// Its headers.
     pub headers: BTreeMap<String, Vec<String>>,
     /// What is noted about it.
     pub metadata: BTreeMap<String, String>,
@@ -63,19 +60,9 @@ pub struct ObjectWatch {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ObjectFault {
     /// Another number of bytes.
-    Size {
-        /// Bytes by the description.
-        expected: u64,
-        /// Bytes found.
-        found: u64,
-    },
+    Size { expected: u64, found: u64 },
     /// Another number of chunks.
-    Chunks {
-        /// Chunks by the description.
-        expected: u32,
-        /// Chunks found.
-        found: u32,
-    },
+    Chunks { expected: u32, found: u32 },
     /// Other bytes.
     Digest,
 }
@@ -98,13 +85,10 @@ impl ObjectStore {
     }
 
     /// The stream that holds it, as it was when the store was opened.
-    #[must_use]
     pub fn info(&self) -> &StreamInfo {
         &self.info
     }
 
-    /// Its name.
-    #[must_use]
     pub fn name(&self) -> &str {
         self.name.as_str()
     }
@@ -231,9 +215,6 @@ impl ObjectStore {
     }
 
     /// Reads an object and compares it with its description.
-    ///
-    /// # Errors
-    /// As of [`JetStream::read`].
     pub async fn verify(&self, info: &ObjectInfo) -> Result<Option<ObjectFault>, Error> {
         self.copy(info, &mut tokio::io::sink(), &mut |_| {}).await
     }
@@ -310,9 +291,6 @@ impl ObjectStore {
     }
 
     /// Follows the descriptions of all objects: those that are there, and what changes.
-    ///
-    /// # Errors
-    /// As of [`JetStream::read`].
     pub async fn watch(&self) -> Result<ObjectWatch, Error> {
         let filters = vec![format!("$O.{}.M.>", self.name.as_str())];
         let options = ReadOptions { filters, start: ReadStart::LastPerSubject, is_headers_only: false };
@@ -320,9 +298,6 @@ impl ObjectStore {
     }
 
     /// The objects that are there, by name.
-    ///
-    /// # Errors
-    /// As of [`ObjectStore::watch`].
     pub async fn list(&self) -> Result<Vec<ObjectInfo>, Error> {
         let mut watch = self.watch().await?;
         let mut objects = Vec::new();

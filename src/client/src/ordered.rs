@@ -35,7 +35,6 @@ const RESTARTS_MAX: u32 = 5;
 pub struct ReadOptions {
     /// Subjects to read; none are all.
     pub filters: Vec<String>,
-    /// Where to begin.
     pub start: ReadStart,
     /// Leaves bodies out.
     pub is_headers_only: bool,
@@ -92,17 +91,12 @@ impl ReadStart {
 /// A message as it was read.
 #[derive(Clone, Debug)]
 pub struct ReadMessage {
-    /// Its subject.
     pub subject: String,
-    /// Its sequence.
     pub seq: u64,
-    /// When it was stored.
     pub time: Timestamp,
     /// How many matching messages were behind it.
     pub pending: u64,
-    /// Its headers.
     pub headers: HeaderMap,
-    /// Its body.
     pub data: Bytes,
 }
 
@@ -145,7 +139,6 @@ impl JetStream {
 
 impl OrderedReader {
     /// How many messages there were to read when it began.
-    #[must_use]
     pub fn waiting_at_start(&self) -> u64 {
         self.waiting_at_start
     }
@@ -175,9 +168,6 @@ impl OrderedReader {
 
     /// The next message of those that were there when the reading began, as far as the counts of the server tell; `None` behind
     /// the last of them.
-    ///
-    /// # Errors
-    /// As of [`OrderedReader::next`].
     pub async fn next_present(&mut self) -> Result<Option<ReadMessage>, Error> {
         if self.left.unwrap_or(self.waiting_at_start) == 0 {
             return Ok(None);
@@ -266,15 +256,11 @@ pub struct SharedReader(Arc<Mutex<OrderedReader>>);
 
 impl SharedReader {
     /// Shares a reader.
-    #[must_use]
     pub fn new(reader: OrderedReader) -> Self {
         Self(Arc::new(Mutex::new(reader)))
     }
 
     /// As [`OrderedReader::next`].
-    ///
-    /// # Errors
-    /// As of [`OrderedReader::next`].
     pub async fn next(&self) -> Result<ReadMessage, Error> {
         self.0.lock().await.next().await
     }

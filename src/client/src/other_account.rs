@@ -23,7 +23,6 @@ use crate::survey::{LedStream, Survey, led_streams, typed};
 
 impl JetStream {
     /// Returns the JetStream of the account with this ID, which is its key in operator mode.
-    #[must_use]
     pub fn for_account(&self, id: &str) -> Self {
         let mut other = self.clone();
         (other.account, other.api_level) = (Some(id.to_owned()), Default::default());
@@ -31,7 +30,6 @@ impl JetStream {
     }
 
     /// Returns the ID of the account that the system account acts for.
-    #[must_use]
     pub fn other_account(&self) -> Option<&str> {
         self.account.as_deref()
     }
@@ -107,9 +105,6 @@ impl JetStream {
     }
 
     /// Returns the domains that [`JetStream::reported_streams`] leaves out. An empty name stands for servers without one.
-    ///
-    /// # Errors
-    /// As of [`RollCall::take`].
     pub async fn other_domains(&self) -> Result<BTreeSet<String>, Error> {
         let roll_call = RollCall::take(self.connection(), RollCall::PATIENCE).await?;
         let chosen = self.chosen_domain(&roll_call);

@@ -11,9 +11,6 @@ use crate::jetstream::JetStream;
 
 impl JetStream {
     /// Returns up to `limit` unacknowledged messages from a stream sequence on; `None` if the server does not reveal them.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn pending_messages(
         &self,
         info: &ConsumerInfo,

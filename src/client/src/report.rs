@@ -25,9 +25,7 @@ const CONNECTIONS_MAX: usize = 1_000_000;
 /// The server that a row comes from.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct RowServer {
-    /// Its name.
     pub server: String,
-    /// Its id.
     pub server_id: String,
     /// Its cluster; empty when alone.
     pub cluster: String,
@@ -44,7 +42,6 @@ impl From<&ServerInfo> for RowServer {
 pub struct ServerRow {
     /// Who answered.
     pub server: ServerInfo,
-    /// Its figures.
     pub statsz: ServerStats,
     /// How long its answer took.
     pub rtt_ns: u64,
@@ -52,7 +49,6 @@ pub struct ServerRow {
 
 impl ServerRow {
     /// Returns the version of nats-rs, with its commit if the build has one; empty for nats-server.
-    #[must_use]
     pub fn build(&self) -> String {
         let topology = &self.statsz.topology;
         match topology.git_commit.get(..8).unwrap_or(&topology.git_commit) {
@@ -71,19 +67,12 @@ pub struct AccountRow {
     pub name: String,
     /// Servers that told something about it.
     pub servers: u64,
-    /// Client connections.
     pub connections: u64,
-    /// Leaf node connections.
     pub leafnodes: u64,
-    /// Subscriptions.
     pub subscriptions: u64,
-    /// Messages received from clients.
     pub in_msgs: u64,
-    /// Messages sent to clients.
     pub out_msgs: u64,
-    /// Bytes received from clients.
     pub in_bytes: u64,
-    /// Bytes sent to clients.
     pub out_bytes: u64,
     /// Connections closed because they did not read fast enough.
     pub slow_consumers: u64,
@@ -109,7 +98,6 @@ pub struct HealthRow {
     /// Where it was found.
     #[serde(flatten)]
     pub at: RowServer,
-    /// JetStream domain.
     pub domain: String,
     /// `ok`, `unavailable` or `error`.
     pub status: String,
@@ -118,13 +106,11 @@ pub struct HealthRow {
     pub kind: &'static str,
     /// The asset, as `account > stream > consumer`; empty for the server as a whole.
     pub asset: String,
-    /// What is wrong.
     pub error: String,
 }
 
 impl HealthRow {
     /// Whether the server is healthy.
-    #[must_use]
     pub fn is_ok(&self) -> bool {
         self.status == "ok"
     }
@@ -136,7 +122,6 @@ pub struct RouteRow {
     /// Whose view it is.
     #[serde(flatten)]
     pub at: RowServer,
-    /// The route.
     #[serde(flatten)]
     pub route: RouteInfo,
 }
@@ -147,7 +132,6 @@ pub struct LeafRow {
     /// Whose view it is.
     #[serde(flatten)]
     pub at: RowServer,
-    /// The leaf node.
     #[serde(flatten)]
     pub leaf: LeafInfo,
 }
@@ -162,7 +146,6 @@ pub struct GatewayRow {
     pub kind: &'static str,
     /// Name of the other cluster.
     pub name: String,
-    /// The connection.
     #[serde(flatten)]
     pub gateway: RemoteGateway,
 }
@@ -170,17 +153,14 @@ pub struct GatewayRow {
 /// What JetStream does on one server.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct JetStreamRow {
-    /// The server.
     #[serde(flatten)]
     pub at: RowServer,
-    /// JetStream domain.
     pub domain: String,
     /// Whether the server leads the meta group.
     pub is_leader: bool,
     /// Its state in the meta group. A server that is offline has no other figures.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub meta: Option<MetaPeer>,
-    /// Streams that it holds.
     pub streams: u64,
     /// Consumers that it holds.
     pub consumers: u64,
@@ -188,9 +168,7 @@ pub struct JetStreamRow {
     pub messages: u64,
     /// Bytes that these take.
     pub bytes: u64,
-    /// Streams that it leads.
     pub streams_leader: u64,
-    /// Consumers that it leads.
     pub consumers_leader: u64,
     /// Use of memory, disk and API.
     #[serde(flatten)]
@@ -198,7 +176,6 @@ pub struct JetStreamRow {
 }
 
 /// The servers with their heartbeats.
-#[must_use]
 pub fn server_rows(answers: Vec<ServerAnswer<ServerStats>>) -> Vec<ServerRow> {
     let row = |answer: ServerAnswer<ServerStats>| {
         let rtt_ns = u64::try_from(answer.rtt.as_nanos()).unwrap_or(u64::MAX);
@@ -208,7 +185,6 @@ pub fn server_rows(answers: Vec<ServerAnswer<ServerStats>>) -> Vec<ServerRow> {
 }
 
 /// The accounts, summed over the servers, by name.
-#[must_use]
 pub fn account_rows(answers: &[ServerAnswer<Accstatz>]) -> Vec<AccountRow> {
     let mut rows: BTreeMap<&str, AccountRow> = BTreeMap::new();
     let stats =
@@ -308,7 +284,6 @@ fn take_page(
 }
 
 /// One row for each finding, and one for each server without any.
-#[must_use]
 pub fn health_rows(answers: &[ServerAnswer<Healthz>]) -> Vec<HealthRow> {
     let mut rows = Vec::new();
     for answer in answers {
@@ -353,7 +328,6 @@ const fn kind_name(kind: HealthFindingKind) -> &'static str {
 }
 
 /// The connections between servers of clusters, as each server sees them.
-#[must_use]
 pub fn route_rows(answers: Vec<ServerAnswer<Routez>>) -> Vec<RouteRow> {
     let rows = answers.into_iter().flat_map(|answer| {
         let at = RowServer::from(&answer.server);
@@ -364,7 +338,6 @@ pub fn route_rows(answers: Vec<ServerAnswer<Routez>>) -> Vec<RouteRow> {
 }
 
 /// The leaf node connections, as each server sees them.
-#[must_use]
 pub fn leaf_rows(answers: Vec<ServerAnswer<Leafz>>) -> Vec<LeafRow> {
     let rows = answers.into_iter().flat_map(|answer| {
         let at = RowServer::from(&answer.server);
@@ -375,7 +348,6 @@ pub fn leaf_rows(answers: Vec<ServerAnswer<Leafz>>) -> Vec<LeafRow> {
 }
 
 /// The connections to other clusters, as each server sees them: outbound ones, then inbound ones.
-#[must_use]
 pub fn gateway_rows(answers: Vec<ServerAnswer<Gatewayz>>) -> Vec<GatewayRow> {
     let rows = answers.into_iter().flat_map(|answer| {
         let at = RowServer::from(&answer.server);
@@ -391,7 +363,6 @@ pub fn gateway_rows(answers: Vec<ServerAnswer<Gatewayz>>) -> Vec<GatewayRow> {
 }
 
 /// What JetStream does on each server that has it; for an account alone if the answers are about one.
-#[must_use]
 pub fn jetstream_rows(answers: Vec<ServerAnswer<Jsz>>) -> Vec<JetStreamRow> {
     let row = |answer: ServerAnswer<Jsz>| {
         let jsz = answer.report.ok().filter(|jsz| !jsz.disabled)?;

@@ -52,7 +52,6 @@ impl NscProfile {
 }
 
 /// Splits a lower-cased scheme of at least two letters from a reference.
-#[must_use]
 pub fn scheme(reference: &str) -> Option<String> {
     let (name, _) = reference.split_once(':')?;
     let valid = name.len() >= 2

@@ -17,7 +17,6 @@ use crate::gather::{Patience, gather};
 /// What services are asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServiceVerb {
-    /// Whether it is there.
     Ping,
     /// What it offers.
     Info,
@@ -37,8 +36,6 @@ impl ServiceVerb {
         }
     }
 
-    /// The type that the answer names.
-    #[must_use]
     pub const fn answer_type(self) -> &'static str {
         match self {
             Self::Ping => "io.nats.micro.v1.ping_response",
@@ -51,7 +48,6 @@ impl ServiceVerb {
 /// Which services are meant: all, those of a name, or one instance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ServiceSelection<'a> {
-    /// The services' name.
     pub name: Option<&'a str>,
     /// One instance of that name.
     pub id: Option<&'a str>,
@@ -88,7 +84,6 @@ pub struct ServiceIdentity {
     pub name: String,
     /// Id of this instance.
     pub id: String,
-    /// Version of the service.
     pub version: String,
     /// What its author says about it.
     #[serde(default, deserialize_with = "null_to_empty")]
@@ -98,7 +93,6 @@ pub struct ServiceIdentity {
 /// The answer to a ping.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServicePing {
-    /// The type of the answer.
     #[serde(rename = "type")]
     pub answer_type: String,
     /// Who answers.
@@ -109,16 +103,13 @@ pub struct ServicePing {
 /// What a service offers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceInfo {
-    /// The type of the answer.
     #[serde(rename = "type")]
     pub answer_type: String,
     /// Who answers.
     #[serde(flatten)]
     pub identity: ServiceIdentity,
-    /// What it is for.
     #[serde(default, deserialize_with = "null_to_empty")]
     pub description: String,
-    /// Its endpoints.
     #[serde(default, deserialize_with = "null_to_empty")]
     pub endpoints: Vec<ServiceEndpoint>,
 }
@@ -126,7 +117,6 @@ pub struct ServiceInfo {
 /// One endpoint of a service.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceEndpoint {
-    /// Its name.
     pub name: String,
     /// The subject of its requests.
     pub subject: String,
@@ -141,7 +131,6 @@ pub struct ServiceEndpoint {
 /// How busy a service is.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ServiceStats {
-    /// The type of the answer.
     #[serde(rename = "type")]
     pub answer_type: String,
     /// Who answers.
@@ -159,17 +148,12 @@ pub struct ServiceStats {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EndpointStats {
-    /// Its name.
     pub name: String,
     /// The subject of its requests.
     pub subject: String,
-    /// Its queue group.
     pub queue_group: String,
-    /// Requests handled.
     pub num_requests: u64,
-    /// Requests that failed.
     pub num_errors: u64,
-    /// The last failure.
     pub last_error: String,
     /// Time spent on requests, in nanoseconds.
     pub processing_time: u64,
@@ -200,9 +184,6 @@ pub async fn ping_services(
 }
 
 /// Asks services what they offer, sorted by name and id.
-///
-/// # Errors
-/// As of [`ping_services`].
 pub async fn service_infos(connection: &Connection, services: ServiceSelection<'_>) -> Result<Vec<ServiceInfo>, Error> {
     let answers: Vec<(ServiceInfo, Duration)> = ask(connection, services, ServiceVerb::Info).await?;
     let mut infos: Vec<ServiceInfo> = answers.into_iter().map(|(info, _)| info).collect();
@@ -211,9 +192,6 @@ pub async fn service_infos(connection: &Connection, services: ServiceSelection<'
 }
 
 /// Asks services for their figures, sorted by name and id.
-///
-/// # Errors
-/// As of [`ping_services`].
 pub async fn service_stats(
     connection: &Connection,
     services: ServiceSelection<'_>,

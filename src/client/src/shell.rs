@@ -61,7 +61,6 @@ impl fmt::Display for Command {
 }
 
 /// Adds a flag that all commands have to the text of a [`Command`], unless its value is empty.
-#[must_use]
 pub fn with_global_option(line: &str, flag: &'static str, value: &str) -> String {
     let option = words(option_words(flag, value));
     match line.strip_prefix(PROGRAM) {
@@ -80,13 +79,11 @@ fn option_words(flag: &str, value: &str) -> Vec<String> {
 }
 
 /// Words that a POSIX shell splits again in the same way.
-#[must_use]
 pub fn words<T: AsRef<str>>(words: impl IntoIterator<Item = T>) -> String {
     words.into_iter().map(|word| quoted(word.as_ref())).collect::<Vec<_>>().join(" ")
 }
 
 /// A word as a POSIX shell reads it: as it is, or in quotes if the shell would change it.
-#[must_use]
 pub fn quoted(word: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "_@%+:,./-".contains(c);
     // zsh replaces `=name` by the path of a program.

@@ -37,9 +37,6 @@ impl JetStream {
     }
 
     /// All streams, or those that store some of the subjects that `subject` matches.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream_names`].
     pub async fn streams(&self, subject: &str) -> Result<Listed<StreamInfo>, Error> {
         let (mut listed, mut paging) = (Listed::default(), Paging::default());
         loop {
@@ -63,17 +60,11 @@ impl JetStream {
     }
 
     /// A stream with the sequences that are missing between its first and last message.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn stream_with_deleted(&self, name: &str) -> Result<StreamInfo, Error> {
         self.stream_info(name, &StreamInfoRequest { deleted_details: true, ..StreamInfoRequest::default() }).await
     }
 
     /// A stream with the subjects that a filter matches and their counts, all pages of them.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn stream_with_subjects(&self, name: &str, filter: &str) -> Result<StreamInfo, Error> {
         let mut request = StreamInfoRequest { subjects_filter: filter.to_owned(), ..StreamInfoRequest::default() };
         let (mut info, mut page) = self.stream_info_page(name, &request).await?;
@@ -99,9 +90,6 @@ impl JetStream {
     }
 
     /// Creates a stream; says whether it is new.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn create_stream(&self, config: &StreamConfig) -> Result<(StreamInfo, bool), Error> {
         let path = format!("{}.{}", StreamVerb::Create.as_str(), stream_name(&config.name)?);
         self.require_for_stream(config).await?;
@@ -113,9 +101,6 @@ impl JetStream {
     }
 
     /// Changes a stream.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn update_stream(&self, config: &StreamConfig) -> Result<StreamInfo, Error> {
         let path = format!("{}.{}", StreamVerb::Update.as_str(), stream_name(&config.name)?);
         self.require_for_stream(config).await?;
@@ -136,9 +121,6 @@ impl JetStream {
     }
 
     /// Deletes a stream with all its messages and consumers.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn delete_stream(&self, name: &str) -> Result<(), Error> {
         let path = format!("{}.{}", StreamVerb::Delete.as_str(), stream_name(name)?);
         let StreamDeleted { success: _ } = self.ask_plainly(&path).await?;
@@ -146,9 +128,6 @@ impl JetStream {
     }
 
     /// Deletes messages as the request says; answers with how many went.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn purge_stream(&self, name: &str, request: &PurgeRequest) -> Result<u64, Error> {
         let path = format!("{}.{}", StreamVerb::Purge.as_str(), stream_name(name)?);
         let answer: StreamPurged = self.ask(&path, request).await?;
@@ -156,9 +135,6 @@ impl JetStream {
     }
 
     /// Deletes a message, and overwrites its bytes on disk if asked to.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn delete_message(&self, stream: &str, seq: u64, erase: bool) -> Result<(), Error> {
         let path = format!("{}.{}", StreamVerb::MsgDelete.as_str(), stream_name(stream)?);
         let MsgDeleted { success: _ } = self.ask(&path, &MsgDeleteRequest { seq, no_erase: !erase }).await?;
@@ -166,9 +142,6 @@ impl JetStream {
     }
 
     /// A message; `None` if there is none that fits.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn message(&self, stream: &str, request: &MsgGetRequest) -> Result<Option<StoredMessage>, Error> {
         match request.start_time {
             Some(time) if self.require([GET_BY_TIME]).await.is_err() => {
@@ -268,9 +241,6 @@ impl JetStream {
 
     /// Acknowledges a delivery and waits for the confirmation. In a cluster, it is sent again after a timeout, because it may
     /// have been lost with a leader.
-    ///
-    /// # Errors
-    /// As of [`crate::Connection::request`].
     pub async fn acknowledge(&self, reply: &str, body: bytes::Bytes) -> Result<(), Error> {
         let mut unanswered = 0;
         loop {

@@ -76,21 +76,18 @@ impl JetStream {
 }
 
 /// Returns the keys of the switches that a consumer has, and that its server does not report as in force.
-#[must_use]
 pub fn inactive(info: &ConsumerInfo) -> Vec<&'static str> {
     let is_set = |key: &str| info.config.as_ref().is_some_and(|config| value_of(&config.metadata, key).is_some());
     SWITCHES.into_iter().filter(|(key, name)| is_set(key) && !is_active(info, name)).map(|(key, _)| key).collect()
 }
 
 /// Returns the keys of a consumer that look like switches, and are none. nats-server stores them.
-#[must_use]
 pub fn mistyped(info: &ConsumerInfo) -> Vec<&str> {
     let keys = info.config.iter().flat_map(|config| switch_keys(&config.metadata));
     keys.filter(|key| SWITCHES.iter().all(|(known, _)| known != key)).collect()
 }
 
 /// Whether order by key is in force.
-#[must_use]
 pub fn is_ordered(info: &ConsumerInfo) -> bool {
     is_active(info, ORDER_BY)
 }
@@ -104,45 +101,38 @@ fn is_active(info: &ConsumerInfo, name: &str) -> bool {
 /// Before its first acknowledgement, a consumer reports the ack floor 0, wherever it has started. So the last delivery counts
 /// while nothing is pending. With order by key, that sequence is a scan position: an active key has unfinished messages before
 /// it, even if none of them is delivered.
-#[must_use]
 pub fn finished_seq(info: &ConsumerInfo) -> u64 {
     let is_settled = info.num_ack_pending == 0 && info.nats_rs.as_ref().is_none_or(|it| it.active_keys == 0);
     if is_settled { info.delivered.stream_seq } else { info.ack_floor.stream_seq }
 }
 
 /// Returns the key with the oldest unfinished message.
-#[must_use]
 pub fn oldest_key(info: &ConsumerInfo) -> Option<&OldestKey> {
     info.nats_rs.as_ref()?.oldest_key.as_ref()
 }
 
 /// Names a key and its message. Servers show the key itself only to users of its account.
-#[must_use]
 pub fn key_place(key: &OldestKey) -> String {
     let name = if key.key.is_empty() { String::new() } else { format!("{:?} ", key.key) };
     format!("{name}at message {}", key.stream_seq)
 }
 
 /// Returns the oldest key if its message is delivered again and again.
-#[must_use]
 pub fn stuck_key(info: &ConsumerInfo) -> Option<&OldestKey> {
     oldest_key(info).filter(|key| key.deliveries >= STUCK_DELIVERIES)
 }
 
 /// Returns the number of dead letters whose copies are not stored yet.
-#[must_use]
 pub fn dying(info: &ConsumerInfo) -> u64 {
     info.nats_rs.as_ref().map_or(0, |switches| switches.dying)
 }
 
 /// Returns why dead letters wait, if a copy has failed.
-#[must_use]
 pub fn dead_letter_error(info: &ConsumerInfo) -> Option<&str> {
     info.nats_rs.as_ref().filter(|it| it.dying > 0 && !it.last_error.is_empty()).map(|it| it.last_error.as_str())
 }
 
 /// Returns the filter that matches the dead letters of a consumer.
-#[must_use]
 pub fn dead_letter_filter(stream: &str, consumer: &str) -> String {
     format!("{}{stream}.{consumer}.*", dead_letter::SUBJECT_PREFIX)
 }
@@ -153,7 +143,6 @@ pub fn find_target<'a>(filter: &str, streams: impl IntoIterator<Item = &'a Strea
 }
 
 /// Returns what makes a stream a poor target for dead letters, each as the end of a sentence about it.
-#[must_use]
 pub fn target_faults(target: &StreamConfig) -> Vec<&'static str> {
     let has_limit = target.msgs_max().is_some() || target.bytes_max().is_some();
     let faults = [

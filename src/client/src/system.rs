@@ -88,7 +88,6 @@ struct Envelope<T> {
 }
 
 /// Whether a text is the id of a server rather than its name.
-#[must_use]
 pub fn is_server_id(text: &str) -> bool {
     let is_key = |byte: u8| byte.is_ascii_uppercase() || (b'2'..=b'7').contains(&byte);
     text.len() == SERVER_ID_CHARS && text.starts_with('N') && text.bytes().all(is_key)
@@ -140,9 +139,6 @@ fn is_selected(answer: &Message, filter: &ServerFilter) -> bool {
 }
 
 /// Asks every server for something about accounts, on a subject of its own.
-///
-/// # Errors
-/// As of [`ask_servers`].
 pub async fn ask_about_accounts<T: DeserializeOwned>(
     connection: &Connection,
     subject: &str,
@@ -153,9 +149,6 @@ pub async fn ask_about_accounts<T: DeserializeOwned>(
 }
 
 /// Asks every server for something about one account, on a subject of its own, and waits for this number of responses.
-///
-/// # Errors
-/// As of [`ask_servers`].
 pub async fn ask_about_account<T: DeserializeOwned>(
     connection: &Connection,
     subject: &str,

@@ -17,9 +17,6 @@ pub struct UnfinishedStream {
 
 impl JetStream {
     /// Watches over a stream that is about to be created. One that exists already is never deleted.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`].
     pub async fn unfinished_stream(&self, name: &str) -> Result<UnfinishedStream, Error> {
         let name = match self.stream(name).await {
             Err(error) if error.is_unknown_stream() => name.to_owned(),
@@ -32,7 +29,6 @@ impl JetStream {
 
 impl UnfinishedStream {
     /// Whether the stream did not exist before.
-    #[must_use]
     pub fn is_new(&self) -> bool {
         !self.name.is_empty()
     }

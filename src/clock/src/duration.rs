@@ -9,7 +9,6 @@ const NANOS_PER_SECOND: u128 = 1_000_000_000;
 /// Units: `ns us µs ms s m h`. Negative durations and overflow give `None`.
 ///
 /// Source: Go standard library, `time.ParseDuration`.
-#[must_use]
 pub fn parse_duration(text: &str) -> Option<Duration> {
     let mut rest = text.strip_prefix('+').unwrap_or(text);
     if rest == "0" {
@@ -62,7 +61,6 @@ fn scaled_nanos(number: &str, unit: u128) -> Option<u128> {
 /// Writes a duration as Go prints it: `2m0s`, `1h0m0s`, `1.5s`, `250ms`, `0s`.
 ///
 /// Source: Go standard library, `time.Duration.String`.
-#[must_use]
 pub fn format_duration(span: Duration) -> String {
     let nanos = span.as_nanos();
     if nanos == 0 {
@@ -87,7 +85,6 @@ pub fn format_duration(span: Duration) -> String {
 }
 
 /// Writes a duration as people do: `7d`, `1h30m`, `1.5s`, `0s`. Days have 24 hours; parts that are zero are left out.
-#[must_use]
 pub fn plain_duration(span: Duration) -> String {
     const UNITS: [(u64, char); 3] = [(86_400, 'd'), (3_600, 'h'), (60, 'm')];
     let mut text = String::new();

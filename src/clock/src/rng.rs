@@ -13,13 +13,11 @@ const ALPHABET: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmn
 
 impl Rng {
     /// A generator whose whole sequence follows from `seed`.
-    #[must_use]
     pub fn seeded(seed: u64) -> Self {
         Self(SmallRng::seed_from_u64(seed))
     }
 
     /// A generator seeded by the operating system.
-    #[must_use]
     pub fn from_system() -> Self {
         Self(rand::make_rng())
     }

@@ -19,31 +19,26 @@ impl Timestamp {
     pub const EPOCH: Self = Self(0);
 
     /// Makes a timestamp from nanoseconds since 1970.
-    #[must_use]
     pub const fn from_nanos(nanos: i64) -> Self {
         Self(nanos)
     }
 
     /// Nanoseconds since 1970.
-    #[must_use]
     pub const fn nanos(self) -> i64 {
         self.0
     }
 
     /// The time that passed from `earlier` to here; zero if the clock went back.
-    #[must_use]
     pub fn since(self, earlier: Self) -> Duration {
         u64::try_from(self.0.saturating_sub(earlier.0)).map_or(Duration::ZERO, Duration::from_nanos)
     }
 
     /// Its text, without an allocation.
-    #[must_use]
     pub fn to_text(self) -> TimeText {
         TimeText::of(self)
     }
 
     /// Parses an RFC 3339 time.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let parsed: jiff::Timestamp = text.parse().ok()?;
         i64::try_from(parsed.as_nanosecond()).ok().map(Self)
@@ -76,19 +71,16 @@ pub struct Moment(u64);
 
 impl Moment {
     /// Makes a moment from nanoseconds since the clock's start.
-    #[must_use]
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
     /// Nanoseconds since the clock's start.
-    #[must_use]
     pub const fn nanos(self) -> u64 {
         self.0
     }
 
     /// The time that passed from `earlier` to here; zero if `earlier` is later.
-    #[must_use]
     pub const fn since(self, earlier: Self) -> Duration {
         Duration::from_nanos(self.0.saturating_sub(earlier.0))
     }
@@ -124,25 +116,21 @@ pub enum Clock {
 
 impl Clock {
     /// The clocks of this machine.
-    #[must_use]
     pub fn real() -> Self {
         Self::Real { start: Instant::now() }
     }
 
     /// A clock that stands at `start` until it is advanced.
-    #[must_use]
     pub fn simulated(start: Timestamp) -> Self {
         Self::Simulated(Arc::new(AtomicU64::new(start.0.unsigned_abs())))
     }
 
     /// Reads both clocks.
-    #[must_use]
     pub fn now(&self) -> Now {
         Now { wall: self.wall(), mono: self.mono() }
     }
 
     /// Reads the wall clock.
-    #[must_use]
     pub fn wall(&self) -> Timestamp {
         match self {
             Self::Real { .. } => {
@@ -154,7 +142,6 @@ impl Clock {
     }
 
     /// Reads the monotonic clock.
-    #[must_use]
     pub fn mono(&self) -> Moment {
         match self {
             Self::Real { start } => Moment(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX)),
@@ -163,7 +150,6 @@ impl Clock {
     }
 
     /// The machine's instant for a moment of this clock; a simulated clock has none.
-    #[must_use]
     pub fn instant(&self, moment: Moment) -> Option<Instant> {
         match self {
             Self::Real { start } => start.checked_add(Duration::from_nanos(moment.0)),

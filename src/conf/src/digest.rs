@@ -11,7 +11,6 @@ use sha2::{Digest, Sha256};
 use crate::value::{Map, Value, ValueKind};
 
 /// The digest of a configuration, as in `-t` output and in `config_digest` of `/varz`: `sha256:` and 64 hex digits.
-#[must_use]
 pub fn digest(map: &Map) -> String {
     let mut json = String::new();
     write_map(map, &mut json);

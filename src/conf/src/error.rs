@@ -11,7 +11,6 @@ use crate::position::Position;
 pub struct Error {
     /// Where the mistake was noticed.
     pub position: Position,
-    /// What is wrong.
     pub kind: ErrorKind,
 }
 
@@ -26,18 +25,10 @@ pub enum ErrorKind {
     },
     /// A character that cannot stand here.
     #[error("expected {expected}, but found {}", Visible(*found))]
-    UnexpectedCharacter {
-        /// What stands there.
-        found: char,
-        /// What could stand there.
-        expected: &'static str,
-    },
+    UnexpectedCharacter { found: char, expected: &'static str },
     /// A key without a value.
     #[error("the key {key:?} has no value")]
-    MissingValue {
-        /// The key.
-        key: String,
-    },
+    MissingValue { key: String },
     /// A backslash before something that is not an escape.
     #[error("{} cannot follow a backslash", Visible(*found))]
     BadEscape {
@@ -70,23 +61,16 @@ pub enum ErrorKind {
     Utf16,
     /// A variable of the environment that refers to itself.
     #[error("the variable {name:?} refers to itself")]
-    VariableCycle {
-        /// Its name.
-        name: String,
-    },
+    VariableCycle { name: String },
     /// A variable of the environment that refers to one that does not exist.
     #[error("the environment variable {name:?} refers to a variable that is not defined")]
-    BadEnvironmentValue {
-        /// Its name.
-        name: String,
-    },
+    BadEnvironmentValue { name: String },
     /// Maps and arrays nested too deeply.
     #[error("maps and arrays are nested more than {} deep", limits::NESTING_MAX)]
     TooDeep,
     /// Too much text, or too much of it through variables.
     #[error("the configuration is too large")]
     TooLarge,
-    /// Too many includes.
     #[error("more than {} files are included", limits::INCLUDES_MAX)]
     TooManyIncludes,
     /// Files include each other too deeply.
@@ -100,12 +84,7 @@ pub enum ErrorKind {
     },
     /// A file that cannot be read.
     #[error("cannot read {path}: {source}")]
-    Unreadable {
-        /// The file.
-        path: String,
-        /// Why not.
-        source: io::Error,
-    },
+    Unreadable { path: String, source: io::Error },
 }
 
 impl Error {
@@ -114,7 +93,6 @@ impl Error {
     }
 
     /// What to do about it, as a sentence without a full stop.
-    #[must_use]
     pub fn hint(&self) -> Option<&'static str> {
         let is_own = matches!(&self.kind, ErrorKind::Unreadable { path, .. } if *self.position.file == **path);
         if is_own { None } else { self.kind.hint() }
@@ -123,7 +101,6 @@ impl Error {
 
 impl ErrorKind {
     /// What to do about it, as a sentence without a full stop.
-    #[must_use]
     pub fn hint(&self) -> Option<&'static str> {
         match self {
             Self::UnexpectedEnd { what } if what.starts_with("a map") => Some("a closing '}' is missing"),

@@ -33,9 +33,6 @@ pub fn parse_file(path: &Path, inputs: ConfigInputs<'_>) -> Result<Map, Error> {
 }
 
 /// Reads a configuration from memory. `name` stands for the file in positions, and includes are looked for beside it.
-///
-/// # Errors
-/// As [`parse_file`].
 pub fn parse_text(name: &str, text: &[u8], inputs: ConfigInputs<'_>) -> Result<Map, Error> {
     let mut session = Session::new(inputs);
     session.text(Path::new(name), text, &Position::start_of(name))

@@ -16,7 +16,6 @@ pub struct Position {
 
 impl Position {
     /// The beginning of a file.
-    #[must_use]
     pub fn start_of(file: &str) -> Self {
         Self { file: Arc::from(file), line: 1, column: 1 }
     }

@@ -9,7 +9,6 @@ use crate::position::Position;
 pub(crate) enum Item {
     /// One or more empty lines.
     Blank,
-    /// A comment.
     Comment(Comment),
     /// A key with its value.
     Pair(Pair),

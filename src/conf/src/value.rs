@@ -12,7 +12,6 @@ pub struct Value {
     pub position: Position,
     /// The value itself.
     pub kind: ValueKind,
-    /// Where it comes from.
     pub source: Source,
     /// What is not text, as it is written.
     pub(crate) written: Option<String>,
@@ -36,7 +35,6 @@ pub enum ValueKind {
     Text(String),
     /// An integer with its suffix applied (`1k`, `64MB`).
     Integer {
-        /// The number.
         number: i64,
         /// As it was written; a reader that wants a duration reads `1m` from here.
         source: String,
@@ -47,9 +45,7 @@ pub enum ValueKind {
     Bool(bool),
     /// A time as in `2026-01-31T23:59:59Z`, checked but kept as text.
     Time(String),
-    /// `[ … ]`.
     Array(Vec<Value>),
-    /// `{ … }`.
     Map(Map),
 }
 
@@ -58,9 +54,7 @@ pub enum ValueKind {
 pub struct ConfEntry {
     /// The key as written, without quotes.
     pub key: String,
-    /// Where the key begins.
     pub key_position: Position,
-    /// The value.
     pub value: Value,
     /// Somewhere `$key` refers to this entry, so that an unknown key is no mistake.
     pub is_used_as_variable: bool,
@@ -69,9 +63,7 @@ pub struct ConfEntry {
 /// A key that was given more than once in one map; the last one counts.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Duplicate {
-    /// The key.
     pub key: String,
-    /// The one that was replaced.
     pub replaced: Position,
     /// The one that counts.
     pub kept: Position,
@@ -87,25 +79,21 @@ pub struct Map {
 
 impl Map {
     /// The entries, in the order in which their keys first appeared.
-    #[must_use]
     pub fn entries(&self) -> &[ConfEntry] {
         &self.entries
     }
 
     /// The entry with exactly this key.
-    #[must_use]
     pub fn get(&self, key: &str) -> Option<&ConfEntry> {
         self.index.get(key).and_then(|&at| self.entries.get(at))
     }
 
     /// Keys that were given more than once.
-    #[must_use]
     pub fn duplicates(&self) -> &[Duplicate] {
         &self.duplicates
     }
 
     /// No entry at all.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -157,20 +145,17 @@ pub(crate) struct Cost {
 
 impl Value {
     /// A text that is not in the file.
-    #[must_use]
     pub fn of_text(position: Position, text: impl Into<String>) -> Self {
         Self { position, kind: ValueKind::Text(text.into()), source: Source::Place, written: None }
     }
 
     /// The value where text is expected: text, or whatever a variable holds, since a password of digits is not a number.
-    #[must_use]
     pub fn as_text(&self) -> Option<&str> {
         let is_scalar = !matches!(self.kind, ValueKind::Array(_) | ValueKind::Map(_));
         if is_scalar { self.as_secret() } else { None }
     }
 
     /// As [`Value::as_text`], where nothing but text is accepted: `[x]` in the environment is a password, too.
-    #[must_use]
     pub fn as_secret(&self) -> Option<&str> {
         let written = self.written.as_deref().filter(|_| self.source != Source::Place);
         self.kind.as_text().or(written)
@@ -203,43 +188,36 @@ fn total<'a>(own: usize, children: impl Iterator<Item = (usize, &'a Value)>) -> 
 
 impl ValueKind {
     /// The text, if it is text.
-    #[must_use]
     pub fn as_text(&self) -> Option<&str> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
 
     /// The number, if it is an integer.
-    #[must_use]
     pub fn as_integer(&self) -> Option<i64> {
         if let Self::Integer { number, .. } = self { Some(*number) } else { None }
     }
 
     /// The flag, if it is a boolean.
-    #[must_use]
     pub fn as_bool(&self) -> Option<bool> {
         if let Self::Bool(flag) = self { Some(*flag) } else { None }
     }
 
     /// The values, if it is an array.
-    #[must_use]
     pub fn as_array(&self) -> Option<&[Value]> {
         if let Self::Array(values) = self { Some(values) } else { None }
     }
 
     /// The map, if it is one.
-    #[must_use]
     pub fn as_map(&self) -> Option<&Map> {
         if let Self::Map(map) = self { Some(map) } else { None }
     }
 
     /// The source text, if it is an integer or text; durations may be written as either.
-    #[must_use]
     pub fn as_word(&self) -> Option<&str> {
         if let Self::Text(word) | Self::Integer { source: word, .. } = self { Some(word) } else { None }
     }
 
     /// What it is, with its article, for messages.
-    #[must_use]
     pub fn describe(&self) -> &'static str {
         match self {
             Self::Text(_) => "text",

@@ -31,7 +31,6 @@ pub enum OpenMode {
 pub struct Metadata {
     /// Length in bytes; 0 for a directory.
     pub len: u64,
-    /// Whether it is a directory.
     pub is_dir: bool,
     /// When its bytes last changed.
     pub modified: Timestamp,
@@ -198,9 +197,6 @@ pub trait Disk: fmt::Debug + Send + Sync {
     }
 
     /// As [`Disk::read_past_damage`], but asks the device for one piece at a time, so that the syncs of others never wait for more.
-    ///
-    /// # Errors
-    /// As there.
     fn read_in_pieces(&self, path: &Path, len_max: u64, piece_len: usize) -> Result<Vec<u8>> {
         let file = self.open(path, OpenMode::Read)?;
         let (mut bytes, mut done) = (vec![0; limited_len(&*file, len_max)?], 0);
@@ -231,9 +227,6 @@ pub trait Disk: fmt::Debug + Send + Sync {
     ///
     /// The end of the process leaves the old bytes or the new ones. Until the directory is synced a power cut does so
     /// too if the bytes were synced; else it may leave anything.
-    ///
-    /// # Errors
-    /// As [`Disk::replace`].
     fn put(&self, path: &Path, bytes: &[u8], is_synced: bool) -> Result<()> {
         let mut name = path.file_name().unwrap_or_default().to_owned();
         name.push(".tmp");
@@ -318,9 +311,6 @@ pub enum Advice {
 /// An open file. Every operation names its position, so that readers and a writer may share a handle.
 pub trait File: fmt::Debug + Send + Sync {
     /// Reads into `buffer` from `offset`; may read less than asked, 0 at the end.
-    ///
-    /// # Errors
-    /// The device fails.
     fn read_at(&self, buffer: &mut [u8], offset: u64) -> Result<usize>;
 
     /// Writes the slices one after another from `offset`; may write less than asked.
@@ -332,15 +322,9 @@ pub trait File: fmt::Debug + Send + Sync {
     /// Forces the bytes, and the length needed to read them, to the device.
     ///
     /// After a failure the bytes may be lost for good even if a later call succeeds: never retry. Reads then return what the device has.
-    ///
-    /// # Errors
-    /// The device fails.
     fn sync_data(&self) -> Result<()>;
 
     /// Forces bytes and metadata to the device. The rule of [`File::sync_data`] for failures holds here too.
-    ///
-    /// # Errors
-    /// The device fails.
     fn sync_all(&self) -> Result<()>;
 
     /// Cuts the file, or extends it with zeros.
@@ -350,9 +334,6 @@ pub trait File: fmt::Debug + Send + Sync {
     fn set_len(&self, len: u64) -> Result<()>;
 
     /// The length in bytes.
-    ///
-    /// # Errors
-    /// The device fails.
     fn len(&self) -> Result<u64>;
 
     /// Takes the exclusive lock of this file, without waiting. It ends with the handle.
@@ -368,17 +349,11 @@ pub trait File: fmt::Debug + Send + Sync {
     fn advise(&self, _advice: Advice) {}
 
     /// Whether the file has no bytes.
-    ///
-    /// # Errors
-    /// The device fails.
     fn is_empty(&self) -> Result<bool> {
         Ok(self.len()? == 0)
     }
 
     /// Reads until `buffer` is full or the file ends; returns how much was read.
-    ///
-    /// # Errors
-    /// The device fails.
     fn read_up_to(&self, buffer: &mut [u8], offset: u64) -> Result<usize> {
         let mut done = 0;
         while let Some(rest) = buffer.get_mut(done..).filter(|rest| !rest.is_empty()) {
@@ -414,9 +389,6 @@ pub trait File: fmt::Debug + Send + Sync {
 
     /// As [`File::write_all_at`], if nothing after `offset` is needed any more. The file is cut there if the device fails: a write
     /// to a part of an unreadable page fails for as long as the file has that page.
-    ///
-    /// # Errors
-    /// As there.
     fn write_end_at(&self, bytes: &[u8], offset: u64) -> Result<()> {
         match self.write_all_at(bytes, offset) {
             Err(error) if error.is_device_fault() => {

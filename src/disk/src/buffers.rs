@@ -13,13 +13,11 @@ pub struct Buffers {
 
 impl Buffers {
     /// Keeps at most `count_max` buffers, none with more than `len_max` bytes of room.
-    #[must_use]
     pub const fn new(count_max: usize, len_max: usize) -> Self {
         Self { spare: Mutex::new(Vec::new()), count_max, len_max }
     }
 
     /// A buffer with anything in it, for [`Disk::read_into`](crate::Disk::read_into); an empty one if there is none.
-    #[must_use]
     pub fn take(&self) -> Vec<u8> {
         self.spare.lock().unwrap_or_else(PoisonError::into_inner).pop().unwrap_or_default()
     }

@@ -30,7 +30,6 @@ impl DirLock {
     }
 
     /// The file that is locked.
-    #[must_use]
     pub fn path(&self) -> &Path {
         self.file.path()
     }

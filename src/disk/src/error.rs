@@ -42,7 +42,6 @@ pub enum Operation {
 
 impl Operation {
     /// The operation as a verb, for messages.
-    #[must_use]
     pub const fn verb(self) -> &'static str {
         match self {
             Self::Open => "open",
@@ -77,7 +76,6 @@ pub(crate) fn is_out_of_files(error: &io::Error) -> bool {
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {operation} {}: {source}", path.display())]
 pub struct Error {
-    /// What was tried.
     pub operation: Operation,
     /// The file or directory it was tried on.
     pub path: PathBuf,
@@ -87,13 +85,11 @@ pub struct Error {
 
 impl Error {
     /// Names the operation and the file of an operating system error.
-    #[must_use]
     pub fn new(operation: Operation, path: &Path, source: io::Error) -> Self {
         Self { operation, path: path.to_owned(), source }
     }
 
     /// The same error once more, for somebody else who has to be told.
-    #[must_use]
     pub fn again(&self) -> Self {
         let kind = self.source.kind();
         let source = self.source.raw_os_error().map_or_else(|| kind.into(), io::Error::from_raw_os_error);
@@ -101,14 +97,12 @@ impl Error {
     }
 
     /// Whether the file or directory is not there.
-    #[must_use]
     pub fn is_not_found(&self) -> bool {
         self.source.kind() == io::ErrorKind::NotFound
     }
 
     /// Whether space ran out: a full device, an exhausted quota, or as many open files as there may be. Passes by itself once some
     /// is freed.
-    #[must_use]
     pub fn is_disk_full(&self) -> bool {
         is_out_of_files(&self.source)
             || matches!(self.source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
@@ -116,7 +110,6 @@ impl Error {
 
     /// Whether the device cannot return or take the bytes, or the file system has found a wrong checksum or a damaged
     /// structure.
-    #[must_use]
     pub fn is_device_fault(&self) -> bool {
         #[cfg(target_os = "linux")]
         if Errno::from_io_error(&self.source) == Some(Errno::UCLEAN) {
@@ -126,7 +119,6 @@ impl Error {
     }
 
     /// Whether somebody else holds the lock.
-    #[must_use]
     pub fn is_locked(&self) -> bool {
         self.operation == Operation::Lock && self.source.kind() == io::ErrorKind::WouldBlock
     }

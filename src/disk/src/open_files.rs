@@ -47,13 +47,11 @@ pub(crate) struct Counted(Arc<OpenFiles>);
 
 impl OpenFiles {
     /// Keeps at most `idle_max` files open that nobody needs, and finds it crowded when more than `busy_max` others are open.
-    #[must_use]
     pub fn new(idle_max: usize, busy_max: usize) -> Arc<Self> {
         Arc::new(Self { open: AtomicUsize::new(0), idle_max, busy_max, idle: Mutex::default() })
     }
 
     /// With limits that leave most of what the process may open to connections.
-    #[must_use]
     pub fn of_process() -> Arc<Self> {
         let limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
         let share = limit.map_or(PROCESS_MAX, |limit| usize::try_from(limit).unwrap_or(usize::MAX)) / SHARE;
@@ -61,26 +59,22 @@ impl OpenFiles {
     }
 
     /// How many files stores may have open whatever else the process opens; connections leave them room.
-    #[must_use]
     pub fn reserve(&self) -> usize {
         self.idle_max.saturating_add(self.busy_max)
     }
 
     /// How many are open.
-    #[must_use]
     pub fn count(&self) -> usize {
         self.open.load(Ordering::Relaxed)
     }
 
     /// Whether so many files are in use that whoever has written to one should be done with it at once.
-    #[must_use]
     pub fn is_crowded(&self) -> bool {
         let open = self.count();
         open > self.busy_max && open - self.idle().files.len().min(open) > self.busy_max
     }
 
     /// Takes a file that is not needed for now; everything in it must be synced, or need not be.
-    #[must_use]
     pub fn rest(self: &Arc<Self>, file: Arc<dyn File>) -> IdleFile {
         let mut idle = self.idle();
         let place = idle.next;
@@ -114,7 +108,6 @@ impl OpenFiles {
 
 impl IdleFile {
     /// The file, unless it was closed meanwhile.
-    #[must_use]
     pub fn wake(self) -> Option<Arc<dyn File>> {
         self.of.idle().files.remove(&self.place)
     }

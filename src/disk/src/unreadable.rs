@@ -59,7 +59,6 @@ pub fn read_past_damage(file: &dyn File, buffer: &mut [u8], offset: u64) -> Resu
 }
 
 /// How many reads of this process have met pages that the device cannot return.
-#[must_use]
 pub fn unreadable_reads() -> u64 {
     UNREADABLE_READS.load(Ordering::Relaxed)
 }

@@ -55,7 +55,6 @@ impl Drop for Diskless {
 
 /// Whether the calling thread may wait for the disk.
 #[inline]
-#[must_use]
 pub fn may_wait() -> bool {
     !IS_DISKLESS.get()
 }
@@ -79,13 +78,11 @@ pub fn wait_for<T>(operation: impl FnOnce() -> T) -> T {
 }
 
 /// Whether a thread of this process has been in one operation for more than two seconds.
-#[must_use]
 pub fn hangs() -> bool {
     hanging_for().is_some()
 }
 
 /// Returns for how long the disk [`hangs`], counted from the start of that operation.
-#[must_use]
 pub fn hanging_for() -> Option<Duration> {
     let threads = THREADS.lock().unwrap_or_else(PoisonError::into_inner);
     let since = threads.iter().filter_map(Weak::upgrade).map(|since| since.load(Ordering::Relaxed)).min()?;

@@ -42,7 +42,6 @@ pub enum Error {
 impl Error {
     /// Whether the server cannot be reached, is too slow, or reports that it is out of service. After any other error, it may well
     /// be working.
-    #[must_use]
     pub fn is_unavailable(&self) -> bool {
         match self {
             Self::Unreachable(_) | Self::TimedOut | Self::Interrupted(_) => true,

@@ -20,7 +20,6 @@ pub struct Proxies {
 
 impl Proxies {
     /// Returns those of `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, or of the same names in lower case.
-    #[must_use]
     pub fn from_environment() -> Self {
         static PROXIES: LazyLock<Proxies> = LazyLock::new(|| Proxies::from_variables(|name| std::env::var(name).ok()));
         PROXIES.clone()

@@ -6,7 +6,6 @@ pub enum Error {
     /// Something else than what is expected.
     #[error("{text:?} is not {expected}")]
     Unlike {
-        /// The value.
         text: String,
         /// What is expected, with examples.
         expected: &'static str,
@@ -14,7 +13,6 @@ pub enum Error {
     /// A name with quotes or spaces from a web page or word processor.
     #[error("{text}: {problem}")]
     Pasted {
-        /// The name.
         text: String,
         /// What belongs to it by mistake.
         problem: &'static str,
@@ -30,39 +28,23 @@ pub enum Error {
     /// A comma that separates neither thousands nor anything else.
     #[error("{text:?} has a comma where no thousands end; write {instead}")]
     Comma {
-        /// The value.
         text: String,
         /// The number with a point.
         instead: String,
     },
     /// A point that could separate thousands.
     #[error("{text:?} has a point that can separate thousands or a fraction; write the number without it")]
-    Point {
-        /// The value.
-        text: String,
-    },
+    Point { text: String },
     /// A fraction of something that cannot be divided.
     #[error("{text:?} is not a whole number")]
-    Fraction {
-        /// The value.
-        text: String,
-    },
+    Fraction { text: String },
     /// A number that stands for a duration, without a unit.
     #[error("{text:?} has no unit; write {text}s for seconds or {text}m for minutes")]
-    NoUnit {
-        /// The value.
-        text: String,
-    },
+    NoUnit { text: String },
     /// A date whose month and day could be swapped.
     #[error("{text:?} does not say which number is the month; write the year first, as in 2024-02-14")]
-    DateOrder {
-        /// The value.
-        text: String,
-    },
+    DateOrder { text: String },
     /// More than the program can count.
     #[error("{text:?} is too large")]
-    TooLarge {
-        /// The value.
-        text: String,
-    },
+    TooLarge { text: String },
 }

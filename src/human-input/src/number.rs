@@ -24,9 +24,6 @@ pub fn size(text: &str) -> Result<u64, Error> {
 }
 
 /// Reads a size in bytes.
-///
-/// # Errors
-/// As [`size`].
 pub fn size_with(text: &str, letters: LetterUnits) -> Result<u64, Error> {
     let unlike = || Error::Unlike { text: text.to_owned(), expected: SIZE };
     let (number, unit) = split(text);

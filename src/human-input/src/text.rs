@@ -24,7 +24,6 @@ pub enum TextError {
 /// of the writing direction. With these, a name could forge output.
 ///
 /// Source: Unicode Standard Annex 9, "Directional Formatting Characters".
-#[must_use]
 pub fn is_unprintable(letter: char) -> bool {
     letter.is_control()
         || matches!(letter, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
@@ -70,7 +69,6 @@ fn is_utf16(bytes: &[u8]) -> bool {
 }
 
 /// What is wrong with a name or value that was copied from a web page or word processor.
-#[must_use]
 pub fn pasted(text: &str) -> Option<&'static str> {
     let is_blank = |c: char| c.is_whitespace() && !c.is_ascii();
     if text.starts_with(['“', '”', '„', '‘', '’', '«', '»']) {

@@ -11,17 +11,13 @@ use crate::omit::is_empty;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename = "JetStreamAccountLimits")]
 pub struct AccountLimits {
-    /// Bytes in memory.
     pub max_memory: i64,
-    /// Bytes on disk.
     pub max_storage: i64,
-    /// Streams.
     pub max_streams: i64,
     /// Consumers of one stream.
     pub max_consumers: i64,
     /// Unacknowledged deliveries of one consumer.
     pub max_ack_pending: i64,
-    /// Bytes of one stream in memory.
     pub memory_max_stream_bytes: i64,
     /// Bytes of one stream on disk.
     pub storage_max_stream_bytes: i64,
@@ -66,19 +62,14 @@ pub struct ServerLimits {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename = "JetStreamTier")]
 pub struct TierUsage {
-    /// Bytes in memory.
     pub memory: u64,
-    /// Bytes on disk.
     pub storage: u64,
     /// Bytes in memory that streams have reserved.
     pub reserved_memory: u64,
     /// Bytes on disk that streams have reserved.
     pub reserved_storage: u64,
-    /// Streams.
     pub streams: u64,
-    /// Consumers.
     pub consumers: u64,
-    /// The limits.
     pub limits: AccountLimits,
 }
 
@@ -86,11 +77,8 @@ pub struct TierUsage {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename = "JetStreamAPIStats")]
 pub struct ApiStats {
-    /// The server's API level.
     pub level: u64,
-    /// All requests.
     pub total: u64,
-    /// Those that failed.
     pub errors: u64,
     /// Those that are being worked on.
     #[serde(skip_serializing_if = "is_empty")]
@@ -101,24 +89,17 @@ pub struct ApiStats {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename = "JetStreamAccountStats")]
 pub struct AccountInfo {
-    /// Bytes in memory.
     pub memory: u64,
-    /// Bytes on disk.
     pub storage: u64,
     /// Bytes in memory that streams have reserved.
     pub reserved_memory: u64,
     /// Bytes on disk that streams have reserved.
     pub reserved_storage: u64,
-    /// Streams.
     pub streams: u64,
-    /// Consumers.
     pub consumers: u64,
-    /// The limits.
     pub limits: AccountLimits,
-    /// The server's domain.
     #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
-    /// Requests.
     pub api: ApiStats,
     /// Usage by tier (`R1`, `R3`), where limits are set by tier.
     #[serde(skip_serializing_if = "is_empty")]

@@ -23,29 +23,24 @@ pub struct Advisory {
     r#type: &'static str,
     /// An id that no other event has.
     id: String,
-    /// When it happened.
     #[serde(with = "known_time")]
     timestamp: Timestamp,
-    /// What happened.
     #[serde(flatten)]
     event: Event,
 }
 
 impl Advisory {
     /// Puts an event into its envelope; `id` has to be new.
-    #[must_use]
     pub fn new(id: String, timestamp: Timestamp, event: Event) -> Self {
         Self { r#type: event.kind(), id, timestamp, event }
     }
 
     /// The subject to publish on.
-    #[must_use]
     pub fn subject(&self) -> String {
         self.event.subject()
     }
 
     /// The payload.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         json::encode(self)
     }
@@ -93,7 +88,6 @@ pub struct OfStream {
     /// The account; only in events that the system account gets too.
     #[serde(skip_serializing_if = "is_empty")]
     pub account: String,
-    /// The stream.
     pub stream: String,
 }
 
@@ -103,9 +97,7 @@ pub struct OfConsumer {
     /// The account; only in events that the system account gets too.
     #[serde(skip_serializing_if = "is_empty")]
     pub account: String,
-    /// The stream.
     pub stream: String,
-    /// The consumer.
     pub consumer: String,
 }
 
@@ -120,9 +112,7 @@ pub struct Domain {
 /// What names a server in an event.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct OfServer {
-    /// Its name.
     pub server: String,
-    /// Its id.
     pub server_id: String,
 }
 
@@ -135,7 +125,6 @@ pub type Client = Option<Box<RawValue>>;
 pub enum Event {
     /// A request of the API was answered.
     ApiAudit {
-        /// The server.
         server: String,
         /// Who did it.
         client: Client,
@@ -144,133 +133,96 @@ pub enum Event {
         /// Its body.
         #[serde(skip_serializing_if = "is_empty")]
         request: String,
-        /// The answer.
         response: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A stream was made, changed or removed.
     StreamAction {
-        /// The stream.
         stream: String,
-        /// What was done.
         action: Action,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A consumer was made or removed.
     ConsumerAction {
-        /// The stream.
         stream: String,
-        /// The consumer.
         consumer: String,
-        /// What was done.
         action: Action,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A consumer was paused or goes on.
     ConsumerPause {
-        /// The stream.
         stream: String,
-        /// The consumer.
         consumer: String,
         /// Whether it is paused now.
         paused: bool,
         /// Until when.
         #[serde(with = "time_or_zero")]
         pause_until: Option<Timestamp>,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A message was acknowledged: a metric.
     ConsumerAck {
-        /// The stream.
         stream: String,
-        /// The consumer.
         consumer: String,
-        /// The delivery's sequence.
         consumer_seq: u64,
-        /// The message's sequence.
         stream_seq: u64,
         /// How long the acknowledgement took, in nanoseconds.
         ack_time: i64,
         /// How often the message was sent.
         deliveries: u64,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A message was sent as often as is allowed.
     MaxDeliver {
-        /// The stream.
         stream: String,
-        /// The consumer.
         consumer: String,
-        /// The message's sequence.
         stream_seq: u64,
         /// How often the message was sent.
         deliveries: u64,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A message was refused for now.
     Nak {
-        /// The stream.
         stream: String,
-        /// The consumer.
         consumer: String,
-        /// The delivery's sequence.
         consumer_seq: u64,
-        /// The message's sequence.
         stream_seq: u64,
         /// How often the message was sent.
         deliveries: u64,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A message was refused for good.
     Terminated {
-        /// The stream.
         stream: String,
-        /// The consumer.
         consumer: String,
-        /// The delivery's sequence.
         consumer_seq: u64,
-        /// The message's sequence.
         stream_seq: u64,
         /// How often the message was sent.
         deliveries: u64,
-        /// Why.
         #[serde(skip_serializing_if = "is_empty")]
         reason: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A backup began.
     SnapshotCreate {
-        /// The stream.
         stream: String,
-        /// The state of the stream.
         state: StreamState,
         /// Who did it.
         client: Client,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A backup ended.
     SnapshotComplete {
-        /// The stream.
         stream: String,
-        /// When it began.
         #[serde(with = "known_time")]
         start: Timestamp,
         /// When it ended.
@@ -278,185 +230,140 @@ pub enum Event {
         end: Timestamp,
         /// Who did it.
         client: Client,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
-        /// What went wrong.
         #[serde(skip_serializing_if = "is_empty")]
         error: String,
     },
     /// A restore began.
     RestoreCreate {
-        /// The stream.
         stream: String,
         /// Who did it.
         client: Client,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A restore ended.
     RestoreComplete {
-        /// The stream.
         stream: String,
-        /// When it began.
         #[serde(with = "known_time")]
         start: Timestamp,
         /// When it ended.
         #[serde(with = "known_time")]
         end: Timestamp,
-        /// How many bytes came.
         bytes: u64,
         /// Who did it.
         client: Client,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// The meta group has a leader.
     DomainLeaderElected {
-        /// Who leads.
         leader: String,
         /// The servers of the group.
         replicas: Vec<PeerInfo>,
-        /// The cluster.
         cluster: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
-    /// A stream has a leader.
     StreamLeaderElected {
-        /// Which stream.
         #[serde(flatten)]
         of: OfStream,
-        /// Who leads.
         leader: String,
         /// The servers of the group.
         replicas: Vec<PeerInfo>,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A stream has too few servers.
     StreamQuorumLost {
-        /// Which stream.
         #[serde(flatten)]
         of: OfStream,
         /// The servers of the group.
         replicas: Vec<PeerInfo>,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A batch was given up.
     StreamBatchAbandoned {
-        /// Which stream.
         #[serde(flatten)]
         of: OfStream,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
-        /// The batch.
         batch: String,
-        /// Why.
         reason: BatchAbandonReason,
     },
-    /// A consumer has a leader.
     ConsumerLeaderElected {
-        /// Which consumer.
         #[serde(flatten)]
         of: OfConsumer,
-        /// Who leads.
         leader: String,
         /// The servers of the group.
         replicas: Vec<PeerInfo>,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A consumer has too few servers.
     ConsumerQuorumLost {
-        /// Which consumer.
         #[serde(flatten)]
         of: OfConsumer,
         /// The servers of the group.
         replicas: Vec<PeerInfo>,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A priority group is pinned to a client.
     ConsumerGroupPinned {
-        /// Which consumer.
         #[serde(flatten)]
         of: OfConsumer,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
-        /// The group.
         group: String,
         /// The client's id.
         pinned_id: String,
     },
     /// A priority group is pinned no longer.
     ConsumerGroupUnpinned {
-        /// Which consumer.
         #[serde(flatten)]
         of: OfConsumer,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
-        /// The group.
         group: String,
-        /// Why.
         reason: UnpinReason,
     },
     /// A disk is full.
     ServerOutOfStorage {
-        /// Which server.
         #[serde(flatten)]
         of: OfServer,
         /// The stream that was written to.
         #[serde(skip_serializing_if = "is_empty")]
         stream: String,
-        /// The cluster.
         cluster: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// A server left the meta group.
     ServerRemoved {
-        /// Which server.
         #[serde(flatten)]
         of: OfServer,
-        /// The cluster.
         cluster: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// The meta group decides with fewer servers.
     MetaRescue {
-        /// Which server.
         #[serde(flatten)]
         of: OfServer,
         /// How many servers decided until now.
         prev_quorum: u64,
         /// How many decide from now on.
         new_quorum: u64,
-        /// The cluster.
         cluster: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
     },
     /// Too many requests waited and were dropped.
     ApiLimitReached {
-        /// The server.
         server: String,
-        /// The domain.
         #[serde(flatten)]
         domain: Domain,
         /// How many requests were dropped.
@@ -466,7 +373,6 @@ pub enum Event {
 
 impl Event {
     /// The type.
-    #[must_use]
     pub const fn kind(&self) -> &'static str {
         match self {
             Self::ApiAudit { .. } => "io.nats.jetstream.advisory.v1.api_audit",
@@ -497,7 +403,6 @@ impl Event {
     }
 
     /// The subject to publish on.
-    #[must_use]
     pub fn subject(&self) -> String {
         let path = self.path();
         match self {

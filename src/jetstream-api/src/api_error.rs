@@ -16,26 +16,22 @@ pub struct ApiError {
     /// The number of the row.
     #[serde(skip_serializing_if = "is_empty")]
     pub err_code: u16,
-    /// The text.
     #[serde(skip_serializing_if = "is_empty")]
     pub description: String,
 }
 
 impl ApiError {
     /// The row of the catalogue; `None` for numbers that this version doesn't know.
-    #[must_use]
     pub fn error_code(&self) -> Option<ErrorCode> {
         ErrorCode::from_number(self.err_code)
     }
 
     /// Whether this is the row `code`.
-    #[must_use]
     pub fn is(&self, code: ErrorCode) -> bool {
         self.err_code == code.number()
     }
 
     /// Whether a message may be stored although its publisher got this error: a disk or a leader has failed, and no limit was the cause.
-    #[must_use]
     pub fn leaves_outcome_open(&self) -> bool {
         let is_limit = self.description.starts_with("maximum ") || self.description == "message too large";
         self.is(ErrorCode::StreamStoreFailed) && !is_limit

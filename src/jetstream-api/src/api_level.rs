@@ -89,13 +89,11 @@ fn used<const N: usize>(features: [(bool, &'static str, u64); N]) -> impl Iterat
 }
 
 /// The level that a stream needs.
-#[must_use]
 pub fn stream_level(config: &StreamConfig) -> u64 {
     highest(stream_features(config))
 }
 
 /// The level that a consumer needs.
-#[must_use]
 pub fn consumer_level(config: &ConsumerConfig) -> u64 {
     highest(consumer_features(config))
 }
@@ -105,7 +103,6 @@ fn highest(features: impl Iterator<Item = Feature>) -> u64 {
 }
 
 /// The first release of nats-server that has an API level.
-#[must_use]
 pub fn first_release(level: u64) -> &'static str {
     match level {
         0 => "2.2",
@@ -160,7 +157,6 @@ pub fn copy_level(metadata: &mut BTreeMap<String, String>, from: &BTreeMap<Strin
 /// Why an asset can't be run by this server, if it can't: it stays offline with this reason.
 ///
 /// The level is whatever its metadata says; what isn't a number is not supported.
-#[must_use]
 pub fn unsupported_level(metadata: &BTreeMap<String, String>) -> Option<String> {
     let level = metadata.get(REQUIRED_LEVEL_KEY).filter(|level| !level.is_empty())?;
     let is_supported = level.parse::<i64>().is_ok_and(|level| u64::try_from(level).map_or(true, |l| l <= API_LEVEL));

@@ -14,7 +14,6 @@ pub const DIRECT_GET_PREFIX: &str = "$JS.API.DIRECT.GET";
 /// A request, by its subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ApiRequest<'a> {
-    /// `INFO`.
     AccountInfo,
     /// `STREAM.NAMES`.
     StreamNames,
@@ -107,7 +106,6 @@ impl StreamVerb {
     ];
 
     /// The subject behind `$JS.API.`, without the stream.
-    #[must_use]
     pub fn as_str(self) -> &'static str {
         Self::ALL.iter().find(|(verb, _)| *verb == self).map_or("", |(_, text)| text)
     }
@@ -153,7 +151,6 @@ impl ConsumerVerb {
     ];
 
     /// The subject behind `$JS.API.`, without stream and consumer.
-    #[must_use]
     pub fn as_str(self) -> &'static str {
         Self::ALL.iter().find(|(verb, _)| *verb == self).map_or("", |(_, text)| text)
     }
@@ -183,17 +180,14 @@ pub enum SystemVerb {
 /// What the system account asks about the orphans of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OrphanVerb {
-    /// Lists them.
     List,
     /// Lists the sequences, times and sizes of the messages in one.
     Messages,
-    /// Removes one.
     Remove,
 }
 
 impl OrphanVerb {
     /// The subject after `$JS.API.`.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::List => "SERVER.ORPHAN.LIST",
@@ -207,31 +201,14 @@ impl OrphanVerb {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConsumerCreateSubject<'a> {
     /// `CONSUMER.CREATE.<stream>`: the body may name the consumer.
-    Unnamed {
-        /// The stream.
-        stream: &'a str,
-    },
+    Unnamed { stream: &'a str },
     /// `CONSUMER.CREATE.<stream>.<consumer>`, with the filter behind it if there is one.
-    Named {
-        /// The stream.
-        stream: &'a str,
-        /// The consumer.
-        consumer: &'a str,
-        /// The filter.
-        filter: Option<&'a str>,
-    },
+    Named { stream: &'a str, consumer: &'a str, filter: Option<&'a str> },
     /// `CONSUMER.DURABLE.CREATE.<stream>.<consumer>`.
-    Durable {
-        /// The stream.
-        stream: &'a str,
-        /// The consumer.
-        consumer: &'a str,
-    },
+    Durable { stream: &'a str, consumer: &'a str },
 }
 
 impl<'a> ConsumerCreateSubject<'a> {
-    /// The stream.
-    #[must_use]
     pub const fn stream(self) -> &'a str {
         match self {
             Self::Unnamed { stream } | Self::Named { stream, .. } | Self::Durable { stream, .. } => stream,
@@ -239,7 +216,6 @@ impl<'a> ConsumerCreateSubject<'a> {
     }
 
     /// The consumer, if the subject names one.
-    #[must_use]
     pub const fn consumer(self) -> Option<&'a str> {
         match self {
             Self::Unnamed { .. } => None,
@@ -271,13 +247,11 @@ fn two(rest: &str) -> Option<(&str, &str)> {
 
 impl<'a> ApiRequest<'a> {
     /// Understands a subject in the form without domain; `None` if no request has it.
-    #[must_use]
     pub fn parse(subject: &'a str) -> Option<Self> {
         Self::parse_path(subject.strip_prefix(API_PREFIX)?.strip_prefix('.')?)
     }
 
     /// The same for what follows `$JS.API.`.
-    #[must_use]
     pub fn parse_path(path: &'a str) -> Option<Self> {
         match path {
             "INFO" => return Some(Self::AccountInfo),
@@ -348,7 +322,6 @@ impl<'a> ApiRequest<'a> {
 }
 
 /// Rewrites `$JS.<domain>.API.…` to `$JS.API.…`; `None` if the subject is of another domain or form.
-#[must_use]
 pub fn strip_domain(subject: &str, domain: &str) -> Option<String> {
     let rest = subject.strip_prefix("$JS.")?.strip_prefix(domain)?.strip_prefix(".API.")?;
     let is_api = rest == "INFO"
@@ -362,7 +335,6 @@ pub fn strip_domain(subject: &str, domain: &str) -> Option<String> {
 }
 
 /// The subjects that a domain's API is imported as, and what they stand for: the form that subject mappings take.
-#[must_use]
 pub fn domain_mappings(domain: &str) -> Vec<(String, String)> {
     let api = ["STREAM.>", "CONSUMER.>", "DIRECT.>", "META.>", "SERVER.>", "ACCOUNT.>", "INFO"];
     let to_api = api.iter().map(|rest| (format!("$JS.{domain}.API.{rest}"), format!("{API_PREFIX}.{rest}")));
@@ -371,7 +343,6 @@ pub fn domain_mappings(domain: &str) -> Vec<(String, String)> {
 }
 
 /// Every form of subject that a request has, with `*` for names.
-#[must_use]
 pub fn request_subjects() -> Vec<String> {
     let whole = ["INFO", "STREAM.NAMES", "STREAM.LIST", "CONSUMER.NAMES.*", "CONSUMER.LIST.*", "CONSUMER.CREATE.*"];
     let rest = ["CONSUMER.CREATE.*.>", "CONSUMER.DURABLE.CREATE.*.*", "DIRECT.GET.*", "DIRECT.GET.*.>"];
@@ -398,15 +369,11 @@ pub fn request_subjects() -> Vec<String> {
 pub struct AckSubject<'a> {
     /// Domain and account hash; absent in the old form of nine tokens.
     pub route: Option<AckRoute<'a>>,
-    /// The stream.
     pub stream: &'a str,
-    /// The consumer.
     pub consumer: &'a str,
     /// How often the message was sent.
     pub delivered: u64,
-    /// The message's sequence.
     pub stream_seq: u64,
-    /// The delivery's sequence.
     pub consumer_seq: u64,
     /// When the message was stored, in nanoseconds since 1970.
     pub timestamp_ns: i64,
@@ -419,19 +386,16 @@ pub struct AckSubject<'a> {
 pub struct AckRoute<'a> {
     /// The domain, `_` if there is none.
     pub domain: &'a str,
-    /// The account's hash.
     pub account_hash: &'a str,
 }
 
 impl<'a> AckSubject<'a> {
     /// Understands a subject of nine tokens, or of eleven and more; `None` for everything else.
-    #[must_use]
     pub fn parse(subject: &'a str) -> Option<Self> {
         Self::read(subject, None)
     }
 
     /// The same for what clients answer: where digits should stand and don't, the number is one that no message has.
-    #[must_use]
     pub fn parse_answer(subject: &'a str) -> Option<Self> {
         Self::read(subject, Some(u64::MAX))
     }
@@ -488,7 +452,6 @@ impl fmt::Display for AckSubject<'_> {
 }
 
 /// The stream and the consumer that an answer to flow control is for; `None` if the subject is of neither form.
-#[must_use]
 pub fn parse_flow_control(subject: &str) -> Option<(&str, &str)> {
     let tokens: Vec<&str> = subject.strip_prefix(FLOW_CONTROL_PREFIX)?.split('.').collect();
     match tokens.as_slice() {

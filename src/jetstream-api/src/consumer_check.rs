@@ -39,11 +39,9 @@ const GROUP_LEN_MAX: usize = 16;
 /// What a check has to know besides the configuration.
 #[derive(Clone, Copy, Debug)]
 pub struct ConsumerContext<'a> {
-    /// The server's limits.
     pub server: ServerLimits,
     /// The account's limits, those of the right tier.
     pub account: AccountLimits,
-    /// The stream's configuration.
     pub stream: &'a StreamConfig,
     /// Whether silent corrections are refused.
     pub is_pedantic: bool,
@@ -373,7 +371,6 @@ fn check_priority(config: &ConsumerConfig) -> Result<(), ApiError> {
 }
 
 /// Whether a text can be the name of a priority group: 1 to 16 of letters, digits, `/`, `_`, `=` and `-`.
-#[must_use]
 pub fn is_valid_group(group: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"/_=-".contains(&byte);
     !group.is_empty() && group.len() <= GROUP_LEN_MAX && group.bytes().all(is_allowed)

@@ -75,16 +75,13 @@ words! {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerConfig {
-    /// The name of a durable consumer.
     #[serde(skip_serializing_if = "is_empty")]
     pub durable_name: String,
     /// The name; equal to `durable_name` if both are given.
     #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
-    /// What it is for.
     #[serde(skip_serializing_if = "is_empty")]
     pub description: String,
-    /// Where it starts.
     pub deliver_policy: DeliverPolicy,
     /// The sequence to start at.
     #[serde(skip_serializing_if = "is_empty")]
@@ -103,7 +100,6 @@ pub struct ConsumerConfig {
     /// How long each further acknowledgement may take.
     #[serde(skip_serializing_if = "is_empty")]
     pub backoff: Vec<Nanos>,
-    /// Which messages are sent.
     #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
     /// Which messages are sent, if several filters are needed.
@@ -180,14 +176,12 @@ pub struct ConsumerConfig {
 
 impl ConsumerConfig {
     /// Whether the consumer outlives its clients.
-    #[must_use]
     pub fn is_durable(&self) -> bool {
         !self.durable_name.is_empty()
     }
 
     /// Whether applications expect it to exist after a failure. The official clients create ordered consumers again by
     /// themselves, and let them be inactive for up to five minutes.
-    #[must_use]
     pub fn is_lasting(&self) -> bool {
         self.is_durable() || self.inactive_threshold > Nanos::from(std::time::Duration::from_mins(5))
     }
@@ -195,7 +189,6 @@ impl ConsumerConfig {
     /// Whether clients see it as having several replicas, if its stream has several. Its state is stored on all of them anyway.
     ///
     /// Observed: nats-server 2.15.1 gives one replica to an ephemeral consumer, unless its stream keeps messages for consumers.
-    #[must_use]
     pub fn wants_replicas(&self, retention: RetentionPolicy) -> bool {
         let by_default = self.is_durable() || retention != RetentionPolicy::Limits;
         self.num_replicas > 1 || (self.num_replicas == 0 && by_default)
@@ -205,19 +198,16 @@ impl ConsumerConfig {
     ///
     /// Observed: nats-server 2.15.1 does so only for replicated consumers. Mirrors and sources start after `delivered`, so they get
     /// the stored position.
-    #[must_use]
     pub fn counts_skipped(&self, retention: RetentionPolicy) -> bool {
         !self.filters().is_empty() && !self.sourcing && self.wants_replicas(retention)
     }
 
     /// Whether clients ask for messages, as against being sent them.
-    #[must_use]
     pub fn is_pull(&self) -> bool {
         self.deliver_subject.is_empty()
     }
 
     /// The filters, in whichever field they are; none stands for all subjects.
-    #[must_use]
     pub fn filters(&self) -> &[String] {
         match self.filter_subject.as_str() {
             "" => &self.filter_subjects,
@@ -226,26 +216,22 @@ impl ConsumerConfig {
     }
 
     /// Until when the consumer is paused; a zero time is no pause.
-    #[must_use]
     pub fn paused_until(&self) -> Option<Timestamp> {
         self.pause_until.map(WrittenTime::instant).filter(|until| *until != ZERO_TIME)
     }
 
     /// The share of acknowledgements that are reported, in percent; 0 if none or if the text can't be understood.
-    #[must_use]
     pub fn sample_percent(&self) -> u64 {
         let text = self.sample_freq.strip_suffix('%').unwrap_or(&self.sample_freq);
         text.parse().unwrap_or(0)
     }
 
     /// How often a message is sent, if that is limited.
-    #[must_use]
     pub fn deliver_max(&self) -> Option<u64> {
         u64::try_from(self.max_deliver).ok().filter(|max| *max > 0)
     }
 
     /// How many deliveries may be unacknowledged, if that is limited.
-    #[must_use]
     pub fn ack_pending_max(&self) -> Option<usize> {
         usize::try_from(self.max_ack_pending).ok().filter(|max| *max > 0)
     }

@@ -68,9 +68,6 @@ fn check_filter(config: &ConsumerConfig, filter: Option<&str>) -> Result<(), Api
 }
 
 /// Checks a consumer that a backup has under `name`, as a request to create it would be checked. Any client can write a backup.
-///
-/// # Errors
-/// What the client receives.
 pub fn check_restored_consumer(
     name: &str,
     config: &ConsumerConfig,

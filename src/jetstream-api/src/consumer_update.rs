@@ -11,9 +11,6 @@ use crate::stream_config::{RetentionPolicy, StreamConfig};
 /// Checks a new, completed configuration against the one in force.
 ///
 /// `has_receiver` tells whether somebody listens on the deliver subject in force, which then can't be changed.
-///
-/// # Errors
-/// What the client is told.
 pub fn check_consumer_update(old: &ConsumerConfig, new: &ConsumerConfig, has_receiver: bool) -> Result<(), ApiError> {
     if old == new {
         return Ok(());
@@ -75,9 +72,6 @@ pub fn check_consumer_unpin(config: &ConsumerConfig, group: &str) -> Result<(), 
 }
 
 /// Checks a new consumer of a work queue against the others, by their filters.
-///
-/// # Errors
-/// What the client is told.
 pub fn check_work_queue<'a>(
     stream: &StreamConfig,
     config: &ConsumerConfig,
@@ -104,9 +98,6 @@ pub fn check_work_queue<'a>(
 }
 
 /// Checks new filters of a consumer of a work queue against the others'. Without filters nothing is compared.
-///
-/// # Errors
-/// What the client is told.
 pub fn check_work_queue_update<'a>(
     stream: &StreamConfig,
     config: &ConsumerConfig,
@@ -120,7 +111,6 @@ pub fn check_work_queue_update<'a>(
 }
 
 /// Whether no message passes both lists of filters; an empty list lets everything pass.
-#[must_use]
 pub fn is_apart(filters: &[String], others: &[String]) -> bool {
     !filters.is_empty()
         && !others.is_empty()

@@ -9,24 +9,16 @@ pub enum Error {
     InvalidName {
         /// "stream" or "consumer".
         what: &'static str,
-        /// The name.
         name: String,
     },
     /// A bucket's name holds other characters than letters, digits, `-` and `_`, or none.
-    InvalidBucket {
-        /// The name.
-        name: String,
-    },
+    InvalidBucket { name: String },
     /// More values of a key are to be kept than [`crate::key_value::HISTORY_MAX`].
-    HistoryTooLong {
-        /// How many.
-        history: u8,
-    },
+    HistoryTooLong { history: u8 },
     /// A name is longer than [`crate::NAME_LEN_MAX`].
     NameTooLong {
         /// "stream" or "consumer".
         what: &'static str,
-        /// Its length in bytes.
         len: usize,
     },
 }

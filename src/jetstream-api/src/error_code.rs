@@ -23,7 +23,6 @@ macro_rules! catalogue {
             pub const ALL: &[Self] = &[$(Self::$variant,)*];
 
             /// The row with a number.
-            #[must_use]
             pub fn from_number(number: u16) -> Option<Self> {
                 match number {
                     $($number => Some(Self::$variant),)*
@@ -49,49 +48,41 @@ struct Row {
 
 impl ErrorCode {
     /// The number: `err_code` in answers.
-    #[must_use]
     pub const fn number(self) -> u16 {
         self as u16
     }
 
     /// The kind in the manner of HTTP: `code` in answers.
-    #[must_use]
     pub const fn code(self) -> u16 {
         self.row().code
     }
 
     /// The name that the Go server's catalogue gives the row.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         self.row().name
     }
 
     /// The text, with placeholders such as `{err}`.
-    #[must_use]
     pub const fn text(self) -> &'static str {
         self.row().text
     }
 
     /// What to do about it, if the text alone doesn't say it.
-    #[must_use]
     pub fn help(self) -> Option<&'static str> {
         Some(self.row().help).filter(|help| !help.is_empty())
     }
 
     /// The answer; placeholders stay, so this is for rows without any.
-    #[must_use]
     pub fn error(self) -> ApiError {
         ApiError { code: self.code(), err_code: self.number(), description: self.text().to_owned() }
     }
 
     /// The answer with `{err}` filled in.
-    #[must_use]
     pub fn because(self, reason: impl Display) -> ApiError {
         self.error_with(&[("err", &reason)])
     }
 
     /// The answer with placeholders filled in; names come without braces.
-    #[must_use]
     pub fn error_with(self, values: &[(&str, &dyn Display)]) -> ApiError {
         let mut description = String::new();
         let mut rest = self.text();

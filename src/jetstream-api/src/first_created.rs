@@ -13,7 +13,6 @@ const KEY: &str = "_nats.undeleted.created";
 
 impl StreamConfig {
     /// Returns when an undeleted stream was first created, unless it has returned as a new stream.
-    #[must_use]
     pub fn first_created(&self) -> Option<Timestamp> {
         Timestamp::parse(self.metadata.get(KEY)?)
     }
@@ -30,7 +29,6 @@ impl StreamConfig {
 
 impl StreamInfo {
     /// Returns the configuration and the time of creation of a stream as clients see them.
-    #[must_use]
     pub fn of(stored: &StreamConfig, created: Timestamp) -> Self {
         let mut config = stored.clone();
         config.set_first_created(None);

@@ -16,7 +16,6 @@ pub struct ForAccount<'a> {
 
 impl<'a> ForAccount<'a> {
     /// Parses a subject without a domain.
-    #[must_use]
     pub fn parse(subject: &'a str) -> Option<Self> {
         let rest = subject.strip_prefix(API_PREFIX)?.strip_prefix('.')?.strip_prefix(PREFIX)?;
         let (account, path) = rest.split_once('.')?;
@@ -24,14 +23,12 @@ impl<'a> ForAccount<'a> {
     }
 
     /// Returns what follows `$JS.API.` in such a request; `None` if the account's name is not a token of a subject.
-    #[must_use]
     pub fn path(account: &str, request: &str) -> Option<String> {
         let is_plain = |it: char| !it.is_whitespace() && !it.is_control() && !".*>".contains(it);
         (!account.is_empty() && account.chars().all(is_plain)).then(|| format!("{PREFIX}{account}.{request}"))
     }
 
     /// Returns the error for a request that the system account may not make.
-    #[must_use]
     pub fn refusal() -> ApiError {
         let description = "only a user of the account may make this request".to_owned();
         ApiError { code: 403, description, ..ErrorCode::BadRequest.error() }

@@ -139,7 +139,6 @@ pub fn parse_ttl(value: &str) -> Result<MessageTtl, ApiError> {
 }
 
 /// Understands a sequence or a count: digits only, at most what a signed 64-bit number holds.
-#[must_use]
 pub fn parse_number(value: &str) -> Option<u64> {
     let is_number = !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit());
     let number = if is_number { value.parse::<u64>().ok()? } else { return None };
@@ -149,7 +148,6 @@ pub fn parse_number(value: &str) -> Option<u64> {
 /// Understands an expected sequence.
 ///
 /// The Go server reads what isn't a number as the largest sequence there is, which no stream has.
-#[must_use]
 pub fn parse_expected_sequence(value: &str) -> Option<u64> {
     (!value.is_empty()).then(|| parse_number(value).unwrap_or(u64::MAX))
 }
@@ -165,7 +163,6 @@ pub enum Rollup {
 
 impl Rollup {
     /// Understands a value of `Nats-Rollup`: `sub` or `all`, in any case.
-    #[must_use]
     pub fn parse(value: &str) -> Option<Self> {
         match value.to_ascii_lowercase().as_str() {
             "sub" => Some(Self::Subject),
@@ -175,7 +172,6 @@ impl Rollup {
     }
 
     /// The value.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Subject => "sub",
@@ -222,7 +218,6 @@ pub enum MarkerReason {
 
 impl MarkerReason {
     /// The value of `Nats-Marker-Reason`.
-    #[must_use]
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::MaxAge => "MaxAge",
@@ -253,7 +248,6 @@ pub fn parse_increment(value: &str) -> Result<(bool, &str), ApiError> {
 }
 
 /// Whether a request may be answered by a server of API level `level`, from the value of `Nats-Required-Api-Level`.
-#[must_use]
 pub fn is_api_level_met(value: Option<&str>, level: u64) -> bool {
     match value {
         None | Some("") => true,
@@ -284,7 +278,6 @@ pub struct SourceHeader<'a> {
 
 impl<'a> SourceHeader<'a> {
     /// Understands a value; `None` if it isn't one. Values of servers before 2.10 hold name and sequence only.
-    #[must_use]
     pub fn parse(value: &'a str) -> Option<Self> {
         let mut parts = value.split(' ');
         let (index_name, seq) = (parts.next()?, parts.next()?.parse().ok()?);

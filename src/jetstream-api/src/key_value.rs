@@ -39,38 +39,31 @@ impl BucketName {
     }
 
     /// The bucket that a stream holds, if it holds one.
-    #[must_use]
     pub fn of_stream(stream: &str) -> Option<Self> {
         Self::new(stream.strip_prefix(STREAM_PREFIX)?).ok()
     }
 
     /// The name as a text.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The stream.
-    #[must_use]
     pub fn stream(&self) -> String {
         format!("{STREAM_PREFIX}{}", self.0)
     }
 
     /// The subject of a key, which may hold wildcards.
-    #[must_use]
     pub fn subject(&self, key: &str) -> String {
         format!("$KV.{}.{key}", self.0)
     }
 
     /// The key of a subject of this bucket.
-    #[must_use]
     pub fn key<'a>(&self, subject: &'a str) -> Option<&'a str> {
         subject.strip_prefix("$KV.")?.strip_prefix(self.0.as_str())?.strip_prefix('.').filter(|key| !key.is_empty())
     }
 }
 
 /// Whether a text can be a key: letters, digits and `-/_=.`, neither beginning nor ending with `.`.
-#[must_use]
 pub fn is_valid_key(key: &str) -> bool {
     let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-/_=.".contains(&byte);
     let is_framed = key.starts_with('.') || key.ends_with('.');
@@ -90,7 +83,6 @@ pub enum Operation {
 
 impl Operation {
     /// Understands the headers of an entry: `KV-Operation`, and `Nats-Marker-Reason` of what the server stored itself.
-    #[must_use]
     pub fn from_headers(operation: Option<&str>, marker_reason: Option<&str>) -> Self {
         let is_marker = |reason: MarkerReason| marker_reason == Some(reason.as_str());
         match operation {
@@ -103,7 +95,6 @@ impl Operation {
     }
 
     /// The value of `KV-Operation`; a put has none.
-    #[must_use]
     pub const fn header(self) -> Option<&'static str> {
         match self {
             Self::Put => None,
@@ -116,7 +107,6 @@ impl Operation {
 /// How a bucket is set up.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BucketConfig {
-    /// What it is for.
     pub description: String,
     /// How many values are kept of a key: 1 to [`HISTORY_MAX`]; 0 is 1.
     pub history: u8,
@@ -124,15 +114,11 @@ pub struct BucketConfig {
     pub ttl: Option<Duration>,
     /// The longest value.
     pub value_len_max: Option<i32>,
-    /// The most bytes.
     pub bytes_max: Option<i64>,
-    /// Where values are kept.
     pub storage: StorageType,
     /// How many copies there are; 0 is 1.
     pub replicas: u8,
-    /// On which servers.
     pub placement: Option<Placement>,
-    /// Whether blocks are compressed.
     pub is_compressed: bool,
     /// Where values are published again.
     pub republish: Option<Republish>,

@@ -36,11 +36,8 @@ impl From<String> for LeftoverKind {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Leftover {
-    /// The server.
     pub server: String,
-    /// The account.
     pub account: String,
-    /// The stream's name.
     pub stream: String,
     /// Why they are not used.
     pub kind: LeftoverKind,
@@ -51,7 +48,6 @@ pub struct Leftover {
     pub created: Option<Timestamp>,
     /// The size of the files.
     pub disk_bytes: u64,
-    /// The number of consumers.
     pub consumers: u64,
     /// The messages; missing if they cannot be read.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -80,11 +76,8 @@ pub struct Leftover {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LeftoverState {
-    /// Their number.
     pub messages: u64,
-    /// Their bytes.
     pub bytes: u64,
-    /// The last sequence.
     pub last_seq: u64,
 }
 
@@ -114,7 +107,6 @@ pub struct Leftovers {
 pub struct UndeleteRequest {
     /// The server that has the files.
     pub server: String,
-    /// Their directory.
     pub dir: String,
     /// The bytes of the messages, which guide the placement of the other replicas.
     pub bytes: u64,
@@ -137,7 +129,6 @@ pub struct OrphanRequest {
     pub damaged: bool,
     /// The account of the stream that runs.
     pub account: String,
-    /// Its name.
     pub stream: String,
     /// The sequence from which `MESSAGES` continues; 0 at first.
     pub first_seq: u64,
@@ -147,7 +138,6 @@ pub struct OrphanRequest {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MessageStamp {
-    /// Its sequence.
     pub seq: u64,
     /// When it was stored, in nanoseconds.
     pub time: i64,

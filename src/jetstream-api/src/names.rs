@@ -16,7 +16,6 @@ pub const NAME_LEN_MAX: usize = 255;
 /// A name has at least one byte and none of space, tab, line ends, form feed, `.`, `*`, `>`, `\` and `/`.
 ///
 /// Source: NATS documentation, "Streams", naming.
-#[must_use]
 pub fn is_valid_name(name: &str) -> bool {
     !name.is_empty() && !name.contains([' ', '\t', '\r', '\n', '\u{c}', '.', '*', '>', '\\', '/'])
 }
@@ -44,7 +43,6 @@ macro_rules! name {
             }
 
             /// The name as a text.
-            #[must_use]
             pub fn as_str(&self) -> &str {
                 &self.0
             }

@@ -19,49 +19,41 @@ impl Nanos {
     pub const ZERO: Self = Self(0);
 
     /// Makes a span from nanoseconds.
-    #[must_use]
     pub const fn new(nanos: i64) -> Self {
         Self(nanos)
     }
 
     /// Makes a span from milliseconds.
-    #[must_use]
     pub const fn from_millis(millis: i64) -> Self {
         Self(millis.saturating_mul(1_000_000))
     }
 
     /// Makes a span from seconds.
-    #[must_use]
     pub const fn from_secs(secs: i64) -> Self {
         Self(secs.saturating_mul(1_000_000_000))
     }
 
     /// The nanoseconds.
-    #[must_use]
     pub const fn get(self) -> i64 {
         self.0
     }
 
     /// Whether the span is zero, as an unset field is.
-    #[must_use]
     pub const fn is_zero(&self) -> bool {
         self.0 == 0
     }
 
     /// Whether time would go back.
-    #[must_use]
     pub const fn is_negative(self) -> bool {
         self.0 < 0
     }
 
     /// The span as a duration; negative ones are zero.
-    #[must_use]
     pub fn to_duration(self) -> Duration {
         u64::try_from(self.0).map_or(Duration::ZERO, Duration::from_nanos)
     }
 
     /// The span as a duration if it is above zero.
-    #[must_use]
     pub fn positive(self) -> Option<Duration> {
         u64::try_from(self.0).ok().filter(|nanos| *nanos > 0).map(Duration::from_nanos)
     }

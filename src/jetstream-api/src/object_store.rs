@@ -24,31 +24,26 @@ pub const CHUNK_LEN_DEFAULT: u32 = 128 * 1024;
 const DIGEST_PREFIX: &str = "SHA-256=";
 
 /// The stream of an object store.
-#[must_use]
 pub fn stream_name(bucket: &BucketName) -> String {
     format!("{STREAM_PREFIX}{}", bucket.as_str())
 }
 
 /// The object store that a stream holds, if it holds one.
-#[must_use]
 pub fn bucket_of_stream(stream: &str) -> Option<BucketName> {
     BucketName::new(stream.strip_prefix(STREAM_PREFIX)?).ok()
 }
 
 /// The subject of an object's chunks.
-#[must_use]
 pub fn chunk_subject(bucket: &BucketName, nuid: &str) -> String {
     format!("$O.{}.C.{nuid}", bucket.as_str())
 }
 
 /// The subject of an object's description.
-#[must_use]
 pub fn meta_subject(bucket: &BucketName, object: &str) -> String {
     format!("$O.{}.M.{}", bucket.as_str(), BASE64URL.encode(object.as_bytes()))
 }
 
 /// The object whose description has this subject.
-#[must_use]
 pub fn object_of_subject(bucket: &BucketName, subject: &str) -> Option<String> {
     let encoded = subject.strip_prefix("$O.")?.strip_prefix(bucket.as_str())?.strip_prefix(".M.")?;
     let bytes = BASE64URL_NOPAD.decode(encoded.trim_end_matches('=').as_bytes()).ok()?;
@@ -56,19 +51,16 @@ pub fn object_of_subject(bucket: &BucketName, subject: &str) -> Option<String> {
 }
 
 /// A digest as descriptions hold it.
-#[must_use]
 pub fn digest_text(digest: &[u8]) -> String {
     format!("{DIGEST_PREFIX}{}", BASE64URL.encode(digest))
 }
 
 /// The digest of bytes that are at hand as a whole.
-#[must_use]
 pub fn digest_of(bytes: &[u8]) -> String {
     digest_text(&Sha256::digest(bytes))
 }
 
 /// The bytes of a digest; `None` if it is of another kind or not valid. Padding may be missing.
-#[must_use]
 pub fn parse_digest(text: &str) -> Option<Vec<u8>> {
     BASE64URL_NOPAD.decode(text.strip_prefix(DIGEST_PREFIX)?.trim_end_matches('=').as_bytes()).ok()
 }
@@ -76,27 +68,20 @@ pub fn parse_digest(text: &str) -> Option<Vec<u8>> {
 /// How an object store is set up.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ObjectStoreConfig {
-    /// What it is for.
     pub description: String,
     /// How long objects live.
     pub ttl: Option<Duration>,
-    /// The most bytes.
     pub bytes_max: Option<i64>,
-    /// Where objects are kept.
     pub storage: StorageType,
     /// How many copies there are; 0 is 1.
     pub replicas: u8,
-    /// On which servers.
     pub placement: Option<Placement>,
-    /// Whether blocks are compressed.
     pub is_compressed: bool,
     /// What is noted about it.
     pub metadata: BTreeMap<String, String>,
 }
 
 impl ObjectStoreConfig {
-    /// The configuration of the store's stream.
-    #[must_use]
     pub fn to_stream(&self, bucket: &BucketName) -> StreamConfig {
         let name = bucket.as_str();
         StreamConfig {
@@ -122,12 +107,9 @@ impl ObjectStoreConfig {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ObjectInfo {
-    /// Its name.
     pub name: String,
-    /// What it is.
     #[serde(skip_serializing_if = "is_empty")]
     pub description: String,
-    /// Its headers.
     #[serde(skip_serializing_if = "is_empty")]
     pub headers: BTreeMap<String, Vec<String>>,
     /// What is noted about it.
@@ -140,7 +122,6 @@ pub struct ObjectInfo {
     pub bucket: String,
     /// The id of its chunks.
     pub nuid: String,
-    /// Its bytes.
     pub size: u64,
     /// When it was stored; whoever reads it fills this in from the message.
     #[serde(with = "time_or_zero")]
@@ -150,7 +131,6 @@ pub struct ObjectInfo {
     /// Its digest; see [`parse_digest`].
     #[serde(skip_serializing_if = "is_empty")]
     pub digest: String,
-    /// Whether it is gone.
     #[serde(skip_serializing_if = "is_empty")]
     pub deleted: bool,
 }
@@ -171,7 +151,6 @@ pub struct ObjectOptions {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ObjectLink {
-    /// The store.
     pub bucket: String,
     /// The object; empty for the whole store.
     #[serde(skip_serializing_if = "is_empty")]

@@ -34,7 +34,6 @@ pub struct PendingPage {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PendingMessage {
-    /// Its sequence in the stream.
     pub stream_seq: u64,
     /// Its subject; empty for the system account, and if it cannot be read.
     #[serde(skip_serializing_if = "is_empty")]

@@ -72,9 +72,7 @@ pub struct Plan {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PlanStep {
-    /// The stream's account.
     pub account: String,
-    /// The stream.
     pub stream: String,
     /// The names of its servers before; when leaders are balanced, that of its leader.
     pub from: Vec<String>,

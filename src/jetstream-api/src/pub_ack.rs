@@ -12,11 +12,9 @@ use crate::omit::is_empty;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PubAck {
-    /// The stream.
     pub stream: String,
     /// The message's sequence; of a batch the last one's.
     pub seq: u64,
-    /// The server's domain.
     #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
     /// Whether the message was there already.
@@ -49,7 +47,6 @@ pub struct PubAckResponse {
 
 impl PubAckResponse {
     /// The answer of a stream that refuses a message.
-    #[must_use]
     pub fn refused(stream: &str, error: ApiError) -> Self {
         Self { error: Some(error), ack: Some(PubAck { stream: stream.to_owned(), ..PubAck::default() }) }
     }
@@ -91,12 +88,7 @@ pub enum BatchFlow {
         seq: u64,
     },
     /// A message was refused.
-    Err {
-        /// Its batch sequence.
-        seq: u64,
-        /// Why.
-        error: ApiError,
-    },
+    Err { seq: u64, error: ApiError },
 }
 
 /// The payload that a counter's message is stored with.

@@ -49,7 +49,6 @@ pub enum AckKind<'a> {
 
 impl<'a> AckKind<'a> {
     /// Understands the body of an acknowledgement; `None` for what is none, which is ignored.
-    #[must_use]
     pub fn parse(body: &'a [u8]) -> Option<Self> {
         match body {
             b"" | b"+ACK" | b"+OK" => Some(Self::Ack),
@@ -102,7 +101,6 @@ pub enum FastBatchOp {
 /// Source: ADR-50, batch publishing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FastBatchReply<'a> {
-    /// The batch.
     pub id: &'a str,
     /// How often acknowledgements are wanted at first: after this many messages.
     pub flow: u16,
@@ -121,7 +119,6 @@ const FLOW_DEFAULT: u16 = 10;
 
 impl<'a> FastBatchReply<'a> {
     /// Understands a reply subject. `None`: it is no fast batch. An error: it means to be one (10206).
-    #[must_use]
     pub fn parse(reply: &'a str) -> Option<Result<Self, InvalidBatchPattern>> {
         let rest = reply.strip_suffix(FAST_BATCH_SUFFIX).filter(|rest| !rest.is_empty())?;
         Some(Self::parse_tokens(rest).ok_or(InvalidBatchPattern))

@@ -33,7 +33,6 @@ pub struct StreamRescued {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MetaBootstrapped {
-    /// Whether the server agrees.
     #[serde(skip_serializing_if = "is_empty")]
     pub success: bool,
 }
@@ -42,7 +41,6 @@ pub struct MetaBootstrapped {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MetaUpgradeRequest {
-    /// The new level.
     pub level: u32,
 }
 
@@ -59,7 +57,6 @@ pub struct MetaUpgraded {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamHashRequest {
-    /// The name of the server.
     pub server: String,
     /// The first sequence of the range.
     pub first_seq: u64,

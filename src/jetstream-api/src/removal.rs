@@ -38,7 +38,6 @@ pub fn check_message_delete(config: &StreamConfig) -> Result<(), ApiError> {
 }
 
 /// The error for a message that was to be deleted, and does not exist.
-#[must_use]
 pub fn missing_message(storage: StorageType, state: &StreamState, seq: u64) -> ApiError {
     let failed = |why: &str| ErrorCode::StreamMsgDeleteFailed.because(why);
     match storage {

@@ -81,7 +81,6 @@ fn is_blank_object(body: &[u8]) -> bool {
 /// `STREAM.CREATE` and `STREAM.UPDATE`: a configuration, and how strictly it is taken.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct StreamConfigRequest {
-    /// The configuration.
     #[serde(flatten)]
     pub config: StreamConfig,
     /// Whether silent corrections are refused.
@@ -118,11 +117,8 @@ words! {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CreateConsumerRequest {
-    /// The stream.
     pub stream_name: String,
-    /// The configuration.
     pub config: ConsumerConfig,
-    /// What is wanted.
     pub action: ConsumerAction,
     /// Whether silent corrections are refused.
     #[serde(skip_serializing_if = "is_empty")]
@@ -183,7 +179,6 @@ pub struct PurgeRequest {
     /// Only messages of these subjects.
     #[serde(skip_serializing_if = "is_empty")]
     pub filter: String,
-    /// How many messages stay.
     #[serde(skip_serializing_if = "is_empty")]
     pub keep: u64,
 }
@@ -192,7 +187,6 @@ pub struct PurgeRequest {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MsgDeleteRequest {
-    /// The message.
     pub seq: u64,
     /// Whether its bytes may stay on disk.
     #[serde(skip_serializing_if = "is_empty")]
@@ -212,10 +206,8 @@ pub struct MsgGetRequest {
     /// The next message of these subjects.
     #[serde(skip_serializing_if = "is_empty")]
     pub next_by_subj: String,
-    /// How many messages.
     #[serde(skip_serializing_if = "is_empty")]
     pub batch: i64,
-    /// How many bytes.
     #[serde(skip_serializing_if = "is_empty")]
     pub max_bytes: i64,
     /// Messages from this time on.
@@ -274,13 +266,11 @@ pub struct SnapshotRequest {
 
 impl SnapshotRequest {
     /// The length of a chunk: 128 KiB unless asked for, between 1 KiB and 1 MiB.
-    #[must_use]
     pub fn chunk_len(&self) -> usize {
         clamped(self.chunk_size, 128 << 10, 1 << 20)
     }
 
     /// How many bytes may be on their way: 8 MiB unless asked for, between 1 KiB and 32 MiB.
-    #[must_use]
     pub fn window_len(&self) -> usize {
         clamped(self.window_size, 8 << 20, 32 << 20)
     }
@@ -298,7 +288,6 @@ fn clamped(wanted: i64, default: usize, max: usize) -> usize {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RestoreRequest {
-    /// The stream's configuration.
     pub config: StreamConfig,
     /// Its state when it was saved.
     pub state: StreamState,
@@ -337,10 +326,8 @@ pub struct NextRequest {
     /// How long it waits; 0 is until the client goes.
     #[serde(skip_serializing_if = "is_empty")]
     pub expires: Nanos,
-    /// How many messages.
     #[serde(skip_serializing_if = "is_empty")]
     pub batch: i64,
-    /// How many bytes.
     #[serde(skip_serializing_if = "is_empty")]
     pub max_bytes: i64,
     /// Whether it goes when there is nothing.
@@ -387,7 +374,6 @@ pub struct RemovePeerRequest {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerRemoveRequest {
-    /// The server's name.
     pub peer: String,
     /// Its id, which wins over the name.
     #[serde(skip_serializing_if = "is_empty")]
@@ -409,10 +395,8 @@ pub struct StreamMoveRequest {
     /// The server to leave.
     #[serde(skip_serializing_if = "is_empty")]
     pub server: String,
-    /// Its cluster.
     #[serde(skip_serializing_if = "is_empty")]
     pub cluster: String,
-    /// Its domain.
     #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
     /// Tags of the servers to go to.

@@ -43,31 +43,26 @@ pub trait ResponseBody: Serialize + Default {
 /// An answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Response<T> {
-    /// The type.
     pub r#type: &'static str,
     /// Why the request was refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<ApiError>,
-    /// The body.
     #[serde(flatten)]
     pub body: T,
 }
 
 impl<T: ResponseBody> Response<T> {
     /// An answer that grants a request.
-    #[must_use]
     pub fn new(body: T) -> Self {
         Self { r#type: T::TYPE, error: None, body }
     }
 
     /// An answer that refuses a request.
-    #[must_use]
     pub fn refused(error: ApiError) -> Self {
         Self { r#type: T::TYPE, error: Some(error), body: T::default() }
     }
 
     /// Either, from a result.
-    #[must_use]
     pub fn from_result(result: Result<T, ApiError>) -> Self {
         match result {
             Ok(body) => Self::new(body),
@@ -76,7 +71,6 @@ impl<T: ResponseBody> Response<T> {
     }
 
     /// The bytes to send.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         json::encode(self)
     }
@@ -100,7 +94,6 @@ pub fn decode_response<T: ResponseBody>(text: &[u8]) -> Result<Result<T, ApiErro
 }
 
 /// A refusal that concerns no request in particular.
-#[must_use]
 pub fn encode_system_refusal(error: ApiError) -> Vec<u8> {
     json::encode(&Response { r#type: SYSTEM_RESPONSE, error: Some(error), body: Empty {} })
 }
@@ -112,9 +105,7 @@ struct Empty {}
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Page {
-    /// All entries.
     pub total: u64,
-    /// How many were skipped.
     pub offset: u64,
     /// How many are shown at most.
     pub limit: u64,
@@ -123,7 +114,6 @@ pub struct Page {
 impl Page {
     /// The range of entries that a page of `limit` from `offset` shows, and what the answer says of it. An offset
     /// beyond the end shows nothing and is said to be the end, as in the Go server; a negative one is none.
-    #[must_use]
     pub fn cut(total: usize, offset: i64, limit: usize) -> (std::ops::Range<usize>, Self) {
         let start = usize::try_from(offset).unwrap_or(0).min(total);
         let end = start.saturating_add(limit).min(total);
@@ -155,7 +145,6 @@ macro_rules! success_bodies {
         #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(default)]
         pub struct $shape {
-            /// Whether it was done.
             #[serde(skip_serializing_if = "is_empty")]
             pub success: bool,
         }
@@ -216,7 +205,6 @@ plain_bodies! {
 /// `INFO`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct AccountInfoGiven {
-    /// Usage and limits.
     #[serde(flatten)]
     pub info: Option<AccountInfo>,
 }
@@ -224,7 +212,6 @@ pub struct AccountInfoGiven {
 /// `STREAM.CREATE`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct StreamCreated {
-    /// The stream.
     #[serde(flatten)]
     pub info: Option<StreamInfo>,
     /// Whether it is there now; it may have been before.
@@ -235,7 +222,6 @@ pub struct StreamCreated {
 /// `STREAM.UPDATE`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct StreamUpdated {
-    /// The stream.
     #[serde(flatten)]
     pub info: Option<StreamInfo>,
 }
@@ -246,7 +232,6 @@ pub struct StreamInfoGiven {
     /// The page of subjects; all zero unless they were asked for.
     #[serde(flatten)]
     pub page: Page,
-    /// The stream.
     #[serde(flatten)]
     pub info: Option<StreamInfo>,
 }
@@ -254,7 +239,6 @@ pub struct StreamInfoGiven {
 /// `CONSUMER.CREATE` and `CONSUMER.DURABLE.CREATE`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ConsumerCreated {
-    /// The consumer.
     #[serde(flatten)]
     pub info: Option<ConsumerInfo>,
 }
@@ -262,7 +246,6 @@ pub struct ConsumerCreated {
 /// `CONSUMER.INFO`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ConsumerInfoGiven {
-    /// The consumer.
     #[serde(flatten)]
     pub info: Option<ConsumerInfo>,
 }
@@ -270,7 +253,6 @@ pub struct ConsumerInfoGiven {
 /// `CONSUMER.RESET`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ConsumerReset {
-    /// The consumer.
     #[serde(flatten)]
     pub info: Option<ConsumerInfo>,
     /// Where it goes on.
@@ -349,9 +331,7 @@ impl ResponseBody for ConsumerReset {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamNames {
-    /// All entries.
     pub total: u64,
-    /// How many were skipped.
     pub offset: u64,
     /// How many are shown at most.
     pub limit: u64,
@@ -364,13 +344,10 @@ pub struct StreamNames {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamList {
-    /// All entries.
     pub total: u64,
-    /// How many were skipped.
     pub offset: u64,
     /// How many are shown at most.
     pub limit: u64,
-    /// The streams.
     pub streams: Vec<StreamInfo>,
     /// Streams that did not answer.
     #[serde(skip_serializing_if = "is_empty")]
@@ -384,10 +361,8 @@ pub struct StreamList {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamPurged {
-    /// Whether it was done.
     #[serde(skip_serializing_if = "is_empty")]
     pub success: bool,
-    /// How many messages went.
     pub purged: u64,
 }
 
@@ -395,10 +370,8 @@ pub struct StreamPurged {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SnapshotStarted {
-    /// The stream's configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<StreamConfig>,
-    /// Its state.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<StreamState>,
 }
@@ -415,7 +388,6 @@ pub struct RestoreStarted {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MsgGot {
-    /// The message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<StoredMessage>,
 }
@@ -424,13 +396,10 @@ pub struct MsgGot {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerNames {
-    /// All entries.
     pub total: u64,
-    /// How many were skipped.
     pub offset: u64,
     /// How many are shown at most.
     pub limit: u64,
-    /// The names.
     pub consumers: Vec<String>,
 }
 
@@ -438,13 +407,10 @@ pub struct ConsumerNames {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerList {
-    /// All entries.
     pub total: u64,
-    /// How many were skipped.
     pub offset: u64,
     /// How many are shown at most.
     pub limit: u64,
-    /// The consumers.
     pub consumers: Vec<ConsumerInfo>,
     /// Consumers that did not answer.
     #[serde(skip_serializing_if = "is_empty")]
@@ -458,7 +424,6 @@ pub struct ConsumerList {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerPaused {
-    /// Whether it is paused.
     pub paused: bool,
     /// Until when.
     #[serde(with = "time_or_zero")]
@@ -486,9 +451,7 @@ pub struct AccountPurged {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MetaRescued {
-    /// The server's name.
     pub server: String,
-    /// Its id.
     pub server_id: String,
     /// How many servers decided until now.
     #[serde(skip_serializing_if = "is_empty")]

@@ -53,7 +53,6 @@ impl Schedule {
     }
 
     /// Whether it comes again.
-    #[must_use]
     pub const fn repeats(&self) -> bool {
         match self {
             Self::At(_) => false,

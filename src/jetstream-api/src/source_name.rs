@@ -8,7 +8,6 @@ const DIGITS: &[u8; 62] = b"0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnop
 const HASH_LEN: usize = 8;
 
 /// The short hash that servers use in names: eight characters of the SHA-256 of a text.
-#[must_use]
 pub fn short_hash(text: &str) -> String {
     let digest = Sha256::digest(text.as_bytes());
     let digit = |byte: &u8| DIGITS.get(usize::from(*byte) % DIGITS.len()).copied().map_or('0', char::from);
@@ -26,7 +25,6 @@ fn joined(transforms: &[SubjectTransformConfig], side: impl Fn(&SubjectTransform
 impl StreamSource {
     /// The upstream's name with what tells it from others of that name: the first part of [`Self::index_name`] and of
     /// `Nats-Stream-Source`.
-    #[must_use]
     pub fn upstream_name(&self) -> String {
         let external = self.external.as_ref().map(|external| format!(":{}", short_hash(&external.api)));
         let consumer = self.consumer.as_ref().map(|consumer| format!(":C={}", short_hash(&consumer.name)));
@@ -34,7 +32,6 @@ impl StreamSource {
     }
 
     /// What identifies the source among those of its stream: upstream, filters and destinations.
-    #[must_use]
     pub fn index_name(&self) -> String {
         let (filter, destination) = if self.subject_transforms.is_empty() {
             (or_all(&self.filter_subject).to_owned(), ">".to_owned())
@@ -46,7 +43,6 @@ impl StreamSource {
     }
 
     /// What identifies the durable consumer that feeds the source.
-    #[must_use]
     pub fn consumer_index_name(&self) -> String {
         let external = self.external.as_ref().map(|external| format!(":{}", short_hash(&external.api)));
         let consumer = self.consumer.as_ref().map_or("", |consumer| consumer.name.as_str());

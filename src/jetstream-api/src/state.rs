@@ -16,7 +16,6 @@ use crate::time::{known_time, optional_time, time_or_zero};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamState {
-    /// Messages.
     pub messages: u64,
     /// Their bytes, as records.
     pub bytes: u64,
@@ -30,7 +29,6 @@ pub struct StreamState {
     /// When the last message was stored; `None` if there never was one.
     #[serde(with = "time_or_zero")]
     pub last_ts: Option<Timestamp>,
-    /// Subjects with messages.
     #[serde(skip_serializing_if = "is_empty")]
     pub num_subjects: u64,
     /// Messages by subject, if asked for.
@@ -45,7 +43,6 @@ pub struct StreamState {
     /// What damage took.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lost: Option<LostStreamData>,
-    /// Consumers.
     pub consumer_count: u64,
 }
 
@@ -56,7 +53,6 @@ pub struct LostStreamData {
     /// Their sequences; `null` if there are none.
     #[serde(serialize_with = "null_if_empty")]
     pub msgs: Vec<u64>,
-    /// Their bytes.
     pub bytes: u64,
     /// What else the disk has caused, each as the end of a sentence that begins with the stream. Not in nats-server.
     #[serde(skip_serializing_if = "is_empty")]
@@ -74,12 +70,9 @@ pub(crate) fn null_if_empty<T: Serialize, S: serde::Serializer>(list: &Vec<T>, t
 pub struct StreamInfo {
     /// Its configuration, with the dynamic metadata.
     pub config: StreamConfig,
-    /// When it was made.
     #[serde(with = "time_or_zero")]
     pub created: Option<Timestamp>,
-    /// Its state.
     pub state: StreamState,
-    /// The server's domain.
     #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
     /// The servers that hold it.
@@ -103,12 +96,9 @@ pub struct StreamInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamAlternate {
-    /// Its name.
     pub name: String,
-    /// Its domain.
     #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
-    /// Its cluster.
     pub cluster: String,
 }
 
@@ -131,7 +121,6 @@ pub struct StreamSourceInfo {
     /// What stands in the way.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<ApiError>,
-    /// Which messages are taken.
     #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
     /// What becomes of their subjects.
@@ -143,16 +132,13 @@ pub struct StreamSourceInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClusterInfo {
-    /// The cluster's name.
     #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
     /// The name of the group that replicates it.
     #[serde(skip_serializing_if = "is_empty")]
     pub raft_group: String,
-    /// The server that leads.
     #[serde(skip_serializing_if = "is_empty")]
     pub leader: String,
-    /// Since when.
     #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
     pub leader_since: Option<Timestamp>,
     /// Whether replication runs in the system account.
@@ -173,7 +159,6 @@ pub struct ClusterInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PeerInfo {
-    /// Its name.
     pub name: String,
     /// Whether it was seen lately and has everything.
     pub current: bool,
@@ -196,16 +181,13 @@ pub struct PeerInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredClusterInfo {
-    /// The cluster.
     #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
     /// The servers.
     #[serde(skip_serializing_if = "is_empty")]
     pub replicas: Vec<PeerInfo>,
-    /// Where it comes from.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<DesiredClusterInfoOrigin>,
-    /// How far it is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<DesiredClusterInfoStatus>,
 }
@@ -228,11 +210,9 @@ pub struct DesiredClusterInfoOrigin {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredClusterInfoStatus {
-    /// In words.
     pub description: String,
     /// What has to happen next: `meta`, `membership`, `snapshot`, `catchup`, `quorum`, `blocked` or `unavailable`.
     pub r#type: String,
-    /// What went wrong.
     #[serde(skip_serializing_if = "is_empty")]
     pub err: String,
 }
@@ -254,11 +234,8 @@ pub struct SequenceInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerInfo {
-    /// Its stream.
     pub stream_name: String,
-    /// Its name.
     pub name: String,
-    /// When it was made.
     #[serde(with = "time_or_zero")]
     pub created: Option<Timestamp>,
     /// Its configuration, with the dynamic metadata.
@@ -272,7 +249,6 @@ pub struct ConsumerInfo {
     pub num_ack_pending: u64,
     /// Messages that were sent more than once.
     pub num_redelivered: u64,
-    /// Pull requests that wait.
     pub num_waiting: u64,
     /// Messages that were not sent yet.
     pub num_pending: u64,
@@ -282,7 +258,6 @@ pub struct ConsumerInfo {
     /// Whether somebody listens on the deliver subject.
     #[serde(skip_serializing_if = "is_empty")]
     pub push_bound: bool,
-    /// Whether it is paused.
     #[serde(skip_serializing_if = "is_empty")]
     pub paused: bool,
     /// For how long still.
@@ -291,7 +266,6 @@ pub struct ConsumerInfo {
     /// When this was said.
     #[serde(with = "time_or_zero")]
     pub ts: Option<Timestamp>,
-    /// The state of its priority groups.
     #[serde(skip_serializing_if = "is_empty")]
     pub priority_groups: Vec<PriorityGroupState>,
     /// The state of its switches, if any is in force.
@@ -303,7 +277,6 @@ pub struct ConsumerInfo {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PriorityGroupState {
-    /// Its name.
     pub group: String,
     /// The id of the client that is served.
     #[serde(skip_serializing_if = "is_empty")]
@@ -317,17 +290,12 @@ pub struct PriorityGroupState {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StoredMessage {
-    /// Its subject.
     pub subject: String,
-    /// Its sequence.
     pub seq: u64,
-    /// Its header block.
     #[serde(rename = "hdrs", with = "crate::base64", skip_serializing_if = "is_empty")]
     pub headers: Vec<u8>,
-    /// Its payload.
     #[serde(with = "crate::base64", skip_serializing_if = "is_empty")]
     pub data: Vec<u8>,
-    /// When it was stored.
     #[serde(with = "known_time")]
     pub time: Timestamp,
 }

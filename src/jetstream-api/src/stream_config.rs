@@ -81,21 +81,15 @@ fn refuse_compression(raw: &str) -> String {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamConfig {
-    /// The stream's name.
     pub name: String,
-    /// What it is for.
     #[serde(skip_serializing_if = "is_empty")]
     pub description: String,
     /// The subjects that it stores.
     #[serde(skip_serializing_if = "is_empty")]
     pub subjects: Vec<String>,
-    /// How long messages stay.
     pub retention: RetentionPolicy,
-    /// The most consumers.
     pub max_consumers: i64,
-    /// The most messages.
     pub max_msgs: i64,
-    /// The most bytes.
     pub max_bytes: i64,
     /// How old messages become; 0 is unlimited.
     pub max_age: Nanos,
@@ -106,7 +100,6 @@ pub struct StreamConfig {
     pub max_msg_size: i32,
     /// What happens beyond a limit.
     pub discard: DiscardPolicy,
-    /// Where messages are kept.
     pub storage: StorageType,
     /// How many copies there are.
     pub num_replicas: i64,
@@ -194,7 +187,6 @@ pub struct ConsumerLimits {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Placement {
-    /// The cluster.
     #[serde(skip_serializing_if = "is_empty")]
     pub cluster: String,
     /// Tags that the servers must have.
@@ -241,7 +233,6 @@ pub struct StreamSource {
     /// The time to start from.
     #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
     pub opt_start_time: Option<WrittenTime>,
-    /// Which messages are taken.
     #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
     /// Which messages are taken, and what becomes of their subjects.
@@ -259,7 +250,6 @@ pub struct StreamSource {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamConsumerSource {
-    /// Its name.
     #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
     /// The subject that it delivers on.
@@ -279,7 +269,6 @@ pub struct ExternalStream {
 
 impl ExternalStream {
     /// The domain in an API prefix of the form `$JS.<domain>.API`.
-    #[must_use]
     pub fn domain(&self) -> Option<&str> {
         self.api.split('.').nth(1).filter(|domain| !domain.is_empty())
     }
@@ -287,7 +276,6 @@ impl ExternalStream {
 
 impl StreamConfig {
     /// Whether it is equal to `other`, and also has its start times in the same zones.
-    #[must_use]
     pub fn is_written_as(&self, other: &Self) -> bool {
         let texts = |config: &Self| -> Vec<String> {
             let upstreams = config.mirror.as_deref().into_iter().chain(&config.sources);
@@ -297,31 +285,26 @@ impl StreamConfig {
     }
 
     /// The limit of messages, if there is one.
-    #[must_use]
     pub fn msgs_max(&self) -> Option<u64> {
         limit(self.max_msgs)
     }
 
     /// The limit of bytes, if there is one.
-    #[must_use]
     pub fn bytes_max(&self) -> Option<u64> {
         limit(self.max_bytes)
     }
 
     /// The limit of messages on one subject, if there is one.
-    #[must_use]
     pub fn msgs_per_subject_max(&self) -> Option<u64> {
         limit(self.max_msgs_per_subject)
     }
 
     /// The limit of consumers, if there is one.
-    #[must_use]
     pub fn consumers_max(&self) -> Option<u64> {
         limit(self.max_consumers)
     }
 
     /// The limit of a message's length, if there is one.
-    #[must_use]
     pub fn msg_len_max(&self) -> Option<usize> {
         usize::try_from(self.max_msg_size).ok().filter(|len| *len > 0)
     }

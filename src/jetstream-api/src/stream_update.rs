@@ -9,9 +9,6 @@ use crate::stream_check::{StreamContext, check_discard, check_stream, refuse_if}
 use crate::stream_config::{DiscardPolicy, RetentionPolicy, StreamConfig};
 
 /// Checks a request to update a stream before the stream is looked up; `name` is the one in the subject.
-///
-/// # Errors
-/// What the client is told.
 pub fn check_stream_update_request(
     request: &StreamConfigRequest,
     name: &str,
@@ -78,7 +75,6 @@ fn check_what_stays_on(old: &StreamConfig, new: &StreamConfig) -> Result<(), Api
 }
 
 /// Whether a stream gets new limits for its consumers, which have to be within them.
-#[must_use]
 pub fn changes_consumer_limits(old: &StreamConfig, new: &StreamConfig) -> bool {
     let (before, after) = (old.consumer_limits, new.consumer_limits);
     (after.inactive_threshold > Nanos::ZERO && before.inactive_threshold != after.inactive_threshold)

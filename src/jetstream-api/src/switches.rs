@@ -58,7 +58,6 @@ pub mod dead_letter {
     pub const ORIGINAL_PREFIX: &str = "Original-";
 
     /// Returns the value of [`DOMAIN`]. As in the subjects of acknowledgements, `_` stands for no domain.
-    #[must_use]
     pub fn domain_name(domain: &str) -> &str {
         if domain.is_empty() { "_" } else { domain }
     }
@@ -201,7 +200,6 @@ impl Switches {
     }
 
     /// Whether none is on.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.order_by.is_none() && self.dead_letter.is_none()
     }
@@ -214,7 +212,6 @@ impl Switches {
 }
 
 /// Returns the value of a switch, unless it is missing or [`NONE`].
-#[must_use]
 pub fn value_of<'a>(metadata: &'a BTreeMap<String, String>, key: &str) -> Option<&'a str> {
     metadata.get(key).map(String::as_str).filter(|value| !value.trim().eq_ignore_ascii_case(NONE))
 }

@@ -25,7 +25,6 @@ const FAR_TEXT: &str = "9999-12-31T23:59:59Z";
 const LAYOUT: &str = "2006-01-02T15:04:05Z07:00";
 
 /// Spells a time, the zero time included.
-#[must_use]
 pub fn time_text(time: Timestamp) -> String {
     match time {
         ZERO_TIME => ZERO_TEXT.to_owned(),
@@ -48,7 +47,6 @@ pub struct WrittenTime {
 
 impl WrittenTime {
     /// Parses an RFC 3339 time.
-    #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         Self::read(text).ok().filter(|time| time.written.is_some())
     }
@@ -66,7 +64,6 @@ impl WrittenTime {
     }
 
     /// Returns the instant. Before 1678 it is [`ZERO_TIME`], and after 2262 the greatest one.
-    #[must_use]
     pub fn instant(self) -> Timestamp {
         self.instant
     }

@@ -40,7 +40,6 @@ impl AccountPolicy {
 /// What streams count against the limits of their account.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
-    /// Streams.
     pub streams: u64,
     /// Reserved bytes in memory.
     pub memory_bytes: u64,
@@ -82,19 +81,13 @@ pub enum Admitted {
 /// Everything that a configuration is checked against.
 #[derive(Clone, Copy)]
 pub struct Admission<'a> {
-    /// The account's streams.
     pub streams: &'a dyn AccountStreams,
-    /// The account's limits.
     pub policy: &'a AccountPolicy,
-    /// The server's limits.
     pub server: ServerLimits,
 }
 
 impl Admission<'_> {
     /// Decides about `STREAM.CREATE`; `name` is the one in the subject.
-    ///
-    /// # Errors
-    /// What the client receives.
     pub fn create(&self, request: &StreamConfigRequest, name: &str) -> Result<Admitted, ApiError> {
         let config = check_stream_create_request(request, name)?;
         let is_single = self.is_single();
@@ -130,9 +123,6 @@ impl Admission<'_> {
     /// Decides about `STREAM.UPDATE`, and returns the completed configuration.
     ///
     /// The caller checks the stream's consumers against it, with [`jetstream_api::check_consumer_limits`].
-    ///
-    /// # Errors
-    /// What the client receives.
     pub fn update(&self, request: &StreamConfigRequest, name: &str) -> Result<StreamConfig, ApiError> {
         let is_pedantic = request.pedantic;
         let mut config = self.with_context(&request.config, is_pedantic, |context| {
@@ -154,9 +144,6 @@ impl Admission<'_> {
     }
 
     /// Decides about `STREAM.RESTORE`, and returns the completed configuration.
-    ///
-    /// # Errors
-    /// What the client receives.
     pub fn restore(&self, config: &StreamConfig, name: &str) -> Result<StreamConfig, ApiError> {
         let mut config = config.clone();
         if config.name.is_empty() {

@@ -63,13 +63,10 @@ struct Sums {
 /// What the streams that should be on a server have reserved there.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Load {
-    /// Streams.
     pub streams: u64,
     /// Those with more than one replica.
     pub groups: u64,
-    /// Bytes in memory.
     pub memory_bytes: u64,
-    /// Bytes in files.
     pub file_bytes: u64,
 }
 
@@ -83,7 +80,6 @@ impl fmt::Debug for ClusterMetadata {
 impl ClusterMetadata {
     /// Returns metadata with these streams and no servers, for the tests of code that follows it.
     #[doc(hidden)]
-    #[must_use]
     pub fn of(streams: Vec<StreamRecord>, dropped: Vec<Dropped>) -> Self {
         let mut metadata = Self::default();
         dropped.into_iter().for_each(|it| metadata.apply(Change::DropStream(Arc::new(it))));
@@ -92,31 +88,26 @@ impl ClusterMetadata {
     }
 
     /// Returns a number that grows with each change.
-    #[must_use]
     pub fn revision(&self) -> u64 {
         self.revision
     }
 
     /// Returns the cluster; `None` before the first start.
-    #[must_use]
     pub fn cluster_id(&self) -> Option<ClusterId> {
         (self.head.group != GroupId::default()).then_some(self.head.cluster)
     }
 
     /// Returns the level of the cluster. No server writes anything above it.
-    #[must_use]
     pub fn level(&self) -> Level {
         self.head.level
     }
 
     /// Finds a stream by its number.
-    #[must_use]
     pub fn stream(&self, id: StreamId) -> Option<&Arc<StreamRecord>> {
         self.streams.get(&id)
     }
 
     /// Finds a stream by its name.
-    #[must_use]
     pub fn find(&self, account: &str, name: &str) -> Option<&Arc<StreamRecord>> {
         self.accounts.get(account)?.streams.get(name)
     }
@@ -147,13 +138,11 @@ impl ClusterMetadata {
     }
 
     /// Returns one of these definitions.
-    #[must_use]
     pub fn consumer(&self, stream: StreamId, name: &str) -> Option<&Bytes> {
         self.consumers.get(&stream)?.get(name)
     }
 
     /// Returns the number of all streams.
-    #[must_use]
     pub fn stream_count(&self) -> usize {
         self.streams.size()
     }
@@ -164,7 +153,6 @@ impl ClusterMetadata {
     }
 
     /// Returns what an account's streams with `tier` replicas have reserved. Without a tier, every replica counts.
-    #[must_use]
     pub fn totals(&self, account: &str, tier: Option<i64>) -> Totals {
         self.totals_beside(account, "", tier)
     }
@@ -186,26 +174,22 @@ impl ClusterMetadata {
     }
 
     /// Returns the evidence that a stream was deleted. It is kept for 30 days.
-    #[must_use]
     pub fn dropped(&self, id: StreamId) -> Option<&Dropped> {
         self.dropped.get(&id).map(Arc::as_ref)
     }
 
     /// Returns the same for a stream of which only its files are known.
-    #[must_use]
     pub fn find_dropped(&self, account: &str, name: &str, created: Timestamp) -> Option<&Dropped> {
         let candidates = self.dropped_by_creation.range((created, StreamId(0))..=(created, StreamId(u64::MAX)));
         candidates.filter_map(|(_, id)| self.dropped(*id)).find(|it| *it.account == *account && it.name == name)
     }
 
     /// Finds a server by its ID.
-    #[must_use]
     pub fn server(&self, id: ServerId) -> Option<&ServerRecord> {
         self.servers.get(&id)
     }
 
     /// Finds a server by its name or its peer ID.
-    #[must_use]
     pub fn server_named(&self, name: &str) -> Option<&ServerRecord> {
         self.servers().find(|it| it.info.name == name).or_else(|| self.servers().find(|it| it.peer_id() == name))
     }
@@ -216,13 +200,11 @@ impl ClusterMetadata {
     }
 
     /// Whether a server is a member that extends the cluster over a leafnode connection. It never votes in the meta group.
-    #[must_use]
     pub fn is_leafnode(&self, id: ServerId) -> bool {
         self.leafnodes.contains(&id)
     }
 
     /// Returns what is placed on a server.
-    #[must_use]
     pub fn load(&self, server: ServerId) -> Load {
         self.loads.get(&server).copied().unwrap_or_default().to_load()
     }
@@ -285,7 +267,6 @@ impl ClusterMetadata {
     }
 
     /// Returns the name of a server for people, or its ID if the metadata no longer has it.
-    #[must_use]
     pub fn name_of(&self, server: ServerId) -> String {
         self.server(server).map_or_else(|| server.to_string(), |record| record.info.name.clone())
     }

@@ -23,14 +23,12 @@ pub enum MetaOutput {
     /// Follow this metadata. It is never older than one that this server was given before, even in an earlier
     /// incarnation.
     ClusterMetadata {
-        /// The metadata.
         metadata: Arc<ClusterMetadata>,
         /// The streams whose records are new, changed or deleted; the first time, all.
         changed: Vec<StreamId>,
     },
     /// The meta leader has changed. This server is named only while it accepts requests.
     Leader(Option<ServerId>),
-    /// The one response to a request.
     Response(RequestId, Result<Done, ApiError>),
     /// Run this on any thread, and pass the result to [`Meta::handle_snapshot_written`](crate::Meta::handle_snapshot_written).
     WriteSnapshot(SnapshotJob),
@@ -52,7 +50,6 @@ pub enum MetaOutput {
 pub struct MetaStatus {
     /// How far this server is.
     pub member_state: MemberState,
-    /// The meta leader.
     pub leader: Option<ServerId>,
     /// This server's replica.
     pub group: Option<GroupStatus>,

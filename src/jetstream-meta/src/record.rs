@@ -24,7 +24,6 @@ impl fmt::Display for ClusterId {
 pub struct StreamRecord {
     /// Its number, which is never used again.
     pub id: StreamId,
-    /// Its account.
     pub account: Arc<str>,
     /// The name of its group, in nats-server's form.
     pub group_name: Arc<str>,
@@ -42,7 +41,6 @@ pub struct StreamRecord {
     pub assignment: Arc<Assignment>,
     /// Whether it runs on one server without a group.
     pub is_standalone: bool,
-    /// Its phase.
     pub phase: Phase,
     /// Where it was before the move or the scaling that is under way.
     pub origin: Option<Arc<Origin>>,
@@ -80,9 +78,7 @@ pub enum Phase {
 /// A stream before it was moved or scaled. Cancelling returns to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Origin {
-    /// Its servers.
     pub servers: Vec<ServerId>,
-    /// Their cluster.
     pub cluster: Arc<str>,
     /// Its configured number of replicas.
     pub replicas: i64,
@@ -94,7 +90,6 @@ pub struct Origin {
 
 impl StreamRecord {
     /// Returns the stream's name.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.config.name
     }
@@ -109,32 +104,27 @@ impl StreamRecord {
 
     /// Whether the metadata has a copy of the definitions of its durable consumers, because a restart or the loss of one disk
     /// can take them from the stream.
-    #[must_use]
     pub fn keeps_consumers(&self, level: Level) -> bool {
         level >= Level::SECOND && (self.replicas() == 1 || self.config.storage == StorageType::Memory)
     }
 
     /// Returns the server of a standalone stream.
-    #[must_use]
     pub fn standalone_server(&self) -> Option<ServerId> {
         self.assignment.voters.first().copied().filter(|_| self.is_standalone)
     }
 
     /// Whether `server` must run the stream. It does so even with an empty store, because the quorum recovery may ask it.
-    #[must_use]
     pub fn involves(&self, server: ServerId) -> bool {
         self.phase != Phase::Restoring && self.assignment.servers_with_data.contains(&server)
     }
 
     /// Whether this is the evidence on which `server` deletes its files of the stream.
-    #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         self.assignment.releases(server)
     }
 
     /// Whether the record is enough to delete a running replica on `server`. After a rescue, its files are checked
     /// first.
-    #[must_use]
     pub fn releases_unseen(&self, server: ServerId) -> bool {
         self.releases(server) && self.assignment.forgotten.is_none()
     }
@@ -158,13 +148,9 @@ pub(crate) fn replicas_of(config: &StreamConfig) -> usize {
 /// The evidence that a stream was deleted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dropped {
-    /// The stream.
     pub id: StreamId,
-    /// Its account.
     pub account: Arc<str>,
-    /// Its name.
     pub name: String,
-    /// When it was created.
     pub created: Timestamp,
     /// When it was deleted.
     pub time: Timestamp,
@@ -174,7 +160,6 @@ pub struct Dropped {
 
 impl Dropped {
     /// Whether `server` deletes its files and logs of the stream.
-    #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         self.only_on.as_ref().is_none_or(|servers| servers.contains(&server))
     }
@@ -185,9 +170,7 @@ impl Dropped {
 pub struct ServerInfo {
     /// `server_name`.
     pub name: String,
-    /// The name of its cluster.
     pub cluster: String,
-    /// Its JetStream domain.
     pub domain: String,
     /// `server_tags`, in lower case.
     pub tags: Vec<String>,
@@ -206,7 +189,6 @@ impl ServerInfo {
 /// A server of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerRecord {
-    /// Its ID.
     pub id: ServerId,
     /// Its configuration, as it last reported it.
     pub info: ServerInfo,
@@ -220,7 +202,6 @@ pub struct ServerRecord {
 
 impl ServerRecord {
     /// Returns the ID by which the JetStream API names the server.
-    #[must_use]
     pub fn peer_id(&self) -> String {
         short_hash(&self.info.name)
     }

@@ -27,65 +27,44 @@ pub enum Request {
     Restore(Box<StreamRequest>),
     /// `STREAM.DELETE`.
     Delete {
-        /// The account.
         account: String,
-        /// The stream.
         stream: String,
         /// `None` if the request is never repeated.
         attempt: Option<Attempt>,
     },
     /// `ACCOUNT.PURGE`.
-    PurgeAccount {
-        /// The account.
-        account: String,
-    },
+    PurgeAccount { account: String },
     /// `META.LEADER.STEPDOWN`.
     StepDown(Option<Placement>),
     /// `STREAM.PEER.REMOVE`: the replica leaves at once, and another server gets one.
     RemovePeer {
-        /// The account.
         account: String,
-        /// The stream.
         stream: String,
         /// The server's name or peer ID.
         peer: String,
     },
     /// `STREAM.PEER.EVACUATE`: the replica leaves when its successor has caught up.
     EvacuatePeer {
-        /// The account.
         account: String,
-        /// The stream.
         stream: String,
         /// The server's name or peer ID.
         peer: String,
     },
     /// `ACCOUNT.STREAM.MOVE`.
     Move {
-        /// The account.
         account: String,
-        /// The stream.
         stream: String,
         /// From where to where.
         request: StreamMoveRequest,
     },
     /// `STREAM.CANCEL_MOVE` and `ACCOUNT.STREAM.CANCEL_MOVE`.
-    CancelMove {
-        /// The account.
-        account: String,
-        /// The stream.
-        stream: String,
-    },
+    CancelMove { account: String, stream: String },
     /// `SERVER.REMOVE`.
     RemoveServer(ServerRemoveRequest),
     /// `SERVER.EVACUATE`.
     EvacuateServer(ServerRemoveRequest),
     /// Stops waiting for the missing servers of a stream that has no leader.
-    RescueStream {
-        /// The account.
-        account: String,
-        /// The stream.
-        stream: String,
-    },
+    RescueStream { account: String, stream: String },
     /// `META.RESCUE`: the connected servers replace a meta group that has lost its quorum. Any server accepts it.
     RescueMeta,
     /// `META.UPGRADE`: raises the level of the cluster to this one.
@@ -99,9 +78,7 @@ pub enum Request {
 /// A request that carries a configuration.
 #[derive(Clone, Debug, Default)]
 pub struct StreamRequest {
-    /// The account.
     pub account: String,
-    /// Its limits.
     pub policy: AccountPolicy,
     /// The stream that the request's subject names.
     pub name: String,
@@ -141,11 +118,8 @@ impl Attempt {
 /// A stream that a server brings along.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// Its account.
     pub account: String,
-    /// Its configuration.
     pub config: StreamConfig,
-    /// When it was created.
     pub created: Timestamp,
     /// The names of all servers that had a replica under nats-server; empty if only this server has the stream.
     pub servers: Vec<String>,

@@ -89,9 +89,7 @@ pub trait Observations {
 /// What the streams of a server use.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ServerUsage {
-    /// Bytes in memory.
     pub memory_bytes: u64,
-    /// Bytes in files.
     pub file_bytes: u64,
 }
 

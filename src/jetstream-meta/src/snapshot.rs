@@ -38,7 +38,6 @@ const KEY_CONTEXT: (&str, &str) = ("$SYS", "_meta_");
 /// Where a server keeps its snapshot.
 #[derive(Clone, Debug)]
 pub struct MetaFiles {
-    /// The disk.
     pub disk: Arc<dyn Disk>,
     /// A directory for the meta group alone. It is created if it is missing.
     pub directory: PathBuf,
@@ -64,7 +63,6 @@ pub struct SnapshotWritten {
 
 impl SnapshotJob {
     /// Encodes, writes and syncs the snapshot.
-    #[must_use]
     pub fn run(self) -> SnapshotWritten {
         let Self { files, snapshot, metadata } = self;
         let result = files.encode(&snapshot, &metadata).and_then(|bytes| {
@@ -220,7 +218,6 @@ pub(crate) fn decode_content(bytes: &[u8], supported: Level) -> Decoded<(RaftSna
 /// Decodes `bytes` as a control message, as an entry and as the content of a snapshot, and encodes each again if it is valid.
 ///
 /// It exists for fuzzing: no input may cause a panic, and each result must be its own result.
-#[must_use]
 pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     let entry = decode_entry(bytes, Level::SUPPORTED).map(|changes| {
         let (entry, mut metadata) = (EntryWriter::of(&changes), ClusterMetadata::default());

@@ -16,9 +16,7 @@ use crate::{ClusterMetadata, Offer};
 /// What a server has on disk under the name of a stream.
 #[derive(Clone, Debug)]
 pub struct StoredStream {
-    /// The account.
     pub account: String,
-    /// The stream's name.
     pub name: String,
     /// Its configuration and creation time, or why they cannot be read.
     pub meta: Result<(StreamConfig, Timestamp), String>,
@@ -53,9 +51,6 @@ pub enum FileAction {
 
 impl StoredStream {
     /// Reads what is on disk; `None` if there is no such stream.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn read(directory: &StoreDirectory, account: &str, name: &str) -> Result<Option<Self>, store::Error> {
         let Some(found) = directory.stream(account, name)? else { return Ok(None) };
         let mut unsupported = None;
@@ -79,7 +74,6 @@ impl StoredStream {
     }
 
     /// Whether these are the files of a replica. One that is younger than its first snapshot has only its configuration to show it.
-    #[must_use]
     pub fn is_replica(&self) -> bool {
         self.has_snapshot || self.meta.as_ref().is_ok_and(|(config, _)| config.num_replicas > 1)
     }
@@ -89,7 +83,6 @@ impl StoredStream {
     /// `has_taken_part` says that the server has, or had in this incarnation, a log of the stream under its present ID.
     /// Without one, a placement that does not list the server proves nothing: the server may have lost its ID with its
     /// log. The log must also satisfy [`Assignment::supersedes_log`](raft_group::Assignment::supersedes_log).
-    #[must_use]
     pub fn decide(&self, metadata: &ClusterMetadata, server: ServerId, has_taken_part: bool) -> FileAction {
         let record = metadata.find(&self.account, &self.name);
         let is_needed = record
@@ -132,7 +125,6 @@ impl StoredStream {
     }
 
     /// Returns the request to adopt the stream; `None` if its `meta.inf` cannot be read.
-    #[must_use]
     pub fn offer(&self, last_sequence: u64) -> Option<Offer> {
         let (config, created) = self.meta.clone().ok()?;
         let servers = self.adoption.clone().unwrap_or_default();

@@ -27,7 +27,6 @@ impl ClusterMetadata {
     }
 
     /// Returns the account and the name of a stream that exists or was deleted.
-    #[must_use]
     pub fn names_of(&self, id: StreamId) -> Option<(&str, &str)> {
         let existing = self.stream(id).map(|record| (&*record.account, record.name()));
         existing.or_else(|| self.dropped(id).map(|dropped| (&*dropped.account, &*dropped.name)))

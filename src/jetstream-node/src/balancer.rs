@@ -32,7 +32,6 @@ pub struct Balancer {
 /// A server as this one knows it from its server heartbeats.
 #[derive(Clone, Copy, Debug)]
 pub struct KnownServer<'a> {
-    /// Its ID.
     pub id: ServerId,
     /// Its name, which a new disk does not change.
     pub name: &'a str,

@@ -12,9 +12,7 @@ const STREAMS_MAX: usize = 10_000;
 /// A deleted stream whose files are kept.
 #[derive(Clone, Copy, Debug)]
 pub struct KeptSize<'a> {
-    /// Its account.
     pub account: &'a str,
-    /// When it was deleted.
     pub deleted: Timestamp,
     /// The size of its files.
     pub bytes: u64,
@@ -27,7 +25,6 @@ pub struct KeptSize<'a> {
 /// What a server can keep at one moment.
 #[derive(Clone, Copy, Debug)]
 pub struct Eviction {
-    /// The time.
     pub now: Timestamp,
     /// `keep_deleted`.
     pub keep_for: Duration,
@@ -41,7 +38,6 @@ impl Eviction {
     /// Returns the index of the stream that goes next, with the reason.
     ///
     /// What the server lacks is taken from the account that has most, so one tenant cannot push out the streams of another.
-    #[must_use]
     pub fn next(&self, kept: &[KeptSize<'_>]) -> Option<(usize, &'static str)> {
         let mut accounts = BTreeMap::<_, (usize, u64, u64)>::new();
         for stream in kept {

@@ -132,7 +132,6 @@ pub enum Sharing {
 /// Whose files are synced.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SyncTarget {
-    /// The messages.
     Messages,
     /// The state of a consumer.
     Consumer(ConsumerId),
@@ -178,13 +177,11 @@ impl Availability {
     }
 
     /// Whether this server runs the stream.
-    #[must_use]
     pub fn leads(self) -> bool {
         matches!(self, Self::Serving | Self::HandingOver)
     }
 
     /// Whether the stream has all messages here, or lags by less than a second.
-    #[must_use]
     pub fn is_current(self) -> bool {
         matches!(self, Self::Serving | Self::HandingOver | Self::Current)
     }

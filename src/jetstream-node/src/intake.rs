@@ -38,7 +38,6 @@ impl<F, Q> Default for Intake<F, Q> {
 
 impl<F, Q: Clone> Intake<F, Q> {
     /// Whether it can drop messages of this server's own clients. Otherwise the caller need not ask about those.
-    #[must_use]
     pub fn is_shared(&self) -> bool {
         self.is_shared
     }

@@ -48,7 +48,6 @@ pub struct Pull {
 
 impl Pull {
     /// Reads a pull request that has gone to `holder`, or has found no leader. Returns `None` unless its client may wait.
-    #[must_use]
     pub fn read(
         (reply, payload): (&[u8], &[u8]),
         stream: StreamId,

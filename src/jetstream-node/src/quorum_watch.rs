@@ -34,7 +34,6 @@ impl QuorumWatch {
     }
 
     /// Whether a majority of a stream's desired servers is live, and a quorum of its reported members.
-    #[must_use]
     pub fn has_quorum(record: &StreamRecord, cluster: &impl ClusterView) -> bool {
         let (desired, reported) = (&record.assignment.voters, record.assignment.reported_membership());
         desired.iter().filter(|server| cluster.is_live(**server)).count() * 2 > desired.len()

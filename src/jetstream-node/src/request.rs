@@ -37,7 +37,6 @@ const ELECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Returns the pause before a request that was `held` so long is routed again. Most waits are short, and long ones must not keep
 /// the API threads busy.
-#[must_use]
 pub fn pause_after(held: Duration) -> Duration {
     (held / 4).clamp(Duration::from_millis(1), Duration::from_millis(40))
 }
@@ -47,7 +46,6 @@ const INTEREST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the pause before a server looks again for the interest in the reply subject of a relayed request. `None` once it has
 /// `waited` so long that the client must have gone.
-#[must_use]
 pub fn pause_for_interest(waited: Duration) -> Option<Duration> {
     (waited < INTEREST_TIMEOUT).then(|| pause_after(waited))
 }
@@ -118,31 +116,26 @@ impl RequestState {
     }
 
     /// Returns its stage.
-    #[must_use]
     pub fn stage(&self) -> Stage {
         self.stage
     }
 
     /// Returns the bytes of the stream that an update is about, according to its leader; 0 if they are unknown.
-    #[must_use]
     pub fn stored_bytes(&self) -> u64 {
         self.stored_bytes
     }
 
     /// Returns the stream that the meta group has reserved for this restore; `None` if an older server has relayed the request.
-    #[must_use]
     pub fn reserved_stream(&self) -> Option<StreamId> {
         self.reserved.map(StreamId)
     }
 
     /// Whether it has waited in this stage.
-    #[must_use]
     pub fn was_held(&self) -> bool {
         !self.held.is_zero()
     }
 
     /// Whether a request that can also get a response without a leader or a new replica still waits for them.
-    #[must_use]
     pub fn awaits_election(&self) -> bool {
         self.held < ELECTION_TIMEOUT
     }
@@ -154,7 +147,6 @@ impl RequestState {
     }
 
     /// Whether a request that ends with this error is held, and not answered.
-    #[must_use]
     pub fn is_repeated_after(&self, error: &ApiError) -> bool {
         error.is(ErrorCode::ClusterNotAvail) && self.stage != Stage::Overdue
     }
@@ -178,13 +170,11 @@ impl RequestState {
     ///
     /// A server that lags behind the meta group responds when the request cannot wait any longer. It would otherwise confirm the
     /// deletion, and still acknowledge messages for the stream.
-    #[must_use]
     pub fn deleted_stream(&self) -> Option<StreamId> {
         if let Stage::Deleted { stream, .. } = self.stage { Some(StreamId(stream)) } else { None }
     }
 
     /// Decides the next step of an update from `old` to `new`.
-    #[must_use]
     pub fn plan_update(
         &self,
         cluster: &impl ClusterView,
@@ -233,7 +223,6 @@ impl RequestState {
     }
 
     /// Returns the error for a step-down that the stream's leader has refused.
-    #[must_use]
     pub fn step_down_error(&self, refusal: Refusal) -> ApiError {
         // A replica of a new stream may still be joining. The request waits for it, as for a leader.
         if refusal == Refusal::NoSuccessor && !self.awaits_election() {
@@ -246,7 +235,6 @@ impl RequestState {
 
 impl Submission {
     /// Returns the state with which a request that has succeeded goes to the server that responds for its stream.
-    #[must_use]
     pub fn next(self, done: &Done) -> RequestState {
         let record = done.streams.first();
         let reserved = record.filter(|_| matches!(self.0, Submitted::Restore)).map(|it| it.id.0);
@@ -329,7 +317,6 @@ pub fn successors(
 }
 
 /// Returns the error for a request of `account` that is [`Stage::Overdue`].
-#[must_use]
 pub fn unavailable(
     (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
     account: &str,

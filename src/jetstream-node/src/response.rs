@@ -17,7 +17,6 @@ use crate::{Availability, Tenure};
 ///
 /// The client may delete its backup after the response, so a quorum must have the messages: a group is `Running` only after it
 /// has committed an entry that follows them. The client may also publish at once, so a stream that leads here must have subscribed.
-#[must_use]
 pub fn confirms_restore(
     record: &StreamRecord,
     (shown, is_subscribed): (Availability, bool),
@@ -40,7 +39,6 @@ pub enum Settling<'a> {
     Listed,
     /// One, see [`StreamRunner::when_settled`](crate::StreamRunner::when_settled).
     Stream {
-        /// Its name.
         name: &'a str,
         /// Whether a quorum must also confirm the leader. One that was replaced could respond with an old message.
         is_read: bool,
@@ -69,7 +67,6 @@ pub enum ChangeKind {
 
 impl<'a> Settling<'a> {
     /// Returns what a request waits for.
-    #[must_use]
     pub fn of(request: ApiRequest<'a>, is_clustered: bool) -> Self {
         use {ApiRequest as Request, ConsumerVerb as ToConsumer, StreamVerb as ToStream};
         let name = match request {
@@ -104,7 +101,6 @@ impl Receipt {
     ///
     /// An error from there is the response. The request is not repeated, because it may have taken effect: a second purge would
     /// remove messages that came after the first.
-    #[must_use]
     pub fn is_awaited(self, kind: ChangeKind) -> bool {
         match kind {
             ChangeKind::Stream => true,
@@ -116,7 +112,6 @@ impl Receipt {
     }
 
     /// Returns how many messages its purge removes. `None` if only [`jetstream::Stream::purged_msgs`] knows, after the wait.
-    #[must_use]
     pub fn purged_msgs(self, purged: Purged) -> Option<u64> {
         (!self.is_replicated).then_some(purged.msgs)
     }
@@ -125,7 +120,6 @@ impl Receipt {
 /// Returns the error of a request whose files cannot be synced, or `None` if its response does not wait for the journal.
 ///
 /// It waits also if the stream or consumer existed already, since another request may just have created it.
-#[must_use]
 pub fn creation_failure(request: &ApiRequest<'_>) -> Option<fn() -> ApiError> {
     if matches!(request, ApiRequest::Stream(StreamVerb::Create, _)) {
         Some(no_stream_store)
@@ -137,13 +131,11 @@ pub fn creation_failure(request: &ApiRequest<'_>) -> Option<fn() -> ApiError> {
 }
 
 /// Returns the error for a new stream whose store cannot be created. The log has the reason.
-#[must_use]
 pub fn no_stream_store() -> ApiError {
     ErrorCode::StreamCreate.because("error creating store for stream")
 }
 
 /// The same for a consumer.
-#[must_use]
 pub fn no_consumer_store() -> ApiError {
     ErrorCode::ConsumerCreate.because("error creating store for consumer")
 }

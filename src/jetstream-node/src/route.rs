@@ -40,7 +40,6 @@ pub enum Stage {
     },
     /// The meta group has deleted the stream. Its last leader responds when it has withdrawn its interest.
     Deleted {
-        /// The stream.
         stream: u64,
         /// Its last leader.
         leader: Option<u64>,
@@ -120,7 +119,6 @@ pub trait ClusterView {
 }
 
 /// Returns a stream that clients can use. The name of a stream that is being restored is only reserved.
-#[must_use]
 pub fn visible<'a>(metadata: &'a ClusterMetadata, account: &str, name: &str) -> Option<&'a Arc<StreamRecord>> {
     metadata.find(account, name).filter(|record| record.phase != Phase::Restoring)
 }
@@ -149,7 +147,6 @@ pub struct Routing<'a, V> {
 
 impl<V: ClusterView> Routing<'_, V> {
     /// The one place that decides who responds.
-    #[must_use]
     pub fn responder(&self, request: ApiRequest<'_>, stage: Stage) -> Responder {
         use {ApiRequest as Request, StreamVerb as Verb};
         let (own, meta_leader) = (self.cluster.id(), self.cluster.meta_leader().into());
@@ -203,7 +200,6 @@ impl<V: ClusterView> Routing<'_, V> {
 
     /// Whether a request gets its error at once instead of waiting for a leader: it lists the consumers of a stream whose servers are
     /// all offline. Reports and exporters send one for each stream in turn, so the waits would add up.
-    #[must_use]
     pub fn fails_at_once(&self, request: ApiRequest<'_>) -> bool {
         let (ApiRequest::ConsumerList(stream) | ApiRequest::ConsumerNames(stream)) = request else { return false };
         let is_offline = |record: &Arc<StreamRecord>| {
@@ -260,7 +256,6 @@ impl<V: ClusterView> Routing<'_, V> {
     }
 
     /// The one server of this cluster that does not drop its copy of a request from a hub.
-    #[must_use]
     pub fn keeper_of_copy(&self, responder: Responder) -> ServerId {
         if let Responder::Server(server) = responder
             && self.is_near(server)

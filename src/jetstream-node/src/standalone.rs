@@ -130,7 +130,6 @@ enum Job {
 
 impl MaintenanceStep {
     /// Returns the first step. `is_checkpoint`: the time of an [`Effect::CheckpointAt`] has come.
-    #[must_use]
     pub fn first(is_checkpoint: bool) -> Self {
         Self { is_checkpoint, stage: Stage::First }
     }
@@ -138,7 +137,6 @@ impl MaintenanceStep {
 
 impl MaintenanceJob {
     /// Does the job. The caller passes the result to the runner, unless it has seen [`Effect::CloseFiles`].
-    #[must_use]
     pub fn run(self) -> MaintenanceStep {
         let stage = match self.job {
             Job::WriteStates(writes) => Stage::StatesWritten(writes.run()),

@@ -24,7 +24,6 @@ const MEMORY_RECORD_LEN_MAX: usize = 256 << 20;
 /// Where and how a server stores streams.
 #[derive(Clone, Debug)]
 pub struct Storage {
-    /// The store directory.
     pub directory: StoreDirectory,
     /// Whether it has keys.
     pub is_encrypted: bool,
@@ -91,7 +90,6 @@ struct Unfinished<'a> {
 
 impl Storage {
     /// Returns the settings of a standalone stream's store.
-    #[must_use]
     pub fn store_config(&self, config: &StreamConfig) -> StoreConfig {
         let usual = store_config(config, self.is_encrypted, self.durability);
         let is_local = config.storage == StorageType::Memory && !self.is_clustered;
@@ -171,7 +169,6 @@ impl Storage {
     }
 
     /// Whether the files of a stream that ends in this way can be undeleted.
-    #[must_use]
     pub fn keeps(&self, fate: Fate) -> bool {
         self.keeps_deleted && fate == Fate::Drop
     }
@@ -180,7 +177,6 @@ impl Storage {
     /// [`Deletion::log_end`]. A fault is logged, and does not prevent the deletion.
     ///
     /// After a kill, only the log has the latest messages and consumers, and it is removed with the stream.
-    #[must_use]
     pub fn apply_logs(
         &self,
         (account, name): (&str, &str),
@@ -219,9 +215,6 @@ impl Storage {
     /// Removes the files of a deleted stream that does not run, or returns where they are kept.
     ///
     /// Files that cannot be kept are removed, because a deletion is the way out of a full disk.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn end_files(
         &self,
         (account, name): (&str, &str),
@@ -256,7 +249,6 @@ impl Storage {
     }
 
     /// Returns the names of all streams on disk. What cannot be listed is logged.
-    #[must_use]
     pub fn stream_names(&self) -> Vec<StreamName> {
         let unlisted = |error| tracing::error!("JetStream cannot list its streams: {error}");
         let mut names = Vec::new();
@@ -272,7 +264,6 @@ impl Storage {
     /// [`Reconciler::handle_start`](crate::Reconciler::handle_start). `is_new`: it has no cluster yet.
     ///
     /// The store directory records the decision, because the server has a cluster when it restarts in the middle of the adoption.
-    #[must_use]
     pub fn begin_adoption(&self, is_new: bool, has_inventory: bool) -> bool {
         let brings_streams = is_new && (has_inventory || !self.stream_names().is_empty());
         if brings_streams && let Err(error) = self.directory.set_adopting(true) {
@@ -283,7 +274,6 @@ impl Storage {
 
     /// Returns the streams on disk that a cluster without streams would be offered, for
     /// [`Meta::handle_own_streams`](jetstream_meta::Meta::handle_own_streams). The reconciler reports those that cannot be read.
-    #[must_use]
     pub fn own_streams(&self) -> Vec<Offer> {
         let (empty, read) = (ClusterMetadata::default(), |(account, name): StreamName| {
             StoredStream::read(&self.directory, &account, &name).ok()?

@@ -8,7 +8,6 @@ use jetstream_api::StreamConfig;
 use jetstream_api::leftovers::Leftover;
 
 /// Keeps one replica of each stream, and puts the newest stream first.
-#[must_use]
 pub fn latest_replicas(all: Vec<Leftover>, are_servers_missing: bool) -> Vec<Leftover> {
     let mut streams = BTreeMap::<_, Vec<_>>::new();
     for replica in all {
@@ -55,7 +54,6 @@ pub fn keep_identity(stream: &mut Leftover) {
 }
 
 /// Whether a configuration is that of a deleted stream, with its true time of creation or without one.
-#[must_use]
 pub fn is_config_of(stream: &Leftover, config: &StreamConfig) -> bool {
     stream.config.clone().is_some_and(|mut kept| {
         kept.set_first_created(config.first_created().and(first_created(stream)));

@@ -6,17 +6,11 @@ use store_format::FormatError;
 /// A replica cannot continue on this server. It never becomes a response to a client.
 #[derive(Debug, thiserror::Error)]
 pub enum LocalFault {
-    /// The store failed.
     #[error(transparent)]
     Store(#[from] store::Error),
     /// An entry is damaged, or was written by a newer version.
     #[error("entry {index} cannot be read: {source}")]
-    Entry {
-        /// Its index.
-        index: u64,
-        /// What is wrong.
-        source: FormatError,
-    },
+    Entry { index: u64, source: FormatError },
     /// A snapshot has the right checksum, but was written by a newer version.
     #[error("the Raft snapshot cannot be read: {0}")]
     Snapshot(#[source] FormatError),
@@ -30,22 +24,15 @@ pub enum LocalFault {
     },
     /// A leader was given an entry that it did not propose; it has to resign first.
     #[error("entry {index} is from another leader")]
-    OtherLeader {
-        /// Its index.
-        index: u64,
-    },
+    OtherLeader { index: u64 },
     /// A change names a consumer that the replica does not have.
     #[error("there is no consumer in slot {slot}")]
-    NoConsumer {
-        /// The slot.
-        slot: u64,
-    },
+    NoConsumer { slot: u64 },
     /// The configuration of a stream or consumer cannot be used.
     #[error("the configuration of {name} cannot be used: {problem}")]
     Config {
         /// The stream or consumer.
         name: String,
-        /// What is wrong.
         problem: String,
     },
     /// A newer version has configured the stream or a consumer.
@@ -66,8 +53,5 @@ pub enum LocalFault {
     },
     /// An earlier fault may have left a part of a round in the state.
     #[error("the replica has stopped: {reason}")]
-    Stopped {
-        /// The first fault.
-        reason: String,
-    },
+    Stopped { reason: String },
 }

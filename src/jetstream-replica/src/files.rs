@@ -34,13 +34,10 @@ type StopConsumer = fn(FileConsumerStore) -> store::Result<()>;
 /// Where a replica is kept on this server. Its methods wait for the disk; a stream in memory has no files.
 #[derive(Clone, Debug)]
 pub struct ReplicaFiles {
-    /// The server's store directory.
     pub directory: StoreDirectory,
-    /// The stream's account.
     pub account: String,
     /// When the stream was created.
     pub created: Timestamp,
-    /// Whether it has files.
     pub storage: StorageType,
     /// The stream's name, and this server's settings for its store.
     pub local: StoreConfig,
@@ -51,7 +48,6 @@ pub struct ReplicaFiles {
 pub enum FoundFiles {
     /// No message and no consumer.
     Nothing,
-    /// A snapshot.
     WithSnapshot(Box<FoundSnapshot>),
     /// Messages or consumers without a snapshot.
     WithoutSnapshot,
@@ -62,7 +58,6 @@ pub enum FoundFiles {
 impl ReplicaFiles {
     /// Looks at the files. It finishes an installation that a crash has interrupted, and restores metadata from its
     /// second copy.
-    #[must_use]
     pub fn find(&self) -> FoundFiles {
         let Some(location) = self.location() else { return FoundFiles::Nothing };
         // Without the stream's key the snapshot cannot be read, which is reported below.
@@ -83,17 +78,11 @@ impl ReplicaFiles {
     /// A log that was never compacted replaces files without a snapshot. But the removal of a log is not synced, so a power failure
     /// can bring back that of a group which the stream has left. If the stream has been scaled up again by then, the cluster metadata
     /// no longer shows that, and replaying the log would drop all that was acknowledged in between.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub(crate) fn has_left_group(&self) -> Result<bool, LocalFault> {
         Ok(self.location().is_some() && self.directory.label(&self.account, self.name(), Label::Standalone)?.is_some())
     }
 
     /// Opens the replica as [`FoundSnapshot::open`] does, and writes its metadata if that is damaged or outdated.
-    ///
-    /// # Errors
-    /// As there.
     pub fn open(&self, snapshot: FoundSnapshot) -> Result<Applied, LocalFault> {
         self.write_meta(&snapshot.config)?;
         snapshot.open(&self.local)
@@ -137,9 +126,6 @@ impl ReplicaFiles {
 
     /// Makes a replica of a running stream, with its consumers, message IDs, schedules and sources. No sync may be under way.
     /// Also returns the subscriptions of mirrors and sources that end. Until the first snapshot, a crash leaves the stream as it was.
-    ///
-    /// # Errors
-    /// The store fails.
     pub fn adopt(
         &self,
         stream: Stream,
@@ -248,9 +234,6 @@ impl ReplicaFiles {
     }
 
     /// Writes the stream's `meta.inf`, unless it has this configuration.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn write_meta(&self, config: &StreamConfig) -> Result<(), LocalFault> {
         Ok(self.mend_directory(config, false)?)
     }
@@ -274,9 +257,6 @@ impl ReplicaFiles {
     }
 
     /// Stops so that the files need no snapshot, for the offline commands. The snapshot that it leaves belongs to no group.
-    ///
-    /// # Errors
-    /// As [`ReplicaFiles::stop`].
     pub fn settle(&self, mut applied: Applied, now: Timestamp) -> Result<(), LocalFault> {
         finish_maintenance(&mut applied, &Group::default(), now)?;
         self.stop_with(applied, &Group::default(), |mut store| store.stop())
@@ -294,9 +274,6 @@ impl ReplicaFiles {
     }
 
     /// Deletes the files, durably. The replica's [`Applied`] must be dropped.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn delete(&self) -> Result<(), LocalFault> {
         self.location().map_or(Ok(()), |_| Ok(self.directory.delete_stream(&self.account, self.name())?))
     }
@@ -474,7 +451,6 @@ fn read_unsupported(
 }
 
 /// Whether [`ReplicaFiles::adopt`] can take an offline consumer of a stream with one replica along. It reads the consumer's files.
-#[must_use]
 pub fn can_replicate(directory: &StoreDirectory, (account, stream): (&str, &str), consumer: &str) -> bool {
     let found = directory.consumers(account, stream).unwrap_or_default().into_iter().find(|it| it.name == consumer);
     found.is_none_or(|found| matches!(read_unsupported(directory, (account, stream), found), Ok(Some(_))))

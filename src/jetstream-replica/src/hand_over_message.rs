@@ -32,9 +32,7 @@ pub struct HandOverMessage<'a> {
 pub enum HandOverStep<'a> {
     /// The leader transfers its leadership.
     Begin {
-        /// Its group.
         group: GroupId,
-        /// Its term.
         term: Term,
         /// Whether a client has asked for that.
         is_requested: bool,
@@ -56,7 +54,6 @@ impl<'a> HandOverMessage<'a> {
     pub const LEVEL: Level = Level::SECOND;
 
     /// Returns the bytes; `None` for a kind of input that is not passed on.
-    #[must_use]
     pub fn encode(&self) -> Option<Vec<u8>> {
         let mut out = vec![TAG];
         out.extend(self.token.to_le_bytes());
@@ -82,7 +79,6 @@ impl<'a> HandOverMessage<'a> {
     }
 
     /// Reverses [`Self::encode`]; `None` for any other control message.
-    #[must_use]
     pub fn decode(bytes: &'a [u8]) -> Option<Self> {
         let rest = &mut bytes.strip_prefix(&[TAG])?;
         let token = take_number(rest)?;

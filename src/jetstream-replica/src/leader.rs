@@ -93,7 +93,6 @@ impl StreamLeader {
     }
 
     /// The applied state.
-    #[must_use]
     pub fn applied(&self) -> &Applied {
         self.stream.store_as_ref::<LeaderStore>().expect(ITS_STORE).applied()
     }
@@ -138,9 +137,6 @@ impl StreamLeader {
     }
 
     /// Records a configuration of the meta log with its version, as [`Stream::update`].
-    ///
-    /// # Errors
-    /// The store fails.
     pub fn configure(
         &mut self,
         config: StreamConfig,
@@ -200,9 +196,6 @@ impl StreamLeader {
     }
 
     /// Applies the next committed entry and acknowledges what it makes durable. [`Stream::deliver`] is due afterwards.
-    ///
-    /// # Errors
-    /// As [`LeaderStore::apply`].
     pub fn apply(&mut self, id: EntryId, bytes: &[u8], context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
         if self.store().apply(id, bytes)? {
             self.stream.handle_applied(context);

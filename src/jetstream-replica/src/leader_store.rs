@@ -66,7 +66,6 @@ struct SourcePositions {
 
 impl LeaderStore {
     /// The store of a replica that has applied the first entry of its own term.
-    #[must_use]
     pub fn new(applied: Applied) -> Self {
         Self::starting_at(applied, Position::default())
     }
@@ -97,7 +96,6 @@ impl LeaderStore {
     }
 
     /// The applied state.
-    #[must_use]
     pub fn applied(&self) -> &Applied {
         &self.applied
     }
@@ -140,7 +138,6 @@ impl LeaderStore {
     }
 
     /// About how many bytes [`LeaderStore::take_entries`] would return; 0 if nothing has changed.
-    #[must_use]
     pub fn recorded_bytes(&self) -> usize {
         self.recorder.round().len_bytes() + self.sources.changed.len()
     }

@@ -23,11 +23,7 @@ pub struct LogKey(AssetKey);
 pub enum LogKeyError {
     /// The log is encrypted, and the configured keys do not fit.
     #[error("the Raft log is encrypted, and no configured key opens {}; set jetstream.key, or jetstream.prev_key after a change of the key", path.display())]
-    WrongKey {
-        /// The key file.
-        path: PathBuf,
-    },
-    /// A file operation failed.
+    WrongKey { path: PathBuf },
     #[error(transparent)]
     Disk(#[from] disk::Error),
 }

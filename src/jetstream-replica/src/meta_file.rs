@@ -24,19 +24,16 @@ struct ConsumerMeta<'a> {
 }
 
 /// The JSON of a stream's `meta.inf`.
-#[must_use]
 pub fn stream_meta(config: &StreamConfig, created: Timestamp) -> Vec<u8> {
     json::encode(&StreamMeta { created: time_text(created), config })
 }
 
 /// The JSON of a consumer's `meta.inf`.
-#[must_use]
 pub fn consumer_meta(config: &ConsumerConfig, created: Timestamp) -> Vec<u8> {
     json::encode(&ConsumerMeta { created: time_text(created), name: &config.name, config })
 }
 
 /// The same for a configuration that this version does not know. `json` is an object; it keeps all its fields.
-#[must_use]
 pub fn unsupported_consumer_meta(json: &[u8], name: &str, created: Timestamp) -> Vec<u8> {
     let has_creation = read_stored_consumer(json).is_ok_and(|stored| stored.created != Timestamp::EPOCH);
     let Some(fields) = json.trim_ascii_start().strip_prefix(b"{").filter(|_| !has_creation) else {

@@ -28,9 +28,7 @@ pub(crate) type JsAccounts = BTreeMap<String, Arc<JsAccount>>;
 /// Requests of an account.
 #[derive(Debug, Default)]
 pub(crate) struct ApiCounters {
-    /// All.
     pub(crate) total: AtomicU64,
-    /// Those that were refused.
     pub(crate) errors: AtomicU64,
 }
 
@@ -107,7 +105,6 @@ impl JsAccount {
         })
     }
 
-    /// The name.
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
@@ -187,7 +184,6 @@ impl JsAccount {
             && reported_at.compare_exchange(last, now.nanos(), Ordering::Relaxed, Ordering::Relaxed).is_ok()
     }
 
-    /// Counts a request.
     pub(crate) fn count_request(&self, is_refused: bool) {
         self.api.total.fetch_add(1, Ordering::Relaxed);
         self.api.errors.fetch_add(u64::from(is_refused), Ordering::Relaxed);

@@ -35,10 +35,7 @@ const META_GROUP: &str = "_js_/_meta_";
 pub enum JetStreamError {
     /// `store_dir` names a file. Launchers search for these words of nats-server.
     #[error("storage directory is not a directory: {dir}")]
-    NoDirectory {
-        /// The file.
-        dir: String,
-    },
+    NoDirectory { dir: String },
     /// `store_dir` names the directory of the accounts instead of the one above it.
     #[error(
         "the streams of account {account:?} are in {dir}, but belong in {dir}/jetstream; move the directories of the accounts there, or set store_dir to the directory that contains 'jetstream'"
@@ -46,21 +43,14 @@ pub enum JetStreamError {
     MisplacedAccount {
         /// The `store_dir`.
         dir: String,
-        /// One of the accounts in it.
         account: String,
     },
     /// Another process has the stores, or their folder can't be written.
     #[error("cannot lock the storage directory {dir}: {source}")]
-    Hold {
-        /// The folder.
-        dir: String,
-        /// What is wrong.
-        source: disk::Error,
-    },
+    Hold { dir: String, source: disk::Error },
     /// Another server has the stores. Both would give the same sequences to different messages.
     #[error("another server uses the storage directory {dir}: {holder}")]
     InUse {
-        /// The folder.
         dir: String,
         /// Who it is.
         holder: String,
@@ -70,14 +60,10 @@ pub enum JetStreamError {
     Level(#[from] store::LevelError),
     /// The system account can't have streams.
     #[error("JetStream can't be enabled for the system account {account:?}")]
-    SystemAccount {
-        /// Its name.
-        account: String,
-    },
+    SystemAccount { account: String },
     /// An account is promised more than there is.
     #[error("account {account:?} may use {promised} bytes of {what} in JetStream, the server has {room}")]
     TooLittleRoom {
-        /// The account.
         account: String,
         /// What it may use.
         promised: i64,
@@ -90,18 +76,12 @@ pub enum JetStreamError {
     #[error(
         "the JetStream store in {dir} belongs to a clustered server, and this server cannot use it alone; inspect and repair it with 'nats-rs store' and 'nats-rs raft'"
     )]
-    ClusterStore {
-        /// The folder.
-        dir: String,
-    },
+    ClusterStore { dir: String },
     /// The same, and this server is to be one of a cluster.
     #[error(
         "the JetStream store in {dir} belongs to a cluster of nats-servers; stop all of them, then start each with --adopt, or convert each store with 'nats-rs store adopt --cluster'"
     )]
-    UnadoptedStore {
-        /// The folder.
-        dir: String,
-    },
+    UnadoptedStore { dir: String },
     /// The files of a server that was removed from its cluster cannot be moved.
     #[error("cannot set aside the files from before this server's removal: {0}")]
     SetAside(#[source] store::Error),
@@ -144,7 +124,6 @@ impl JetStream {
     }
 
     /// Returns why this server of a cluster cannot stand in for another one yet. A single server always can.
-    #[must_use]
     pub fn unreadiness(&self) -> Option<String> {
         let (cluster, mut batch) = (self.cluster()?, self.report_batch.lock());
         batch.begin(self.context.clock.now());
@@ -155,13 +134,11 @@ impl JetStream {
     }
 
     /// Whether MQTT sessions may have logs: every server that may take one over can read them.
-    #[must_use]
     pub fn allows_session_logs(&self) -> bool {
         self.cluster().is_none_or(|cluster| cluster.metadata().level() >= level::Level::THIRD)
     }
 
     /// Returns how many JetStream servers this server's cluster has, also offline ones; 0 on a single server.
-    #[must_use]
     pub fn cluster_size(&self) -> usize {
         let (Some(cluster), view) = (self.cluster(), self.context.published.view()) else { return 0 };
         cluster

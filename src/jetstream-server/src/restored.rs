@@ -43,12 +43,7 @@ pub(super) enum RestoreError {
     Store(#[from] store::Error),
     /// One of its consumers makes no sense.
     #[error("consumer {}: {problem}", name.escape_debug())]
-    Consumer {
-        /// The consumer.
-        name: String,
-        /// What is wrong.
-        problem: String,
-    },
+    Consumer { name: String, problem: String },
 }
 
 impl RestoreError {

@@ -32,7 +32,6 @@ pub(crate) struct Settings {
     pub(crate) is_temporary: bool,
     /// Whether `max_file_store` is configured.
     pub(crate) has_store_limit: bool,
-    /// The domain.
     pub(crate) domain: Option<String>,
     /// Whether accounts are loaded when they are needed, as in operator mode.
     pub(crate) has_resolver: bool,
@@ -84,7 +83,6 @@ pub(crate) struct Scrubbing {
 /// Bytes that streams of all accounts may use together.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Room {
-    /// In memory.
     pub(crate) memory_bytes: u64,
     /// On disk.
     pub(crate) store_bytes: u64,
@@ -105,9 +103,7 @@ impl Room {
 pub(crate) struct Queues {
     /// Messages for one stream.
     pub(crate) messages_max: usize,
-    /// Their bytes.
     pub(crate) bytes_max: usize,
-    /// Requests.
     pub(crate) requests_max: usize,
     /// Requests that only ask.
     pub(crate) infos_max: usize,

@@ -27,7 +27,6 @@ const SET_BACK_MIN: Duration = Duration::from_millis(100);
 pub(crate) enum Duty {
     /// Deadlines of streams and consumers.
     Deadlines,
-    /// Maintenance.
     Maintenance,
 }
 

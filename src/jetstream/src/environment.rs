@@ -95,7 +95,6 @@ pub struct Footprint {
 
 impl Footprint {
     /// Stored messages alone.
-    #[must_use]
     pub const fn of_messages(message_bytes: u64) -> Self {
         Self { message_bytes, batch_bytes: 0, id_bytes: 0 }
     }
@@ -156,7 +155,6 @@ pub struct StreamContext<'a> {
     pub now: Now,
     /// What is to be published, in order.
     pub outputs: &'a mut Outputs,
-    /// Random numbers.
     pub rng: &'a mut Rng,
     /// The account.
     pub environment: &'a dyn Environment,

@@ -23,14 +23,11 @@ pub enum InputKind {
 /// A message for a stream, borrowed from its inbox.
 #[derive(Debug, Clone, Copy)]
 pub struct Input<'a> {
-    /// What it is for.
     pub kind: InputKind,
-    /// The subject.
     pub subject: &'a [u8],
     /// Where the answer goes; empty for nowhere.
     pub reply: &'a [u8],
     /// The header block; empty for none.
     pub headers: &'a [u8],
-    /// The payload.
     pub payload: &'a [u8],
 }

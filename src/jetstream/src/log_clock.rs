@@ -35,13 +35,11 @@ impl LogClock {
     }
 
     /// Returns the log's time when the wall clock shows `wall`.
-    #[must_use]
     pub fn time(&self, wall: Timestamp) -> Timestamp {
         wall.max(self.floor)
     }
 
     /// Returns what the wall clock shows, at the earliest, when the log reaches a time.
-    #[must_use]
     pub fn to_wall(&self, time: Timestamp) -> Timestamp {
         time - self.lead
     }

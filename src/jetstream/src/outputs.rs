@@ -24,13 +24,10 @@ pub struct OutputMessage<'a> {
 
 impl<'a> OutputMessage<'a> {
     /// The header block; empty without one.
-    #[must_use]
     pub fn headers(&self) -> &'a [u8] {
         self.body.get(..self.header_length).unwrap_or_default()
     }
 
-    /// The payload.
-    #[must_use]
     pub fn payload(&self) -> &'a [u8] {
         self.body.get(self.header_length..self.body.len().saturating_sub(END.len())).unwrap_or_default()
     }
@@ -58,13 +55,11 @@ pub struct Outputs {
 
 impl Outputs {
     /// Whether nothing is to be published.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
     /// How many bytes are held; whoever fills this gives others a turn when it becomes many.
-    #[must_use]
     pub fn len_bytes(&self) -> usize {
         self.bytes.len()
     }

@@ -37,11 +37,9 @@ pub struct Account {
     pub imports: Vec<Import>,
     /// What it offers to other accounts.
     pub exports: Vec<Export>,
-    /// Its limits.
     pub limits: AccountLimits,
     /// Further keys that sign users and activations.
     pub signing_keys: Vec<SigningKey>,
-    /// Revoked users.
     pub revocations: Revocations,
     /// For users without permissions.
     pub default_permissions: Permissions,
@@ -49,13 +47,11 @@ pub struct Account {
     pub mappings: BTreeMap<String, Vec<Destination>>,
     /// Auth callout.
     pub authorization: Authorization,
-    /// Message tracing.
     pub trace: Option<Trace>,
     /// Tags; templates use those of the form `name:value`.
     pub tags: Vec<String>,
     /// The account that carries the replication of its streams: `system` or `owner`.
     pub cluster_traffic: String,
-    /// A text for people.
     pub description: String,
     /// The URL of more such text.
     pub info_url: String,
@@ -75,17 +71,12 @@ pub struct AccountLimits {
     pub subs: i64,
     /// Bytes of a message.
     pub payload: i64,
-    /// Imports.
     pub imports: i64,
-    /// Exports.
     pub exports: i64,
     /// Exports may have wildcards although their number is limited.
     pub wildcards: bool,
-    /// Bearer tokens are rejected.
     pub disallow_bearer: bool,
-    /// Clients.
     pub conn: i64,
-    /// Leafnodes.
     pub leaf: i64,
     /// JetStream, if there are no tiers.
     #[serde(flatten)]
@@ -98,13 +89,9 @@ pub struct AccountLimits {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct JetStreamLimits {
-    /// Bytes in memory.
     pub mem_storage: i64,
-    /// Bytes on disk.
     pub disk_storage: i64,
-    /// Streams.
     pub streams: i64,
-    /// Consumers.
     pub consumer: i64,
     /// Unacknowledged messages of a consumer.
     pub max_ack_pending: i64,
@@ -130,7 +117,6 @@ pub enum ExportType {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct Import {
-    /// The exporting account.
     pub account: String,
     /// The subject in the exporting account; of a service with `to`, the local subject.
     pub subject: String,
@@ -153,7 +139,6 @@ pub struct Import {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct Export {
-    /// The subject.
     pub subject: String,
     /// Stream or service.
     #[serde(rename = "type")]
@@ -166,13 +151,11 @@ pub struct Export {
     pub response_type: String,
     /// Nanoseconds in which a service may respond.
     pub response_threshold: u64,
-    /// Latency measurement.
     pub service_latency: Option<Latency>,
     /// The token, counted from 1, that must be the importer's key.
     pub account_token_position: u32,
     /// Message traces of requests continue in the exporting account.
     pub allow_trace: bool,
-    /// A text for people.
     pub description: String,
     /// The URL of more such text.
     pub info_url: String,
@@ -192,7 +175,6 @@ pub struct Latency {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct Destination {
-    /// The subject.
     pub subject: String,
     /// A percentage; 0 means 100.
     pub weight: u8,
@@ -228,7 +210,6 @@ pub struct Revocations(pub BTreeMap<String, i64>);
 
 impl Revocations {
     /// Whether a JWT is revoked.
-    #[must_use]
     pub fn contains(&self, subject: &str, issued_at: i64) -> bool {
         [subject, "*"].iter().any(|key| self.0.get(*key).is_some_and(|until| issued_at <= *until))
     }
@@ -245,8 +226,6 @@ pub enum SigningKey {
 }
 
 impl SigningKey {
-    /// The public key.
-    #[must_use]
     pub fn key(&self) -> &str {
         match self {
             Self::Plain(key) => key,
@@ -261,11 +240,9 @@ impl SigningKey {
 pub struct Scope {
     /// Always `user_scope`.
     pub kind: String,
-    /// The public key.
     pub key: String,
     /// A readable name.
     pub role: String,
-    /// The rights of its users.
     pub template: UserRights,
 }
 
@@ -301,7 +278,6 @@ pub struct UserRights {
     pub times: Vec<TimeRange>,
     /// The time zone of `times`; empty for that of the server.
     pub times_location: String,
-    /// Subscriptions.
     pub subs: Option<i64>,
     /// Has no effect on a connection, as in nats-server.
     pub data: Option<i64>,
@@ -407,7 +383,6 @@ impl ClaimsBody for CalloutRequest {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub struct CalloutResponse {
-    /// A user JWT.
     pub jwt: String,
     /// Why the client is rejected.
     pub error: String,

@@ -16,7 +16,6 @@ pub enum NkeyError {
     WrongKind {
         /// The kind asked for.
         expected: KeyKind,
-        /// The kind of the key.
         got: KeyKind,
     },
     /// Curve keys encrypt; they neither sign nor verify.

@@ -23,7 +23,6 @@ pub enum KeyKind {
     Cluster,
     /// `O`: an operator.
     Operator,
-    /// `A`: an account.
     Account,
     /// `U`: a user.
     User,
@@ -91,7 +90,6 @@ impl fmt::Display for KeyKind {
 /// Tells whether a text is a public key of a kind: length, alphabet, checksum and kind are right.
 ///
 /// It does not ask whether the bytes are a point of the curve; [`PublicKey::parse`] does.
-#[must_use]
 pub fn is_valid_public_key(text: &str, kind: KeyKind) -> bool {
     decode_public_key(text).is_ok_and(|got| got == kind)
 }
@@ -134,13 +132,11 @@ impl PublicKey {
     }
 
     /// What the key stands for.
-    #[must_use]
     pub fn kind(&self) -> KeyKind {
         self.kind
     }
 
     /// The text form.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.text
     }
@@ -199,25 +195,21 @@ impl KeyPair {
     }
 
     /// What the key stands for.
-    #[must_use]
     pub fn kind(&self) -> KeyKind {
         self.kind
     }
 
     /// The text form of the public half.
-    #[must_use]
     pub fn public_key(&self) -> String {
         self.key.public_key()
     }
 
     /// The text form of the secret.
-    #[must_use]
     pub fn seed(&self) -> String {
         self.key.seed().expect("both constructors keep the seed")
     }
 
     /// Signs a message; the signature has 64 bytes.
-    #[must_use]
     pub fn sign(&self, message: &[u8]) -> Vec<u8> {
         self.key.sign(message).expect("both constructors keep the signing key")
     }
@@ -234,7 +226,6 @@ pub struct CurveKeyPair(nkeys::XKey);
 
 impl CurveKeyPair {
     /// Makes a key of 32 bytes from a secure random source.
-    #[must_use]
     pub fn from_random(random: [u8; 32]) -> Self {
         Self(nkeys::XKey::new_from_raw(random))
     }
@@ -248,25 +239,21 @@ impl CurveKeyPair {
     }
 
     /// The text form of the secret.
-    #[must_use]
     pub fn seed(&self) -> String {
         self.0.seed().expect("both constructors keep the seed")
     }
 
     /// The text form of the public half.
-    #[must_use]
     pub fn public_key(&self) -> String {
         self.0.public_key()
     }
 
     /// Encrypts a message for a public curve key; `None` if that is not one. `nonce` must be random.
-    #[must_use]
     pub fn seal(&self, message: &[u8], recipient: &str, nonce: [u8; 24]) -> Option<Vec<u8>> {
         self.0.seal_with_nonce(message, &nkeys::XKey::from_public_key(recipient).ok()?, nonce.into()).ok()
     }
 
     /// Decrypts a message; `None` unless `sender` has encrypted it for this key.
-    #[must_use]
     pub fn open(&self, sealed: &[u8], sender: &str) -> Option<Vec<u8>> {
         self.0.open(sealed, &nkeys::XKey::from_public_key(sender).ok()?).ok()
     }
@@ -281,7 +268,6 @@ impl fmt::Debug for CurveKeyPair {
 /// Decodes the signature that a client sends: base64url without padding, or else plain base64.
 ///
 /// Source: NATS documentation, "NKeys": `sig` in CONNECT.
-#[must_use]
 pub fn decode_signature(text: &str) -> Option<[u8; SIGNATURE_BYTES]> {
     let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).or_else(|_| BASE64.decode(text.as_bytes())).ok()?;
     bytes.try_into().ok()

@@ -33,13 +33,11 @@ pub trait ClaimsBody: DeserializeOwned + Default {
 #[derive(Clone, Debug, Default, PartialEq, Deserialize)]
 #[serde(default)]
 pub struct Claims<T> {
-    /// The key that signed.
     #[serde(rename = "iss")]
     pub issuer: String,
     /// The key that the claims are about.
     #[serde(rename = "sub")]
     pub subject: String,
-    /// The intended receiver.
     #[serde(rename = "aud")]
     pub audience: String,
     /// A readable name.
@@ -47,10 +45,8 @@ pub struct Claims<T> {
     /// When the JWT was signed.
     #[serde(rename = "iat")]
     pub issued_at: i64,
-    /// When it expires.
     #[serde(rename = "exp")]
     pub expires: i64,
-    /// When it becomes valid.
     #[serde(rename = "nbf")]
     pub not_before: i64,
     /// What depends on the type.
@@ -78,7 +74,6 @@ impl<T: ClaimsBody> Claims<T> {
     }
 
     /// Whether the JWT has become valid and has not expired.
-    #[must_use]
     pub fn is_valid_at(&self, seconds: i64) -> bool {
         self.not_before <= seconds && (self.expires == 0 || seconds < self.expires)
     }
@@ -112,7 +107,6 @@ pub fn decode_token(token: &str) -> Result<Value, TokenError> {
 }
 
 /// Signs claims, after removing nulls and setting their issuer, time, ID and version.
-#[must_use]
 pub fn encode_token(claims: &Value, key: &KeyPair, issued_at: i64) -> String {
     let mut claims = Value::Object(claims.as_object().cloned().unwrap_or_default());
     normalize(&mut claims, true);
@@ -128,7 +122,6 @@ pub fn encode_token(claims: &Value, key: &KeyPair, issued_at: i64) -> String {
 }
 
 /// Finds the JWT in a file, which may have other lines around it.
-#[must_use]
 pub fn find_token(file: &str) -> Option<&str> {
     file.trim_start_matches('\u{feff}').lines().map(str::trim).find(|line| line.starts_with(TOKEN_PREFIX))
 }

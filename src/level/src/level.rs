@@ -21,7 +21,6 @@ impl Level {
     pub const SUPPORTED: Self = Self::THIRD;
 
     /// Whether a build that supports this level reads bytes of the level `found`.
-    #[must_use]
     pub fn reads(self, found: Self) -> bool {
         (Self::FIRST..=self).contains(&found)
     }

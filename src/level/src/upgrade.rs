@@ -18,7 +18,6 @@ pub enum Upgrade {
 impl Upgrade {
     /// Decides whether a cluster can rise from `current` to `wanted`. `members` are the names of all servers, offline ones too,
     /// with the levels that they support.
-    #[must_use]
     pub fn to(wanted: Level, current: Level, members: &[(&str, Level)]) -> Self {
         let older = members.iter().filter(|(_, level)| *level < wanted);
         let mut older: Vec<_> = older.map(|(name, _)| (*name).to_owned()).collect();
@@ -33,7 +32,6 @@ impl Upgrade {
     }
 
     /// Decides about the highest level that all members support or, if the cluster has that, the highest that any does.
-    #[must_use]
     pub fn best(current: Level, members: &[(&str, Level)]) -> Self {
         let levels = || members.iter().map(|(_, level)| *level);
         let wanted = levels().min().filter(|lowest| *lowest > current).or_else(|| levels().max());

@@ -17,12 +17,10 @@ use crate::subsz::SublistStats;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Accountz {
-    /// The server's id.
     pub server_id: String,
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    /// The system account.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub system_account: String,
     /// The names of all accounts, unless one was asked for.
@@ -49,10 +47,8 @@ pub struct AccountInfo {
     /// What it takes from other accounts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub imports: Vec<AccountImport>,
-    /// What its JWT says.
     #[serde(flatten)]
     pub claims: AccountClaims,
-    /// Figures of its subscriptions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sublist_stats: Option<SublistStats>,
     /// Reply mappings of requests that are under way, by the reply subject inside.
@@ -69,7 +65,6 @@ pub struct AccountStatus {
     /// When its definition was last read.
     #[serde(with = "time_or_zero")]
     pub update_time: Option<Timestamp>,
-    /// Whether it is the system account.
     #[serde(skip_serializing_if = "is_empty")]
     pub is_system: bool,
     /// Whether its JWT has expired.
@@ -78,11 +73,9 @@ pub struct AccountStatus {
     pub complete: bool,
     /// Whether it may use JetStream.
     pub jetstream_enabled: bool,
-    /// Leafnodes of this server.
     pub leafnode_connections: u64,
     /// Clients of this server.
     pub client_connections: u64,
-    /// Subscriptions.
     pub subscriptions: u64,
 }
 
@@ -90,7 +83,6 @@ pub struct AccountStatus {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountClaims {
-    /// The JWT.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub jwt: String,
     /// The key that signed it.
@@ -99,10 +91,8 @@ pub struct AccountClaims {
     /// The readable name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name_tag: String,
-    /// Tags.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// The claims.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decoded_jwt: Option<OrderedJson>,
     /// What a validation of the claims found.
@@ -117,7 +107,6 @@ pub struct AccountClaims {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ValidationIssue {
-    /// In words.
     pub description: String,
     /// Whether it makes the claims unusable.
     pub blocking: bool,
@@ -129,7 +118,6 @@ pub struct ValidationIssue {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MappingDestination {
-    /// The destination subject.
     pub subject: String,
     /// The upper end of its share in percent: shares are summed up in their order.
     pub weight: u8,
@@ -176,7 +164,6 @@ impl SharedKind {
 pub struct AccountExport {
     /// The subject; may have wildcards.
     pub subject: String,
-    /// Streams or services.
     #[serde(rename = "type")]
     pub kind: SharedKind,
     /// Whether an activation token is needed.
@@ -203,16 +190,13 @@ pub struct AccountImport {
     /// The subject in the exporting account.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub subject: String,
-    /// The exporting account.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
     /// For services, the same as `local_subject`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub to: String,
-    /// The subject in this account.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub local_subject: String,
-    /// Streams or services.
     #[serde(rename = "type")]
     pub kind: SharedKind,
     /// Whether it does not work, for instance because its activation has expired.
@@ -255,7 +239,6 @@ pub enum SamplingRate {
 /// The word `headers`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum HeadersKeyword {
-    /// `headers`.
     #[serde(rename = "headers")]
     Headers,
 }
@@ -281,7 +264,6 @@ pub struct AccountzOptions {
 
 impl AccountzOptions {
     /// Reads the options of an HTTP request.
-    #[must_use]
     pub fn from_query(query: &Query) -> Self {
         Self { account: query.text("acc") }
     }
@@ -290,7 +272,6 @@ impl AccountzOptions {
 /// What a server gives for a report.
 #[derive(Debug, Clone, Default)]
 pub struct AccountzSource {
-    /// The server's id.
     pub server_id: String,
     /// When the report is made.
     pub now: Timestamp,

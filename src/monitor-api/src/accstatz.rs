@@ -12,12 +12,10 @@ use crate::traffic::DataStats;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Accstatz {
-    /// The server's id.
     pub server_id: String,
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    /// The accounts.
     #[serde(deserialize_with = "crate::omit::null_is_empty")]
     pub account_statz: Vec<AccountStat>,
 }
@@ -31,15 +29,12 @@ pub struct AccountStat {
     pub account: String,
     /// Its readable name.
     pub name: String,
-    /// Client connections.
     #[serde(rename = "conns")]
     pub connections: u64,
-    /// Leafnode connections.
     pub leafnodes: u64,
     /// Both.
     #[serde(rename = "total_conns")]
     pub total_connections: u64,
-    /// Subscriptions.
     pub num_subscriptions: u64,
     /// Messages to the account's connections.
     pub sent: DataStats,
@@ -76,14 +71,12 @@ impl AccstatzOptions {
     }
 
     /// Whether an answer without accounts is kept back: over `$SYS`, a server with nothing to tell stays silent.
-    #[must_use]
     pub fn is_silent(&self, answer: &Accstatz) -> bool {
         answer.account_statz.is_empty() && !self.include_unused
     }
 }
 
 /// Answers a request for the figures of accounts, given those of all accounts.
-#[must_use]
 pub fn accstatz(options: &AccstatzOptions, server_id: String, now: Timestamp, all: Vec<AccountStat>) -> Accstatz {
     let mut told: Vec<AccountStat> = all.into_iter().filter(|stat| options.include_unused || stat.is_used()).collect();
     if !options.accounts.is_empty() {

@@ -73,7 +73,6 @@ pub const NOT_FOUND: &str = "404 page not found\n";
 /// Where a path leads that goes about it in a roundabout way (`//varz`, `/x/../varz`); `None` for one that is straight.
 ///
 /// As in nats-server, the asker is sent there with status 307.
-#[must_use]
 pub fn straight_path(path: &str) -> Option<String> {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
@@ -94,25 +93,21 @@ impl Endpoint {
     /// What the path of a request asks for, under the configured base path; `None`: [`NOT_FOUND`].
     ///
     /// The index stands at the base path itself, without a slash behind it.
-    #[must_use]
     pub fn from_path(base_path: &str, path: &str) -> Option<Self> {
         PATHS.iter().find(|(known, _)| full_path(base_path, known) == path).map(|(_, endpoint)| *endpoint)
     }
 
     /// Its path below the base path, which is also its name in `http_req_stats`.
-    #[must_use]
     pub fn path(self) -> &'static str {
         PATHS.iter().find(|(_, endpoint)| *endpoint == self).map_or("/", |(path, _)| path)
     }
 
     /// Its path for requests.
-    #[must_use]
     pub fn full_path(self, base_path: &str) -> String {
         full_path(base_path, self.path())
     }
 
     /// Whether requests are counted in `http_req_stats`.
-    #[must_use]
     pub const fn is_counted(self) -> bool {
         match self {
             Self::Index
@@ -152,7 +147,6 @@ pub enum BodyKind {
 
 impl BodyKind {
     /// The value of `Content-Type`.
-    #[must_use]
     pub const fn content_type(self) -> &'static str {
         match self {
             Self::Json => "application/json",

@@ -11,7 +11,6 @@ pub enum Error {
     /// A query option that should be `true` or `false` is something else.
     #[error("Error decoding boolean for '{option}': strconv.ParseBool: parsing {quoted}: invalid syntax")]
     Boolean {
-        /// The option's name.
         option: &'static str,
         /// What was given, quoted.
         quoted: String,
@@ -19,7 +18,6 @@ pub enum Error {
     /// A query option that should be a whole number is something else.
     #[error("Error decoding int for '{option}': strconv.Atoi: parsing {quoted}: {fault}")]
     Integer {
-        /// The option's name.
         option: &'static str,
         /// What was given, quoted.
         quoted: String,
@@ -29,7 +27,6 @@ pub enum Error {
     /// A query option that should be a number from zero on is something else.
     #[error("Error decoding uint64 for '{option}': strconv.ParseUint: parsing {quoted}: {fault}")]
     Unsigned {
-        /// The option's name.
         option: &'static str,
         /// What was given, quoted.
         quoted: String,
@@ -38,16 +35,10 @@ pub enum Error {
     },
     /// A connection state other than open, closed, any and all.
     #[error("Error decoding state for {got}")]
-    ConnectionState {
-        /// What was given.
-        got: String,
-    },
+    ConnectionState { got: String },
     /// A sort key that does not exist.
     #[error("invalid sorting option: {got}")]
-    SortKey {
-        /// What was given.
-        got: String,
-    },
+    SortKey { got: String },
     /// A prefix with which metrics would have invalid names.
     #[error("invalid prefix: use a letter and at most 63 more letters, digits or underscores")]
     MetricPrefix,
@@ -62,10 +53,7 @@ pub enum Error {
     FilterNeedsAccount,
     /// A test subject that nobody could publish to.
     #[error("invalid test subject, must be valid publish subject: {got}")]
-    TestSubject {
-        /// What was given.
-        got: String,
-    },
+    TestSubject { got: String },
     /// An account that this server does not know.
     #[error("Account {account} does not exist")]
     AccountNotFound {
@@ -111,13 +99,11 @@ pub enum NumberFault {
 
 impl Error {
     /// The status of the HTTP answer; the body is the text of the error.
-    #[must_use]
     pub const fn http_status(&self) -> u16 {
         if matches!(self, Self::DiskHangs) { 503 } else { 400 }
     }
 
     /// The code in a `$SYS` answer; `None` when the server stays silent instead.
-    #[must_use]
     pub const fn api_code(&self) -> Option<u16> {
         match self {
             Self::Body(_) => Some(400),

@@ -32,7 +32,6 @@ impl ExpvarzOptions {
 pub struct Expvarz {
     /// Memory figures; which ones depends on the implementation.
     pub memstats: OrderedJson,
-    /// The command line.
     pub cmdline: Vec<String>,
     /// The text of `/metrics`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -44,7 +43,6 @@ pub struct Expvarz {
 
 impl Expvarz {
     /// Makes the answer from what the allocator tells, in bytes and counts by name.
-    #[must_use]
     pub fn new(memory: &BTreeMap<&str, u64>, command_line: Vec<String>) -> Self {
         let figures = memory.iter().map(|(name, value)| ((*name).to_owned(), OrderedJson::Number((*value).into())));
         Self { memstats: OrderedJson::Object(figures.collect()), cmdline: command_line, ..Self::default() }
@@ -68,7 +66,6 @@ impl Expvarz {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ProfilezOptions {
-    /// The profile's name.
     pub name: String,
     /// How detailed it is.
     pub debug: i64,
@@ -83,13 +80,11 @@ pub struct ProfilezOptions {
 pub struct Profilez {
     /// The profile in base 64; `null` when there is none.
     pub profile: Option<String>,
-    /// Why there is none.
     pub error: String,
 }
 
 impl Profilez {
     /// The answer of a server that has no profile of that name.
-    #[must_use]
     pub fn not_found(options: &ProfilezOptions) -> Self {
         let error = if options.name.is_empty() {
             "Profile name not specified".to_owned()

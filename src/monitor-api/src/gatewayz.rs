@@ -16,7 +16,6 @@ use crate::subsz::SubscriptionInfo;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Gatewayz {
-    /// The server's id.
     pub server_id: String,
     /// When the answer was made.
     #[serde(with = "time")]
@@ -39,7 +38,6 @@ pub struct Gatewayz {
 
 impl Gatewayz {
     /// The answer of a server without gateways.
-    #[must_use]
     pub fn disabled(server_id: String, now: Timestamp) -> Self {
         Self { server_id, now, outbound_gateways: Some(BTreeMap::new()), ..Self::default() }
     }
@@ -51,7 +49,6 @@ impl Gatewayz {
 pub struct RemoteGateway {
     /// Whether it stands in the configuration.
     pub configured: bool,
-    /// The connection.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connection: Option<Box<ConnectionInfo>>,
     /// The accounts' interest.
@@ -63,7 +60,6 @@ pub struct RemoteGateway {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountGateway {
-    /// The account.
     pub name: String,
     /// `Optimistic`, `Transitioning` or `Interest-Only`.
     pub interest_mode: String,
@@ -73,16 +69,12 @@ pub struct AccountGateway {
     /// How many such subjects make the mode change.
     #[serde(skip_serializing_if = "is_empty")]
     pub interest_only_threshold: u64,
-    /// Subscriptions.
     #[serde(skip_serializing_if = "is_empty")]
     pub num_subs: u64,
-    /// Queue subscriptions among them.
     #[serde(skip_serializing_if = "is_empty")]
     pub num_queue_subs: u64,
-    /// Subjects of the subscriptions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<String>,
-    /// The subscriptions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list_detail: Vec<SubscriptionInfo>,
 }
@@ -120,7 +112,6 @@ impl GatewayzOptions {
     }
 
     /// Whether the interest of accounts is told.
-    #[must_use]
     pub fn has_accounts(&self) -> bool {
         self.accounts || !self.account_name.is_empty()
     }

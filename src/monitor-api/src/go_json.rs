@@ -19,9 +19,6 @@ pub fn to_pretty_json<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, serde
 }
 
 /// Writes `value` indented by three spaces, as `/raftz` and `/ipqueuesz` are.
-///
-/// # Errors
-/// As [`to_pretty_json`].
 pub fn to_wide_json<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>, serde_json::Error> {
     write_json(value, Some(b"   "))
 }

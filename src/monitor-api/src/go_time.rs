@@ -21,7 +21,6 @@ const SECOND_IN_YEAR: u64 = 365 * SECOND_IN_DAY;
 /// ```
 /// assert_eq!(monitor_api::uptime_text(std::time::Duration::from_secs(93_784)), "1d2h3m4s");
 /// ```
-#[must_use]
 pub fn uptime_text(span: Duration) -> String {
     let total = span.as_secs();
     let (years, days) = (total / SECOND_IN_YEAR, total / SECOND_IN_DAY % 365);
@@ -41,7 +40,6 @@ pub fn uptime_text(span: Duration) -> String {
 }
 
 /// Reads what [`uptime_text`] wrote; `None` for anything else.
-#[must_use]
 pub fn parse_uptime(text: &str) -> Option<Duration> {
     let mut total: u64 = 0;
     let mut rest = text;
@@ -58,7 +56,6 @@ pub fn parse_uptime(text: &str) -> Option<Duration> {
 }
 
 /// Spells a round-trip time as `/connz` does: cut to microseconds when between a microsecond and a millisecond.
-#[must_use]
 pub fn rtt_text(rtt: Duration) -> String {
     let below_millisecond = rtt > Duration::from_micros(1) && rtt < Duration::from_millis(1);
     let shown = if below_millisecond { Duration::from_micros(u64::from(rtt.subsec_micros())) } else { rtt };

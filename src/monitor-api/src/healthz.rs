@@ -36,16 +36,12 @@ pub struct HealthFinding {
     /// What it is about.
     #[serde(rename = "type")]
     pub kind: HealthFindingKind,
-    /// The account.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub account: String,
-    /// The stream.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub stream: String,
-    /// The consumer.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub consumer: String,
-    /// What is wrong.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub error: String,
 }
@@ -61,11 +57,8 @@ pub enum HealthFindingKind {
     /// JetStream as a whole.
     #[serde(rename = "JETSTREAM")]
     JetStream,
-    /// An account.
     Account,
-    /// A stream.
     Stream,
-    /// A consumer.
     Consumer,
 }
 
@@ -131,7 +124,6 @@ impl HealthzOptions {
     }
 
     /// How far the check goes; the narrowest option wins.
-    #[must_use]
     pub const fn scope(&self) -> HealthScope {
         if self.js_server_only {
             HealthScope::Server
@@ -159,13 +151,11 @@ impl HealthzOptions {
 
 impl HealthFinding {
     /// A finding that names no account, stream or consumer.
-    #[must_use]
     pub const fn new(kind: HealthFindingKind, error: String) -> Self {
         Self { kind, account: String::new(), stream: String::new(), consumer: String::new(), error }
     }
 
     /// The account, stream or consumer that the options name was not found.
-    #[must_use]
     pub fn not_found(kind: HealthFindingKind, options: &HealthzOptions) -> Self {
         let HealthzOptions { account, stream, consumer, .. } = options;
         let quoted = |text: &str| quote(text.as_bytes());
@@ -204,7 +194,6 @@ impl fmt::Display for HealthFinding {
 /// What the server found out about JetStream, as far as the scope goes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum JetStreamHealth {
-    /// It is not configured.
     #[default]
     NotConfigured,
     /// It is configured but does not run.
@@ -229,7 +218,6 @@ pub struct HealthzSource {
 /// Answers a request for health.
 ///
 /// Source: NATS documentation, "Monitoring": health; draft-inadarei-api-health-check.
-#[must_use]
 pub fn healthz(options: &HealthzOptions, source: HealthzSource) -> Healthz {
     let HealthzSource { not_ready, jetstream, warnings } = source;
     Healthz { warnings, ..judged(options, not_ready, jetstream) }
@@ -274,7 +262,6 @@ fn told(options: &HealthzOptions, code: u16, status: &str, findings: Vec<HealthF
 
 impl Healthz {
     /// The status and the answer as HTTP gives it: without the code inside.
-    #[must_use]
     pub fn into_http(self) -> (u16, Self) {
         (self.status_code, Self { status_code: 0, ..self })
     }

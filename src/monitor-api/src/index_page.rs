@@ -29,7 +29,6 @@ const STYLE: &str = "body{font-family:sans-serif;margin:2rem}a{display:block;pad
 /// The page, in HTML.
 ///
 /// Links are relative to the root of the host and start with the base path.
-#[must_use]
 pub fn index_page(server_name: &str, version: &str, base_path: &str) -> String {
     let links: String = LINKS
         .iter()

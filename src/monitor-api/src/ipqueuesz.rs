@@ -43,7 +43,6 @@ impl IpqueueszOptions {
 }
 
 /// Answers a request for queues, given all of them.
-#[must_use]
 pub fn ipqueuesz(options: &IpqueueszOptions, mut queues: Ipqueuesz) -> Ipqueuesz {
     queues.retain(|name, queue| (options.all || !is_empty(queue)) && name.contains(&options.filter));
     queues

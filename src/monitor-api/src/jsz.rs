@@ -20,29 +20,22 @@ use crate::query::Query;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Jsz {
-    /// Usage of the server.
     #[serde(flatten)]
     pub stats: JetStreamStats,
-    /// The server's id.
     pub server_id: String,
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    /// Whether JetStream is off.
     #[serde(skip_serializing_if = "is_empty")]
     pub disabled: bool,
-    /// The configuration.
     pub config: JetStreamConfig,
-    /// The configured limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limits: Option<JetStreamLimits>,
     /// Streams and consumers.
     #[serde(flatten)]
     pub assets: JetStreamAssets,
-    /// The meta group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub meta_cluster: Option<MetaClusterInfo>,
-    /// The accounts asked for.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub account_details: Vec<AccountDetail>,
     /// Accounts with JetStream.
@@ -71,7 +64,6 @@ pub struct Jsz {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StoreDisk {
-    /// Its size.
     pub total_bytes: u64,
     /// What the server may still write to it.
     pub free_bytes: u64,
@@ -86,9 +78,7 @@ pub struct StoreDisk {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Orphan {
-    /// Its account.
     pub account: String,
-    /// Its name.
     pub name: String,
     /// Why it does not run.
     pub reason: String,
@@ -98,11 +88,8 @@ pub struct Orphan {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamAssignment {
-    /// Its account.
     pub account: String,
-    /// Its name.
     pub name: String,
-    /// The name of its group.
     pub raft_group: String,
     /// The configured number of replicas.
     pub replicas: u64,
@@ -114,19 +101,15 @@ pub struct StreamAssignment {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamAssets {
-    /// Streams.
     pub streams: u64,
     /// Streams that this server leads; counted when groups are asked for.
     #[serde(skip_serializing_if = "is_empty")]
     pub streams_leader: u64,
-    /// Consumers.
     pub consumers: u64,
     /// Consumers that this server leads; counted when groups are asked for.
     #[serde(skip_serializing_if = "is_empty")]
     pub consumers_leader: u64,
-    /// Messages in all streams.
     pub messages: u64,
-    /// Their bytes.
     pub bytes: u64,
 }
 
@@ -134,10 +117,8 @@ pub struct JetStreamAssets {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamStats {
-    /// Bytes in memory streams.
     #[serde(rename = "memory")]
     pub memory_bytes: u64,
-    /// Bytes in file streams.
     #[serde(rename = "storage")]
     pub storage_bytes: u64,
     /// Bytes of memory that streams have reserved; all ones when there is no limit.
@@ -150,7 +131,6 @@ pub struct JetStreamStats {
     pub accounts: u64,
     /// Replicated streams and consumers.
     pub ha_assets: u64,
-    /// Requests.
     pub api: JetStreamApiStats,
 }
 
@@ -158,11 +138,8 @@ pub struct JetStreamStats {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamApiStats {
-    /// The API level.
     pub level: u64,
-    /// Requests since the start.
     pub total: u64,
-    /// Those that were refused.
     pub errors: u64,
     /// Those under way.
     #[serde(skip_serializing_if = "is_empty")]
@@ -179,7 +156,6 @@ pub struct JetStreamConfig {
     /// The most bytes in file streams; negative: no limit.
     #[serde(rename = "max_storage")]
     pub storage_bytes_max: i64,
-    /// Where file streams lie.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub store_dir: String,
     /// How often files are synced.
@@ -188,7 +164,6 @@ pub struct JetStreamConfig {
     /// Whether messages are synced before they are acknowledged.
     #[serde(skip_serializing_if = "is_empty")]
     pub sync_always: bool,
-    /// The domain.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub domain: String,
     /// Whether raft traffic may be compressed.
@@ -239,10 +214,8 @@ pub struct JetStreamLimits {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MetaClusterInfo {
-    /// The cluster's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// The leader's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub leader: String,
     /// The leader's short id.
@@ -264,7 +237,6 @@ pub struct MetaClusterInfo {
     pub pending_requests: u64,
     /// Those of them that only ask.
     pub pending_infos: u64,
-    /// Snapshots of the group.
     pub snapshot: Option<MetaSnapshotStats>,
     /// The routes that a server waits for before it begins a cluster. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -278,7 +250,6 @@ pub struct MetaClusterInfo {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct FormatLevels {
-    /// The level of the cluster.
     pub cluster: u32,
     /// The highest level that each member supports, by name. That of an offline server is the last one that it has reported.
     pub servers: std::collections::BTreeMap<String, u32>,
@@ -314,13 +285,11 @@ pub struct PeerInfo {
 pub struct MetaSnapshotStats {
     /// Entries since the last one.
     pub pending_entries: u64,
-    /// Their bytes.
     #[serde(rename = "pending_size")]
     pub pending_bytes: u64,
     /// When the last one was made.
     #[serde(with = "time_or_zero")]
     pub last_time: Option<Timestamp>,
-    /// How long that took.
     #[serde(with = "nanos", skip_serializing_if = "is_empty")]
     pub last_duration: Duration,
 }
@@ -339,7 +308,6 @@ pub struct AccountDetail {
     /// Its limit of streams, if it has one without tiers and the disk was requested. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_streams: Option<i64>,
-    /// Its streams.
     #[serde(rename = "stream_detail", skip_serializing_if = "Vec::is_empty")]
     pub streams: Vec<StreamDetail>,
 }
@@ -348,20 +316,15 @@ pub struct AccountDetail {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamDetail {
-    /// Its name.
     pub name: String,
-    /// When it was created.
     #[serde(with = "time")]
     pub created: Timestamp,
     /// Its group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster: Option<OrderedJson>,
-    /// Its configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<OrderedJson>,
-    /// Its state.
     pub state: OrderedJson,
-    /// Its consumers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consumer_detail: Vec<OrderedJson>,
     /// Consumers that mirrors and sources use.
@@ -370,13 +333,10 @@ pub struct StreamDetail {
     /// Where it is a mirror of.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mirror: Option<OrderedJson>,
-    /// Where it gathers from.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sources: Vec<OrderedJson>,
-    /// The name of its group.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub stream_raft_group: String,
-    /// The groups of its consumers.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consumer_raft_groups: Vec<RaftGroupDetail>,
     /// Why this server's replica is not current, if it is not. Not in nats-server's responses.
@@ -391,9 +351,7 @@ pub struct StreamDetail {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RaftGroupDetail {
-    /// The consumer's name.
     pub name: String,
-    /// The group's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub raft_group: String,
 }
@@ -402,16 +360,13 @@ pub struct RaftGroupDetail {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamVarz {
-    /// The configuration.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<JetStreamConfig>,
     /// What it uses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stats: Option<JetStreamStats>,
-    /// The meta group.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub meta: Option<MetaClusterInfo>,
-    /// The configured limits.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limits: Option<JetStreamLimits>,
 }
@@ -497,7 +452,6 @@ impl JszOptions {
     }
 
     /// The accounts to tell, of all names in any order: the one that is named, if it exists, or else a page by name.
-    #[must_use]
     pub fn select_accounts<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
         let mut names: Vec<&str> = names.into_iter().collect();
         names.sort_unstable();

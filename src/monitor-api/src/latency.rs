@@ -32,7 +32,6 @@ pub struct SizeHistogram {
     pub bounds: Vec<u64>,
     /// The number of sizes in each bucket.
     pub counts: Vec<u64>,
-    /// Their sum.
     pub sum: u64,
 }
 
@@ -54,26 +53,22 @@ pub struct DurationHistogram {
     pub bounds_ns: Vec<u64>,
     /// The number of durations in each bucket.
     pub counts: Vec<u64>,
-    /// Their sum.
     #[serde(with = "nanos")]
     pub sum: Duration,
 }
 
 impl DurationHistogram {
     /// Returns the number of durations.
-    #[must_use]
     pub fn count(&self) -> u64 {
         self.counts.iter().copied().fold(0, u64::saturating_add)
     }
 
     /// Returns their average; `None` without any.
-    #[must_use]
     pub fn mean(&self) -> Option<Duration> {
         u64::try_from(self.sum.as_nanos().checked_div(self.count().into())?).ok().map(Duration::from_nanos)
     }
 
     /// Returns the first bound that this share of the durations does not exceed, or else the last; `None` without any.
-    #[must_use]
     pub fn percentile(&self, percent: u8) -> Option<Duration> {
         let (wanted, mut seen) = ((u128::from(self.count()) * u128::from(percent)).div_ceil(100).max(1), 0);
         let bucket = self.counts.iter().position(|count| {
@@ -84,7 +79,6 @@ impl DurationHistogram {
     }
 
     /// Returns the durations that were added since an earlier report; all if the server has restarted.
-    #[must_use]
     pub fn since(&self, earlier: &Self) -> Self {
         let counts = self.counts.iter().zip(&earlier.counts).map(|(now, before)| now.checked_sub(*before));
         match counts.collect::<Option<Vec<u64>>>().filter(|_| self.bounds_ns == earlier.bounds_ns) {
@@ -114,7 +108,6 @@ pub struct Replication {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ReplicaLag {
-    /// The name of its server.
     pub server: String,
     /// The bytes of the committed entries that it lacks, or of the rest of the snapshot that it fetches.
     pub bytes: u64,
@@ -125,13 +118,11 @@ pub struct ReplicaLag {
 
 impl Replication {
     /// Returns the lag of the replica on a server, in bytes and time.
-    #[must_use]
     pub fn lag_of(&self, server: &str) -> (u64, Duration) {
         self.lagging.iter().find(|lag| lag.server == server).map(|lag| (lag.bytes, lag.time)).unwrap_or_default()
     }
 
     /// Returns the largest lag of a replica, in bytes and time.
-    #[must_use]
     pub fn lag_max(&self) -> (u64, Duration) {
         self.lagging.iter().fold((0, Duration::ZERO), |(bytes, time), lag| (bytes.max(lag.bytes), time.max(lag.time)))
     }
@@ -140,7 +131,6 @@ impl Replication {
 impl ReplicaLag {
     /// Returns the lag of all replicas on a server according to the leaders in these reports: the sum of their bytes, and the
     /// longest time.
-    #[must_use]
     pub fn of_server<'a>(server: &str, reports: impl IntoIterator<Item = &'a crate::Jsz>) -> (u64, Duration) {
         let streams = reports.into_iter().flat_map(|jsz| &jsz.account_details).flat_map(|account| &account.streams);
         let lags = streams.filter_map(|stream| Some(stream.replication.as_ref()?.lag_of(server)));

@@ -13,21 +13,17 @@ use crate::query::Query;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Leafz {
-    /// The server's id.
     pub server_id: String,
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    /// Number of leafnodes.
     pub leafnodes: u64,
-    /// The leafnodes.
     #[serde(deserialize_with = "crate::omit::null_is_empty")]
     pub leafs: Vec<LeafInfo>,
 }
 
 impl Leafz {
     /// The answer of a server without leafnodes.
-    #[must_use]
     pub fn disabled(server_id: String, now: Timestamp) -> Self {
         Self { server_id, now, ..Self::default() }
     }
@@ -51,7 +47,6 @@ pub struct LeafInfo {
 pub struct LeafIdentity {
     /// Its number on this server.
     pub id: u64,
-    /// The other server's name.
     pub name: String,
     /// Whether this server is the spoke.
     pub is_spoke: bool,
@@ -60,9 +55,7 @@ pub struct LeafIdentity {
     pub is_isolated: bool,
     /// The account that it belongs to.
     pub account: String,
-    /// The other server's address.
     pub ip: String,
-    /// The other server's port.
     pub port: u16,
 }
 
@@ -70,7 +63,6 @@ pub struct LeafIdentity {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LeafActivity {
-    /// Round-trip time.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rtt: String,
     /// Messages from the other server.
@@ -81,12 +73,9 @@ pub struct LeafActivity {
     pub in_bytes: u64,
     /// Bytes to the other server.
     pub out_bytes: u64,
-    /// Number of subscriptions.
     pub subscriptions: u64,
-    /// Their subjects.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<String>,
-    /// The compression in use.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub compression: String,
     /// The trusted proxy in between.

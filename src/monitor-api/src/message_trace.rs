@@ -51,7 +51,6 @@ pub mod not_delivered {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MessageTraceEvent {
-    /// The server.
     pub server: ServerInfo,
     /// The message as it came in.
     pub request: TracedRequest,
@@ -77,7 +76,6 @@ pub struct TracedRequest {
 
 impl MessageTraceEvent {
     /// How the message came in.
-    #[must_use]
     pub fn ingress(&self) -> Option<&TraceIngress> {
         self.events.iter().find_map(|event| match event {
             TraceEvent::Ingress(ingress) => Some(ingress),
@@ -135,20 +133,16 @@ pub enum TraceEvent {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceIngress {
-    /// When.
     #[serde(rename = "ts", with = "time")]
     pub timestamp: Timestamp,
     /// The kind of connection, as [`TraceConnectionKind::number`].
     pub kind: u8,
-    /// The connection's number.
     pub cid: u64,
     /// The client's or server's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// The account.
     #[serde(rename = "acc")]
     pub account: String,
-    /// The subject.
     #[serde(rename = "subj")]
     pub subject: String,
     /// Why the message went no further.
@@ -160,7 +154,6 @@ pub struct TraceIngress {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceSubjectMapping {
-    /// When.
     #[serde(rename = "ts", with = "time")]
     pub timestamp: Timestamp,
     /// The new subject.
@@ -171,10 +164,8 @@ pub struct TraceSubjectMapping {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceStreamExport {
-    /// When.
     #[serde(rename = "ts", with = "time")]
     pub timestamp: Timestamp,
-    /// The importing account.
     #[serde(rename = "acc")]
     pub account: String,
     /// The subject there.
@@ -185,10 +176,8 @@ pub struct TraceStreamExport {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceServiceImport {
-    /// When.
     #[serde(rename = "ts", with = "time")]
     pub timestamp: Timestamp,
-    /// The exporting account.
     #[serde(rename = "acc")]
     pub account: String,
     /// The subject before.
@@ -201,10 +190,8 @@ pub struct TraceServiceImport {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceJetStream {
-    /// When.
     #[serde(rename = "ts", with = "time")]
     pub timestamp: Timestamp,
-    /// The stream.
     pub stream: String,
     /// The subject that it was stored under.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -221,12 +208,10 @@ pub struct TraceJetStream {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceEgress {
-    /// When.
     #[serde(rename = "ts", with = "time")]
     pub timestamp: Timestamp,
     /// The kind of connection, as [`TraceConnectionKind::number`].
     pub kind: u8,
-    /// The connection's number.
     pub cid: u64,
     /// The client's or server's name.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -237,10 +222,8 @@ pub struct TraceEgress {
     /// The account, where it is not that of the ingress.
     #[serde(rename = "acc", skip_serializing_if = "String::is_empty")]
     pub account: String,
-    /// The subscription.
     #[serde(rename = "sub", skip_serializing_if = "String::is_empty")]
     pub subscription: String,
-    /// Its queue group.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub queue: String,
     /// Why it was not delivered; one of [`not_delivered`].
@@ -254,7 +237,6 @@ pub struct TraceEgress {
 /// The kinds of connections, by the numbers that trace events carry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum TraceConnectionKind {
-    /// A client.
     Client,
     /// A server of the cluster.
     Route,
@@ -262,7 +244,6 @@ pub enum TraceConnectionKind {
     Gateway,
     /// The server itself.
     System,
-    /// A leafnode.
     Leafnode,
     /// JetStream.
     JetStream,
@@ -271,8 +252,6 @@ pub enum TraceConnectionKind {
 }
 
 impl TraceConnectionKind {
-    /// The number of `kind`.
-    #[must_use]
     pub const fn number(self) -> u8 {
         match self {
             Self::Client => 0,

@@ -12,7 +12,6 @@ use serde_json::Number;
 /// Nesting is limited by the parser that fills it (128 levels in serde_json).
 #[derive(Debug, Clone, Default, PartialEq)]
 pub enum OrderedJson {
-    /// `null`.
     #[default]
     Null,
     /// `true` or `false`.
@@ -29,7 +28,6 @@ pub enum OrderedJson {
 
 impl OrderedJson {
     /// The first member called `name`; `None` if this is no object or has no such member.
-    #[must_use]
     pub fn get(&self, name: &str) -> Option<&Self> {
         match self {
             Self::Object(members) => members.iter().find(|(key, _)| key == name).map(|(_, value)| value),
@@ -38,7 +36,6 @@ impl OrderedJson {
     }
 
     /// The text, if this is one.
-    #[must_use]
     pub fn as_str(&self) -> Option<&str> {
         match self {
             Self::String(text) => Some(text),
@@ -47,7 +44,6 @@ impl OrderedJson {
     }
 
     /// The number, if this is one; large whole numbers lose their last digits.
-    #[must_use]
     pub fn as_f64(&self) -> Option<f64> {
         match self {
             Self::Number(number) => number.as_f64(),

@@ -8,7 +8,6 @@ use serde::{Deserialize, Serialize};
 pub struct Probe {
     /// `ok` or `unavailable`.
     pub status: String,
-    /// Why not.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub error: String,
 }
@@ -26,19 +25,16 @@ pub struct ProbeSource {
 
 impl Probe {
     /// The process answers, so it lives.
-    #[must_use]
     pub fn livez() -> Self {
         Self::answer(None)
     }
 
     /// Recovery is done.
-    #[must_use]
     pub fn startupz(source: &ProbeSource) -> Self {
         Self::answer((!source.is_recovered).then_some("JetStream is being recovered"))
     }
 
     /// Clients are accepted, and the assets of this server are usable.
-    #[must_use]
     pub fn readyz(source: &ProbeSource) -> Self {
         if !source.is_recovered {
             return Self::startupz(source);
@@ -55,7 +51,6 @@ impl Probe {
     }
 
     /// The status of the HTTP answer: 200 or 503.
-    #[must_use]
     pub fn http_status(&self) -> u16 {
         if self.error.is_empty() { 200 } else { 503 }
     }

@@ -24,7 +24,6 @@ pub enum SubscriptionDetail {
     /// Only their number.
     #[default]
     None,
-    /// Their subjects.
     Subjects,
     /// Subject, queue group, sid and counters.
     Full,
@@ -32,7 +31,6 @@ pub enum SubscriptionDetail {
 
 impl Query {
     /// Decodes what follows the `?` of a request target.
-    #[must_use]
     pub fn parse(text: &str) -> Self {
         let pairs = text.split('&').filter(|pair| !pair.is_empty() && !pair.contains(';')).filter_map(|pair| {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -47,7 +45,6 @@ impl Query {
     }
 
     /// The value of `option`, empty when it was not given; bytes that are not UTF-8 are replaced.
-    #[must_use]
     pub fn text(&self, option: &str) -> String {
         String::from_utf8_lossy(self.bytes(option)).into_owned()
     }

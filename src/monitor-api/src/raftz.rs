@@ -51,7 +51,6 @@ pub struct RaftStatus {
     /// Whether this server only watches.
     #[serde(skip_serializing_if = "is_empty")]
     pub observer: bool,
-    /// Whether applying is paused.
     #[serde(skip_serializing_if = "is_empty")]
     pub paused: bool,
     /// Whether more was proposed than can be applied.
@@ -76,15 +75,12 @@ pub struct RaftStatus {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RaftTerm {
-    /// The leader.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub leader: String,
     /// Since when this server leads.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub leader_since: Option<Timestamp>,
-    /// Whether there was ever a leader.
     pub ever_had_leader: bool,
-    /// The term.
     pub term: u64,
     /// Whom this server voted for in it.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -103,7 +99,6 @@ pub struct RaftTerm {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RaftLog {
-    /// Proposals that wait.
     pub ipq_proposal_len: u64,
     /// Entries that wait.
     pub ipq_entry_len: u64,
@@ -148,7 +143,6 @@ pub struct RaftzOptions {
 
 impl RaftzOptions {
     /// Reads the options of an HTTP request.
-    #[must_use]
     pub fn from_query(query: &Query) -> Self {
         Self { account: query.text("acc"), group: query.text("group") }
     }

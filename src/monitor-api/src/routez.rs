@@ -13,9 +13,7 @@ use crate::subsz::SubscriptionInfo;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Routez {
-    /// The server's id.
     pub server_id: String,
-    /// The server's name.
     pub server_name: String,
     /// When the answer was made.
     #[serde(with = "time")]
@@ -26,16 +24,13 @@ pub struct Routez {
     /// What the cluster's permissions let out.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub export: Option<SubjectPermission>,
-    /// Number of routes.
     pub num_routes: u64,
-    /// The routes.
     #[serde(deserialize_with = "crate::omit::null_is_empty")]
     pub routes: Vec<RouteInfo>,
 }
 
 impl Routez {
     /// The answer of a server without a cluster.
-    #[must_use]
     pub fn disabled(server_id: String, server_name: String, now: Timestamp) -> Self {
         Self { server_id, server_name, now, ..Self::default() }
     }
@@ -45,7 +40,6 @@ impl Routez {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RouteInfo {
-    /// Which route it is.
     #[serde(flatten)]
     pub identity: RouteIdentity,
     /// What it has done.
@@ -67,20 +61,15 @@ pub struct RouteIdentity {
     pub did_solicit: bool,
     /// Whether it stands in the configuration.
     pub is_configured: bool,
-    /// The other server's address.
     pub ip: String,
-    /// The other server's port.
     pub port: u16,
-    /// When it was connected.
     #[serde(with = "time")]
     pub start: Timestamp,
     /// When it last sent or received something.
     #[serde(with = "time")]
     pub last_activity: Timestamp,
-    /// Round-trip time.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rtt: String,
-    /// How long it exists.
     pub uptime: String,
     /// How long nothing was sent or received.
     pub idle: String,
@@ -109,16 +98,13 @@ pub struct RouteActivity {
     pub out_bytes: u64,
     /// Subscriptions of the other server.
     pub subscriptions: u64,
-    /// Their subjects.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<String>,
-    /// The subscriptions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list_detail: Vec<SubscriptionInfo>,
     /// The account that this route carries alone.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
-    /// The compression in use.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub compression: String,
 }

@@ -41,14 +41,12 @@ pub struct EventHeader {
     pub event_type: String,
     /// Unique to this event: 22 letters and digits.
     pub id: String,
-    /// When it happened.
     #[serde(with = "time")]
     pub timestamp: Timestamp,
 }
 
 impl EventHeader {
     /// A header of the given type.
-    #[must_use]
     pub fn new(event_type: &str, id: String, timestamp: Timestamp) -> Self {
         Self { event_type: event_type.to_owned(), id, timestamp }
     }
@@ -78,9 +76,7 @@ pub struct DisconnectEvent {
     pub server: ServerInfo,
     /// Who was connected.
     pub client: ClientInfo,
-    /// What the client sent.
     pub sent: DataStats,
-    /// What the client received.
     pub received: DataStats,
     /// Why, as [`ClosedReason::text`] says it.
     pub reason: String,
@@ -88,7 +84,6 @@ pub struct DisconnectEvent {
 
 impl DisconnectEvent {
     /// The event for a connection that `client` describes, its stop time included; traffic and server are still to be set.
-    #[must_use]
     pub fn new(header: EventHeader, client: ClientInfo, reason: ClosedReason) -> Self {
         Self { header, client, reason: reason.text().to_owned(), ..Self::default() }
     }
@@ -114,7 +109,6 @@ pub struct AccountConnectionsEvent {
 pub struct AccountConnectionsRequest {
     /// Who asks.
     pub server: ServerInfo,
-    /// The account.
     #[serde(rename = "acc")]
     pub account: String,
 }
@@ -125,7 +119,6 @@ pub struct AccountConnectionsRequest {
 pub struct StatszMessage {
     /// Who says it.
     pub server: ServerInfo,
-    /// The figures.
     pub statsz: ServerStats,
 }
 
@@ -148,13 +141,10 @@ pub struct ServerStats {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerUsage {
-    /// When the server started.
     #[serde(with = "time")]
     pub start: Timestamp,
-    /// Resident memory in bytes.
     #[serde(rename = "mem")]
     pub memory_bytes: u64,
-    /// Cores of the machine.
     pub cores: u32,
     /// Percent of one core, over the last moment.
     #[serde(rename = "cpu")]
@@ -182,11 +172,9 @@ pub struct ServerTraffic {
     pub subscriptions: u64,
     /// Messages sent, to all kinds of peers.
     pub sent: DataStats,
-    /// Messages sent to clients.
     pub sent_to_clients: DataStats,
     /// Messages received, from all kinds of peers.
     pub received: DataStats,
-    /// Messages received from clients.
     pub received_from_clients: DataStats,
     /// Slow consumers since the start.
     pub slow_consumers: u64,
@@ -249,7 +237,6 @@ pub struct ServerTopology {
     /// The program, `nats-rs`; empty from other servers.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation: String,
-    /// The program's own version.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation_version: String,
     /// Whether an operator has drained it.
@@ -264,7 +251,6 @@ pub struct ServerTopology {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RouteStat {
-    /// The route's number.
     #[serde(rename = "rid")]
     pub id: u64,
     /// The name of the server at the other end.
@@ -292,7 +278,6 @@ pub struct GatewayStat {
     pub sent: DataStats,
     /// Messages received from there.
     pub received: DataStats,
-    /// Inbound connections from there.
     pub inbound_connections: u64,
 }
 
@@ -313,7 +298,6 @@ pub struct OcspPeerEvent {
     pub peer: CertificateInfo,
     /// Who says it.
     pub server: ServerInfo,
-    /// What is wrong.
     pub reason: String,
 }
 

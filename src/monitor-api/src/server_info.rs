@@ -21,10 +21,8 @@ pub struct ServerInfo {
     pub host: String,
     /// The public key that identifies this run of the server.
     pub id: String,
-    /// The cluster's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub cluster: String,
-    /// The JetStream domain.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub domain: String,
     /// The version that clients may rely on.
@@ -39,7 +37,6 @@ pub struct ServerInfo {
     /// Optional features and whether they are on.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub feature_flags: BTreeMap<String, bool>,
-    /// Whether JetStream is on.
     pub jetstream: bool,
     /// What the server is capable of, as [`ServerInfo::JETSTREAM`] and its neighbours, added up.
     pub flags: u64,
@@ -88,16 +85,13 @@ pub struct ClientInfo {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClientConnection {
-    /// When it connected.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub start: Option<Timestamp>,
-    /// Its address.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub host: String,
     /// Its number on its server.
     #[serde(skip_serializing_if = "is_empty")]
     pub id: u64,
-    /// Its account.
     #[serde(rename = "acc", skip_serializing_if = "String::is_empty")]
     pub account: String,
     /// The account of the service it asks, when that is another one.
@@ -118,16 +112,13 @@ pub struct ClientConnection {
     /// The last measured round-trip time.
     #[serde(with = "nanos", skip_serializing_if = "is_empty")]
     pub rtt: Duration,
-    /// The name of its server.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub server: String,
-    /// The name of its cluster.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub cluster: String,
     /// Other clusters that could serve it, nearest first.
     #[serde(rename = "alts", skip_serializing_if = "Vec::is_empty")]
     pub alternates: Vec<String>,
-    /// When it disconnected.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub stop: Option<Timestamp>,
 }
@@ -136,7 +127,6 @@ pub struct ClientConnection {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClientCredentials {
-    /// The user's JWT.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub jwt: String,
     /// The key that signed it.
@@ -154,7 +144,6 @@ pub struct ClientCredentials {
     /// `nats`, `mqtt` or `websocket`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub client_type: String,
-    /// The MQTT client identifier.
     #[serde(rename = "client_id", skip_serializing_if = "String::is_empty")]
     pub mqtt_client: String,
     /// The nonce that was signed.

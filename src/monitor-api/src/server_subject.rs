@@ -81,7 +81,6 @@ impl ServerRequest {
     ];
 
     /// The last token of its subjects.
-    #[must_use]
     pub const fn token(self) -> &'static str {
         match self {
             Self::Idz => "IDZ",
@@ -103,19 +102,16 @@ impl ServerRequest {
     }
 
     /// The subject that asks one server.
-    #[must_use]
     pub fn subject(self, server_id: &str) -> String {
         format!("$SYS.REQ.SERVER.{server_id}.{}", self.token())
     }
 
     /// The subject that asks every server.
-    #[must_use]
     pub fn ping_subject(self) -> String {
         self.subject("PING")
     }
 
     /// The report that a last token stands for.
-    #[must_use]
     pub fn from_token(token: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|request| request.token() == token)
     }
@@ -145,7 +141,6 @@ impl AccountRequest {
     pub const ALL: [Self; 7] = [Self::Subsz, Self::Connz, Self::Leafz, Self::Jsz, Self::Info, Self::Statz, Self::Conns];
 
     /// The last token of its subject.
-    #[must_use]
     pub const fn token(self) -> &'static str {
         match self {
             Self::Subsz => "SUBSZ",
@@ -159,123 +154,103 @@ impl AccountRequest {
     }
 
     /// The subject for one account; `*` for all of them.
-    #[must_use]
     pub fn subject(self, account: &str) -> String {
         format!("$SYS.REQ.ACCOUNT.{account}.{}", self.token())
     }
 
     /// The report that a last token stands for.
-    #[must_use]
     pub fn from_token(token: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|request| request.token() == token)
     }
 }
 
 /// The account in `$SYS.REQ.ACCOUNT.<account>.<report>`; `None` for any other subject.
-#[must_use]
 pub fn requested_account(subject: &str) -> Option<&str> {
     let (account, report) = subject.strip_prefix("$SYS.REQ.ACCOUNT.")?.split_once('.')?;
     (!account.is_empty() && !report.is_empty() && !report.contains('.')).then_some(account)
 }
 
 /// A client or leafnode of `account` has connected.
-#[must_use]
 pub fn connect_event(account: &str) -> String {
     format!("$SYS.ACCOUNT.{account}.CONNECT")
 }
 
 /// A connection of `account` has closed.
-#[must_use]
 pub fn disconnect_event(account: &str) -> String {
     format!("$SYS.ACCOUNT.{account}.DISCONNECT")
 }
 
 /// The number of connections of `account`: the old subject first, as servers send them.
-#[must_use]
 pub fn account_connections_events(account: &str) -> [String; 2] {
     [format!("$SYS.SERVER.ACCOUNT.{account}.CONNS"), format!("$SYS.ACCOUNT.{account}.SERVER.CONNS")]
 }
 
 /// A leafnode of `account` has connected; among servers only.
-#[must_use]
 pub fn leafnode_connect_event(account: &str) -> String {
     format!("$SYS.ACCOUNT.{account}.LEAFNODE.CONNECT")
 }
 
 /// The heartbeat of a server.
-#[must_use]
 pub fn statsz_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.STATSZ")
 }
 
 /// A server stops; the body is its [`ServerInfo`](crate::ServerInfo) alone.
-#[must_use]
 pub fn shutdown_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.SHUTDOWN")
 }
 
 /// A server enters lame duck mode; the body is its [`ServerInfo`](crate::ServerInfo) alone.
-#[must_use]
 pub fn lame_duck_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.LAMEDUCK")
 }
 
 /// A login failed, for the operators.
-#[must_use]
 pub fn auth_error_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.CLIENT.AUTH.ERR")
 }
 
 /// OCSP has rejected a connection.
-#[must_use]
 pub fn ocsp_peer_reject_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.OCSP.PEER.CONN.REJECT")
 }
 
 /// OCSP has rejected a certificate of a peer's chain.
-#[must_use]
 pub fn ocsp_link_invalid_event(server_id: &str) -> String {
     format!("$SYS.SERVER.{server_id}.OCSP.PEER.LINK.INVALID")
 }
 
 /// Asks a server to read its configuration again.
-#[must_use]
 pub fn reload_request(server_id: &str) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.RELOAD")
 }
 
 /// Asks a server to close a client connection.
-#[must_use]
 pub fn kick_request(server_id: &str) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.KICK")
 }
 
 /// Asks a server to give up its leaderships and reject new clients, or to end that. nats-server does not have it.
-#[must_use]
 pub fn drain_request(server_id: &str, is_drained: bool) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.{}", if is_drained { "DRAIN" } else { "UNDRAIN" })
 }
 
 /// Asks a server to tell a client that it should go elsewhere.
-#[must_use]
 pub fn lame_duck_client_request(server_id: &str) -> String {
     format!("$SYS.REQ.SERVER.{server_id}.LDM")
 }
 
 /// What [`USER_INFO`] becomes on its way to the system account; `*` for all accounts.
-#[must_use]
 pub fn user_info_request(account: &str) -> String {
     format!("$SYS.REQ.USER.{account}.INFO")
 }
 
 /// Asks the resolver to store this account's JWT: the present subject, then the old one.
-#[must_use]
 pub fn account_claims_update_requests(account: &str) -> [String; 2] {
     [format!("$SYS.REQ.ACCOUNT.{account}.CLAIMS.UPDATE"), format!("$SYS.ACCOUNT.{account}.CLAIMS.UPDATE")]
 }
 
 /// Where the responder's server sends its half of a latency measurement.
-#[must_use]
 pub fn remote_latency(server_hash: &str) -> String {
     format!("$SYS.LATENCY.M2.{server_hash}")
 }

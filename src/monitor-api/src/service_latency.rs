@@ -21,13 +21,11 @@ pub struct ServiceLatency {
     pub header: EventHeader,
     /// How it ended, as [`LatencyStatus::code`].
     pub status: u16,
-    /// Why it failed.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub description: String,
     /// Who asked; without `share`, only the account and the round-trip time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub requestor: Option<Box<ClientInfo>>,
-    /// Who answered.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub responder: Option<Box<ClientInfo>>,
     /// The headers that made the request be measured.
@@ -42,7 +40,6 @@ pub struct ServiceLatency {
     /// Time spent between the two servers.
     #[serde(with = "nanos")]
     pub system: Duration,
-    /// All the time.
     #[serde(with = "nanos")]
     pub total: Duration,
 }
@@ -64,7 +61,6 @@ pub enum LatencyStatus {
 
 impl LatencyStatus {
     /// Its number.
-    #[must_use]
     pub const fn code(self) -> u16 {
         match self {
             Self::Ok => 200,
@@ -76,7 +72,6 @@ impl LatencyStatus {
     }
 
     /// Its text; empty when all went well.
-    #[must_use]
     pub const fn description(self) -> &'static str {
         match self {
             Self::Ok => "",
@@ -106,7 +101,6 @@ impl ServiceLatency {
     }
 
     /// Round trips of both ends, and the way between the servers.
-    #[must_use]
     pub fn nats_total_time(&self) -> Duration {
         let rtt =
             |client: &Option<Box<ClientInfo>>| client.as_ref().map_or(Duration::ZERO, |client| client.connection.rtt);
@@ -118,7 +112,6 @@ impl ServiceLatency {
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RemoteLatency {
-    /// The exporting account.
     pub account: String,
     /// The reply subject of the request in that account.
     #[serde(rename = "req_id")]

@@ -15,7 +15,6 @@ use crate::query::Query;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Subsz {
-    /// The server's id.
     pub server_id: String,
     /// When the answer was made.
     #[serde(with = "time")]
@@ -25,11 +24,9 @@ pub struct Subsz {
     pub stats: SublistStats,
     /// Subscriptions that the options select; zero unless they are listed.
     pub total: u64,
-    /// Where this page begins.
     pub offset: i64,
     /// How many subscriptions a page holds.
     pub limit: i64,
-    /// The subscriptions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<SubscriptionInfo>,
 }
@@ -38,7 +35,6 @@ pub struct Subsz {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SublistStats {
-    /// Subscriptions.
     pub num_subscriptions: u64,
     /// Subjects whose receivers are remembered.
     pub num_cache: u64,
@@ -59,7 +55,6 @@ pub struct SublistStats {
 /// The raw counts behind [`SublistStats`]; those of several accounts can be added up.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct SublistCounts {
-    /// Subscriptions.
     pub subscriptions: u64,
     /// Subjects whose receivers are remembered.
     pub cached: u64,
@@ -94,7 +89,6 @@ impl SublistCounts {
     }
 
     /// The figures that answers show.
-    #[must_use]
     pub fn stats(&self) -> SublistStats {
         SublistStats {
             num_subscriptions: self.subscriptions,
@@ -126,7 +120,6 @@ pub struct SubscriptionInfo {
     pub account_tag: String,
     /// The subject; may have wildcards.
     pub subject: String,
-    /// The queue group.
     #[serde(rename = "qgroup", skip_serializing_if = "String::is_empty")]
     pub queue_group: String,
     /// The id that the client chose.
@@ -137,7 +130,6 @@ pub struct SubscriptionInfo {
     /// Messages after which it ends.
     #[serde(rename = "max", skip_serializing_if = "is_empty")]
     pub messages_max: u64,
-    /// The connection's number.
     pub cid: u64,
 }
 
@@ -187,7 +179,6 @@ impl SubszOptions {
 /// A subscription is whatever the server has at hand; only those of the page that is asked for are put into words.
 #[derive(Debug, Clone, Default)]
 pub struct SubszSource<S> {
-    /// The server's id.
     pub server_id: String,
     /// When the report is made.
     pub now: Timestamp,

@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MessageCount {
-    /// Number of messages.
     #[serde(rename = "msgs")]
     pub messages: u64,
     /// Their payloads and headers, in bytes.
@@ -17,25 +16,19 @@ pub struct MessageCount {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DataStats {
-    /// All messages.
     #[serde(rename = "msgs")]
     pub messages: u64,
-    /// All bytes.
     pub bytes: u64,
-    /// Those over gateways.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gateways: Option<MessageCount>,
-    /// Those over routes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub routes: Option<MessageCount>,
-    /// Those over leafnodes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub leafs: Option<MessageCount>,
 }
 
 impl DataStats {
     /// Messages and bytes, without shares.
-    #[must_use]
     pub const fn of(messages: u64, bytes: u64) -> Self {
         Self { messages, bytes, gateways: None, routes: None, leafs: None }
     }
@@ -51,12 +44,8 @@ impl DataStats {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectionKindCounts {
-    /// Clients.
     pub clients: u64,
-    /// Routes.
     pub routes: u64,
-    /// Gateways.
     pub gateways: u64,
-    /// Leafnodes.
     pub leafs: u64,
 }

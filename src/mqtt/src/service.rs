@@ -44,7 +44,6 @@ pub struct ClusterFacts {
 /// What sessions know of the server.
 pub(crate) struct Server {
     pub(crate) published: Arc<Published>,
-    /// The hash of its name.
     pub(crate) hash: String,
     /// `js_api_timeout`, which no reload changes.
     pub(crate) timeout: Duration,
@@ -64,7 +63,6 @@ impl std::fmt::Debug for Server {
 
 impl Mqtt {
     /// The MQTT part of the server that `published` describes. `cluster` must not wait.
-    #[must_use]
     pub fn new(
         published: Arc<Published>,
         options: Arc<Options>,
@@ -91,14 +89,12 @@ impl Mqtt {
     }
 
     /// The accounts in which subscriptions were refused since the start.
-    #[must_use]
     pub fn refusals(&self) -> Vec<MqttRefusals> {
         let accounts = self.server.accounts.lock();
         accounts.values().map(|account| account.refusals.lock().clone()).filter(|it| it.count > 0).collect()
     }
 
     /// What each session without a connection still has to store. A server that stops waits for that before JetStream ends.
-    #[must_use]
     pub fn unstored(&self) -> Vec<Unstored> {
         let accounts: Vec<_> = self.server.accounts.lock().values().cloned().collect();
         let mut sessions = Vec::new();

@@ -23,7 +23,6 @@ pub fn to_subject(topic: &str, subject: &mut Vec<u8>) -> bool {
 /// The subject of a topic filter. It has none if a wildcard is not a whole level.
 ///
 /// Observed: nats-server 2.15.1 takes the levels `*` and `>` for `+` and `#`.
-#[must_use]
 pub fn filter_to_subject(filter: &str) -> Option<String> {
     let mut subject = Vec::new();
     let is_level = |level: &str| level.len() == 1 || !level.contains(['+', '#']);

@@ -33,13 +33,11 @@ pub struct AccountsOptions {
 
 impl AccountsOptions {
     /// The account of that name, if it is configured.
-    #[must_use]
     pub fn get(&self, name: &AccountName) -> Option<&AccountConfig> {
         self.accounts.iter().find(|account| account.name == *name)
     }
 
     /// The system account: the configured one, else the default, which need not be among the accounts.
-    #[must_use]
     pub fn effective_system_account(&self) -> Option<AccountName> {
         match &self.system_account {
             Some(name) => Some(name.clone()),

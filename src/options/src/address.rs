@@ -7,13 +7,11 @@ use std::fmt;
 pub enum Port {
     /// `-1`: the system chooses a free port.
     Random,
-    /// This port.
     Fixed(u16),
 }
 
 impl Port {
     /// The number to bind: 0 lets the system choose.
-    #[must_use]
     pub fn to_bind(self) -> u16 {
         match self {
             Self::Random => 0,

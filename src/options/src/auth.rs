@@ -305,7 +305,6 @@ fn read_callout(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<AuthCallou
 /// A single user, a token and a time: `authorization` of WebSocket and MQTT.
 #[derive(Clone, Default, PartialEq)]
 pub struct SimpleAuthOptions {
-    /// User name.
     pub user: Option<String>,
     /// Password, plain or bcrypt.
     pub password: Option<String>,

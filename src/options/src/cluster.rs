@@ -56,7 +56,6 @@ pub enum RoutePool {
 pub struct ClusterOptions {
     /// Name of the cluster; `None` is chosen when the server starts.
     pub name: Option<String>,
-    /// Where routes connect.
     pub listen: ListenOptions,
     /// The user of routes.
     pub auth: PeerAuthOptions,
@@ -64,7 +63,6 @@ pub struct ClusterOptions {
     pub permissions: Option<RoutePermissions>,
     /// Servers to connect to.
     pub routes: Vec<ServerUrl>,
-    /// TLS of routes.
     pub tls: Option<TlsOptions>,
     /// Address that other servers are told.
     pub advertise: Option<String>,
@@ -78,7 +76,6 @@ pub struct ClusterOptions {
     pub pool: RoutePool,
     /// Accounts with routes of their own.
     pub accounts: Vec<String>,
-    /// Compression of routes.
     pub compression: Compression,
     /// Pings and write deadlines of routes.
     pub liveness: PeerLivenessOptions,

@@ -32,7 +32,6 @@ pub enum Compression {
 
 impl Compression {
     /// `s2_auto` with its default thresholds.
-    #[must_use]
     pub fn auto() -> Self {
         Self::S2Auto([10, 50, 100].map(Duration::from_millis).to_vec())
     }

@@ -35,9 +35,7 @@ pub enum ProblemKind {
     WrongType {
         /// The key as written.
         key: String,
-        /// What it takes.
         expected: &'static str,
-        /// What it was given.
         got: &'static str,
     },
     /// A value of the right type that cannot be.
@@ -45,7 +43,6 @@ pub enum ProblemKind {
     BadValue {
         /// The key as written.
         key: String,
-        /// Why not.
         reason: String,
     },
     /// A file that the configuration names and that cannot be used.
@@ -53,9 +50,7 @@ pub enum ProblemKind {
     BadFile {
         /// The key as written.
         key: String,
-        /// The file.
         path: String,
-        /// Why not.
         reason: String,
     },
     /// Two settings that exclude each other, or one that needs another.
@@ -66,7 +61,6 @@ pub enum ProblemKind {
     Duplicate {
         /// What kind of thing.
         what: &'static str,
-        /// Its name.
         name: String,
     },
 }
@@ -115,9 +109,7 @@ impl From<conf::Error> for Problem {
 /// Something that is accepted but should be looked at.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Warning {
-    /// Where it stands.
     pub position: Option<Position>,
-    /// What to look at.
     pub message: String,
     /// nats-server's `-t` fails on this warning although it starts with it.
     pub fails_check: bool,

@@ -13,11 +13,9 @@ pub enum FieldKind {
     Integer,
     /// A whole number of bytes, with suffixes.
     Size,
-    /// Text.
     Text,
     /// Text, or an array of it.
     Texts,
-    /// An array of text.
     TextArray,
     /// A duration such as `10s`; a plain number means seconds.
     Duration,
@@ -29,27 +27,20 @@ pub enum FieldKind {
     Port,
     /// `host:port` or a port number.
     Address,
-    /// A map.
     Map,
     /// An array of maps.
     Maps,
-    /// A boolean or a map.
     BooleanOrMap,
-    /// A boolean or text.
     BooleanOrText,
-    /// Text or a map.
     TextOrMap,
     /// A boolean, text or a map.
     Switch,
-    /// Text or an integer.
     TextOrInteger,
-    /// A map or an array.
     MapOrArray,
 }
 
 impl FieldKind {
     /// What the key takes, for messages.
-    #[must_use]
     pub fn describe(self) -> &'static str {
         match self {
             Self::Boolean => "true or false",

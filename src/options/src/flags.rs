@@ -13,13 +13,11 @@ use crate::url::ServerUrl;
 pub struct FlagOverrides {
     /// Name, client listener, monitoring.
     pub server: ServerFlags,
-    /// Logging.
     pub logging: LoggingFlags,
     /// User, password, token.
     pub auth: AuthFlags,
     /// TLS of the client listener.
     pub tls: TlsFlags,
-    /// Routes.
     pub cluster: ClusterFlags,
     /// `-js`.
     pub jetstream: Option<bool>,
@@ -42,7 +40,6 @@ pub struct FlagOverrides {
 pub struct ServerFlags {
     /// `-n`.
     pub name: Option<String>,
-    /// `-a`.
     pub host: Option<String>,
     /// `-p`.
     pub port: Option<Option<Port>>,
@@ -56,7 +53,6 @@ pub struct ServerFlags {
     pub pid_file: Option<String>,
     /// `--ports_file_dir`.
     pub ports_file_dir: Option<String>,
-    /// `--profile`.
     pub profile_port: Option<Option<Port>>,
 }
 
@@ -88,11 +84,9 @@ pub struct LoggingFlags {
 /// Flags about the single user or the token.
 #[derive(Clone, Default, PartialEq)]
 pub struct AuthFlags {
-    /// `--user`.
     pub user: Option<String>,
     /// `--pass`.
     pub password: Option<String>,
-    /// `--auth`.
     pub token: Option<String>,
 }
 

@@ -14,7 +14,6 @@ const HIDDEN: &str = "[hidden]";
 pub struct Setting {
     /// Its value as text; what it really is, also for secrets, since values are compared.
     pub value: String,
-    /// Where it is set.
     pub position: Position,
     /// Whether the value must not be shown.
     is_secret: bool,
@@ -22,7 +21,6 @@ pub struct Setting {
 
 impl Setting {
     /// Returns the value without secrets, which include the login and the query of a URL.
-    #[must_use]
     pub fn redacted(&self) -> String {
         match self.value.split_once("://") {
             _ if self.is_secret => HIDDEN.to_owned(),
@@ -42,7 +40,6 @@ pub(crate) fn redacted_text(map: &Map) -> String {
 ///
 /// Keys that the server knows are told by their first name, however they are written; names of the user's choice, such as
 /// those of accounts, stay as they are.
-#[must_use]
 pub fn flatten(map: &Map) -> BTreeMap<String, Setting> {
     let mut flattening = Flattening { known: BTreeMap::new(), settings: BTreeMap::new() };
     for key in known_keys() {

@@ -17,9 +17,7 @@ use crate::url::ServerUrl;
 /// Another cluster to connect to.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct RemoteGatewayOptions {
-    /// Its name.
     pub name: String,
-    /// Its servers.
     pub urls: Vec<ServerUrl>,
     /// TLS of the connection; `None` means that of the gateway block.
     pub tls: Option<TlsOptions>,
@@ -30,11 +28,9 @@ pub struct RemoteGatewayOptions {
 pub struct GatewayOptions {
     /// The own cluster's name.
     pub name: Option<String>,
-    /// Where other clusters connect.
     pub listen: ListenOptions,
     /// The user of other clusters.
     pub auth: PeerAuthOptions,
-    /// TLS of gateways.
     pub tls: Option<TlsOptions>,
     /// Address that other clusters are told.
     pub advertise: Option<String>,
@@ -146,7 +142,6 @@ pub(crate) fn read_url(entry: &ConfEntry, reader: &mut Reader<'_>, what: &str) -
 
 impl GatewayOptions {
     /// TLS for connecting to a cluster: its own block, or else that of the listener, whose pinned certificates apply to all.
-    #[must_use]
     pub fn tls_for(&self, cluster: &str) -> Option<TlsOptions> {
         let own = self.gateways.iter().find(|remote| remote.name == cluster).and_then(|remote| remote.tls.as_ref());
         let mut block = own.or(self.tls.as_ref())?.clone();

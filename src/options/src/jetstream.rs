@@ -71,7 +71,6 @@ impl fmt::Debug for TpmOptions {
 /// When stores are synced to disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SyncOptions {
-    /// How often.
     pub interval: Duration,
     /// Whether the configuration says how often.
     pub is_interval_set: bool,
@@ -81,7 +80,6 @@ pub struct SyncOptions {
 
 impl SyncOptions {
     /// Whether a message is on the device before it is acknowledged: unless an interval is configured instead.
-    #[must_use]
     pub fn precedes_acknowledgements(&self) -> bool {
         self.is_always || !self.is_interval_set
     }
@@ -114,7 +112,6 @@ const RECOVERY_WAIT: Duration = Duration::from_secs(5);
 /// `jetstream` of the server.
 #[derive(Clone, Debug, PartialEq)]
 pub struct JetStreamOptions {
-    /// JetStream is on.
     pub is_enabled: bool,
     /// Requests with unknown fields are refused.
     pub is_strict: bool,
@@ -134,9 +131,7 @@ pub struct JetStreamOptions {
     pub memory_bytes_max: Option<u64>,
     /// Bytes on disk; `None` is chosen by the machine.
     pub store_bytes_max: Option<u64>,
-    /// Domain.
     pub domain: Option<String>,
-    /// Encryption of stores.
     pub encryption: EncryptionOptions,
     /// `extension_hint`: `will_extend` or `no_extend`.
     pub extension_hint: Option<String>,
@@ -150,7 +145,6 @@ pub struct JetStreamOptions {
 
 impl JetStreamOptions {
     /// Returns the configured directory, or else the one in the system's temporary directory.
-    #[must_use]
     pub fn store_dir_or_default(&self) -> PathBuf {
         let configured = self.store_dir.as_deref().filter(|dir| !dir.is_empty());
         configured.map_or_else(|| std::env::temp_dir().join("nats"), PathBuf::from)
@@ -459,17 +453,13 @@ fn count_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut u64) {
 /// JetStream of an account; `None` is no limit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AccountJetStreamOptions {
-    /// Bytes in memory.
     pub memory_bytes_max: Option<u64>,
     /// Bytes on disk.
     pub store_bytes_max: Option<u64>,
-    /// Streams.
     pub streams_max: Option<u64>,
-    /// Consumers.
     pub consumers_max: Option<u64>,
     /// Streams must name their largest size.
     pub requires_max_bytes: bool,
-    /// Bytes of one stream in memory.
     pub memory_stream_bytes_max: Option<u64>,
     /// Bytes of one stream on disk.
     pub store_stream_bytes_max: Option<u64>,

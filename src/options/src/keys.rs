@@ -23,7 +23,6 @@ pub struct KeyHelp {
 
 impl KeyHelp {
     /// The path of the key by its first name.
-    #[must_use]
     pub fn path(&self) -> String {
         let name = self.names.first().copied().unwrap_or_default();
         if self.block.is_empty() { name.to_owned() } else { format!("{}.{name}", self.block) }
@@ -31,7 +30,6 @@ impl KeyHelp {
 }
 
 /// Lists every key with its path, block by block.
-#[must_use]
 pub fn known_keys() -> Vec<KeyHelp> {
     let mut keys = Keys(Vec::new());
     for fields in TABLES {

@@ -43,9 +43,7 @@ impl fmt::Debug for LeafIdentity {
 pub struct LeafProxyOptions {
     /// `http` or `https` URL.
     pub url: Option<ServerUrl>,
-    /// User at the proxy.
     pub user: Option<String>,
-    /// Password at the proxy.
     pub password: Option<String>,
     /// How long the proxy may take.
     pub timeout: Option<Duration>,
@@ -101,7 +99,6 @@ pub enum LeaderMigration {
 /// A hub to connect to.
 #[derive(Clone, Debug, PartialEq)]
 pub struct RemoteLeafOptions {
-    /// Its servers.
     pub urls: Vec<ServerUrl>,
     /// They are tried in the order given.
     pub no_randomize: bool,
@@ -109,19 +106,16 @@ pub struct RemoteLeafOptions {
     pub account: Option<AccountName>,
     /// How the leaf identifies itself.
     pub identity: Option<LeafIdentity>,
-    /// TLS of the connection.
     pub tls: Option<TlsOptions>,
     /// This side is the hub.
     pub is_hub: bool,
     /// Subjects that do not cross.
     pub denials: LeafDenials,
-    /// WebSocket settings.
     pub websocket: LeafWebsocketOptions,
     /// `jetstream_cluster_migrate`.
     pub migration: LeaderMigration,
     /// Isolation of interest.
     pub isolation: LeafIsolation,
-    /// Compression of the connection.
     pub compression: Compression,
     /// How long the hub's INFO may take, and connecting (`None`: as the block says).
     pub timeouts: (Duration, Option<Duration>),
@@ -135,7 +129,6 @@ pub struct RemoteLeafOptions {
 
 impl RemoteLeafOptions {
     /// Whether a reload takes both for the same remote.
-    #[must_use]
     pub fn is_same_remote(&self, other: &Self) -> bool {
         self.urls == other.urls && self.account == other.account && self.identity == other.identity
     }

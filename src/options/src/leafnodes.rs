@@ -20,7 +20,6 @@ use crate::tls::{self, TlsOptions, TlsUse};
 /// A user that leafnodes connect as.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct LeafUser {
-    /// User name.
     pub user: String,
     /// Password, plain or bcrypt.
     pub password: String,
@@ -40,9 +39,7 @@ impl fmt::Debug for LeafUser {
 /// How leafnodes authenticate when it differs from clients.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct LeafAuthOptions {
-    /// The only user's name.
     pub user: Option<String>,
-    /// Its password.
     pub password: Option<String>,
     /// Public nkey of the only user.
     pub nkey: Option<String>,
@@ -71,17 +68,14 @@ impl fmt::Debug for LeafAuthOptions {
 /// `leafnodes`. The listener is on when it has a port.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LeafnodesOptions {
-    /// Where leafnodes connect.
     pub listen: ListenOptions,
     /// How they authenticate.
     pub auth: LeafAuthOptions,
     /// Hubs to connect to.
     pub remotes: Vec<RemoteLeafOptions>,
-    /// Wait before connecting again.
     pub reconnect_interval: Duration,
     /// How long connecting may take.
     pub dial_timeout: Duration,
-    /// TLS of the listener.
     pub tls: Option<TlsOptions>,
     /// Address that leafnodes are told.
     pub advertise: Option<String>,
@@ -89,7 +83,6 @@ pub struct LeafnodesOptions {
     pub no_advertise: bool,
     /// Oldest server version that may connect.
     pub min_version: Option<String>,
-    /// Compression of the listener.
     pub compression: Compression,
     /// Leafnodes do not see each other's interest.
     pub isolates_interest: bool,

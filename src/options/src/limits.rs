@@ -96,7 +96,6 @@ pub struct LimitOptions {
     pub subscription_tokens_max: Option<u8>,
     /// Pings and write deadlines.
     pub liveness: LivenessOptions,
-    /// Lame duck mode.
     pub lame_duck: LameDuckOptions,
     /// `max_closed_clients`: how many closed connections are remembered.
     pub closed_clients_max: u64,

@@ -25,7 +25,6 @@ impl Default for ListenOptions {
 }
 
 impl ListenOptions {
-    /// Reads `listen`.
     pub(crate) fn read_listen(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
         if let Some(address) = reader.address(entry) {
             self.host = address.host.unwrap_or_else(|| ANY_HOST.to_owned());
@@ -33,14 +32,12 @@ impl ListenOptions {
         }
     }
 
-    /// Reads `host`.
     pub(crate) fn read_host(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
         if let Some(host) = reader.text(entry) {
             self.host = if host.is_empty() { ANY_HOST.to_owned() } else { host };
         }
     }
 
-    /// Reads `port`.
     pub(crate) fn read_port(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
         if let Some(port) = reader.port(entry) {
             self.port = port;
@@ -51,7 +48,6 @@ impl ListenOptions {
 /// The single user of routes or gateways.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct PeerAuthOptions {
-    /// User name.
     pub user: Option<String>,
     /// Password, plain or bcrypt.
     pub password: Option<String>,

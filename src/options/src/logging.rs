@@ -9,7 +9,6 @@ use crate::reader::Reader;
 /// How much is logged.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LogLevelOptions {
-    /// `debug`.
     pub debug: bool,
     /// `trace`: the protocol of clients.
     pub trace: bool,
@@ -58,7 +57,6 @@ pub struct LoggingOptions {
     pub file_bytes_max: Option<u64>,
     /// `log_max_num`: files kept, the current one included; `None` keeps all.
     pub files_max: Option<u64>,
-    /// `syslog`.
     pub syslog: bool,
     /// `remote_syslog`, for example `udp://localhost:514`.
     pub remote_syslog: Option<String>,

@@ -9,7 +9,6 @@ use crate::options::Options;
 pub struct MonitoringOptions {
     /// Host to listen on; `None` means the host of the client listener.
     pub host: Option<String>,
-    /// Port for plain HTTP.
     pub http_port: Option<Port>,
     /// Port for HTTPS, with the certificate of the `tls` block.
     pub https_port: Option<Port>,

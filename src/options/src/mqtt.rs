@@ -11,9 +11,7 @@ use crate::tls::{self, TlsOptions, TlsUse};
 /// `mqtt`. On when it has a port.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MqttOptions {
-    /// Where clients connect.
     pub listen: ListenOptions,
-    /// TLS of the listener.
     pub tls: Option<TlsOptions>,
     /// How clients authenticate when it differs from the client listener.
     pub auth: SimpleAuthOptions,
@@ -25,7 +23,6 @@ pub struct MqttOptions {
     pub api_timeout: Duration,
     /// Unacknowledged messages of a subscription.
     pub ack_pending_max: u16,
-    /// JetStream domain.
     pub jetstream_domain: Option<String>,
     /// Replicas of streams; 0 follows the size of the cluster, up to 3.
     pub stream_replicas: i64,

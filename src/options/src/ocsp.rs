@@ -17,7 +17,6 @@ pub enum OcspMode {
     Always,
     /// When the certificate says must-staple; stops when the certificate is revoked.
     Must,
-    /// Never.
     Never,
 }
 
@@ -35,7 +34,6 @@ pub struct OcspOptions {
 pub struct OcspCacheOptions {
     /// Answers are kept in a folder; otherwise nowhere.
     pub is_local: bool,
-    /// That folder.
     pub folder: String,
     /// A revoked answer is not replaced by a newer good one.
     pub preserves_revoked: bool,

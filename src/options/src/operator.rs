@@ -32,7 +32,6 @@ pub enum ResolverOptions {
 /// A resolver that keeps JWTs in a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FolderResolverOptions {
-    /// The folder.
     pub dir: String,
     /// `cache`: only what was asked for; otherwise everything (`full`).
     pub is_cache: bool,
@@ -57,7 +56,6 @@ pub struct OperatorOptions {
     pub operators: Vec<String>,
     /// The JWTs of `operators`.
     pub tokens: Vec<String>,
-    /// `resolver`.
     pub resolver: Option<ResolverOptions>,
     /// `resolver_tls`.
     pub resolver_tls: Option<TlsOptions>,
@@ -73,7 +71,6 @@ pub struct OperatorOptions {
 
 impl OperatorOptions {
     /// Whether the server is in operator mode.
-    #[must_use]
     pub fn is_enabled(&self) -> bool {
         !self.operators.is_empty() || !self.trusted_keys.is_empty()
     }

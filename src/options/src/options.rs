@@ -44,35 +44,28 @@ pub struct Options {
     pub operator: OperatorOptions,
     /// Routes to other servers of the cluster.
     pub cluster: ClusterOptions,
-    /// Gateways to other clusters.
     pub gateway: GatewayOptions,
     /// Leafnodes, accepted and solicited.
     pub leafnodes: LeafnodesOptions,
-    /// JetStream.
     pub jetstream: JetStreamOptions,
-    /// The WebSocket listener.
     pub websocket: WebsocketOptions,
-    /// The MQTT listener.
     pub mqtt: MqttOptions,
 }
 
 impl Options {
     /// The system account: the configured one, the default one, or none where it is switched off.
-    #[must_use]
     pub fn system_account(&self) -> Option<account::AccountName> {
         let default = || account::AccountName::new(account::AccountName::SYSTEM);
         (!self.accounts.has_no_system_account).then(|| self.accounts.system_account.clone().unwrap_or_else(default))
     }
 
     /// Whether the server accepts or solicits connections to other servers.
-    #[must_use]
     pub fn has_peers(&self) -> bool {
         [&self.cluster.listen, &self.gateway.listen, &self.leafnodes.listen].iter().any(|listen| listen.port.is_some())
             || !self.leafnodes.remotes.is_empty()
     }
 
     /// Whether JetStream is shared with the servers of a cluster, a supercluster or a hub.
-    #[must_use]
     pub fn has_clustered_jetstream(&self) -> bool {
         let extends = || self.will_extend() && self.system_remotes().next().is_some();
         self.jetstream.is_enabled
@@ -80,13 +73,11 @@ impl Options {
     }
 
     /// Whether `extension_hint` says that this server shares the JetStream of its hub.
-    #[must_use]
     pub fn will_extend(&self) -> bool {
         self.jetstream.extension_hint.as_deref() == Some("will_extend")
     }
 
     /// Whether a first start waits for a hub to show whether it has the same JetStream, if there is such a remote.
-    #[must_use]
     pub fn awaits_hub(&self) -> bool {
         self.jetstream.extension_hint.as_deref() != Some("no_extend")
     }
@@ -103,7 +94,6 @@ impl Options {
     }
 
     /// How long a client may take to authenticate: as configured, else 2 s, or with TLS 1 s more than the handshake.
-    #[must_use]
     pub fn auth_timeout(&self) -> Duration {
         const WITHOUT_TLS: Duration = Duration::from_secs(2);
         const BESIDE_TLS: Duration = Duration::from_secs(1);

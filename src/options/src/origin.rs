@@ -14,13 +14,11 @@ pub struct Origins {
 
 impl Origins {
     /// Where a key stands, if it is in the file.
-    #[must_use]
     pub fn get(&self, path: &str) -> Option<&Position> {
         self.positions.get(path)
     }
 
     /// The first of several keys that is in the file.
-    #[must_use]
     pub fn first_of(&self, paths: &[&str]) -> Option<&Position> {
         paths.iter().find_map(|path| self.get(path))
     }

@@ -14,16 +14,13 @@ use crate::origin::Origins;
 pub struct RoleHolder {
     /// For messages, such as `user "ann"`.
     pub name: String,
-    /// Where it is configured.
     pub position: Option<Position>,
-    /// Its roles.
     pub roles: Vec<Role>,
     /// A sentence, if it can subscribe to the inboxes of other users.
     pub warning: Option<String>,
 }
 
 /// The users with roles, then the default permissions with roles.
-#[must_use]
 pub fn role_holders(options: &Options, origins: &Origins) -> Vec<RoleHolder> {
     let mut holders = Vec::new();
     let mut add = |name: String, position: Option<Position>, permissions: &Option<PermissionsConfig>| {

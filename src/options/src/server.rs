@@ -24,7 +24,6 @@ pub struct ServerOptions {
     pub name: Option<String>,
     /// Host or address to listen on.
     pub host: String,
-    /// Port to listen on.
     pub port: Port,
     /// What clients and other servers are told instead of the address listened on.
     pub client_advertise: Option<String>,
@@ -67,7 +66,6 @@ impl Default for ServerOptions {
 
 impl ServerOptions {
     /// Whether the feature flag `js_ack_fc_v2` is on.
-    #[must_use]
     pub fn has_long_ack_subjects(&self) -> bool {
         self.feature_flags.get(LONG_ACK_SUBJECTS) == Some(&true)
     }

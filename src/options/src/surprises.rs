@@ -17,7 +17,6 @@ const TUNING: [(&str, &str); 6] = [
 const COMPACTION: &str = "the server decides when it compacts the meta log";
 
 /// Returns a warning for each such setting. A server logs them at its start and after a reload.
-#[must_use]
 pub fn surprises(options: &Options, origins: &Origins) -> Vec<Warning> {
     let mut warnings = Vec::new();
     let mut warn = |key: &str, message: String| {

@@ -62,7 +62,6 @@ pub struct PeerVerification {
     pub is_insecure: bool,
     /// SHA-256 of accepted public keys, lower case hex; empty accepts any.
     pub pinned_certs: BTreeSet<String>,
-    /// OCSP checks.
     pub ocsp: Option<OcspPeerOptions>,
 }
 
@@ -98,7 +97,6 @@ pub struct TlsOptions {
 
 impl TlsOptions {
     /// How long the handshake may take.
-    #[must_use]
     pub fn timeout_or_default(&self) -> Duration {
         self.timeout.unwrap_or(TLS_TIMEOUT)
     }
@@ -107,11 +105,9 @@ impl TlsOptions {
 /// TLS of the client listener.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ClientTlsOptions {
-    /// `tls`.
     pub block: Option<TlsOptions>,
     /// `allow_non_tls`: plain connections are accepted too.
     pub allows_plain: bool,
-    /// `ocsp`.
     pub ocsp: Option<OcspOptions>,
     /// `ocsp_cache`.
     pub ocsp_cache: Option<OcspCacheOptions>,

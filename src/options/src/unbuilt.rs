@@ -22,7 +22,6 @@ impl Subsystem {
     pub const UNBUILT: [Self; 2] = [Self::Tpm, Self::ResolverAlone];
 
     /// The key that switches it on.
-    #[must_use]
     pub fn key(self) -> &'static str {
         match self {
             Self::Tpm => "jetstream.tpm",
@@ -31,7 +30,6 @@ impl Subsystem {
     }
 
     /// That it is enabled, as a message says it.
-    #[must_use]
     pub fn description(self) -> String {
         let how = if self == Self::ResolverAlone { " without \"operator\"" } else { "" };
         format!("{:?} is enabled{how}", self.key())
@@ -46,7 +44,6 @@ impl Subsystem {
     }
 
     /// Whether options switch it on. A block without a port, say, does not.
-    #[must_use]
     pub fn is_enabled(self, options: &Options) -> bool {
         match self {
             Self::Tpm => options.jetstream.is_enabled && options.jetstream.encryption.tpm.is_some(),
@@ -62,7 +59,6 @@ impl Subsystem {
 /// A subsystem that is switched on and cannot be served.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unbuilt {
-    /// Which one.
     pub subsystem: Subsystem,
     /// Where it stands; `None` when a flag switches it on.
     pub position: Option<Position>,
@@ -80,7 +76,6 @@ impl fmt::Display for Unbuilt {
 /// Lists all subsystems that options switch on and that cannot be served, in the order of [`Subsystem::UNBUILT`].
 ///
 /// `serve` and `-t` refuse them, all at once; `config check` warns.
-#[must_use]
 pub fn unbuilt(options: &Options, origins: &Origins) -> Vec<Unbuilt> {
     Subsystem::UNBUILT
         .into_iter()

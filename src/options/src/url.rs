@@ -9,7 +9,6 @@ pub struct ServerUrl {
     pub scheme: String,
     /// User name, or token when there is no password.
     pub user: Option<String>,
-    /// Password.
     pub password: Option<String>,
     /// Host name or address, without brackets.
     pub host: String,
@@ -71,13 +70,11 @@ impl ServerUrl {
     }
 
     /// `host:port`, without scheme and credentials.
-    #[must_use]
     pub fn authority(&self) -> String {
         Self { host: self.host.clone(), port: self.port, ..Self::empty() }.to_string()
     }
 
     /// `ws` or `wss`.
-    #[must_use]
     pub fn is_websocket(&self) -> bool {
         self.scheme == "ws" || self.scheme == "wss"
     }

@@ -37,7 +37,6 @@ pub fn validate(options: &Options, origins: &Origins) -> Result<(), Errors> {
 }
 
 /// What a server says about its options when it starts, in the order in which it says it.
-#[must_use]
 pub fn start_warnings(options: &Options) -> Vec<String> {
     let mut warnings = Vec::new();
     if options.limits.payload_max.is_some_and(|bytes| bytes > PAYLOAD_WARN_BYTES) {

@@ -25,13 +25,11 @@ pub struct CookieOptions {
 /// `websocket`. On when it has a port.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WebsocketOptions {
-    /// Where clients connect.
     pub listen: ListenOptions,
     /// Address that clients are told.
     pub advertise: Option<String>,
     /// Plain connections; needed when there is no `tls`.
     pub no_tls: bool,
-    /// TLS of the listener.
     pub tls: Option<TlsOptions>,
     /// The Origin header must name the own host.
     pub same_origin: bool,

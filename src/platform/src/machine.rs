@@ -3,7 +3,6 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 /// Returns a number that changes with each start of the operating system; `None` on other systems.
-#[must_use]
 pub fn boot_id() -> Option<u128> {
     let text = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
     u128::from_str_radix(&text.trim().replace('-', ""), 16).ok()
@@ -13,7 +12,6 @@ pub fn boot_id() -> Option<u128> {
 /// only the loopback address.
 ///
 /// It reads `/proc/self/net`, because systemd's `ProcSubset=pid` hides the link `/proc/net`.
-#[must_use]
 pub fn interface_addresses() -> Vec<IpAddr> {
     let mut found = vec![IpAddr::V4(Ipv4Addr::LOCALHOST)];
     let routes = std::fs::read_to_string("/proc/self/net/fib_trie").unwrap_or_default();

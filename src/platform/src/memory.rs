@@ -3,7 +3,6 @@
 use std::path::Path;
 
 /// Returns the memory of the machine; `None` if the system does not report it.
-#[must_use]
 pub fn machine_memory_bytes() -> Option<u64> {
     // systemd's `ProcSubset=pid` hides `/proc/meminfo`.
     #[cfg(target_os = "linux")]
@@ -17,14 +16,12 @@ pub fn machine_memory_bytes() -> Option<u64> {
 }
 
 /// Returns the lowest memory limit of the process's cgroup and those above it; `None` without one, and on other systems.
-#[must_use]
 pub fn cgroup_memory_bytes_max() -> Option<u64> {
     let read = |path: &Path| std::fs::read_to_string(path).ok();
     lowest_limit(&read(Path::new("/proc/self/cgroup"))?, read)
 }
 
 /// Returns the resident memory of this process; 0 if the system does not report it.
-#[must_use]
 pub fn resident_bytes() -> u64 {
     let bytes = if cfg!(target_os = "linux") {
         std::fs::read_to_string("/proc/self/status").ok().and_then(|status| kilobytes_as_bytes(&status, "VmRSS:"))

@@ -10,7 +10,6 @@ pub fn lower_thread_priority(niceness: i32) {
 
 /// What the threads of the process are called and do, a line each: what comes closest to the stacks of a Go program.
 /// Empty on other systems.
-#[must_use]
 pub fn describe_threads() -> String {
     let tasks = std::fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
     let stats = tasks.filter_map(|task| std::fs::read_to_string(task.path().join("stat")).ok());

@@ -86,14 +86,12 @@ impl MessageHeads {
     }
 
     /// Prefix and suffix of a message's line.
-    #[must_use]
     #[inline]
     pub fn line(&self, head: &MessageHead) -> (&[u8], &[u8]) {
         (&self.bytes[head.start..head.prefix_end], &self.bytes[head.prefix_end..head.suffix_end])
     }
 
     /// The same for a receiver without header support; the body then starts after the headers.
-    #[must_use]
     pub fn stripped_line(&self, head: &MessageHead) -> (&[u8], &[u8]) {
         if head.stripped_suffix_end == 0 {
             return self.line(head);

@@ -126,7 +126,6 @@ impl ClosedReason {
     ];
 
     /// The text that reports and logs show.
-    #[must_use]
     pub const fn text(self) -> &'static str {
         match self {
             Self::ClientClosed => "Client Closed",
@@ -170,7 +169,6 @@ impl ClosedReason {
     }
 
     /// The reason whose text is `text`.
-    #[must_use]
     pub fn from_text(text: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|reason| reason.text() == text)
     }

@@ -20,23 +20,16 @@ pub struct ConnectOptions {
     pub pedantic: bool,
     /// Says that it uses TLS.
     pub tls_required: bool,
-    /// The user nkey.
     pub nkey: String,
-    /// The user JWT.
     pub jwt: String,
     /// The signed nonce.
     pub sig: String,
-    /// The token.
     pub auth_token: String,
-    /// The user name.
     pub user: String,
-    /// The password.
     pub pass: String,
     /// The name of the connection.
     pub name: String,
-    /// The client library's language.
     pub lang: String,
-    /// The client library's version.
     pub version: String,
     /// 0 for the original protocol, 1 if INFO may come at any time.
     pub protocol: i64,
@@ -44,7 +37,6 @@ pub struct ConnectOptions {
     pub account: String,
     /// Only to be refused, with `account`.
     pub new_account: bool,
-    /// Understands headers.
     pub headers: bool,
     /// Wants to know when nobody listens to a request.
     pub no_responders: bool,

@@ -17,7 +17,6 @@ pub enum Error {
     ControlLineTooLong {
         /// Bytes seen so far.
         got: usize,
-        /// The limit in bytes.
         limit: usize,
     },
     /// A message is larger than `max_payload`.
@@ -25,7 +24,6 @@ pub enum Error {
     PayloadTooLarge {
         /// Announced bytes, headers included.
         got: usize,
-        /// The limit in bytes.
         limit: usize,
     },
     /// The arguments of an operation don't fit it.
@@ -44,7 +42,6 @@ pub enum Error {
     BadJson {
         /// The verb.
         operation: &'static str,
-        /// What is wrong.
         source: JsonFault,
     },
 }
@@ -56,7 +53,6 @@ pub struct JsonFault(pub(crate) String);
 
 impl Error {
     /// Why the connection is closed.
-    #[must_use]
     pub fn closed_reason(&self) -> ClosedReason {
         match self {
             Self::ControlLineTooLong { .. } => ClosedReason::MaxControlLineExceeded,
@@ -69,7 +65,6 @@ impl Error {
     }
 
     /// What the client is told before it is disconnected, if anything.
-    #[must_use]
     pub fn told_to_client(&self) -> Option<ServerError> {
         match self {
             Self::UnknownOperation { .. } => Some(ServerError::UnknownProtocolOperation),

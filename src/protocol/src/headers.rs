@@ -27,7 +27,6 @@ pub struct HeaderBlock<'a> {
 
 impl<'a> HeaderBlock<'a> {
     /// Takes the block of a message as it is; lines that are no field are passed over when reading.
-    #[must_use]
     pub const fn new(bytes: &'a [u8]) -> Self {
         Self { bytes }
     }
@@ -53,14 +52,12 @@ impl<'a> HeaderBlock<'a> {
     }
 
     /// The first value of a field; names match exactly.
-    #[must_use]
     pub fn get(&self, name: &str) -> Option<&'a [u8]> {
         self.fields().find(|(field, _)| *field == name.as_bytes()).map(|(_, value)| value)
     }
 
     /// The value of a field that a server has appended to the headers of a client. The client may have written a field of the
     /// same name, or an empty line that hides the rest from [`Self::get`].
-    #[must_use]
     pub fn appended(&self, name: &str) -> Option<&'a [u8]> {
         let mut lines = self.bytes.rsplit(|byte| *byte == b'\n');
         lines.find_map(|line| line.strip_prefix(name.as_bytes())?.strip_prefix(b":")).map(<[u8]>::trim_ascii)
@@ -71,7 +68,6 @@ impl<'a> HeaderBlock<'a> {
     /// nats-server appends this field to whatever bytes a client has sent as its headers. So it may begin in the middle of a line, or
     /// follow an empty line or a forged field, and a reader that missed it would give the client the rights of the exporting account.
     /// The last occurrence is the server's. The name can also occur in a string of that JSON, but what follows it there is not JSON.
-    #[must_use]
     pub fn request_info(&self) -> Option<&'a [u8]> {
         const NAME: &[u8] = b"Nats-Request-Info:";
         let rest = &self.bytes[memchr::memmem::rfind(self.bytes, NAME)? + NAME.len()..];
@@ -107,14 +103,12 @@ fn is_named(line: &[u8], name: &str) -> bool {
 }
 
 /// Whether some client may find a field called `name`, in any case.
-#[must_use]
 pub fn has_header(block: &[u8], name: &str) -> bool {
     lenient_lines(block).any(|line| is_named(line, name))
 }
 
 /// Copies `block` without all that some client may take for a field called `name`; an empty result means that no field is
 /// left.
-#[must_use]
 pub fn remove_header(block: &[u8], name: &str) -> Vec<u8> {
     let mut lines = lenient_lines(block).filter(|line| !is_named(line, name)).peekable();
     let version = lines.next_if(|line| line.starts_with(VERSION)).unwrap_or(VERSION);
@@ -131,7 +125,6 @@ pub fn remove_header(block: &[u8], name: &str) -> Vec<u8> {
 }
 
 /// Text as the value of a field: CR and LF are percent-encoded, because what follows them would be another field.
-#[must_use]
 #[inline]
 pub fn one_line(text: &[u8]) -> Cow<'_, [u8]> {
     match memchr::memchr2(b'\r', b'\n', text) {
@@ -141,7 +134,6 @@ pub fn one_line(text: &[u8]) -> Cow<'_, [u8]> {
 }
 
 /// Copies `block` (empty for none) with the field `name` set to `value`, last, in place of those it had.
-#[must_use]
 pub fn set_header(block: &[u8], name: &str, value: &[u8]) -> Vec<u8> {
     let mut out = if block.is_empty() { Vec::new() } else { remove_header(block, name) };
     if out.is_empty() {

@@ -13,7 +13,6 @@ pub const EMULATED_VERSION: &str = "2.15.1";
 pub struct Info {
     /// The server's public nkey.
     pub server_id: String,
-    /// The server's name.
     pub server_name: String,
     /// The emulated version of the Go server; clients gate features on it.
     pub version: String,
@@ -28,23 +27,18 @@ pub struct Info {
     pub host: String,
     /// The port of the listener.
     pub port: u16,
-    /// Headers are supported.
     pub headers: bool,
-    /// Credentials are needed.
     #[serde(skip_serializing_if = "is_false")]
     pub auth_required: bool,
-    /// TLS is needed.
     #[serde(skip_serializing_if = "is_false")]
     pub tls_required: bool,
     /// A client certificate is needed.
     #[serde(skip_serializing_if = "is_false")]
     pub tls_verify: bool,
-    /// TLS is offered.
     #[serde(skip_serializing_if = "is_false")]
     pub tls_available: bool,
     /// Bytes of the largest message.
     pub max_payload: i64,
-    /// JetStream is on.
     #[serde(skip_serializing_if = "is_false")]
     pub jetstream: bool,
     /// The id of this connection.
@@ -56,7 +50,6 @@ pub struct Info {
     /// What nkey users sign.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub nonce: String,
-    /// The name of the cluster.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub cluster: String,
     /// The name of the JetStream domain.
@@ -77,16 +70,13 @@ pub struct Info {
     /// The account is the system account.
     #[serde(skip_serializing_if = "is_false")]
     pub acc_is_sys: bool,
-    /// The JetStream API level.
     #[serde(skip_serializing_if = "is_zero_level")]
     pub api_lvl: u32,
     /// The public curve key of the server, where a callout encrypts.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub xkey: String,
-    /// Which implementation this is.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation: String,
-    /// The version of the implementation.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation_version: String,
 }

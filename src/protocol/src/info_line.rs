@@ -33,7 +33,6 @@ pub struct ClientPart<'a> {
 
 impl InfoLine {
     /// Cuts the line of `info`, whose own fields about a connection don't count.
-    #[must_use]
     pub fn new(info: &Info) -> Self {
         let client_id = ANY_CLIENT;
         let mut whole = Vec::with_capacity(512);

@@ -13,7 +13,6 @@ use crate::error::{Error, JsonFault};
 pub struct PeerInfo {
     /// The server's public nkey.
     pub server_id: String,
-    /// Its name.
     pub server_name: String,
     /// The version of nats-server that it is or emulates.
     pub version: String,
@@ -22,26 +21,20 @@ pub struct PeerInfo {
     /// The revision of the build.
     #[serde(skip_serializing_if = "is_default")]
     pub git_commit: String,
-    /// The compiler.
     pub go: String,
     /// The host of the listener.
     pub host: String,
     /// The port of the listener.
     pub port: u16,
-    /// Headers are supported.
     pub headers: bool,
-    /// Credentials are needed.
     #[serde(skip_serializing_if = "is_default")]
     pub auth_required: bool,
-    /// TLS is needed.
     #[serde(skip_serializing_if = "is_default")]
     pub tls_required: bool,
-    /// A certificate is needed.
     #[serde(skip_serializing_if = "is_default")]
     pub tls_verify: bool,
     /// Bytes of the largest message.
     pub max_payload: i64,
-    /// JetStream is on.
     #[serde(skip_serializing_if = "is_default")]
     pub jetstream: bool,
     /// Where other servers connect to it.
@@ -53,13 +46,11 @@ pub struct PeerInfo {
     /// What a leafnode signs.
     #[serde(skip_serializing_if = "is_default")]
     pub nonce: String,
-    /// The name of its cluster.
     #[serde(skip_serializing_if = "is_default")]
     pub cluster: String,
     /// That name was generated.
     #[serde(skip_serializing_if = "is_default")]
     pub cluster_dynamic: bool,
-    /// Its JetStream domain.
     #[serde(skip_serializing_if = "is_default")]
     pub domain: String,
     /// Where clients connect to it.
@@ -71,7 +62,6 @@ pub struct PeerInfo {
     /// It is in lame duck mode.
     #[serde(skip_serializing_if = "is_default")]
     pub ldm: bool,
-    /// Its compression mode.
     #[serde(skip_serializing_if = "is_default")]
     pub compression: String,
     /// This is the response to a leafnode's CONNECT.
@@ -83,7 +73,6 @@ pub struct PeerInfo {
     /// That is the system account.
     #[serde(skip_serializing_if = "is_default")]
     pub acc_is_sys: bool,
-    /// The JetStream API level.
     #[serde(skip_serializing_if = "is_default")]
     pub api_lvl: u32,
     /// The subjects that a route imports, or a leafnode may subscribe to.
@@ -182,19 +171,15 @@ pub struct PeerConnect {
     pub verbose: bool,
     /// The same.
     pub pedantic: bool,
-    /// The user.
     #[serde(skip_serializing_if = "is_default")]
     pub user: String,
-    /// The password.
     #[serde(skip_serializing_if = "is_default")]
     pub pass: String,
-    /// The token.
     #[serde(skip_serializing_if = "is_default")]
     pub auth_token: String,
     /// The public user key.
     #[serde(skip_serializing_if = "is_default")]
     pub nkey: String,
-    /// The user JWT.
     #[serde(skip_serializing_if = "is_default")]
     pub jwt: String,
     /// The signature of the nonce.
@@ -205,11 +190,9 @@ pub struct PeerConnect {
     pub proxy_sig: String,
     /// The connection has TLS.
     pub tls_required: bool,
-    /// Headers are supported.
     pub headers: bool,
     /// The name of a leafnode; the ID of any other server.
     pub name: String,
-    /// The name of its cluster.
     pub cluster: String,
     /// That name was generated.
     #[serde(skip_serializing_if = "is_default")]
@@ -229,16 +212,13 @@ pub struct PeerConnect {
     /// The version of a leafnode.
     #[serde(skip_serializing_if = "is_default")]
     pub version: String,
-    /// Its ID.
     #[serde(skip_serializing_if = "is_default")]
     pub server_id: String,
-    /// Its JetStream domain.
     #[serde(skip_serializing_if = "is_default")]
     pub domain: String,
     /// It takes the role of the hub.
     #[serde(skip_serializing_if = "is_default")]
     pub is_hub: bool,
-    /// It has JetStream.
     #[serde(skip_serializing_if = "is_default")]
     pub jetstream: bool,
     /// Subjects that it does not want.
@@ -247,7 +227,6 @@ pub struct PeerConnect {
     /// It does not want the interest of other leafnodes.
     #[serde(skip_serializing_if = "is_default")]
     pub isolate: bool,
-    /// Its compression mode.
     #[serde(skip_serializing_if = "is_default")]
     pub compress_mode: String,
     /// The account that it binds.
@@ -286,7 +265,6 @@ impl PeerInfo {
     }
 
     /// The line, CR LF included.
-    #[must_use]
     pub fn line(&self) -> Vec<u8> {
         line("INFO ", self, " \r\n")
     }
@@ -302,7 +280,6 @@ impl PeerConnect {
     }
 
     /// The line, CR LF included.
-    #[must_use]
     pub fn line(&self) -> Vec<u8> {
         line("CONNECT ", self, "\r\n")
     }

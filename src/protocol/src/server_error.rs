@@ -11,7 +11,6 @@ pub enum ServerError {
     AuthenticationTimeout,
     /// The user's credentials have expired.
     UserAuthenticationExpired,
-    /// The account has expired.
     AccountAuthenticationExpired,
     /// The user's credentials were revoked.
     UserAuthenticationRevoked,
@@ -37,14 +36,12 @@ pub enum ServerError {
     ReplyViolation(String),
     /// Subscribing to this subject (in this queue) is not allowed.
     SubscriptionViolation {
-        /// The subject.
         subject: String,
         /// The queue, if one was asked for.
         queue: Option<String>,
     },
     /// A subscription that a new configuration no longer allows.
     SubscriptionWithdrawn {
-        /// The subject.
         subject: String,
         /// The queue, if it is in one.
         queue: Option<String>,

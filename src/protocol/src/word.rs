@@ -23,7 +23,6 @@ impl Word {
     pub const EMPTY: &'static Self = Self::unchecked(b"");
 
     /// Returns `None` if `text` contains a space, tab, CR or LF.
-    #[must_use]
     #[inline]
     pub fn new<T: AsRef<[u8]> + ?Sized>(text: &T) -> Option<&Self> {
         let bytes = text.as_ref();
@@ -31,7 +30,6 @@ impl Word {
     }
 
     /// The same for a word that a line must have; `None` also if `text` is empty.
-    #[must_use]
     #[inline]
     pub fn required<T: AsRef<[u8]> + ?Sized>(text: &T) -> Option<&Self> {
         Self::new(text).filter(|word| !word.is_empty())
@@ -41,7 +39,6 @@ impl Word {
     ///
     /// # Panics
     /// If it is not a word. In a `const`, that stops the compiler.
-    #[must_use]
     pub const fn constant(bytes: &'static [u8]) -> &'static Self {
         let mut at = 0;
         while at < bytes.len() {
@@ -52,7 +49,6 @@ impl Word {
     }
 
     /// Replaces space, tab, CR and LF with `%20`, `%09`, `%0D` and `%0A`, for text that must be shown and cannot be rejected.
-    #[must_use]
     #[inline]
     pub fn escaped(bytes: &[u8]) -> Cow<'_, Self> {
         Self::new(bytes).map_or_else(|| Cow::Owned(WordBuf(escape(bytes, ends_word))), Cow::Borrowed)
@@ -144,7 +140,6 @@ pub struct WordBuf(Vec<u8>);
 
 impl WordBuf {
     /// Joins words into one.
-    #[must_use]
     #[inline]
     pub fn concat<const N: usize>(parts: [&Word; N]) -> Self {
         Self(parts.map(|part| &part.0).concat())

@@ -10,14 +10,12 @@ pub struct AnnouncedLeaders(BTreeMap<(StreamId, ServerId), Leadership>);
 
 impl AnnouncedLeaders {
     /// Returns the server with the newest claim to a stream. It leads only while it is live.
-    #[must_use]
     pub fn newest(&self, stream: StreamId) -> Option<ServerId> {
         let claims = self.0.range((stream, ServerId(0))..=(stream, ServerId(u64::MAX)));
         claims.max_by_key(|(_, claim)| (claim.group, claim.term)).map(|((_, server), _)| *server)
     }
 
     /// Returns the complete announcement of a server.
-    #[must_use]
     pub fn of(&self, server: ServerId) -> Leaders {
         let claims = self.0.iter().filter(|((_, leader), _)| *leader == server);
         Leaders { is_complete: true, groups: claims.map(|(_, claim)| *claim).collect() }

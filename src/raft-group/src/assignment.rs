@@ -10,7 +10,6 @@ use crate::membership::Membership;
 /// The server that bootstraps a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BootstrapServer {
-    /// The server.
     pub server: ServerId,
     /// The only incarnation that may bootstrap the group.
     ///
@@ -22,7 +21,6 @@ pub struct BootstrapServer {
 /// A leader's report of a membership that a quorum knows durably.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommittedMembership {
-    /// The group.
     pub group: GroupId,
     /// Its members. It is never a joint state.
     pub membership: Membership,
@@ -32,7 +30,6 @@ pub struct CommittedMembership {
 /// restart, except after [`Assignment::rescue`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignment {
-    /// The stream.
     pub stream: StreamId,
     /// Its current group.
     pub group: GroupId,
@@ -59,7 +56,6 @@ pub struct Assignment {
 
 impl Assignment {
     /// Returns the assignment of a new stream.
-    #[must_use]
     pub fn new(stream: StreamId, group: GroupId, bootstrap_server: BootstrapServer, voters: Vec<ServerId>) -> Self {
         let (servers_with_data, learners, evicted) = (voters.clone(), vec![], vec![]);
         Self {
@@ -87,7 +83,6 @@ impl Assignment {
     /// Whether the current group continues the history of `group`, so that it may delete or replace its replicas.
     ///
     /// Group 0 stands for a store without a snapshot. After a rescue, it may have run alone with the newest messages.
-    #[must_use]
     pub fn supersedes(&self, group: GroupId) -> bool {
         self.forgotten.as_ref().is_none_or(|forgotten| {
             group == self.group || (group != GroupId::default() && group < self.group && !forgotten.contains(&group))
@@ -95,7 +90,6 @@ impl Assignment {
     }
 
     /// Whether a log shows that the current group [supersedes](Self::supersedes) the store beside it.
-    #[must_use]
     pub fn supersedes_log(&self, log: &LogState) -> bool {
         self.forgotten.is_none() || (log.last > 0 && self.supersedes(log.identity.group))
     }
@@ -158,7 +152,6 @@ impl Assignment {
     }
 
     /// Whether the reported voters are exactly the desired ones, and no other server is a member.
-    #[must_use]
     pub fn is_complete(&self) -> bool {
         self.reported_membership().is_some_and(|reported| {
             let voters = || reported.members.iter().filter(|member| member.role.is_new_voter());
@@ -170,13 +163,11 @@ impl Assignment {
     }
 
     /// Whether `server` should have a replica.
-    #[must_use]
     pub fn wants(&self, server: ServerId) -> bool {
         self.voters.contains(&server) || self.learners.contains(&server)
     }
 
     /// Returns the last reported membership of the current group.
-    #[must_use]
     pub fn reported_membership(&self) -> Option<&Membership> {
         self.reported.as_ref().filter(|reported| reported.group == self.group).map(|reported| &reported.membership)
     }
@@ -186,7 +177,6 @@ impl Assignment {
     /// It is not enough that the assignment no longer wants the server: until the membership change is committed, the
     /// group may need its vote, or its copy of an entry. The leader must have reported a membership without the server,
     /// for this version of the assignment.
-    #[must_use]
     pub fn releases(&self, server: ServerId) -> bool {
         !self.wants(server)
             && self.reported_membership().is_some_and(|reported| {

@@ -48,14 +48,12 @@ pub enum Bug {
 impl Bug {
     /// Whether the bug is put back, which it never is in this build.
     #[cfg(not(any(test, feature = "known-bugs")))]
-    #[must_use]
     pub const fn is_on(self) -> bool {
         false
     }
 
     /// Whether the bug is put back in this thread.
     #[cfg(any(test, feature = "known-bugs"))]
-    #[must_use]
     pub fn is_on(self) -> bool {
         SWITCH.get() == Some(self)
     }

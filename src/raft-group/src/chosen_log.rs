@@ -9,7 +9,6 @@ use crate::membership::Membership;
 /// The log from which a replica continues.
 #[derive(Clone, Debug)]
 pub struct ChosenLog {
-    /// The log.
     pub log: StoredLog,
     /// The last entry that the store includes, with the members at that entry; `None` if the log does not continue from it.
     pub base: Option<(LogPoint, Membership)>,
@@ -20,7 +19,6 @@ impl ChosenLog {
     ///
     /// Empty logs are ignored, because their peer has acknowledged nothing. There can be two logs with entries if we crashed
     /// before the removal of the older one was synced. The newest group wins, then a trusted log, then the most up-to-date one.
-    #[must_use]
     pub fn choose(log_trust: &LogTrust, store: Store, logs: Vec<StoredLog>) -> Option<Self> {
         let rank = |log: &StoredLog| (log.state.identity.group, !log_trust.distrusts(&log.state.identity), log.end());
         let log = logs.into_iter().filter(|log| log.state.last > 0).max_by_key(rank)?;
@@ -41,7 +39,6 @@ impl ChosenLog {
     }
 
     /// Returns what shows that the log or the store has lost something.
-    #[must_use]
     pub fn loss(&self) -> Option<DataLossCause> {
         match self.base {
             None => Some(DataLossCause::SnapshotDoesNotFit),

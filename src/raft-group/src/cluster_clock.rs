@@ -22,13 +22,11 @@ pub struct ClockOrigin(pub Timestamp);
 
 impl ClockOrigin {
     /// Returns the origin of the clock that shows `now.wall` at this server's `now.mono`.
-    #[must_use]
     pub fn of(now: Now) -> Self {
         Self(now.wall - now.mono.since(Moment::default()))
     }
 
     /// Returns `now`, with the time of this clock if the wall clock has jumped away from it.
-    #[must_use]
     #[inline]
     pub fn correct(self, now: Now) -> Now {
         let wall = self.0 + now.mono.since(Moment::default());
@@ -56,7 +54,6 @@ pub struct ClusterClock {
 
 impl ClusterClock {
     /// Trusts the wall clock as it is at the start.
-    #[must_use]
     pub fn new(now: Now) -> Self {
         Self { trusted: ClockOrigin::of(now), is_compared: false, alone_since: None }
     }

@@ -10,7 +10,6 @@ pub type Result<T> = std::result::Result<T, Error>;
 /// A failure of the log or of the file that records untrusted logs.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// A file operation failed.
     #[error(transparent)]
     Disk(#[from] disk::Error),
     /// The log cannot be opened, and damage is not the cause.

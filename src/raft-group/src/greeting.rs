@@ -18,9 +18,7 @@ const TAGS_MAX: usize = 4096;
 /// The identity of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Hello {
-    /// The server.
     pub server: ServerId,
-    /// Its incarnation.
     pub incarnation: Incarnation,
     /// The highest level that it supports.
     pub level: Level,
@@ -76,7 +74,6 @@ pub struct ServerStats {
 
 impl ServerStats {
     /// Returns the bytes for a server heartbeat.
-    #[must_use]
     pub fn encode(&self) -> Bytes {
         let mut out = Vec::with_capacity(32);
         let micros = u64::try_from(self.sync_latency.as_micros()).unwrap_or(u64::MAX);

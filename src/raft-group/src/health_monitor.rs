@@ -42,10 +42,7 @@ pub enum HealthProblem {
     LogFailed(String),
     /// Less than [`DiskSpace::reserve_bytes`] is free.
     #[error("the disk of the store directory has less than {reserve_mib} MiB free; delete messages or add space")]
-    DiskFull {
-        /// The reserve.
-        reserve_mib: u64,
-    },
+    DiskFull { reserve_mib: u64 },
     /// The file system can create hardly any more files.
     #[error("the disk of the store directory has no inodes left; delete files, or use a file system with more")]
     NoInodes,
@@ -60,7 +57,6 @@ pub enum HealthProblem {
 /// The file system of the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DiskSpace {
-    /// Its size.
     pub total_bytes: u64,
     /// What this process may still write.
     pub free_bytes: u64,
@@ -68,27 +64,23 @@ pub struct DiskSpace {
 
 impl DiskSpace {
     /// Returns the space that is kept for deletions, snapshots and acknowledgements: a twentieth, and at most 1 GiB.
-    #[must_use]
     pub fn reserve_bytes(self) -> u64 {
         (self.total_bytes / 20).clamp(4 * MIB, 1024 * MIB)
     }
 
     /// Whether so little is left that followers store no more entries of streams. A write that fails stops the log.
-    #[must_use]
     pub fn is_exhausted(self) -> bool {
         self.free_bytes < self.reserve_bytes() / 4
     }
 
     /// Whether a log of this size may grow for members that catch up: up to `bytes_max` and a tenth of the disk, and not into the reserve.
     /// On a small disk, where it takes that tenth anyway, it may double.
-    #[must_use]
     pub fn may_keep_log(self, log_bytes: u64, bytes_max: u64) -> bool {
         let share_bytes = (self.total_bytes / 10).max(2 * self.engine_settings(None).purge_bytes);
         log_bytes < bytes_max.min(share_bytes) && self.free_bytes > 2 * self.reserve_bytes()
     }
 
     /// Returns sizes with which the log takes at most about a tenth of the disk, and a quarter of `max_file_store`.
-    #[must_use]
     pub fn engine_settings(self, store_bytes_max: Option<u64>) -> EngineSettings {
         let share_bytes = (self.total_bytes / 10).min(store_bytes_max.unwrap_or(u64::MAX) / 4);
         let purge_bytes = share_bytes.clamp(4 * MIB, EngineSettings::default().purge_bytes);
@@ -136,7 +128,6 @@ impl HealthMonitor {
     }
 
     /// Whether a disk that takes this long is slow, compared with those of the other servers.
-    #[must_use]
     pub fn is_slow(&self, sync: Duration) -> bool {
         sync > self.others_sync.0.saturating_mul(SLOWER_MIN).clamp(SYNC_MAX, COMMON_STALL_MAX)
     }
@@ -155,7 +146,6 @@ impl HealthMonitor {
     }
 
     /// Returns the worst problem.
-    #[must_use]
     pub fn health_problem(&self) -> Option<HealthProblem> {
         if let Some(reserve) = self.lacking_reserve {
             Some(HealthProblem::DiskFull { reserve_mib: reserve / MIB })
@@ -169,7 +159,6 @@ impl HealthMonitor {
     }
 
     /// Returns whether this server should lead groups.
-    #[must_use]
     pub fn eligibility(&self) -> LeaderEligibility {
         LeaderEligibility {
             avoids_leadership: self.health_problem().is_some(),

@@ -50,7 +50,6 @@ impl StreamId {
 
 impl PeerId {
     /// Returns the ID of the member that bootstraps `group`.
-    #[must_use]
     pub const fn bootstrap_server(group: GroupId) -> Self {
         Self(group.0)
     }

@@ -48,7 +48,6 @@ pub struct LatencyRecorder {
 pub struct LatencyCounts {
     /// The number of durations in each bucket of [`LATENCY_BOUNDS`].
     pub counts: [u64; BUCKETS],
-    /// Their sum.
     pub sum: Duration,
 }
 
@@ -75,13 +74,11 @@ impl LatencyRecorder {
     }
 
     /// Returns all durations.
-    #[must_use]
     pub fn total(&self) -> LatencyCounts {
         sum([&self.total])
     }
 
     /// Returns those of the last 5 to 10 s.
-    #[must_use]
     pub fn recent(&self, now: Moment) -> LatencyCounts {
         let periods = self.periods.iter().filter(|(number, _)| number.load(Relaxed) + 1 >= now.nanos() / PERIOD_NANOS);
         sum(periods.map(|(_, buckets)| buckets))
@@ -108,13 +105,11 @@ impl LagRecorder {
     }
 
     /// Returns the lags in time.
-    #[must_use]
     pub fn times(&self) -> &LatencyRecorder {
         &self.times
     }
 
     /// Returns the number of lags in each bucket of [`LAG_BYTES_BOUNDS`], and the sum of their bytes.
-    #[must_use]
     pub fn bytes(&self) -> (Vec<u64>, u64) {
         (self.byte_counts.iter().map(|count| count.load(Relaxed)).collect(), self.sum_bytes.load(Relaxed))
     }

@@ -23,7 +23,6 @@ const ELECTIONS_MAX: Duration = Duration::from_secs(10);
 pub struct RaftContext<'a> {
     /// The time. It must not go back.
     pub now: Moment,
-    /// The servers.
     pub servers: &'a Liveness,
 }
 
@@ -91,7 +90,6 @@ pub struct LeaderEligibility {
 
 impl Liveness {
     /// Begins with no other server.
-    #[must_use]
     pub fn new(server: ServerId, incarnation: Incarnation, now: Moment) -> Self {
         let (eligibility, elections_end, others) = Default::default();
         Self { server, incarnation, started: now, eligibility, elections_end, others }
@@ -112,32 +110,27 @@ impl Liveness {
     }
 
     /// Returns the ID of this server.
-    #[must_use]
     pub fn server(&self) -> ServerId {
         self.server
     }
 
     /// Returns the number of this incarnation.
-    #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.incarnation
     }
 
     /// Returns how many known servers have a lower ID than this one.
-    #[must_use]
     pub fn rank(&self) -> usize {
         self.others.iter().filter(|other| other.server < self.server).count()
     }
 
     /// Whether `server` is this one, or was heard within the last second. A pause of this process counts as silence.
-    #[must_use]
     pub fn is_live(&self, server: ServerId, now: Moment) -> bool {
         server == self.server
             || self.other(server).and_then(|other| other.heard).is_some_and(|at| now < at + SILENCE_MAX)
     }
 
     /// Returns when `server` was last heard before its latest absence, which may continue; `None` if it has had none.
-    #[must_use]
     pub fn last_lost(&self, server: ServerId, now: Moment) -> Option<Moment> {
         let other = self.other(server)?;
         other.heard.filter(|at| now >= *at + SILENCE_MAX).or(other.lost)
@@ -160,13 +153,11 @@ impl Liveness {
     }
 
     /// Whether this or another server should lead no group.
-    #[must_use]
     pub fn avoids_leadership(&self, server: ServerId) -> bool {
         self.eligibility(server).avoids_leadership
     }
 
     /// Whether the disk of this or another server is almost full.
-    #[must_use]
     pub fn lacks_space(&self, server: ServerId) -> bool {
         self.eligibility(server).lacks_space
     }
@@ -182,14 +173,12 @@ impl Liveness {
     /// Whether groups may start: each of `expected` other servers has sent a server heartbeat, or has had a second to do so.
     ///
     /// Only their server heartbeats can show that this server's disk was restored from an image.
-    #[must_use]
     pub fn has_heard(&self, expected: usize, now: Moment) -> bool {
         self.others.len() >= expected || now >= self.started + SILENCE_MAX
     }
 
     /// Returns the server heartbeat for `to`, which has this `incarnation` according to the handshake of the
     /// connection.
-    #[must_use]
     pub fn heartbeat(
         &self,
         to: ServerId,
@@ -224,7 +213,6 @@ impl Liveness {
 
     /// Whether a connection is with the latest known incarnation of its server. The caller drops the items of any
     /// other.
-    #[must_use]
     pub fn is_current(&self, from: ServerId, incarnation: Incarnation) -> bool {
         self.other(from).is_some_and(|other| other.current.0 == incarnation)
     }
@@ -253,7 +241,6 @@ impl Liveness {
     }
 
     /// Returns when the next server is offline, unless something arrives from it.
-    #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         self.others.iter().filter_map(|other| other.heard).min().map(|at| at + SILENCE_MAX)
     }

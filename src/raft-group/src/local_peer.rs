@@ -57,7 +57,6 @@ pub enum Store {
 /// The store and the logs of a stream, as a server finds them when it starts.
 #[derive(Clone, Debug)]
 pub struct Recovered {
-    /// The store.
     pub store: Store,
     /// All logs whose identity names the stream.
     pub logs: Vec<StoredLog>,
@@ -129,7 +128,6 @@ impl LocalPeer {
     }
 
     /// Returns the peer as which this server takes part.
-    #[must_use]
     pub fn group(&self) -> Option<&RaftGroup> {
         self.group.as_ref()
     }
@@ -260,7 +258,6 @@ impl LocalPeer {
     }
 
     /// Whether the store is in an earlier state of the current group's history, and waits to be replaced.
-    #[must_use]
     pub fn has_earlier_state(&self) -> bool {
         self.group.as_ref().is_some_and(|group| !group.has_content())
             && self.retired.as_ref().is_some_and(|retired| retired.summary.group != GroupId::default())
@@ -268,14 +265,12 @@ impl LocalPeer {
     }
 
     /// Returns the group whose entries the store has, and from which an [`Output::Apply`] is.
-    #[must_use]
     pub fn store_group(&self) -> GroupId {
         let current = self.group.as_ref().filter(|group| group.has_content()).map(|group| group.identity().group);
         current.or(self.retired.as_ref().map(|retired| retired.summary.group)).unwrap_or_default()
     }
 
     /// Returns the last entry with data that an earlier peer knew to be committed, unless the store has it.
-    #[must_use]
     pub fn last_unapplied(&self) -> Option<LogPoint> {
         let retired = self.retired.as_ref()?;
         let has_data = |entry: &&Entry| matches!(&entry.payload, Payload::Data(data) if !data.is_empty());
@@ -306,7 +301,6 @@ impl LocalPeer {
     }
 
     /// Returns when [`Self::poll_output`] must be called without an input; `None` while the group is idle.
-    #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         self.group.as_ref()?.next_deadline()
     }

@@ -19,9 +19,6 @@ pub trait RaftLog: Send + Sync {
     fn write(&self, changes: &[LogChange]) -> Result<()>;
 
     /// Syncs what was only written.
-    ///
-    /// # Errors
-    /// As [`Self::write`].
     fn sync(&self) -> Result<()>;
 
     /// Reads at least the first of the requested entries.
@@ -69,7 +66,6 @@ pub enum Payload {
 pub struct Entry {
     /// Its term and index.
     pub point: LogPoint,
-    /// Its content.
     pub payload: Payload,
 }
 
@@ -109,7 +105,6 @@ impl Entry {
 /// state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RaftSnapshot {
-    /// The group.
     pub group: GroupId,
     /// The last entry that the state includes.
     pub point: LogPoint,
@@ -143,9 +138,7 @@ impl RaftSnapshot {
 /// The owner of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogIdentity {
-    /// The stream.
     pub stream: StreamId,
-    /// The group.
     pub group: GroupId,
     /// The member.
     pub peer: PeerId,
@@ -158,7 +151,6 @@ pub struct LogIdentity {
 pub struct LogState {
     /// The owner of the log.
     pub identity: LogIdentity,
-    /// The current term.
     pub term: Term,
     /// The vote in that term.
     pub vote: Option<PeerId>,
@@ -201,7 +193,6 @@ impl LogState {
 /// A log as it was found at startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredLog {
-    /// Its state.
     pub state: LogState,
     /// The entries after `state.start`, up to `state.last` or the first gap.
     pub entries: Vec<Entry>,
@@ -209,13 +200,11 @@ pub struct StoredLog {
 
 impl StoredLog {
     /// Returns the last entry that could be read.
-    #[must_use]
     pub fn end(&self) -> LogPoint {
         self.entries.last().map_or(self.state.start, |entry| entry.point)
     }
 
     /// Returns about how much memory the entries take.
-    #[must_use]
     pub fn len_bytes(&self) -> u64 {
         self.entries.iter().map(Entry::cost_bytes).sum()
     }
@@ -241,19 +230,16 @@ impl StoredLog {
 pub enum LogChange {
     /// Stores a state and entries. The caller confirms it with [`handle_written`](crate::LocalPeer::handle_written).
     Write(LogWrite),
-    /// Removes a log.
     Remove(PeerId),
 }
 
 impl LogChange {
     /// Whether the change is complete only after a sync.
-    #[must_use]
     pub fn must_sync(&self) -> bool {
         matches!(self, Self::Write(write) if write.must_sync)
     }
 
     /// Returns about how many bytes the change adds to the log.
-    #[must_use]
     pub fn len_bytes(&self) -> u64 {
         let entries = if let Self::Write(write) = self { &write.entries[..] } else { &[] };
         128 + entries.iter().map(Entry::cost_bytes).sum::<u64>()
@@ -278,7 +264,6 @@ pub struct LogWrite {
 /// A request for entries that are no longer in memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogRead {
-    /// The log.
     pub peer: PeerId,
     /// The first entry.
     pub first: LogIndex,

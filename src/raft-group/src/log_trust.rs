@@ -135,9 +135,6 @@ impl LogTrust {
     }
 
     /// Returns the [`Start::machine_boot`] of a server that did not sync its entries, and has not stopped cleanly.
-    ///
-    /// # Errors
-    /// As [`Self::check_format`].
     pub fn unsynced_on(disk: &dyn Disk, directory: &Path) -> Result<Option<u64>> {
         Ok(Record::load(disk, &directory.join(FILE))?.and_then(|record| record.unsynced_on))
     }
@@ -198,31 +195,26 @@ impl LogTrust {
     }
 
     /// Returns the ID of this server.
-    #[must_use]
     pub fn server(&self) -> ServerId {
         self.record.server
     }
 
     /// Returns the number of this incarnation.
-    #[must_use]
     pub fn incarnation(&self) -> Incarnation {
         self.record.incarnation
     }
 
     /// Returns why this incarnation distrusts all earlier logs, if it does.
-    #[must_use]
     pub fn cause(&self) -> Option<DataLossCause> {
         self.cause
     }
 
     /// Whether this incarnation has found that a quorum has another history than one of its logs.
-    #[must_use]
     pub fn has_other_history(&self) -> bool {
         self.has_other_history
     }
 
     /// Whether a log may have lost a vote or an acknowledged entry.
-    #[must_use]
     pub fn distrusts(&self, log: &LogIdentity) -> bool {
         let record = &self.record;
         let since = if log.stream == StreamId::META { record.meta_trusted_since } else { record.trusted_since };
@@ -233,20 +225,17 @@ impl LogTrust {
     ///
     /// A server that has lost its ID is in no membership. That must not count as evidence for deleting the replicas
     /// that it had under the old ID. The same holds for those that it has got in a history which the cluster has lost.
-    #[must_use]
     pub fn has_created(&self, log: &LogIdentity) -> bool {
         log.incarnation >= self.record.first_incarnation
     }
 
     /// Whether this server has [created](Self::has_created) one of `logs`, in a group that `assignment`
     /// [supersedes](Assignment::supersedes_log).
-    #[must_use]
     pub fn has_taken_part(&self, assignment: &Assignment, logs: &[LogState]) -> bool {
         logs.iter().any(|log| assignment.supersedes_log(log) && self.has_created(&log.identity))
     }
 
     /// Returns the last group of `stream` that this server has closed; 0 if there is none.
-    #[must_use]
     pub fn closed(&self, stream: StreamId) -> GroupId {
         self.record.closed.get(&stream).copied().unwrap_or_default()
     }
@@ -257,7 +246,6 @@ impl LogTrust {
     }
 
     /// Whether [`Self::handle_heartbeat`] would find a loss. Only that method changes the result.
-    #[must_use]
     pub fn is_contradicted_by(&self, heartbeat: &ServerHeartbeat) -> bool {
         let Some((incarnation, position)) = heartbeat.remembered else { return false };
         // Incarnation numbers only go back if the disk is an image and the clock was set back.

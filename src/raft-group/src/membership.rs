@@ -33,7 +33,6 @@ impl Role {
 /// One member of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Its ID.
     pub peer: PeerId,
     /// Its server. While a replica replaces its peer ID, two members have the same server.
     pub server: ServerId,
@@ -54,7 +53,6 @@ pub struct Membership {
 
 impl Membership {
     /// Returns the membership with which `server` bootstraps `group`.
-    #[must_use]
     pub fn initial(group: GroupId, server: ServerId) -> Self {
         Self {
             index: 0,
@@ -64,13 +62,11 @@ impl Membership {
     }
 
     /// Finds a member.
-    #[must_use]
     pub fn member(&self, peer: PeerId) -> Option<&Member> {
         self.members.iter().find(|member| member.peer == peer)
     }
 
     /// Whether the group is between two sets of voters.
-    #[must_use]
     pub fn is_joint(&self) -> bool {
         self.members.iter().any(|member| matches!(member.role, Role::Incoming | Role::Outgoing))
     }

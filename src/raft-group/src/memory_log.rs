@@ -89,7 +89,6 @@ impl Clone for MemoryLog {
 
 impl MemoryLog {
     /// Creates a log that also tracks what is synced, so that [`Self::cut_power`] can lose the rest.
-    #[must_use]
     pub fn simulated() -> Self {
         Self(Mutex::new(Content { device: Some(Device::default()), ..Content::default() }))
     }
@@ -140,7 +139,6 @@ impl MemoryLog {
     }
 
     /// Returns the state of a log as it would be after the worst power failure.
-    #[must_use]
     pub fn synced_state(&self, peer: PeerId) -> Option<LogState> {
         self.0.lock().device.as_ref()?.synced.0.get(&peer).map(|(state, _)| *state)
     }

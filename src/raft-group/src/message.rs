@@ -27,7 +27,6 @@ pub enum Item {
 
 impl Item {
     /// Returns the lowest level that has this item. The bytes of control messages and entries have levels of their own.
-    #[must_use]
     pub fn level(&self) -> Level {
         match self {
             Self::Message(_, Message::Raft(message)) => message.body.level(),
@@ -44,7 +43,6 @@ impl Item {
 /// The heartbeat of a server, on behalf of all its groups.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerHeartbeat {
-    /// The sender's incarnation.
     pub incarnation: Incarnation,
     /// The synced position of the sender's log.
     pub synced_position: u64,
@@ -57,11 +55,8 @@ pub struct ServerHeartbeat {
 /// The start or the end of a server's leadership of a group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Leadership {
-    /// The stream.
     pub stream: StreamId,
-    /// Its group.
     pub group: GroupId,
-    /// The term of the leadership.
     pub term: Term,
     /// False if the leadership has ended.
     pub leads: bool,
@@ -93,14 +88,12 @@ pub enum Message {
     Raft(RaftMessage),
     /// `peer` looks for the leader, which sends it a heartbeat or adds it. No other peer on its server is left.
     Join {
-        /// The group.
         group: GroupId,
         /// The sender.
         peer: PeerId,
     },
     /// The receiver of an append or heartbeat no longer exists. From a leader that names itself: the receiver is not a member.
     Absent {
-        /// The group.
         group: GroupId,
         /// The peer that does not exist.
         peer: PeerId,
@@ -119,7 +112,6 @@ pub enum Message {
 impl Message {
     /// Whether a congested link may drop the message. The caller then reports
     /// [`ServerChange::Congested`](crate::ServerChange::Congested).
-    #[must_use]
     pub fn is_droppable(&self) -> bool {
         matches!(self, Self::Raft(RaftMessage { body: Body::Append { .. }, .. }))
     }
@@ -128,11 +120,8 @@ impl Message {
 /// A message of the Raft protocol.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RaftMessage {
-    /// The group.
     pub group: GroupId,
-    /// The sender.
     pub from: PeerId,
-    /// The receiver.
     pub to: PeerId,
     /// The sender's term; for a pre-vote, the term that it would begin.
     pub term: Term,
@@ -147,7 +136,6 @@ pub enum Body {
     Append {
         /// The entry before them.
         previous: LogPoint,
-        /// The leader's commit index.
         commit: LogIndex,
         /// The entries, without a gap.
         entries: Vec<Entry>,
@@ -178,14 +166,12 @@ pub enum Body {
         /// The read that the response confirms, or 0.
         read: u64,
     },
-    /// The response to a heartbeat.
     HeartbeatResponse {
         /// The follower's commit index.
         commit: LogIndex,
         /// As in the heartbeat.
         read: u64,
     },
-    /// A request for a vote.
     VoteRequest {
         /// Whether it only asks whether it would get the vote.
         is_pre_vote: bool,
@@ -234,7 +220,6 @@ impl Body {
 pub struct Report {
     /// As in the query.
     pub round: u64,
-    /// The server's incarnation.
     pub incarnation: Incarnation,
     /// Whether it has closed the group.
     pub is_closed: bool,

@@ -79,7 +79,6 @@ impl QuorumRecovery {
     }
 
     /// Returns the assignment that this quorum recovery checks.
-    #[must_use]
     pub fn assignment(&self) -> &Arc<Assignment> {
         &self.assignment
     }
@@ -106,7 +105,6 @@ impl QuorumRecovery {
     }
 
     /// Returns when to call [`Self::handle_deadline`].
-    #[must_use]
     pub fn next_deadline(&self) -> Moment {
         self.deadline
     }

@@ -67,19 +67,16 @@ pub struct WindowBudget {
 
 impl WindowBudget {
     /// Creates an unused budget.
-    #[must_use]
     pub fn new(bytes_max: u64) -> Self {
         Self { used_bytes: Arc::default(), own_bytes: Arc::default(), bytes_max }
     }
 
     /// Returns the same budget for the groups of another account.
-    #[must_use]
     pub fn new_share(&self) -> Self {
         Self { own_bytes: Arc::default(), ..self.clone() }
     }
 
     /// Returns the bytes in all windows.
-    #[must_use]
     pub fn used_bytes(&self) -> u64 {
         self.used_bytes.load(Ordering::Relaxed)
     }
@@ -110,7 +107,6 @@ pub(crate) struct LogClaim(LogClaims);
 
 impl LogClaims {
     /// Whether there is such a member. Purging the log would restart its transfer.
-    #[must_use]
     pub fn exist(&self) -> bool {
         self.0.load(Ordering::Relaxed) > 0
     }

@@ -55,7 +55,6 @@ impl FrameContent {
     }
 
     /// Whether the frame is worth a write of its own. Until then, any item fits.
-    #[must_use]
     pub fn is_full(&self) -> bool {
         self.count > 0 && self.bytes.len() >= 64 << 10
     }
@@ -109,9 +108,6 @@ pub fn encode_frame(items: &[Item], out: &mut Vec<u8>) {
 }
 
 /// Takes the first frame of [`encode_frame`] out of `input`, or returns `None` if it is not complete.
-///
-/// # Errors
-/// As [`decode_content`].
 pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Vec<Item>>, WireError> {
     let Some(mut head) = input.get(..LENGTH_BYTES + CHECKSUM_BYTES) else { return Ok(None) };
     let length = head.get_u32_le() as usize;

@@ -473,7 +473,6 @@ pub(crate) fn raft_directory(store_dir: &Path) -> PathBuf {
 }
 
 /// Measures the file system of a path. One that does not report its size counts as large.
-#[must_use]
 pub fn disk_space(path: &Path) -> DiskSpace {
     let known = disk::wait_for(|| rustix::fs::statvfs(path)).ok().filter(|stat| stat.f_blocks > 0);
     known.map_or(DiskSpace { total_bytes: 1 << 40, free_bytes: 1 << 40 }, |stat| DiskSpace {

@@ -23,7 +23,6 @@ const SERVERS_MAX: usize = 4096;
 /// What is known of a server with JetStream.
 #[derive(Clone, Debug, Default)]
 pub struct ServerState {
-    /// Its ID.
     pub id: ServerId,
     /// The lifetime of its process.
     pub incarnation: Incarnation,
@@ -31,7 +30,6 @@ pub struct ServerState {
     pub name: String,
     /// The `server_id` in its INFO, which changes with each start.
     pub nats_id: String,
-    /// The name of its cluster.
     pub cluster: String,
     /// Its `server_tags`.
     pub tags: Vec<String>,

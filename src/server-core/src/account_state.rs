@@ -17,21 +17,17 @@ use crate::subscription::SubscriptionRef;
 /// Counters of an account; every thread adds, once per read and not per message.
 #[derive(Debug, Default)]
 pub struct AccountCounters {
-    /// Client connections now.
     pub connections: AtomicU64,
     /// Client connections since the start.
     pub connections_total: AtomicU64,
     /// Messages received from the account's connections.
     pub in_messages: AtomicU64,
-    /// Bytes of them.
     pub in_bytes: AtomicU64,
     /// Messages sent to the account's connections.
     pub out_messages: AtomicU64,
-    /// Bytes of them.
     pub out_bytes: AtomicU64,
     /// Connections closed as slow consumers.
     pub slow_consumers: AtomicU64,
-    /// Leafnode connections now.
     pub leafnodes: AtomicU64,
     /// Client connections on other servers, as they have last reported.
     pub remote_connections: AtomicU64,
@@ -48,7 +44,6 @@ impl AccountCounters {
     }
 
     /// Counters that continue these, for an account without connections.
-    #[must_use]
     pub fn continued(&self) -> Self {
         let same = |counter: &AtomicU64| AtomicU64::new(counter.load(Ordering::Relaxed));
         Self {
@@ -71,13 +66,11 @@ impl AccountCounters {
 /// An account as it lives in a server; configuration changes leave it in place.
 #[derive(Debug)]
 pub struct AccountState {
-    /// Its name.
     pub name: AccountName,
     /// The name for lines to other servers; `None` if it is empty or not a word, which only a single server allows.
     pub(crate) word: Option<WordBuf>,
     /// Who wants what.
     pub interest: Interest,
-    /// Counters.
     pub counters: AccountCounters,
     /// The largest message that a hub with the same JetStream takes in this account, as it has last announced; 0 without such a hub.
     pub hub_payload_max: AtomicU64,
@@ -99,13 +92,11 @@ pub struct AccountState {
 
 impl AccountState {
     /// An account without subscriptions.
-    #[must_use]
     pub fn new(name: AccountName) -> Arc<Self> {
         Self::continuing(name, &AccountCounters::default())
     }
 
     /// An account without subscriptions that continues the counters it had before it was removed.
-    #[must_use]
     pub fn continuing(name: AccountName, counters: &AccountCounters) -> Arc<Self> {
         Arc::new(Self {
             hub_payload_max: AtomicU64::new(0),

@@ -123,7 +123,6 @@ pub enum Stall {
 
 impl Batch {
     /// The batch of thread number `thread`.
-    #[must_use]
     pub fn new(thread: u16, rng: Rng) -> Self {
         Self {
             number: u64::from(thread) << 48,

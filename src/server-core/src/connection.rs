@@ -31,7 +31,6 @@ impl fmt::Display for ConnectionId {
 /// Who is at the other end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConnectionKind {
-    /// A client.
     Client,
     /// This server, in the system account.
     System,
@@ -49,7 +48,6 @@ pub enum ConnectionKind {
 
 impl ConnectionKind {
     /// Its name in reports, events and the log.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Client => "Client",
@@ -63,7 +61,6 @@ impl ConnectionKind {
     }
 
     /// As [`crate::PeerKind::index`], if it is another server.
-    #[must_use]
     pub const fn peer_index(self) -> Option<usize> {
         match self {
             Self::Route => Some(0),
@@ -77,11 +74,9 @@ impl ConnectionKind {
 /// Counters of a connection, written by its owner except where noted.
 #[derive(Debug, Default)]
 pub struct ConnectionCounters {
-    /// Messages received.
     pub in_messages: AtomicU64,
     /// Bytes of their headers and payloads.
     pub in_bytes: AtomicU64,
-    /// Subscriptions held.
     pub subscriptions: AtomicU64,
     /// How often its publishing was made to wait for a slow receiver.
     pub stalls: AtomicU64,
@@ -96,7 +91,6 @@ pub struct ConnectionCounters {
 /// What the owner of a connection is asked to do by others.
 #[derive(Debug, Clone)]
 pub enum ConnectionCommand {
-    /// Close it.
     Close(ClosedReason),
     /// Tell the client why, then close it.
     Refuse(protocol::ServerError, ClosedReason),
@@ -114,11 +108,8 @@ const COMMANDS_MAX: usize = 16;
 /// What a connection told of itself and was given in return.
 #[derive(Debug, Clone, Default)]
 pub struct ConnectionDetails {
-    /// The client's name.
     pub name: String,
-    /// The client library's language.
     pub lang: String,
-    /// The client library's version.
     pub version: String,
     /// The user as monitoring shows it.
     pub user: String,
@@ -126,7 +117,6 @@ pub struct ConnectionDetails {
     pub account: Option<Arc<AccountState>>,
     /// The TLS version, empty without TLS.
     pub tls_version: String,
-    /// The TLS cipher suite.
     pub tls_cipher: String,
     /// Whether the handshake came before INFO.
     pub tls_first: bool,
@@ -150,7 +140,6 @@ pub struct ConnectionDetails {
 
 impl ConnectionDetails {
     /// Returns the user JWT for events and reports; empty if there is none, or if it is a secret.
-    #[must_use]
     pub fn shown_jwt(&self) -> &str {
         self.rejected_jwt.as_deref().or_else(|| self.jwt_user.as_ref()?.shown_jwt()).unwrap_or_default()
     }
@@ -189,7 +178,6 @@ impl PeerAddress {
         self.address().ip()
     }
 
-    /// Its port.
     pub fn port(&self) -> u16 {
         self.address().port()
     }
@@ -226,11 +214,9 @@ pub struct Connection {
     pub forwarded_for: Option<IpAddr>,
     /// Where the peer connects from; behind a proxy, what the proxy said.
     pub remote: PeerAddress,
-    /// When it was accepted.
     pub start: Timestamp,
     /// Bytes waiting for the peer.
     pub outbound: Outbound,
-    /// Counters.
     pub counters: ConnectionCounters,
     /// Whether what goes to and fro is logged.
     pub traced: AtomicBool,
@@ -258,7 +244,6 @@ impl fmt::Debug for Connection {
 
 impl Connection {
     /// A connection that has just been accepted.
-    #[must_use]
     pub fn new(
         id: ConnectionId,
         kind: ConnectionKind,

@@ -133,7 +133,6 @@ pub struct Message<'a> {
 
 impl<'a> Message<'a> {
     /// A message that receivers see under the subject that it is published to.
-    #[must_use]
     #[inline]
     pub const fn new(subject: &'a Word, reply: &'a Word, header_length: Option<usize>, body: &'a [u8]) -> Self {
         Self { subject, shown: subject, is_claimed: false, reply, header_length, body }
@@ -141,7 +140,6 @@ impl<'a> Message<'a> {
 
     /// The same for subjects that no decoder has split off a line. `None` if the subject is empty, or one of them is not a
     /// [`Word`]; no client could have published such a message, and none can receive it.
-    #[must_use]
     #[inline]
     pub fn checked(subject: &'a [u8], reply: &'a [u8], header_length: Option<usize>, body: &'a [u8]) -> Option<Self> {
         Some(Self::new(Word::required(subject)?, Word::new(reply)?, header_length, body))

@@ -22,13 +22,11 @@ impl EventSource {
     }
 
     /// What the server is called and configured as.
-    #[must_use]
     pub fn server(&self) -> Arc<ServerInfo> {
         self.server.load_full()
     }
 
     /// The server block of the next message.
-    #[must_use]
     pub fn next_server_info(&self, now: Timestamp) -> ServerInfo {
         let sequence = self.sequence.fetch_add(1, Ordering::Relaxed) + 1;
         ServerInfo { sequence, time: now, ..ServerInfo::clone(&self.server.load()) }

@@ -12,7 +12,6 @@ use crate::connection::{Connection, ConnectionCommand};
 /// A connection that has logged in and carries only frames.
 #[derive(Debug)]
 pub struct ReplicationSender {
-    /// The connection.
     pub connection: Arc<Connection>,
     /// Whether it is for catch-up, and not for the log.
     pub is_bulk: bool,
@@ -20,24 +19,19 @@ pub struct ReplicationSender {
     pub serial: u64,
     /// The `server_id` in the other server's INFO.
     pub server_id: String,
-    /// Its name.
     pub name: String,
-    /// The name of its cluster.
     pub cluster: String,
 }
 
 /// A leafnode connection of the system account that also carries frames.
 #[derive(Debug)]
 pub struct LeafnodeCarrier {
-    /// The connection.
     pub connection: Arc<Connection>,
     /// Whether this server is the leafnode.
     pub is_solicited: bool,
     /// The `server_id` of the other server.
     pub server_id: String,
-    /// Its name.
     pub name: String,
-    /// The name of its cluster.
     pub cluster: String,
 }
 

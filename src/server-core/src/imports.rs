@@ -64,9 +64,7 @@ const TRACE_THRESHOLD: Duration = Duration::from_secs(10);
 /// The way of requests into an exporting account.
 #[derive(Debug)]
 pub struct ServiceRoute {
-    /// The import.
     pub import: Arc<ImportedService>,
-    /// The exporting account.
     pub exporter: Arc<AccountState>,
 }
 

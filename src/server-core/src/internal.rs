@@ -34,7 +34,6 @@ pub struct InternalMessage {
     pub reply: String,
     /// The header block; empty for none.
     pub headers: Vec<u8>,
-    /// The payload.
     pub payload: Vec<u8>,
     /// The account it was published in.
     pub account: Arc<AccountState>,
@@ -57,7 +56,6 @@ pub struct InternalDelivery<'a> {
     pub reply: &'a [u8],
     /// The header block; empty for none.
     pub headers: &'a [u8],
-    /// The payload.
     pub payload: &'a [u8],
     /// The account it was published in.
     pub account: &'a Arc<AccountState>,
@@ -88,13 +86,11 @@ pub enum Traced {
 
 impl InternalDelivery<'_> {
     /// Whether it may count as a report or a response for this server. Those of other servers do, although they are no requests.
-    #[must_use]
     pub fn may_inform(&self) -> bool {
         self.may_command || self.copies.0.is_some_and(|(from, _)| from.ingress.is_some())
     }
 
     /// A copy that outlives the read.
-    #[must_use]
     pub fn to_message(&self) -> InternalMessage {
         InternalMessage {
             subject: String::from_utf8_lossy(self.subject).into_owned(),
@@ -111,7 +107,6 @@ impl InternalDelivery<'_> {
 
 impl InternalMessage {
     /// The request as it was delivered.
-    #[must_use]
     pub fn as_delivery(&self) -> InternalDelivery<'_> {
         InternalDelivery {
             subject: self.subject.as_bytes(),

@@ -36,19 +36,16 @@ pub struct Share {
 
 impl Shares {
     /// Returns the shares of a limit, of which nothing is held.
-    #[must_use]
     pub fn new(max: usize) -> Arc<Self> {
         Arc::new(Self { max, held: Mutex::default() })
     }
 
     /// Returns an amount for an account, if it may have that.
-    #[must_use]
     pub fn take(self: &Arc<Self>, account: &AccountName, amount: usize) -> Option<Share> {
         self.add(account, amount).then(|| Share { shares: Arc::clone(self), account: account.clone(), amount })
     }
 
     /// As [`Self::take`], for a caller that calls [`Self::remove`] itself.
-    #[must_use]
     pub fn add(&self, account: &AccountName, amount: usize) -> bool {
         let mut held = self.held.lock();
         let [total, own] = [held.total, held.of.get(account).copied().unwrap_or(0)].map(|it| it.saturating_add(amount));

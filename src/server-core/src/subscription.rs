@@ -14,7 +14,6 @@ use crate::internal::InternalReceiver;
 
 /// Where a subscription's messages go.
 pub enum Receiver {
-    /// To a connection.
     Connection(Arc<Connection>),
     /// Into another account, as a request to a service that this account imports.
     Service(ArcSwap<ServiceRoute>),
@@ -52,7 +51,6 @@ pub struct Subscription {
 
 impl Subscription {
     /// A subscription of `receiver`; lengths are bounded by the control line, which has at most 31 bits.
-    #[must_use]
     pub fn new(receiver: Receiver, subject: &str, queue: Option<&str>, sid: &[u8]) -> Self {
         let queue_bytes = queue.unwrap_or_default().as_bytes();
         let mut words = SmallVec::new();
@@ -77,13 +75,11 @@ impl Subscription {
     }
 
     /// The subject as subscribed.
-    #[must_use]
     pub fn subject(&self) -> &str {
         std::str::from_utf8(&self.words[..self.subject_length as usize]).unwrap_or_default()
     }
 
     /// The queue, if it is a member of one.
-    #[must_use]
     pub fn queue(&self) -> Option<&str> {
         let start = self.subject_length as usize;
         let bytes = &self.words[start..start + self.queue_length as usize];
@@ -91,13 +87,11 @@ impl Subscription {
     }
 
     /// The id that the receiver chose.
-    #[must_use]
     pub fn sid(&self) -> &[u8] {
         &self.words[self.subject_length as usize + self.queue_length as usize..]
     }
 
     /// The connection that receives, if one does.
-    #[must_use]
     pub fn connection(&self) -> Option<&Arc<Connection>> {
         match &self.receiver {
             Receiver::Connection(connection) => Some(connection),
@@ -187,13 +181,11 @@ impl Subscription {
     }
 
     /// Messages delivered so far.
-    #[must_use]
     pub fn delivered(&self) -> u64 {
         self.delivered.load(Ordering::Relaxed)
     }
 
     /// After how many messages it ends; 0 for never.
-    #[must_use]
     pub fn deliveries_max(&self) -> u64 {
         self.deliveries_max.load(Ordering::Relaxed)
     }
@@ -204,7 +196,6 @@ impl Subscription {
     }
 
     /// Whether it has ended; one that stands for another one ends with that.
-    #[must_use]
     pub fn is_closed(&self) -> bool {
         self.closed.load(Ordering::Relaxed)
             || self.importing.as_ref().is_some_and(|importing| importing.original.is_closed())

@@ -170,7 +170,6 @@ impl Trace {
     }
 
     /// Whether the message is traced and not delivered.
-    #[must_use]
     pub fn is_only(&self) -> bool {
         self.is_only
     }
@@ -181,7 +180,6 @@ impl Trace {
     }
 
     /// The message goes to a stream, which will say what it makes of it; the trace is published after that.
-    #[must_use]
     pub fn await_stream(&self) -> StreamVerdict {
         self.report.open.fetch_add(1, Ordering::Relaxed);
         let events = &mut self.report.event.lock().events;

@@ -37,7 +37,6 @@ pub struct Settings {
     pub auth_timeout: Duration,
     /// How long a peer may take no bytes.
     pub write_deadline: Duration,
-    /// Whether headers are understood.
     pub headers: bool,
     /// Drop messages for slow receivers instead of making their producers wait.
     pub no_fast_producer_stall: bool,
@@ -60,11 +59,9 @@ pub struct Settings {
 /// The WebSocket port, as INFO describes it to its clients.
 #[derive(Debug, Clone, Default)]
 pub struct WebsocketSettings {
-    /// The configured host.
     pub host: String,
     /// The port that is open; 0 if it is off.
     pub port: u16,
-    /// Whether it has TLS.
     pub has_tls: bool,
     /// The WebSocket ports of the cluster.
     pub connect_urls: Vec<String>,
@@ -74,14 +71,12 @@ pub struct WebsocketSettings {
 
 impl Settings {
     /// How long a client of this type may take to authenticate.
-    #[must_use]
     pub fn auth_timeout_of(&self, connection_type: ConnectionType) -> Duration {
         let own = self.port_auth_timeouts.iter().find(|(own, _)| *own == connection_type);
         own.map_or(self.auth_timeout, |(_, timeout)| *timeout)
     }
 
     /// How often a connection is pinged, if its port has the interval `usual` without WebSocket.
-    #[must_use]
     pub fn ping_interval_of(&self, connection: &Connection, usual: Duration) -> Duration {
         self.websocket.ping_interval.filter(|_| connection.is_websocket()).unwrap_or(usual)
     }
@@ -117,7 +112,6 @@ impl Default for Settings {
 pub struct AccountEntry {
     /// Its living part.
     pub state: Arc<AccountState>,
-    /// Its limits.
     pub limits: AccountLimits,
     /// What it is configured with: exports, imports, mappings.
     pub view: Arc<AccountView>,
@@ -132,7 +126,6 @@ pub struct ServerView {
     pub info: Info,
     /// The same with gaps for what each connection is told of itself.
     pub info_line: InfoLine,
-    /// Every account by name.
     pub accounts: AccountMap<AccountEntry>,
     /// Decides who is let in.
     pub authenticator: Arc<Authenticator>,
@@ -148,26 +141,21 @@ pub struct ServerView {
 
 impl ServerView {
     /// The name of this server's cluster, if it has one.
-    #[must_use]
     pub fn cluster(&self) -> Option<&str> {
         Some(self.info.cluster.as_str()).filter(|name| !name.is_empty())
     }
 
     /// Whether the clients of an account see no difference in another view. A reload resolves all accounts again.
-    #[must_use]
     pub fn is_same_for(&self, other: &Self, account: &AccountState) -> bool {
         let entries = self.accounts.get(&account.name).zip(other.accounts.get(&account.name));
         entries.is_some_and(|(one, other)| Arc::ptr_eq(&one.view, &other.view))
     }
 
     /// The name of an account for people: in operator mode, that in its JWT.
-    #[must_use]
     pub fn name_tag<'a>(&'a self, account: &'a str) -> &'a str {
         self.authenticator.trusted_account(account).map_or(account, |trusted| trusted.name_tag())
     }
 
-    /// Whether `account` is the system account.
-    #[must_use]
     pub fn is_system_account(&self, account: &Arc<AccountState>) -> bool {
         self.system_account.as_ref().is_some_and(|system| Arc::ptr_eq(system, account))
     }
@@ -178,13 +166,9 @@ impl ServerView {
 pub struct ServerCounters {
     /// Which threads are delivering.
     pub barrier: crate::DeliveryBarrier,
-    /// Messages received.
     pub in_messages: AtomicU64,
-    /// Bytes of them.
     pub in_bytes: AtomicU64,
-    /// Messages sent.
     pub out_messages: AtomicU64,
-    /// Bytes of them.
     pub out_bytes: AtomicU64,
     /// Clients closed as slow consumers.
     pub slow_consumers: AtomicU64,
@@ -224,7 +208,6 @@ pub struct Published {
 
 impl Published {
     /// Publishes the first state.
-    #[must_use]
     pub fn new(view: ServerView) -> Self {
         Self {
             view: ArcSwap::from_pointee(view),

@@ -20,7 +20,6 @@ const SECRETS: [&str; 5] = ["pass", "auth_token", "jwt", "sig", "proxy_sig"];
 
 impl WireTrace {
     /// The line for a message's body, which ends with CR LF; `None` if nothing of it is to be shown.
-    #[must_use]
     pub fn payload(&self, arrow: &str, header_length: Option<usize>, body: &[u8]) -> Option<String> {
         let shown = match (self.headers_only, header_length) {
             (true, None) => return None,
@@ -38,7 +37,6 @@ impl WireTrace {
 }
 
 /// An operation with its arguments.
-#[must_use]
 pub fn operation(arrow: &str, verb: &str, arguments: &[u8]) -> String {
     if arguments.is_empty() {
         return format!("{arrow} [{verb}]");
@@ -47,13 +45,11 @@ pub fn operation(arrow: &str, verb: &str, arguments: &[u8]) -> String {
 }
 
 /// CONNECT or INFO with the secrets left out; what is no JSON is not shown at all.
-#[must_use]
 pub fn object(verb: &str, json: &[u8]) -> String {
     object_without(verb, json, &[])
 }
 
 /// The same with further fields left out.
-#[must_use]
 pub fn object_without(verb: &str, json: &[u8], hidden: &[&str]) -> String {
     let Ok(Value::Object(mut fields)) = serde_json::from_slice::<Value>(json) else {
         return operation("<<-", verb, b"");

@@ -32,9 +32,6 @@ impl Credentials {
     }
 
     /// Reads the text of a credentials file.
-    ///
-    /// # Errors
-    /// [`CredentialsError`].
     pub fn from_file(text: &str) -> Result<Self, CredentialsError> {
         let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let mut block = || {

@@ -111,13 +111,11 @@ struct State {
 
 impl Compressor {
     /// Puts the compressor in front of a link.
-    #[must_use]
     pub fn wrap(&self, link: impl Link + 'static) -> Box<dyn Link> {
         Box::new(CompressingLink { compressor: self.clone(), link })
     }
 
     /// Does the same for a link that makes WebSocket frames and writes them to [`Self::below_frames`].
-    #[must_use]
     pub fn wrap_framing(&self, link: impl Link + 'static) -> Box<dyn Link> {
         Box::new(FramingLink { compressor: self.clone(), link })
     }
@@ -128,13 +126,11 @@ impl Compressor {
     }
 
     /// Whether a part of a chunk waits for the socket.
-    #[must_use]
     pub fn has_waiting(&self) -> bool {
         !self.0.lock().waiting.is_empty()
     }
 
     /// The current level, as reports name it.
-    #[must_use]
     pub fn level_name(&self) -> &'static str {
         self.level().name()
     }

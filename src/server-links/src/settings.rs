@@ -39,7 +39,6 @@ impl PortKind {
     pub const ALL: [Self; 3] = [Self::Route, Self::Gateway, Self::Leafnode];
 
     /// Its name in the log.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Route => "route",
@@ -48,8 +47,6 @@ impl PortKind {
         }
     }
 
-    /// The kind of its connections.
-    #[must_use]
     pub const fn connection_kind(self) -> ConnectionKind {
         match self {
             Self::Route => ConnectionKind::Route,
@@ -59,7 +56,6 @@ impl PortKind {
     }
 
     /// The address of its listener.
-    #[must_use]
     pub fn listen(self, options: &Options) -> &options::ListenOptions {
         match self {
             Self::Route => &options.cluster.listen,
@@ -69,7 +65,6 @@ impl PortKind {
     }
 
     /// The `tls` block of its listener.
-    #[must_use]
     pub fn tls(self, options: &Options) -> Option<&TlsOptions> {
         match self {
             Self::Route => &options.cluster.tls,
@@ -174,19 +169,16 @@ impl PeerSettings {
     }
 
     /// What the INFO of a port says, as far as it does not depend on other servers.
-    #[must_use]
     pub fn info(&self, kind: PortKind) -> &PeerInfo {
         &self.port(kind).info
     }
 
     /// The number of a port that is open; 0 if it is off.
-    #[must_use]
     pub fn bound_port(&self, kind: PortKind) -> u16 {
         self.addresses.listeners[kind as usize].as_ref().map_or(0, |listener| listener.bound_port)
     }
 
     /// How long a server may take to log in on a port.
-    #[must_use]
     pub fn auth_timeout(&self, kind: PortKind) -> Duration {
         self.port(kind).auth_timeout
     }
@@ -206,7 +198,6 @@ impl PeerSettings {
 }
 
 /// The name of the cluster as the options give it. A single server with leafnode remotes is a cluster of its own.
-#[must_use]
 pub fn configured_cluster_name(options: &Options) -> Option<&str> {
     let named = options.cluster.name.as_deref().or(options.gateway.name.as_deref());
     if options.cluster.listen.port.is_some() || options.gateway.listen.port.is_some() {

@@ -76,9 +76,7 @@ pub enum StartError {
     /// A host name has no address.
     #[error("can't find the address of {host}")]
     Host {
-        /// The name.
         host: String,
-        /// What the system says.
         #[source]
         source: std::io::Error,
     },
@@ -87,9 +85,7 @@ pub enum StartError {
     Listen {
         /// Which port has failed, in the words of nats-server, which launchers search for.
         what: &'static str,
-        /// The address.
         address: String,
-        /// What the system says.
         source: std::io::Error,
     },
     /// Accounts or users don't fit together.
@@ -112,12 +108,7 @@ pub enum StartError {
     JetStream(#[from] JetStreamError),
     /// The file for the process id can't be written.
     #[error("Could not write pidfile: {path}: {source}")]
-    PidFile {
-        /// Its path.
-        path: String,
-        /// What the system says.
-        source: std::io::Error,
-    },
+    PidFile { path: String, source: std::io::Error },
     /// A thread can't be started.
     #[error("can't start a thread")]
     Thread(#[source] std::io::Error),
@@ -194,19 +185,16 @@ impl Server {
     }
 
     /// Where clients connect.
-    #[must_use]
     pub fn client_address(&self) -> SocketAddr {
         self.address
     }
 
     /// Where monitoring listens, if it is on.
-    #[must_use]
     pub fn monitor_address(&self) -> Option<SocketAddr> {
         self.monitor_address
     }
 
     /// The door to the hub.
-    #[must_use]
     pub fn commands(&self) -> mpsc::Sender<HubCommand> {
         self.commands.clone()
     }

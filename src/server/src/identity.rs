@@ -38,12 +38,10 @@ pub(crate) struct Identity {
     pub(crate) curve_pair: Arc<CurveKeyPair>,
     /// Its configured name, or the id.
     pub(crate) name: String,
-    /// When it was started.
     pub(crate) start: Timestamp,
 }
 
 impl Identity {
-    /// A new identity.
     pub(crate) fn new(name: Option<&str>, start: Timestamp) -> Self {
         let mut secret = [0; 32];
         Rng::secret_bytes(&mut secret);

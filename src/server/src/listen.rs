@@ -41,9 +41,6 @@ fn preferred(addresses: impl Iterator<Item = SocketAddr>) -> Option<SocketAddr> 
 }
 
 /// All addresses of a host.
-///
-/// # Errors
-/// As [`address_of`].
 pub(crate) fn addresses_of(host: &str, port: u16) -> io::Result<std::vec::IntoIter<SocketAddr>> {
     if is_wrong_address(host) {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "it is not an IP address, nor the name of a host"));

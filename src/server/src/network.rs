@@ -34,11 +34,9 @@ const ACCEPTED_MAX: usize = 1024;
 pub(crate) struct Shared {
     /// The published state of the server.
     pub(crate) published: Arc<Published>,
-    /// Every connection.
     pub(crate) registry: Registry,
     /// Those of them that have to log in.
     pub(crate) newcomers: Newcomers,
-    /// The clocks.
     pub(crate) clock: Clock,
     /// TLS of the ports that have it.
     pub(crate) tls: PublishedTls,

@@ -9,7 +9,6 @@ use crate::record::Record;
 pub struct BlockFile {
     /// The records, one after the other.
     pub plain: Vec<u8>,
-    /// Whether the file is compressed.
     pub is_compressed: bool,
     /// Whether its compressed form is damaged, or a [length](crate::lengths) was. `plain` is what could be saved then, which may be
     /// all of it.
@@ -18,7 +17,6 @@ pub struct BlockFile {
 
 impl BlockFile {
     /// Unpacks a file. `hasher` is that of the block: it distinguishes a compressed file from a plain one that looks like it.
-    #[must_use]
     pub fn unpack(file: Vec<u8>, hasher: &Hasher) -> Self {
         let has_magic = compression::is_compressed(&file);
         if has_magic && let Ok(plain) = compression::decompress(&file) {

@@ -18,18 +18,15 @@ const HEAD_LEN: usize = 8;
 /// A file as the file system knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BlockStamp {
-    /// The block's number.
     pub number: u64,
     /// The number of the file.
     pub inode: u64,
-    /// Its length.
     pub len: u64,
     /// When it was changed, nanoseconds since 1970.
     pub modified: i64,
 }
 
 /// The bytes of the file; `state_checksum` are the last bytes of the state it belongs to.
-#[must_use]
 pub fn encode(state_checksum: Checksum, stamps: &[BlockStamp], hasher: &Hasher) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(stamps.len() * 32 + 24);
     bytes.extend_from_slice(&MAGIC);
@@ -58,7 +55,6 @@ pub fn check_version(bytes: &[u8], hasher: &Hasher) -> Result<(), FormatError> {
 }
 
 /// What a file says, ascending by number; `None` if it is damaged or belongs to another state.
-#[must_use]
 pub fn decode(bytes: &[u8], state_checksum: Checksum, hasher: &Hasher) -> Option<Vec<BlockStamp>> {
     let (summed, checksum) = bytes.split_at_checked(bytes.len().checked_sub(CHECKSUM_LEN)?)?;
     let (head, rest) = summed.split_at_checked(HEAD_LEN)?;

@@ -23,14 +23,12 @@ pub struct Hasher {
 
 impl Hasher {
     /// The hasher for files that belong to `name`.
-    #[must_use]
     pub fn named(name: &str) -> Self {
         let digest: [u8; 32] = Sha256::digest(name.as_bytes()).into();
         Self::with_key(digest)
     }
 
     /// The hasher for the records of block `number` of `stream`.
-    #[must_use]
     pub fn for_block(stream: &str, number: u64) -> Self {
         Self::named(&format!("{stream}-{number}"))
     }
@@ -47,7 +45,6 @@ impl Hasher {
     /// The checksum of a record's stamp (its sequence and timestamp) and of what follows in one piece.
     ///
     /// The same as [`Hasher::checksum`] of both, and faster: nothing but the end goes through the hash's own buffer.
-    #[must_use]
     #[inline]
     pub fn record_checksum(&self, stamp: &[u8; STAMP_LEN], body: &[u8]) -> Checksum {
         let mut hasher = HighwayHasher::new(self.key);
@@ -69,7 +66,6 @@ impl Hasher {
     }
 
     /// The checksum of the parts one after another.
-    #[must_use]
     #[inline]
     pub fn checksum(&self, parts: &[&[u8]]) -> Checksum {
         let mut hasher = HighwayHasher::new(self.key);

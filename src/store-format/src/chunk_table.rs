@@ -17,7 +17,6 @@ pub struct ChunkTable {
 pub struct Chunks {
     /// Where they are in the file.
     pub file_offset: u64,
-    /// Their length in the file.
     pub file_len: usize,
     /// The bytes at their end that are not compressed.
     tail_len: usize,
@@ -28,7 +27,6 @@ pub struct Chunks {
 
 impl ChunkTable {
     /// Reads the table of a decrypted file. `None` unless it is compressed in chunks of [`BLOCK_CHUNK_LEN`].
-    #[must_use]
     pub fn of(file: &[u8]) -> Option<Self> {
         let mut rest = first_chunk(file)?;
         let start_of = |rest: &[u8]| u32::try_from(file.len() - CHECKSUM_LEN - rest.len()).ok();
@@ -45,7 +43,6 @@ impl ChunkTable {
     }
 
     /// Returns the chunks with `len` plain bytes from `offset` on.
-    #[must_use]
     pub fn locate(&self, offset: u64, len: usize) -> Option<Chunks> {
         let (offset, count) = (usize::try_from(offset).ok()?, self.starts.len() - 1);
         let first = (offset / BLOCK_CHUNK_LEN).min(count.checked_sub(1)?);
@@ -64,7 +61,6 @@ impl ChunkTable {
 
 impl Chunks {
     /// Returns the part, which is shorter at the end of the block. `None` if `bytes` are damaged, or not these chunks.
-    #[must_use]
     pub fn decompress(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         if bytes.len() != self.file_len {
             return None;

@@ -47,7 +47,6 @@ impl Cipher {
     pub const ALL: [Self; 2] = [Self::ChaCha, Self::Aes];
 
     /// Length of its nonces in bytes.
-    #[must_use]
     pub const fn nonce_len(self) -> usize {
         match self {
             Self::ChaCha => 24,
@@ -56,7 +55,6 @@ impl Cipher {
     }
 
     /// Length of its key files in bytes.
-    #[must_use]
     pub const fn key_file_len(self) -> usize {
         self.nonce_len() + SEED_LEN + TAG_LEN
     }
@@ -96,7 +94,6 @@ pub struct ServerKey(Vec<u8>);
 
 impl ServerKey {
     /// Takes the configured text as it is; nothing is decoded.
-    #[must_use]
     pub fn new(text: &str) -> Self {
         Self(text.as_bytes().to_vec())
     }
@@ -126,7 +123,6 @@ pub struct AssetKey {
 
 impl AssetKey {
     /// A new key from secret random bytes.
-    #[must_use]
     pub fn generate(cipher: Cipher) -> Self {
         let mut key = Self { cipher, seed: [0; SEED_LEN], nonce: [0; NONCE_LEN_MAX] };
         clock::Rng::secret_bytes(&mut key.seed);
@@ -165,8 +161,6 @@ impl AssetKey {
         Ok([self.nonce(), &sealed].concat())
     }
 
-    /// The cipher it is for.
-    #[must_use]
     pub const fn cipher(&self) -> Cipher {
         self.cipher
     }

@@ -38,13 +38,11 @@ const CHUNK_LEN_MAX: usize = 4 << 20;
 pub const BLOCK_LEN_MAX: usize = 256 << 20;
 
 /// Whether a block file (after decryption) claims to be compressed.
-#[must_use]
 pub fn is_compressed(file: &[u8]) -> bool {
     file.len() > MAGIC.len() && file.starts_with(&MAGIC)
 }
 
 /// The compressed form of a block; `None` if the block is too short to have one.
-#[must_use]
 pub fn compress(block: &[u8]) -> Option<Vec<u8>> {
     let (body, checksum) = block.split_at_checked(block.len().checked_sub(CHECKSUM_LEN)?)?;
     let mut out = Vec::with_capacity(block.len() / 2);
@@ -69,7 +67,6 @@ pub fn decompress(file: &[u8]) -> Result<Vec<u8>, FormatError> {
 /// What can be had from a damaged compressed block: the good chunks one after another.
 ///
 /// A chunk whose checksum fails is kept as far as it still decodes, because the records in it have checksums of their own. Returns the bytes and whether anything was wrong.
-#[must_use]
 pub fn salvage(file: &[u8]) -> (Vec<u8>, bool) {
     let Ok((stream, checksum)) = split(file) else { return (Vec::new(), true) };
     let mut block = Vec::new();

@@ -34,7 +34,6 @@ const SECOND: i64 = 1_000_000_000;
 pub struct SequencePair {
     /// The count of deliveries of this consumer.
     pub consumer_seq: u64,
-    /// The sequence in the stream.
     pub stream_seq: u64,
 }
 
@@ -50,7 +49,6 @@ pub struct Pending {
 /// The state of a consumer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ConsumerState {
-    /// The last delivery.
     pub delivered: SequencePair,
     /// Everything up to here is acknowledged.
     pub ack_floor: SequencePair,
@@ -127,7 +125,6 @@ impl ConsumerState {
     ///
     /// Pending entries at or below the ack floor, which mean nothing, are left out. So is a count of redeliveries of the
     /// very message at the floor, which the form has no room for. The file has the state [without switches](Self::without_switches).
-    #[must_use]
     pub fn encode(&self, now: Timestamp) -> Vec<u8> {
         if self.switches.is_some() {
             return self.without_switches().encode(now);

@@ -37,7 +37,6 @@ pub struct SwitchState {
 
 impl SwitchState {
     /// Returns the state with the same keys, and no heads or dying messages.
-    #[must_use]
     pub fn cleared(&self) -> Self {
         Self { is_ordered: self.is_ordered, positions: self.positions.clone(), ..Self::default() }
     }
@@ -66,14 +65,12 @@ impl SwitchState {
 
 impl ConsumerState {
     /// Returns the heads and dying messages, if the consumer has order by key.
-    #[must_use]
     #[inline]
     pub fn ordered(&self) -> Option<&SwitchState> {
         self.switches.as_deref().filter(|switches| switches.is_ordered)
     }
 
     /// Whether a message waits for its dead letter to be stored.
-    #[must_use]
     #[inline]
     pub fn is_dying(&self, seq: u64) -> bool {
         self.switches.as_ref().is_some_and(|switches| switches.dying.contains_key(&seq))
@@ -83,7 +80,6 @@ impl ConsumerState {
     ///
     /// It also repeats messages that were given up at the floor. `o.dat` has no room for the count of that one message, and without
     /// it a work queue would take the message for acknowledged.
-    #[must_use]
     pub fn at_ack_floor(&self) -> Self {
         let mut edge =
             SequencePair { consumer_seq: self.delivered.consumer_seq, stream_seq: self.ack_floor.stream_seq };
@@ -98,7 +94,6 @@ impl ConsumerState {
     ///
     /// With order by key, that is the state at the ack floor: messages that were passed over would count as finished. With dead
     /// letters, pending messages lose their counts: after a last delivery, they would be given up without a copy.
-    #[must_use]
     pub fn without_switches(&self) -> Cow<'_, Self> {
         match &self.switches {
             None => Cow::Borrowed(self),

@@ -11,16 +11,10 @@ pub enum FormatError {
     },
     /// The first byte names another kind of file.
     #[error("the first byte is {got}, not {expected}")]
-    Magic {
-        /// What is there.
-        got: u8,
-        /// What should be there.
-        expected: u8,
-    },
+    Magic { got: u8, expected: u8 },
     /// The version is not one that this program knows.
     #[error("version {got} is unknown, the newest known is {known_max}")]
     Version {
-        /// What is there.
         got: u8,
         /// The newest version that can be read.
         known_max: u8,
@@ -50,15 +44,11 @@ pub enum FormatError {
     Decompress,
     /// The content is longer than what is accepted.
     #[error("the content is longer than {len_max} bytes")]
-    TooLong {
-        /// The limit.
-        len_max: usize,
-    },
+    TooLong { len_max: usize },
 }
 
 impl FormatError {
     /// Whether a newer program has written the bytes. They are not damaged, and must stay as they are.
-    #[must_use]
     pub fn is_newer(&self) -> bool {
         matches!(self, Self::Version { got, known_max } if got > known_max) || matches!(self, Self::UnknownKind { .. })
     }

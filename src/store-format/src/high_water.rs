@@ -45,7 +45,6 @@ pub struct HighWater {
     pub count: u64,
     /// The last durable sequence.
     pub seq: u64,
-    /// When it was stored.
     pub time: Timestamp,
     /// Numbers and inodes of some of the blocks that were there, by which the store is known again.
     pub anchors: Vec<(u64, u64)>,
@@ -62,19 +61,16 @@ impl HighWater {
     ///
     /// Times do not go back, so a record that is younger than the mark and has a lower sequence shows that another server
     /// went on from an earlier point: then the mark means nothing.
-    #[must_use]
     pub fn counts_for(&self, last_seq: u64, last_time: Timestamp) -> bool {
         self.seq <= last_seq || self.time >= last_time
     }
 
     /// Where it belongs in the file.
-    #[must_use]
     pub const fn offset(&self) -> u64 {
         (self.count % 2) * SLOT_LEN as u64
     }
 
     /// The bytes of its slot.
-    #[must_use]
     pub fn encode(&self, hasher: &Hasher) -> Vec<u8> {
         let mut slot = Vec::with_capacity(SLOT_LEN);
         slot.extend_from_slice(&MAGIC);
@@ -110,7 +106,6 @@ impl HighWater {
     }
 
     /// The newer of the valid slots of a file.
-    #[must_use]
     pub fn decode(file: &[u8], hasher: &Hasher) -> Option<Self> {
         file.chunks(SLOT_LEN).filter_map(|slot| Self::decode_slot(slot, hasher)).max_by_key(|slot| slot.count)
     }

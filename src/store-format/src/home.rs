@@ -16,7 +16,6 @@ const GAPS_MAX: usize = 1024;
 const TRIED_LEN: usize = 4096;
 
 /// Whether one of the first records of a block, decrypted and decompressed, is valid under a number.
-#[must_use]
 pub fn begins_as(plain: &[u8], stream: &str, number: u64) -> bool {
     let (hasher, mut at) = (Hasher::for_block(stream, number), 0);
     while at < TRIED_LEN {
@@ -32,7 +31,6 @@ pub fn begins_as(plain: &[u8], stream: &str, number: u64) -> bool {
 
 /// The numbers that a file called `number` may have been written under: those near it, and those that others have or that are
 /// missing among them. `others` ascend.
-#[must_use]
 pub fn possible_homes(number: u64, others: &[u64]) -> BTreeSet<u64> {
     let near = number.saturating_sub(NEAR).max(1)..=number.saturating_add(NEAR);
     let missing = (1..others.last().copied().unwrap_or(0)).filter(|home| others.binary_search(home).is_err());

@@ -33,7 +33,6 @@ const FILE_LEN_MIN: usize = 32;
 /// What `index.db` says.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Index {
-    /// Live messages.
     pub msgs: u64,
     /// The sum of their record lengths.
     pub bytes: u64,
@@ -43,7 +42,6 @@ pub struct Index {
     pub first_time: Timestamp,
     /// The highest sequence ever used.
     pub last_seq: u64,
-    /// Its time.
     pub last_time: Timestamp,
     /// Live messages by subject, in no order. Empty for logs, which do not track subjects.
     pub subjects: Vec<IndexSubject>,
@@ -73,15 +71,12 @@ pub struct IndexSubject {
 pub struct IndexBlock {
     /// The number in the file's name.
     pub number: u64,
-    /// Live bytes.
     pub bytes: u64,
     /// The lowest live sequence; `last_seq + 1` if there is none.
     pub first_seq: u64,
-    /// Its time.
     pub first_time: Timestamp,
     /// The highest sequence.
     pub last_seq: u64,
-    /// Its time.
     pub last_time: Timestamp,
     /// About how many messages have a TTL.
     pub ttls: u64,
@@ -92,8 +87,6 @@ pub struct IndexBlock {
 }
 
 impl IndexBlock {
-    /// Live messages.
-    #[must_use]
     pub const fn msgs(&self) -> u64 {
         self.last_seq.saturating_add(1).saturating_sub(self.first_seq).saturating_sub(self.deleted.len())
     }

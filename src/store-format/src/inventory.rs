@@ -26,9 +26,7 @@ pub struct Inventory {
 /// The last operation in the log or snapshot of a Raft group. Of two replicas, the greater one has the later state.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LogEnd {
-    /// Its term.
     pub term: u64,
-    /// Its index.
     pub index: u64,
 }
 
@@ -50,9 +48,7 @@ pub struct Assigned {
 /// A stream of an [`Inventory`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListedStream {
-    /// Its account.
     pub account: String,
-    /// Its name.
     pub name: String,
     /// Its assignment.
     pub assigned: Assigned,
@@ -67,7 +63,6 @@ pub struct ListedStream {
 pub struct StreamFiles {
     /// Where the log of its group ends.
     pub end: LogEnd,
-    /// Its last sequence.
     pub last_seq: u64,
     /// How many messages it has.
     pub messages: u64,
@@ -76,7 +71,6 @@ pub struct StreamFiles {
 /// A consumer of a [`ListedStream`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ListedConsumer {
-    /// Its name.
     pub name: String,
     /// Its assignment.
     pub assigned: Assigned,
@@ -95,7 +89,6 @@ pub struct ConsumerFiles {
 
 impl Inventory {
     /// Returns the content of the file.
-    #[must_use]
     pub fn encode(&self) -> String {
         let json = serde_json::to_string(self).expect("it has only texts, numbers and lists");
         format!("{}\n{json}", sum_text(&Hasher::named(INVENTORY), json.as_bytes()))
@@ -118,7 +111,6 @@ impl Inventory {
     }
 
     /// Finds a stream.
-    #[must_use]
     pub fn stream(&self, account: &str, name: &str) -> Option<&ListedStream> {
         let found = self.streams.binary_search_by(|it| (it.account.as_str(), it.name.as_str()).cmp(&(account, name)));
         self.streams.get(found.ok()?)
@@ -127,7 +119,6 @@ impl Inventory {
 
 impl ListedStream {
     /// Finds a consumer.
-    #[must_use]
     pub fn consumer(&self, name: &str) -> Option<&ListedConsumer> {
         self.consumers.get(self.consumers.binary_search_by(|it| it.name.as_str().cmp(name)).ok()?)
     }
@@ -137,7 +128,6 @@ impl Assigned {
     /// Whether both are about the same stream or consumer, and not about one and its successor of the same name.
     ///
     /// Scaling may rename the group, and a repeated request to create it may change the time. Nothing changes both.
-    #[must_use]
     pub fn is_same_asset(&self, other: &Self) -> bool {
         self.created == other.created || self.group == other.group
     }

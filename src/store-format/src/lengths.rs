@@ -42,7 +42,6 @@ type Correction = (usize, Vec<u8>);
 
 impl Lengths {
     /// Takes the lengths from the plain bytes of a block that is known to be intact.
-    #[must_use]
     pub fn of(plain: &[u8]) -> Self {
         let (mut runs, mut lengths, mut at) = (Vec::new(), Vec::new(), 0);
         loop {
@@ -100,7 +99,6 @@ impl Lengths {
     }
 
     /// Reads a file; `None` if it is damaged, of another version, or sealed with another key.
-    #[must_use]
     pub fn decode(file: &[u8], hasher: &Hasher, key: Option<&AssetKey>) -> Option<Self> {
         let (summed, checksum) = file.split_last_chunk::<CHECKSUM_LEN>()?;
         let (is_sealed, runs) = summed.strip_prefix(HEAD)?.split_first()?;
@@ -115,7 +113,6 @@ impl Lengths {
 /// A hash of the lengths of the records that start in the first `span` bytes, as far as `bytes` has them.
 ///
 /// It lets a reader of a single record check a piece of a block against what the piece was when the block was verified.
-#[must_use]
 pub fn summary(bytes: &[u8], span: usize) -> u32 {
     let (mut at, mut hash) = (0, 0);
     while at < span

@@ -25,9 +25,7 @@ const FRAME_HEAD_LEN: usize = 4 + CHECKSUM_LEN;
 pub struct MessageId {
     /// The value of its `Nats-Msg-Id`.
     pub id: Vec<u8>,
-    /// Its sequence.
     pub seq: u64,
-    /// When it was stored.
     pub time: Timestamp,
 }
 
@@ -36,7 +34,6 @@ pub struct MessageId {
 pub struct MessageIds {
     /// When they were written.
     pub written: Timestamp,
-    /// The ids.
     pub ids: Vec<MessageId>,
 }
 
@@ -50,13 +47,11 @@ pub struct KeptMessageIds {
 }
 
 /// The checksums of a stream's files.
-#[must_use]
 pub fn hasher(stream: &str) -> Hasher {
     Hasher::named(&format!("{stream}/ids"))
 }
 
 /// The body of a frame.
-#[must_use]
 pub fn encode(ids: &[MessageId], written: Timestamp) -> Vec<u8> {
     let mut body = Vec::new();
     put_varint(&mut body, written.nanos());
@@ -94,7 +89,6 @@ pub fn frame(body: &[u8], hasher: &Hasher) -> Result<Vec<u8>, FormatError> {
 }
 
 /// The bodies of the whole frames at the beginning of a file, and where the next frame belongs.
-#[must_use]
 pub fn frames<'a>(file: &'a [u8], hasher: &Hasher) -> (Vec<&'a [u8]>, u64) {
     let (mut cursor, mut bodies, mut end) = (Cursor::new(file), Vec::new(), 0);
     while let Some(body) = next_body(&mut cursor, hasher) {

@@ -10,13 +10,11 @@ use crate::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 /// The text of `meta.sum` for these bytes of `meta.inf`.
 ///
 /// The hasher is named after the stream, or `STREAM/CONSUMER`.
-#[must_use]
 pub fn sum_text(hasher: &Hasher, inf: &[u8]) -> String {
     checksum_text(hasher.checksum(&[inf]))
 }
 
 /// The text of `meta.sum` for this checksum.
-#[must_use]
 pub fn checksum_text(checksum: Checksum) -> String {
     let mut text = String::with_capacity(2 * checksum.len());
     for byte in checksum {
@@ -27,13 +25,11 @@ pub fn checksum_text(checksum: Checksum) -> String {
 }
 
 /// Whether these bytes can be a `meta.sum`, of whatever.
-#[must_use]
 pub fn is_sum(sum: &[u8]) -> bool {
     sum.len() == 2 * CHECKSUM_LEN && sum.iter().all(u8::is_ascii_hexdigit)
 }
 
 /// Whether `sum`, the bytes of `meta.sum`, fits `inf`, the bytes of `meta.inf`.
-#[must_use]
 pub fn sum_fits(hasher: &Hasher, inf: &[u8], sum: &[u8]) -> bool {
     sum_text(hasher, inf).as_bytes() == sum
 }

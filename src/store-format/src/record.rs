@@ -69,21 +69,18 @@ pub enum RecordFault {
 
 impl<'a> Record<'a> {
     /// A tombstone for `seq`.
-    #[must_use]
     #[inline]
     pub const fn tombstone(seq: u64, timestamp: Timestamp) -> Self {
         Self { kind: RecordKind::Tombstone, seq, timestamp, subject: &[], headers: &[], payload: &[] }
     }
 
     /// A record that uses up all sequences after the one before up to `seq`.
-    #[must_use]
     #[inline]
     pub const fn skip(seq: u64, timestamp: Timestamp) -> Self {
         Self { kind: RecordKind::Erased, seq, timestamp, subject: &[], headers: &[], payload: &[] }
     }
 
     /// The length of the encoded record, which is also what the message counts in a stream's bytes.
-    #[must_use]
     #[inline]
     pub const fn encoded_len(&self) -> usize {
         encoded_len(self.subject.len(), self.headers.len(), self.payload.len())
@@ -230,7 +227,6 @@ impl<'a> Record<'a> {
 }
 
 /// Whether a subject has no empty token, no blank and no control character. An empty one is possible.
-#[must_use]
 #[inline]
 pub fn is_possible_subject(subject: &[u8]) -> bool {
     // Every byte is looked at without leaving early, which the machine does many at a time.
@@ -241,7 +237,6 @@ pub fn is_possible_subject(subject: &[u8]) -> bool {
 }
 
 /// The length of an encoded record with parts of these lengths.
-#[must_use]
 #[inline]
 pub const fn encoded_len(subject: usize, headers: usize, payload: usize) -> usize {
     let header_field = if headers == 0 { 0 } else { HEADER_LEN_LEN + headers };

@@ -18,19 +18,11 @@ const PAGE_LEN: usize = 4096;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BlockPart<'a> {
     /// A record whose checksum is right.
-    Record {
-        /// Where it starts.
-        offset: usize,
-        /// How long it is.
-        len: usize,
-        /// The record.
-        record: Record<'a>,
-    },
+    Record { offset: usize, len: usize, record: Record<'a> },
     /// Bytes that belong to no valid record.
     Damage {
         /// Where they start.
         offset: usize,
-        /// How many there are.
         len: usize,
         /// Whether they go to the end of the block.
         is_tail: bool,
@@ -42,7 +34,6 @@ pub enum BlockPart<'a> {
 }
 
 /// Whether damaged bytes end in the middle of a record, going by the lengths in them: what followed was cut off.
-#[must_use]
 pub fn ends_within_record(damaged: &[u8]) -> bool {
     let mut rest = damaged;
     while let Ok((_, len)) = Record::frame(rest) {
@@ -56,7 +47,6 @@ pub fn ends_within_record(damaged: &[u8]) -> bool {
 /// A process that is stopped while writing leaves a record that is cut off, or zeros where pages of the file never reached the device:
 /// nothing of that was acknowledged. A record that is there in its full length without zeros has been damaged since, and so has one
 /// that is valid but for its length. `on_disk` are the same bytes as the file has them, since an encrypted file has its zeros there.
-#[must_use]
 pub fn written_to_end(damaged: &[u8], on_disk: &[u8], offset: usize, hasher: &Hasher) -> u64 {
     let (mut count, mut at) = (0, 0);
     while let Some(Ok((record, len))) = damaged.get(at..).map(Record::frame) {
@@ -95,7 +85,6 @@ fn has_unwritten_page(bytes: &[u8], offset: usize) -> bool {
 
 /// The highest of the sequences that damaged bytes speak of, of those that may have been there: from `first` on, and no more than
 /// fit into the bytes.
-#[must_use]
 pub fn highest_believable(seqs: &[u64], first: u64, len: usize) -> Option<u64> {
     let believable = first..=first.saturating_add((len / RECORD_LEN_MIN).max(1) as u64);
     seqs.iter().copied().filter(|seq| believable.contains(seq)).max()
@@ -113,7 +102,6 @@ pub struct Scanner<'a> {
 
 impl<'a> Scanner<'a> {
     /// A walk over the decrypted and decompressed `bytes` of a block.
-    #[must_use]
     pub fn new(bytes: &'a [u8], hasher: Hasher) -> Self {
         let search_budget = bytes.len().saturating_mul(SEARCH_HASH_FACTOR);
         Self { bytes, hasher, position: 0, last_seq: 0, search_budget }

@@ -48,7 +48,6 @@ impl Schedules {
     }
 
     /// The bytes of the file. Subjects are at most 65535 bytes long, as in a record.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut out = encode_head(self.entries.len(), self.stamp);
         for entry in &self.entries {

@@ -45,7 +45,6 @@ impl Sources {
     }
 
     /// The bytes of the file.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut out = encode_head(self.entries.len(), self.stamp);
         for entry in &self.entries {

@@ -18,11 +18,9 @@ const RANGE: u8 = 33;
 /// The state of a stream on one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EncodedState {
-    /// Live messages.
     pub msgs: u64,
     /// The sum of their record lengths.
     pub bytes: u64,
-    /// The lowest live sequence.
     pub first_seq: u64,
     /// The highest sequence ever used.
     pub last_seq: u64,
@@ -34,7 +32,6 @@ pub struct EncodedState {
 
 impl EncodedState {
     /// The bytes.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut out = vec![MAGIC, VERSION];
         for number in [self.msgs, self.bytes, self.first_seq, self.last_seq, self.failed, self.deleted.len()] {

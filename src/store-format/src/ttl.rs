@@ -55,7 +55,6 @@ impl Expiries {
     }
 
     /// The bytes of the file; entries are put in the order of the wheel's slots.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut out = encode_head(self.entries.len(), self.stamp);
         let mut entries = self.entries.clone();

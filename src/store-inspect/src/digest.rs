@@ -21,7 +21,6 @@ pub struct RangeDigest {
     pub first_seq: u64,
     /// The last message in it.
     pub last_seq: u64,
-    /// How many there are.
     pub msgs: u64,
     /// SHA-256, in hexadecimal.
     pub sha256: String,
@@ -61,15 +60,11 @@ pub fn digest(
 /// What of a message goes into the hash.
 #[derive(Clone, Copy, Debug)]
 pub struct MessageParts<'a> {
-    /// Its sequence.
     pub seq: u64,
-    /// When it was stored.
     pub timestamp: Timestamp,
-    /// Its subject.
     pub subject: &'a [u8],
     /// Its header block, empty without one.
     pub headers: &'a [u8],
-    /// Its body.
     pub payload: &'a [u8],
 }
 
@@ -83,7 +78,6 @@ pub struct RangeHasher {
 
 impl RangeHasher {
     /// Begins: one hash for everything if `range_len` is 0, else one for `1..=range_len` and so on.
-    #[must_use]
     pub fn new(range_len: u64) -> Self {
         Self { range_len, digests: Vec::new(), open: None }
     }
@@ -124,7 +118,6 @@ impl RangeHasher {
 }
 
 /// The SHA-256 of bytes, in hexadecimal.
-#[must_use]
 pub fn sha256_text(bytes: &[u8]) -> String {
     hex(&Sha256::digest(bytes))
 }

@@ -95,20 +95,16 @@ pub enum FindingKind {
 /// One thing that was found. Fields without a value are left out of JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// How bad it is.
     pub severity: Severity,
     /// What kind of thing it is.
     pub kind: FindingKind,
-    /// The account.
     pub account: String,
     /// The stream, or the consensus group.
     pub stream: String,
-    /// The consumer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consumer: Option<String>,
     /// The file, relative to the configured directory.
     pub file: String,
-    /// The block's number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub block: Option<u64>,
     /// Where in the file it is; in an encrypted or compressed block, where in its decoded form.
@@ -151,7 +147,6 @@ impl Finding {
     }
 
     /// A finding about a file of a stream, without place and loss.
-    #[must_use]
     pub fn new(severity: Severity, kind: FindingKind, place: &FindingPlace<'_>, message: impl Into<String>) -> Self {
         Self {
             severity,
@@ -207,25 +202,21 @@ impl Finding {
 /// What a finding is about.
 #[derive(Clone, Debug)]
 pub struct FindingPlace<'a> {
-    /// The account.
     pub account: &'a str,
     /// The stream or group.
     pub stream: &'a str,
-    /// The consumer.
     pub consumer: Option<&'a str>,
     /// The file, relative to the configured directory.
     pub file: String,
 }
 
 /// Sequences with their noun: `message 5`, `messages 5-7, 9`.
-#[must_use]
 pub fn messages_text(runs: &[(u64, u64)]) -> String {
     let is_one = matches!(runs, [(first, last)] if first == last);
     format!("message{} {}", if is_one { "" } else { "s" }, sequence_text(runs))
 }
 
 /// Sequences as `5`, `5-7, 9`.
-#[must_use]
 pub fn sequence_text(runs: &[(u64, u64)]) -> String {
     const RUNS_MAX: usize = 8;
     let one = |(first, last): &(u64, u64)| if first == last { first.to_string() } else { format!("{first}-{last}") };

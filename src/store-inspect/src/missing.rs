@@ -10,9 +10,6 @@ use super::layout::{Scope, StoreRoot, StreamEntry, list_or_none};
 use super::{InspectError, Result};
 
 /// The streams whose directories are missing.
-///
-/// # Errors
-/// The disk fails.
 pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
     let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
     let mut findings = Vec::new();
@@ -35,9 +32,6 @@ pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
 }
 
 /// The consumers whose directories are missing, of streams that are there.
-///
-/// # Errors
-/// The disk fails.
 pub fn missing_consumers(root: &StoreRoot) -> Result<Vec<Finding>> {
     let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, None);
     let mut findings = Vec::new();

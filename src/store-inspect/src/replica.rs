@@ -24,9 +24,6 @@ pub(crate) fn is_replica(root: &StoreRoot, entry: &StreamEntry) -> Result<bool> 
 
 /// Whether a server takes the state of a stream from a snapshot and the Raft log. A replica that is younger than its first
 /// snapshot has only its configuration to show that.
-///
-/// # Errors
-/// The disk fails.
 pub fn is_replicated(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<bool> {
     if is_replica(root, entry)? {
         return Ok(true);

@@ -27,19 +27,9 @@ pub enum Holder {
     /// The lock is held; the text names who took it.
     Lock(String),
     /// A process has a file open.
-    OpenFile {
-        /// The process.
-        pid: u32,
-        /// Its name.
-        program: String,
-    },
+    OpenFile { pid: u32, program: String },
     /// A running server was started with this directory.
-    Configured {
-        /// The process.
-        pid: u32,
-        /// Its name.
-        program: String,
-    },
+    Configured { pid: u32, program: String },
 }
 
 impl fmt::Display for Holder {
@@ -62,7 +52,6 @@ pub struct Survey {
 }
 
 /// Looks for all processes that use the store in `jetstream`; `own` is the directory of ours beside it.
-#[must_use]
 pub fn survey(own: &Path, jetstream: &Path) -> Survey {
     let mut survey = Survey::default();
     survey.holders.extend(lock_holder(own));
@@ -94,7 +83,6 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
 
 /// Looks for a running server that has the store in `jetstream`. Others may read it while a server begins to use it, and a failed
 /// check does not prevent a start.
-#[must_use]
 pub fn other_server(own: &Path, jetstream: &Path) -> Option<Holder> {
     let configured = || {
         let dir = fs::canonicalize(jetstream).ok()?;

@@ -80,7 +80,6 @@ const HIGH_WATER_INTERVAL: u64 = 1024;
 
 impl StoreConfig {
     /// The defaults for a stream without limits.
-    #[must_use]
     pub fn new(name: &str) -> Self {
         Self {
             name: name.to_owned(),
@@ -101,7 +100,6 @@ impl StoreConfig {
     /// The block size that the Go server chooses too: a quarter of the byte limit within bounds, else by retention.
     ///
     /// `keeps_by_limits` is limits retention, as against work queue and interest.
-    #[must_use]
     pub fn block_len_for(bytes_max: Option<u64>, keeps_by_limits: bool, is_encrypted: bool) -> usize {
         let chosen = match bytes_max.filter(|max| *max > 0) {
             Some(max) => {

@@ -26,7 +26,6 @@ pub enum AckPolicy {
 
 impl AckPolicy {
     /// Whether an acknowledgement stands for all messages before it too.
-    #[must_use]
     pub const fn is_cumulative(self) -> bool {
         match self {
             Self::All | Self::FlowControl => true,
@@ -38,7 +37,6 @@ impl AckPolicy {
 /// What a store has to know of a consumer's configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConsumerStoreConfig {
-    /// Which acknowledgements are expected.
     pub ack_policy: AckPolicy,
     /// How often a message is delivered at most; `None` for as often as it takes.
     pub max_deliver: Option<u64>,
@@ -48,7 +46,6 @@ pub struct ConsumerStoreConfig {
 
 impl ConsumerStoreConfig {
     /// No bound on deliveries, durable when synced.
-    #[must_use]
     pub const fn new(ack_policy: AckPolicy) -> Self {
         Self { ack_policy, max_deliver: None, durability: Durability::Synced }
     }
@@ -59,11 +56,9 @@ impl ConsumerStoreConfig {
 pub struct Delivery {
     /// The count of this consumer's deliveries, this one included.
     pub consumer_seq: u64,
-    /// The message.
     pub stream_seq: u64,
     /// How often this message was delivered, this time included: 1 for the first.
     pub count: u64,
-    /// When.
     pub at: Timestamp,
 }
 
@@ -75,19 +70,13 @@ pub enum ConsumerRefusal {
     NoAckPolicy,
     /// The message is not waiting for an acknowledgement.
     #[error("message {stream_seq} is not waiting for an acknowledgement")]
-    NotPending {
-        /// The message.
-        stream_seq: u64,
-    },
+    NotPending { stream_seq: u64 },
     /// The ack floor is above the last delivery.
     #[error("the ack floor is above the last delivery")]
     BadAckFloor,
     /// A message is said to be out that is not between ack floor and last delivery.
     #[error("pending message {stream_seq} is not between the ack floor and the last delivery")]
-    BadPending {
-        /// The message.
-        stream_seq: u64,
-    },
+    BadPending { stream_seq: u64 },
     /// The largest consumer sequence has no successor, and marks an encoded state with switches.
     #[error("the consumer sequence is too large")]
     SequenceTooLarge,
@@ -102,9 +91,7 @@ pub enum ConsumerRefusal {
 /// When a consumer last delivered a message, and when it last received an acknowledgement.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LastActive {
-    /// The last delivery.
     pub delivered: Option<Timestamp>,
-    /// The last acknowledgement.
     pub acknowledged: Option<Timestamp>,
 }
 
@@ -117,7 +104,6 @@ pub struct LastActive {
 /// durable and the assigned one. A change that is refused leaves the state as it was, and one without effect returns
 /// the position of the newest change, so that waiting for it is always right.
 pub trait ConsumerStore: std::fmt::Debug + Send {
-    /// The configuration.
     fn config(&self) -> &ConsumerStoreConfig;
 
     /// Takes another configuration, with the JSON that `meta.inf` holds from now on. Durable on return.
@@ -158,15 +144,9 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     fn set_starting(&mut self, stream_seq: u64) -> Result<Position>;
 
     /// Steps over messages up to this one, which need not be delivered. Never goes back.
-    ///
-    /// # Errors
-    /// See [`ConsumerStore::set_starting`].
     fn update_starting(&mut self, stream_seq: u64) -> Result<Position>;
 
     /// Forgets everything, then does as [`ConsumerStore::set_starting`].
-    ///
-    /// # Errors
-    /// See [`ConsumerStore::set_starting`].
     fn reset(&mut self, stream_seq: u64) -> Result<Position>;
 
     /// Notes a delivery.
@@ -193,9 +173,6 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     fn update_switches(&mut self, change: SwitchChange) -> Result<Position>;
 
     /// Forgets how often messages below this one were redelivered; they have left the stream.
-    ///
-    /// # Errors
-    /// See [`ConsumerStore::set_starting`].
     fn remove_redelivered_below(&mut self, stream_seq: u64) -> Result<Position>;
 
     /// Takes another state.
@@ -222,9 +199,6 @@ pub trait ConsumerStore: std::fmt::Debug + Send {
     fn flush(&mut self) -> Result<()>;
 
     /// Starts making everything assigned so far durable; `None` if nothing has to be synced or a sync is under way.
-    ///
-    /// # Errors
-    /// As [`ConsumerStore::flush`].
     fn start_sync(&mut self) -> Result<Option<SyncRequest>>;
 
     /// Takes the outcome of a sync; returns the position up to which changes are durable now.

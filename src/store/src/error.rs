@@ -19,7 +19,6 @@ pub enum Error {
     Full {
         /// The first message that is not stored.
         revoked_from: u64,
-        /// The failure.
         source: disk::Error,
     },
     /// The block holds bytes that are no record, so it is not rewritten. The message is deleted but not overwritten.
@@ -36,22 +35,15 @@ pub enum Error {
     },
     /// A file that was just written reads back differently. What it was to replace is unharmed.
     #[error("{file} does not read back as it was written")]
-    NotAsWritten {
-        /// The file.
-        file: String,
-    },
+    NotAsWritten { file: String },
     /// A write or sync failed earlier. What is in memory may not be on disk, so the store takes no more changes.
     #[error("the store takes no changes because an earlier write failed: {reason}")]
-    Poisoned {
-        /// The first failure.
-        reason: String,
-    },
+    Poisoned { reason: String },
     /// A file's bytes are wrong.
     #[error("{file}: {source}")]
     Format {
         /// The file, relative to the stream's directory.
         file: String,
-        /// What is wrong.
         source: FormatError,
     },
     /// The key that is needed is missing or does not fit. No file was touched.
@@ -65,7 +57,6 @@ pub enum Error {
     TooLarge {
         /// What it would take.
         len: usize,
-        /// What is allowed.
         len_max: usize,
     },
     /// The subject is empty, too long, or has an empty token or a blank.
@@ -74,19 +65,13 @@ pub enum Error {
     /// No sequence is left, or one was given that is not the next.
     #[error("sequence {got} does not follow {last}")]
     OutOfOrder {
-        /// What was given.
         got: u64,
         /// The last one used.
         last: u64,
     },
     /// A stream can't begin at this sequence.
     #[error("a stream can begin at sequence {seq_max} at the most, not at {seq}")]
-    BeginsTooHigh {
-        /// What was asked for.
-        seq: u64,
-        /// What is allowed.
-        seq_max: u64,
-    },
+    BeginsTooHigh { seq: u64, seq_max: u64 },
     /// More was found than the caller takes.
     #[error("more than {results_max} results")]
     TooManyResults {
@@ -104,24 +89,17 @@ pub enum Error {
     Meta {
         /// The file, relative to the directory that holds the stream or consumer.
         file: String,
-        /// What is wrong.
         problem: MetaProblem,
     },
     /// The name cannot be that of a directory.
     #[error("{name:?} is no name for a stream or an account")]
-    BadName {
-        /// The name.
-        name: String,
-    },
+    BadName { name: String },
     /// A backup cannot be read or written: its bytes are wrong or cut, or the other end fails.
     #[error("the backup cannot be transferred: {0}")]
     Backup(std::io::Error),
     /// There is a directory of this name already.
     #[error("there is a directory for {name} already")]
-    AlreadyThere {
-        /// The name.
-        name: String,
-    },
+    AlreadyThere { name: String },
 }
 
 /// Which limit refuses a message.
@@ -140,13 +118,11 @@ pub enum Refusal {
 
 impl Error {
     /// Whether a newer version has written a file, which is not damaged.
-    #[must_use]
     pub fn is_newer(&self) -> bool {
         matches!(self, Self::Format { source, .. } if source.is_newer())
     }
 
     /// Whether space ran out, which passes once some is freed.
-    #[must_use]
     pub fn is_disk_full(&self) -> bool {
         match self {
             Self::Disk(error) => error.is_disk_full(),

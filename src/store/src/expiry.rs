@@ -15,7 +15,6 @@ const TTL_MIN: Duration = Duration::from_secs(1);
 /// The time to live that a header block asks for; `None` if it asks for none, for none that is valid, or for `never`.
 ///
 /// Source: ADR-43, JetStream per-message TTL: whole seconds, or a duration of at least one second.
-#[must_use]
 pub fn message_ttl(headers: &[u8]) -> Option<Duration> {
     let text = std::str::from_utf8(header_value(headers, TTL_HEADER)?).ok()?;
     let ttl = match text.parse::<u64>() {
@@ -72,7 +71,6 @@ impl ExpiryQueue {
         self.by_seq.clear();
     }
 
-    /// The next expiry.
     pub(crate) fn next(&self) -> Option<(Timestamp, u64)> {
         self.by_time.first().copied()
     }

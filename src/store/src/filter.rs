@@ -9,7 +9,6 @@ pub struct Filter {
 
 impl Filter {
     /// A filter from its text; an empty one stands for every subject, as `>` does.
-    #[must_use]
     pub fn new(pattern: &[u8]) -> Self {
         let pattern = if pattern.is_empty() { b">".to_vec() } else { pattern.to_vec() };
         let is_literal = !pattern.split(|byte| *byte == b'.').any(|token| token == b"*" || token == b">");
@@ -22,19 +21,16 @@ impl Filter {
     }
 
     /// The filter for every subject.
-    #[must_use]
     pub fn all() -> Self {
         Self::new(b">")
     }
 
     /// Whether it stands for every subject.
-    #[must_use]
     pub fn is_all(&self) -> bool {
         !self.is_literal && self.pattern == b">"
     }
 
     /// The subject, if it stands for that one only.
-    #[must_use]
     pub fn literal(&self) -> Option<&[u8]> {
         self.is_literal.then_some(&self.pattern)
     }
@@ -48,7 +44,6 @@ impl Filter {
     }
 
     /// Whether it stands for this literal subject.
-    #[must_use]
     pub fn matches(&self, subject: &[u8]) -> bool {
         if self.is_literal {
             return self.pattern == subject;

@@ -32,16 +32,11 @@ pub struct HeldSnapshot {
 }
 
 impl HeldSnapshot {
-    /// The snapshot.
-    #[must_use]
     pub fn snapshot(&self) -> &StoreSnapshot {
         &self.snapshot
     }
 
     /// The snapshot's bytes, not encrypted.
-    ///
-    /// # Errors
-    /// As [`StoreSnapshot::encode`].
     pub fn encode(&self) -> Result<Vec<u8>> {
         let bytes = self.snapshot.encode(&Hasher::named(&self.stream), None);
         bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })

@@ -18,13 +18,11 @@ impl Position {
     }
 
     /// The position after so many changes.
-    #[must_use]
     pub const fn after(count: u64) -> Self {
         Self(count)
     }
 
     /// How many changes it counts.
-    #[must_use]
     pub const fn count(self) -> u64 {
         self.0
     }

@@ -20,7 +20,6 @@ const BLOCK_LEN: usize = 1 << 20;
 
 impl MemoryStore {
     /// An empty store.
-    #[must_use]
     pub fn new(config: StoreConfig) -> Self {
         let config = StoreConfig { block_len: BLOCK_LEN.min(config.block_len), ..config };
         let blocks = VecDeque::from([Block::with_content(1, Edge::default(), Content::in_memory(0))]);

@@ -10,7 +10,6 @@ pub struct NewMessage<'a> {
     pub subject: &'a [u8],
     /// The whole header block, or empty.
     pub headers: &'a [u8],
-    /// The payload.
     pub payload: &'a [u8],
 }
 
@@ -19,19 +18,16 @@ pub struct NewMessage<'a> {
 pub struct StoredMessage {
     /// Its sequence in the stream.
     pub seq: u64,
-    /// When it was stored.
     pub timestamp: Timestamp,
     /// The literal subject.
     pub subject: Vec<u8>,
     /// The whole header block, or empty.
     pub headers: Vec<u8>,
-    /// The payload.
     pub payload: Vec<u8>,
 }
 
 impl StoredMessage {
     /// Copies the message of a record.
-    #[must_use]
     pub fn from_record(record: &Record<'_>) -> Self {
         Self {
             seq: record.seq,
@@ -54,7 +50,6 @@ impl StoredMessage {
 }
 
 /// The value of a header, without the blanks around it; the first of several. Names are compared as they are written.
-#[must_use]
 pub fn header_value<'a>(headers: &'a [u8], name: &str) -> Option<&'a [u8]> {
     let lines = headers.split(|byte| *byte == b'\n').skip(1);
     lines.into_iter().find_map(|line| {

@@ -67,7 +67,6 @@ struct FoundKey {
 /// Metadata that was read.
 #[derive(Clone, Debug)]
 pub(crate) struct Meta {
-    /// The JSON.
     pub(crate) json: Vec<u8>,
     /// The key of the other sealed files, in an encrypted store.
     pub(crate) key: Option<AssetKey>,
@@ -82,16 +81,10 @@ pub(crate) struct Meta {
 pub enum MetaProblem {
     /// A file is missing.
     #[error("{file} is missing")]
-    Missing {
-        /// The file.
-        file: &'static str,
-    },
+    Missing { file: &'static str },
     /// The disk fails, or something else is in the place of a file.
     #[error("it can't be read: {reason}")]
-    Unreadable {
-        /// What the system said.
-        reason: String,
-    },
+    Unreadable { reason: String },
     /// `meta.sum` does not fit `meta.inf`, and there is no second copy that would show which is right.
     #[error("meta.sum does not fit meta.inf")]
     Mismatch,
@@ -195,9 +188,6 @@ impl MetaPair {
     }
 
     /// Puts the files right from the second copies if some are damaged or missing; returns whether it did.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub(crate) fn repair(&self) -> Result<bool> {
         let files = self.restorable()?;
         for (name, bytes) in &files {
@@ -207,9 +197,6 @@ impl MetaPair {
     }
 
     /// What [`MetaPair::repair`] would write; nothing if the files fit each other, or the second copies are of no help.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub(crate) fn restorable(&self) -> Result<Vec<(&'static str, Vec<u8>)>> {
         let mut files = Vec::new();
         if !self.read()?.is_ok_and(|meta| meta.is_restored) {
@@ -334,9 +321,6 @@ impl MetaPair {
     /// they are durable after the next commit of the journal, or on return if there is no journal.
     ///
     /// A crash leaves both files, or what [`is_half_named`] recognises, or staging files only.
-    ///
-    /// # Errors
-    /// As [`MetaPair::write`].
     pub(crate) fn create(
         &self,
         json: &[u8],

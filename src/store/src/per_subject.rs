@@ -10,7 +10,6 @@ use crate::filter::Filter;
 /// What a stream holds on one subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SubjectShare {
-    /// Live messages.
     pub(crate) total: u64,
     /// The last of them; 0 if that is not known.
     pub(crate) last_seq: u64,

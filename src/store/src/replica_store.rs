@@ -15,7 +15,6 @@ use crate::stream_store::StreamStore;
 /// What the changes in flight add to a store; negative if they remove more.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ahead {
-    /// Messages.
     pub msgs: i64,
     /// The sum of their record lengths.
     pub bytes: i64,
@@ -34,9 +33,6 @@ pub trait ReplicaStore: StreamStore {
     fn begin_applying(&mut self) -> Result<()>;
 
     /// See [`crate::BlockStore::admits`].
-    ///
-    /// # Errors
-    /// See there.
     fn admits(&mut self, message: NewMessage<'_>, limits: &Limits, ahead: Ahead) -> Result<()>;
 
     /// The highest sequence that was ever used.
@@ -46,9 +42,6 @@ pub trait ReplicaStore: StreamStore {
     fn contains(&self, seq: u64) -> bool;
 
     /// See [`crate::BlockStore::expire_up_to`].
-    ///
-    /// # Errors
-    /// See there.
     fn expire_up_to(&mut self, now: Timestamp, msgs_max: u64, last_seq: u64) -> Result<u64>;
 
     /// Starts a snapshot of the present state, with the bytes that the replica adds. The caller runs it while the store continues, and

@@ -46,7 +46,6 @@ impl ScrubPace {
     /// A pace that begins at once; a round of zero is never begun.
     ///
     /// `permille_of_core` is limited to 1..=1000.
-    #[must_use]
     pub fn new(round: Duration, permille_of_core: u32) -> Self {
         let permille_of_core = permille_of_core.clamp(1, PERMILLE);
         Self { round, permille_of_core, last: None, recent: (0, Duration::ZERO) }
@@ -59,7 +58,6 @@ impl ScrubPace {
 
     /// When the next step is due if all stores hold `total` bytes; `None` if there is to be none. `now` counts for the first
     /// one.
-    #[must_use]
     pub fn due_at(&self, now: Moment, total: u64) -> Option<Moment> {
         if self.round.is_zero() {
             return None;
@@ -82,7 +80,6 @@ impl ScrubPace {
     }
 
     /// How long a round over so many bytes takes at the rate of the steps lately.
-    #[must_use]
     pub fn expected_round(&self, total: u64) -> Duration {
         let (bytes, spent) = self.recent;
         let by_share = spent * (PERMILLE / self.permille_of_core);

@@ -62,7 +62,6 @@ pub(crate) enum Origin {
 
 impl Staging {
     /// The staging of a stream in files, or in memory if it has no location.
-    #[must_use]
     pub fn new(stream: &str, location: Option<StoreLocation>) -> Self {
         let place =
             location.map_or_else(|| Place::Memory(Arc::default()), |it| Place::Files(StagedFiles::new(it, stream)));
@@ -71,7 +70,6 @@ impl Staging {
     }
 
     /// Whether an earlier run has left files.
-    #[must_use]
     pub fn has_files(&self) -> bool {
         matches!(&self.access.place, Place::Files(files) if files.exist())
     }
@@ -84,9 +82,6 @@ impl Staging {
 
     /// Replaces the store by what was fetched, after [`Fetch::finish`]. The old store must be dropped. It is durable on return, and
     /// a crash leaves the old store or the new one.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn install(&mut self, fetch: &Fetch, config: StoreConfig) -> Result<Box<dyn ReplicaStore>> {
         self.permits = Permits::default();
         let snapshot = fetch.snapshot.clone();
@@ -132,15 +127,12 @@ impl StagingAccess {
 }
 
 impl Fetch {
-    /// The snapshot.
-    #[must_use]
     pub fn snapshot(&self) -> &StoreSnapshot {
         &self.snapshot
     }
 
     /// Finds what an earlier transfer has left of a block, or else what the store has. `copy` is from
     /// [`ReplicaStore::copy_block`]. What cannot be read counts as absent.
-    #[must_use]
     pub fn find_base(&self, number: u64, copy: Option<Vec<u8>>) -> Base {
         let hasher = Hasher::for_block(&self.access.stream, number);
         match &self.access.place {

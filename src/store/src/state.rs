@@ -10,17 +10,14 @@ use crate::ledger::Position;
 /// The state of a stream, durable messages only.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StreamState {
-    /// Live messages.
     pub msgs: u64,
     /// The sum of their record lengths.
     pub bytes: u64,
     /// The lowest live sequence, or last + 1; 0 in a stream that never held anything.
     pub first_seq: u64,
-    /// When it was stored.
     pub first_time: Timestamp,
     /// The highest sequence ever used.
     pub last_seq: u64,
-    /// When it was stored.
     pub last_time: Timestamp,
     /// Subjects with live messages.
     pub subjects: u64,
@@ -57,7 +54,6 @@ pub(crate) const LOST_PLACES_MAX: usize = 1024;
 
 impl Lost {
     /// Returns what is wrong beside lost messages, each as the end of a sentence that begins with the stream.
-    #[must_use]
     pub fn faults(&self) -> Vec<String> {
         let failure = self.read_failure.iter().map(|(_, reason)| format!("cannot read its messages: {reason}"));
         failure.chain(self.other_damage.iter().cloned()).collect()
@@ -78,7 +74,6 @@ impl Lost {
 /// Messages that filters stand for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FilteredState {
-    /// How many there are.
     pub msgs: u64,
     /// The lowest sequence; 0 if there is none.
     pub first_seq: u64,
@@ -91,20 +86,15 @@ pub struct FilteredState {
 pub struct SubjectState {
     /// The literal subject.
     pub subject: Vec<u8>,
-    /// Live messages.
     pub msgs: u64,
-    /// The first of them.
     pub first_seq: u64,
-    /// The last of them.
     pub last_seq: u64,
 }
 
 /// What became of a message that was appended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Appended {
-    /// Its sequence.
     pub seq: u64,
-    /// When it was stored.
     pub timestamp: Timestamp,
     /// It is durable once the store is durable up to here.
     pub position: Position,
@@ -137,14 +127,12 @@ pub enum Purge {
     Below(u64),
     /// What a filter stands for, below a sequence if one is given.
     Matching {
-        /// The filter.
         filter: crate::filter::Filter,
         /// Messages from here on stay.
         below: Option<u64>,
     },
     /// What a filter stands for, but for the newest.
     Keeping {
-        /// The filter.
         filter: crate::filter::Filter,
         /// How many stay.
         keep: u64,

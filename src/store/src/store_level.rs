@@ -28,26 +28,17 @@ pub enum LevelError {
         path.display()
     )]
     Newer {
-        /// The file.
         path: PathBuf,
-        /// Its level.
         found: Level,
         /// The highest level of this build.
         supported: Level,
     },
     /// A newer build has crashed, and has left creations that only it can complete.
     #[error("{} was written by a newer build of nats-rs; start the server with that build, and stop it cleanly", path.display())]
-    NewerJournal {
-        /// The journal.
-        path: PathBuf,
-    },
+    NewerJournal { path: PathBuf },
     /// The file has another content than a level.
     #[error("{} does not hold a format level; write the level that 'nats-rs meta info' shows into it", path.display())]
-    Invalid {
-        /// The file.
-        path: PathBuf,
-    },
-    /// A file operation failed.
+    Invalid { path: PathBuf },
     #[error(transparent)]
     Disk(#[from] disk::Error),
 }

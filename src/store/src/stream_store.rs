@@ -26,9 +26,6 @@ macro_rules! stream_store {
         pub trait StreamStore: std::any::Any + std::fmt::Debug + Send {
             $(
                 #[doc = concat!("See [`BlockStore::", stringify!($name), "`].")]
-                ///
-                /// # Errors
-                /// See there.
                 fn $name(&mut self $(, $arg: $kind)*) $(-> $result)?;
             )*
             $(

@@ -91,7 +91,6 @@ impl SyncRequest {
     }
 
     /// Syncs the files, then the directories. The first failure ends it: a failed sync is never repeated.
-    #[must_use]
     pub fn run(self) -> SyncOutcome {
         let files = || self.files.iter().try_for_each(|file| file.sync_data());
         let dirs = || self.dirs.iter().try_for_each(|dir| self.disk.sync_dir(dir));

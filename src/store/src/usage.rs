@@ -14,9 +14,7 @@ pub struct UsageChange {
 /// A message that was removed, by whatever reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RemovedMessage {
-    /// Its sequence.
     pub seq: u64,
-    /// Its subject.
     pub subject: Vec<u8>,
 }
 

@@ -103,7 +103,6 @@ impl CompactBytes {
         }
     }
 
-    /// Appends the bytes.
     pub(crate) fn append_to(&self, path: &mut Vec<u8>) {
         self.with_bytes(|bytes| path.extend_from_slice(bytes));
     }

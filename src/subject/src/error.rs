@@ -17,7 +17,6 @@ pub enum TransformError {
     /// The destination does not fit the source, or a function in it is not valid.
     #[error("invalid mapping destination: {fault}{}{token}", if token.is_empty() { "" } else { " in " })]
     Destination {
-        /// What is wrong.
         fault: DestinationFault,
         /// The token or destination where; may be empty.
         token: String,

@@ -27,7 +27,6 @@ pub struct Shard(u8);
 
 impl Shard {
     /// The shard of a literal subject.
-    #[must_use]
     #[inline]
     pub fn of(subject: impl AsRef<[u8]>) -> Self {
         Self::of_token(split_first_token(subject.as_ref()).0)
@@ -49,13 +48,11 @@ impl Default for Generations {
 
 impl Generations {
     /// Makes generations that all are 0.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
     /// The generation of a shard. It only grows, and differs from an earlier one if and only if there was a change.
-    #[must_use]
     #[inline]
     pub fn current(&self, shard: Shard) -> u64 {
         // Both terms only grow, so the sum is unchanged only if both are.
@@ -64,7 +61,6 @@ impl Generations {
     }
 
     /// The generation of a literal subject.
-    #[must_use]
     #[inline]
     pub fn current_of(&self, subject: impl AsRef<[u8]>) -> u64 {
         self.current(Shard::of(subject))

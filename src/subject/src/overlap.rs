@@ -7,7 +7,6 @@ use crate::subject::{SEPARATOR, Wildcard, tokens, wildcard_of};
 
 /// Whether a literal subject matches a filter. Tokens `*` and `>` of the subject are taken literally; for what a client
 /// named, [`is_subset`] is the safe question to ask.
-#[must_use]
 #[inline]
 pub fn matches_filter(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bool {
     let (mut subject, mut filter) = (subject.as_ref(), filter.as_ref());
@@ -37,7 +36,6 @@ pub fn matches_filter(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bo
 ///
 /// So `a.*` is a subset of `a.*`, `*.*`, `a.>` and `>`, but not of `a.b`. This is what permissions, exports and imports
 /// are checked with.
-#[must_use]
 pub fn is_subset(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bool {
     let mut subject_tokens = tokens(&subject);
     for pattern in tokens(&filter) {
@@ -57,7 +55,6 @@ pub fn is_subset(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bool {
 }
 
 /// Whether at least one literal subject matches both filters.
-#[must_use]
 pub fn filters_overlap(one: impl AsRef<[u8]>, other: impl AsRef<[u8]>) -> bool {
     let (mut ones, mut others) = (tokens(&one), tokens(&other));
     loop {
@@ -75,7 +72,6 @@ pub fn filters_overlap(one: impl AsRef<[u8]>, other: impl AsRef<[u8]>) -> bool {
 }
 
 /// The first two of several filters that overlap, as their places in the list; filters of one consumer or stream may not.
-#[must_use]
 pub fn first_overlap<F: AsRef<[u8]>>(filters: &[F]) -> Option<(usize, usize)> {
     filters.iter().enumerate().find_map(|(place, filter)| {
         let later = filters.iter().enumerate().skip(place + 1);

@@ -28,7 +28,6 @@ pub enum Wildcard {
 }
 
 /// Which wildcard a token is, if any.
-#[must_use]
 #[inline]
 pub fn wildcard_of(token: &[u8]) -> Option<Wildcard> {
     match token {
@@ -66,14 +65,12 @@ impl<'a> Iterator for Tokens<'a> {
 }
 
 /// How many tokens a subject has: one more than dots; an empty subject has none.
-#[must_use]
 pub fn token_count(subject: impl AsRef<[u8]>) -> usize {
     let subject = subject.as_ref();
     if subject.is_empty() { 0 } else { 1 + memchr::memchr_iter(SEPARATOR, subject).count() }
 }
 
 /// The first token and what follows the dot after it; nothing follows the last one.
-#[must_use]
 #[inline]
 pub fn split_first_token<S: AsRef<[u8]> + ?Sized>(subject: &S) -> (&[u8], &[u8]) {
     let mut tokens = tokens(subject);
@@ -82,20 +79,17 @@ pub fn split_first_token<S: AsRef<[u8]> + ?Sized>(subject: &S) -> (&[u8], &[u8])
 }
 
 /// The first token of a subject.
-#[must_use]
 #[inline]
 pub fn first_token<S: AsRef<[u8]> + ?Sized>(subject: &S) -> &[u8] {
     split_first_token(subject).0
 }
 
 /// The token at a place, the first one being at 0.
-#[must_use]
 pub fn token_at<S: AsRef<[u8]> + ?Sized>(subject: &S, place: usize) -> Option<&[u8]> {
     tokens(subject).nth(place)
 }
 
 /// Whether a subject holds no wildcard. Says nothing about whether it is valid.
-#[must_use]
 pub fn is_literal(subject: impl AsRef<[u8]>) -> bool {
     let subject = subject.as_ref();
     // Hardly any literal subject holds one of the two bytes at all.
@@ -103,7 +97,6 @@ pub fn is_literal(subject: impl AsRef<[u8]>) -> bool {
 }
 
 /// How many bytes of a filter come before its first wildcard. The dot before it is one of them.
-#[must_use]
 pub fn literal_prefix_length(filter: impl AsRef<[u8]>) -> usize {
     let filter = filter.as_ref();
     let literal: usize =
@@ -113,14 +106,12 @@ pub fn literal_prefix_length(filter: impl AsRef<[u8]>) -> usize {
 
 /// What follows after a prefix of whole tokens and the dot behind it; none if the subject does not begin with those
 /// tokens or ends with them.
-#[must_use]
 pub fn strip_tokens<'a, S: AsRef<[u8]> + ?Sized>(subject: &'a S, prefix: &[u8]) -> Option<&'a [u8]> {
     subject.as_ref().strip_prefix(prefix)?.strip_prefix(&[SEPARATOR])
 }
 
 /// Whether a subject has the shape of one, which is all that a subscription needs: no token is empty, and `>` is only the
 /// last one.
-#[must_use]
 pub fn is_valid_shape(subject: impl AsRef<[u8]>) -> bool {
     let mut is_full = false;
     tokens(&subject).all(|token| {
@@ -131,7 +122,6 @@ pub fn is_valid_shape(subject: impl AsRef<[u8]>) -> bool {
 }
 
 /// Whether a subject is valid in a configuration: as for a subscription, and without white space.
-#[must_use]
 pub fn is_valid_subject(subject: impl AsRef<[u8]>) -> bool {
     is_valid_shape(&subject) && !has_white_space(subject.as_ref())
 }
@@ -142,20 +132,17 @@ pub(crate) fn has_white_space(bytes: &[u8]) -> bool {
 }
 
 /// Whether a pedantic client may publish to a subject: no token is empty or a wildcard. White space is not looked for.
-#[must_use]
 pub fn is_valid_literal_subject(subject: impl AsRef<[u8]>) -> bool {
     tokens(&subject).all(|token| !token.is_empty() && wildcard_of(token).is_none())
 }
 
 /// Whether a configuration may name a subject to publish to: valid, and without wildcards.
-#[must_use]
 pub fn is_valid_publish_subject(subject: impl AsRef<[u8]>) -> bool {
     is_valid_subject(&subject) && is_literal(subject)
 }
 
 /// Whether a subject is valid and proper text: UTF-8 without NUL and without U+FFFD, which stands for bytes that were not
 /// text somewhere before.
-#[must_use]
 pub fn is_valid_text_subject(subject: impl AsRef<[u8]>) -> bool {
     let subject = subject.as_ref();
     let is_text = std::str::from_utf8(subject).is_ok_and(|text| !text.contains(['\0', char::REPLACEMENT_CHARACTER]));

@@ -17,9 +17,7 @@ const BROWSER_FRAME_MAX: usize = 4096;
 pub enum Endpoint {
     /// Any other path.
     Client,
-    /// `/leafnode`.
     Leafnode,
-    /// `/mqtt`.
     Mqtt,
 }
 
@@ -41,11 +39,8 @@ impl Endpoint {
 pub struct Cookies {
     /// The JWT of the user.
     pub jwt: String,
-    /// The name of the user.
     pub user: String,
-    /// The password.
     pub password: String,
-    /// The token.
     pub token: String,
 }
 
@@ -81,13 +76,11 @@ impl Cookies {
 /// What a port accepts, and what it responds.
 #[derive(Clone, Debug, Default)]
 pub struct Acceptor {
-    /// The endpoints that exist.
     pub endpoints: Vec<Endpoint>,
     /// The pages that may connect.
     pub origins: OriginRules,
     /// Whether it agrees to compression.
     pub allows_deflate: bool,
-    /// The names of the cookies.
     pub cookies: Cookies,
     /// Additional headers of the response.
     pub headers: Vec<(String, String)>,
@@ -137,7 +130,6 @@ pub enum Rejection {
 
 impl Rejection {
     /// The response, after which the connection is closed. It does not reveal the reason.
-    #[must_use]
     pub fn response(&self) -> Vec<u8> {
         let (status, text) = match self {
             Self::Malformed(_) => (400, "Bad Request"),

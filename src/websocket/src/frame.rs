@@ -52,7 +52,6 @@ pub struct Framing {
 
 impl Framing {
     /// Masks, no compression, and frames of any size.
-    #[must_use]
     pub const fn new(role: Role) -> Self {
         Self {
             role,
@@ -95,7 +94,6 @@ pub struct Close(pub(crate) Vec<u8>);
 
 impl Close {
     /// A status, and as much of a text as fits into the frame.
-    #[must_use]
     pub fn new(status: Status, text: &str) -> Self {
         let text = &text[..text.floor_char_boundary(CONTROL_BYTES_MAX - 2)];
         Self([&status.0.to_be_bytes(), text.as_bytes()].concat())
@@ -129,13 +127,11 @@ pub enum FrameError {
     /// A client must mask its frames.
     #[error("mask bit missing")]
     MaskMissing,
-    /// A control frame is too long.
     #[error("control frame length bigger than maximum allowed of 125 bytes")]
     ControlTooLong,
     /// A control frame is a fragment.
     #[error("control frame does not have final bit set")]
     ControlFragmented,
-    /// A control frame is compressed.
     #[error("control frame must not be compressed")]
     ControlCompressed,
     /// A message begins inside of another.
@@ -166,7 +162,6 @@ pub enum FrameError {
 
 impl FrameError {
     /// The frame that reports the error to the other side.
-    #[must_use]
     pub fn close(self) -> Close {
         let status = if matches!(self, Self::TooLarge(_)) {
             Status::TOO_LARGE

@@ -17,7 +17,6 @@ struct Origin {
 
 impl OriginRules {
     /// Compiles the options.
-    #[must_use]
     pub fn new(requires_same: bool, allowed: &[String]) -> Self {
         let allowed = (!allowed.is_empty()).then(|| allowed.iter().filter_map(|url| Origin::parse(url)).collect());
         Self { requires_same, allowed }

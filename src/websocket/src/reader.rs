@@ -73,13 +73,11 @@ struct Work<'a> {
 
 impl FrameReader {
     /// A reader that expects the first frame.
-    #[must_use]
     pub const fn new(framing: Framing) -> Self {
         Self { framing, kept: Vec::new(), message: None }
     }
 
     /// The memory that incomplete frames and messages take.
-    #[must_use]
     pub fn bytes_kept(&self) -> usize {
         let is_inflating = self.message.as_ref().is_some_and(|message| message.inflater.is_some());
         self.kept.len() + usize::from(is_inflating) * Inflater::BYTES

@@ -29,7 +29,6 @@ pub enum ResponseError {
 pub struct Solicitation {
     /// Random bytes.
     pub key: [u8; 16],
-    /// Whether to offer compression.
     pub offers_deflate: bool,
     /// Whether to offer frames without masks.
     pub declines_masks: bool,
@@ -39,7 +38,6 @@ pub struct Solicitation {
 
 impl Solicitation {
     /// The request to `host`. `/leafnode` is appended to `path`, which is that of a reverse proxy or empty.
-    #[must_use]
     pub fn request(&self, host: &str, path: &str) -> Vec<u8> {
         let path = path.split(['?', '#']).next().unwrap_or_default().trim_end_matches('/').replace(' ', "%20");
         let request = format!(
@@ -80,7 +78,6 @@ impl Solicitation {
 }
 
 /// The request to an HTTP proxy for a tunnel to `target`, which is `host:port`. `login` is a user and a password.
-#[must_use]
 pub fn tunnel_request(target: &str, login: Option<(&str, &str)>) -> Vec<u8> {
     let authorization = login.map(|(user, password)| {
         format!("Proxy-Authorization: Basic {}\r\n", BASE64.encode(format!("{user}:{password}").as_bytes()))

@@ -38,7 +38,6 @@ pub struct FrameWriter {
 
 impl FrameWriter {
     /// A writer that first sends `response` as it is.
-    #[must_use]
     pub const fn new(framing: Framing, response: Vec<u8>) -> Self {
         Self { framing, message_max: WRITE_BYTES_MAX, waiting: response, sent: 0, pong: None, is_closed: false }
     }
@@ -51,7 +50,6 @@ impl FrameWriter {
     }
 
     /// Whether bytes wait for the socket.
-    #[must_use]
     pub fn has_waiting(&self) -> bool {
         !self.waiting.is_empty()
     }

@@ -23,30 +23,15 @@ const SETTLE: Duration = Duration::from_millis(1500);
 #[derive(Clone, Copy, Debug)]
 pub enum ApiTask {
     /// The info of a stream with all of its 100,000 subjects.
-    SubjectsInfo {
-        /// Requests.
-        count: u64,
-    },
+    SubjectsInfo { count: u64 },
     /// Purging one of 100,000 subjects.
-    SubjectPurge {
-        /// Requests.
-        count: u64,
-    },
+    SubjectPurge { count: u64 },
     /// Changing what a stream says of itself.
-    Updates {
-        /// Requests.
-        count: u64,
-    },
+    Updates { count: u64 },
     /// Making streams.
-    Streams {
-        /// How many.
-        count: u64,
-    },
+    Streams { count: u64 },
     /// Making consumers of one stream.
-    Consumers {
-        /// How many.
-        count: u64,
-    },
+    Consumers { count: u64 },
 }
 
 impl ApiTask {

@@ -115,9 +115,6 @@ fn consumer_info(client: &mut Client, number: u64) -> Result<Vec<u8>, BenchError
 }
 
 /// Makes a stream that may have as many consumers as it is given.
-///
-/// # Errors
-/// As [`Client::request`].
 pub fn create_stream(client: &mut Client) -> Result<(), BenchError> {
     let config = "{\"name\":\"S\",\"subjects\":[\"s.>\"],\"max_consumers\":1000000,\"num_replicas\":1}";
     client.request("$JS.API.STREAM.CREATE.S", config).map(|_| ())
@@ -160,27 +157,15 @@ fn create(
 #[derive(Clone, Copy, Debug)]
 pub enum Reopening {
     /// It starts with many consumers of one stream, until the last one answers.
-    Start {
-        /// How many.
-        consumers: u64,
-    },
+    Start { consumers: u64 },
     /// It has started with them, and nobody does anything; counts seconds.
-    Idle {
-        /// How many.
-        consumers: u64,
-    },
+    Idle { consumers: u64 },
     /// It stops with many streams, each with a message.
-    Stop {
-        /// How many.
-        streams: u64,
-    },
+    Stop { streams: u64 },
 }
 
 impl Reopening {
     /// Makes the consumers or streams, and measures.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn run(self, server: &mut Server, scale: f64) -> Result<Figures, BenchError> {
         let mut client = Client::new(Connection::open(server.address(), None)?)?;
         client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;

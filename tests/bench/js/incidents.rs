@@ -90,9 +90,6 @@ type Named = Vec<(&'static str, f64)>;
 
 impl Scene<'_> {
     /// Runs a scenario.
-    ///
-    /// # Errors
-    /// Any error of a socket or a server.
     pub fn run(mut self, incident: Incident) -> Result<Figures, BenchError> {
         let start = Instant::now();
         let named = match incident {

@@ -40,15 +40,11 @@ const BOUND: Duration = Duration::from_secs(300);
 #[derive(Clone, Copy, Debug)]
 pub enum KeyedTask {
     /// 32 workers pull batches of 10, and acknowledge at once. nats-server runs an ordinary consumer.
-    Fast {
-        /// Messages in all.
-        messages: u64,
-    },
+    Fast { messages: u64 },
     /// 1 % of the messages take a second. nats-server runs 32 partitions with `max_ack_pending: 1`.
     Slow {
         /// Whether a worker waits for its slow message. If so, the 32 workers limit both sides to 3,200 messages a second.
         is_blocking: bool,
-        /// Messages in all.
         messages: u64,
     },
     /// Each key has one message, behind those of a key that is never acknowledged. nats-server skips these with a filter.

@@ -44,11 +44,9 @@ pub enum Task {
     BesideRedis(Publish),
     /// Connections with one message out each.
     Publishers {
-        /// How many.
         count: usize,
         /// Whether each one has a stream of its own.
         has_own_stream: bool,
-        /// Messages in all.
         messages: u64,
     },
     /// A consumer that is asked for messages.
@@ -57,21 +55,18 @@ pub enum Task {
         batch: u64,
         /// Whether each one is acknowledged.
         has_acks: bool,
-        /// Messages in all.
         messages: u64,
     },
     /// A consumer that sends.
     Push {
         /// With flow control and heartbeats, as clients read a stream in order.
         is_ordered: bool,
-        /// Messages in all.
         messages: u64,
     },
     /// Reading single keys of a bucket.
     Get {
         /// Requests that are out.
         window: usize,
-        /// Requests in all.
         messages: u64,
     },
     /// Requests of the API.
@@ -80,7 +75,6 @@ pub enum Task {
     Keyed(keyed::KeyedTask),
     /// Something beside many consumers.
     Crowd {
-        /// How many.
         consumers: u64,
         /// What is done.
         task: CrowdTask,
@@ -100,7 +94,6 @@ pub use replicated::{ReplicatedTask, scenarios as replicated_scenarios};
 pub enum Storage {
     /// On disk.
     File,
-    /// In memory.
     Memory,
 }
 

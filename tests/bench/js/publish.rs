@@ -28,11 +28,9 @@ const EVENTS_MAX: usize = 256;
 pub struct Publish {
     /// Messages that may be unacknowledged.
     pub window: usize,
-    /// Bytes of the payload.
     pub payload_bytes: usize,
     /// What the messages are published on.
     pub subjects: Subjects,
-    /// Messages in all.
     pub messages: u64,
     /// Longest time of the measured loop.
     pub bound: Duration,
@@ -41,7 +39,6 @@ pub struct Publish {
 /// What messages are published on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subjects {
-    /// One subject.
     One,
     /// One subject, and an id in each message.
     OneWithIds,
@@ -121,27 +118,18 @@ impl Publish {
 }
 
 /// Makes the bucket that keys are put into.
-///
-/// # Errors
-/// Any error of the socket or the server.
 pub fn create_bucket(client: &mut Client) -> Result<(), BenchError> {
     let more = "\"max_msgs_per_subject\":1,\"allow_direct\":true,\"allow_rollup_hdrs\":true,\"deny_delete\":true";
     client.create_stream_with("KV_b", "$KV.b.>", Storage::File, more)
 }
 
 /// Puts `count` values, key after key.
-///
-/// # Errors
-/// Any error of the socket or the server.
 pub fn put_keys(connection: &mut Connection, count: u64) -> Result<(), BenchError> {
     let payload = "x".repeat(128);
     preload(connection, count, 256, |number| format!("$KV.b.k{:05}", number % KEYS), &payload)
 }
 
 /// Publishes `count` messages; the inbox `_INBOX.bench1234.*` must be subscribed.
-///
-/// # Errors
-/// Any error of the socket or the server.
 pub fn preload(
     connection: &mut Connection,
     count: u64,

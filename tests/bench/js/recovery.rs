@@ -44,9 +44,6 @@ pub enum Ending {
 
 impl Recovery {
     /// Fills the stream.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn load(self, round: &Round<'_>) -> Result<(), BenchError> {
         let mut client = Client::new(round.connect()?)?;
         client.create_stream("S", "s.>", Storage::File)?;

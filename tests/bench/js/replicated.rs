@@ -46,10 +46,7 @@ pub enum ReplicatedTask {
         kills: u64,
     },
     /// Streams without traffic; then one server is killed.
-    Idle {
-        /// How many.
-        streams: u64,
-    },
+    Idle { streams: u64 },
     /// The servers are stopped and started in turn, under load.
     RollingRestart {
         /// How many restarts in all.

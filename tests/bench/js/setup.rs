@@ -23,7 +23,6 @@ const LEADER_PATIENCE: Duration = Duration::from_secs(120);
 
 /// A connection with an inbox for requests.
 pub struct Client {
-    /// The connection.
     pub connection: Connection,
     /// Replicas of the streams that it creates.
     replicas: usize,
@@ -33,18 +32,12 @@ pub struct Client {
 
 impl Client {
     /// Subscribes the inbox.
-    ///
-    /// # Errors
-    /// Any error of the socket.
     pub fn new(mut connection: Connection) -> Result<Self, BenchError> {
         connection.send(format!("SUB _INBOX.request1.* {REQUEST_SID}\r\n").as_bytes())?;
         Ok(Self { connection, replicas: 1, server_name: None })
     }
 
     /// Connects to the first server of a round. Streams get a replica on each server.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn open(round: &Round<'_>) -> Result<Self, BenchError> {
         let client = Self::new(round.connect()?)?;
         if round.peers.is_empty() {
@@ -99,9 +92,6 @@ impl Client {
     }
 
     /// Sends many requests of the API, 32 at a time. `request` returns the end of the subject, and the body.
-    ///
-    /// # Errors
-    /// As [`Client::request`].
     pub fn request_all(&mut self, count: u64, request: impl Fn(u64) -> (String, Value)) -> Result<(), BenchError> {
         let is_success = |payload: &[u8]| !payload.is_empty() && !is_refusal(payload);
         let mut window = Window::new(32, is_success, |number, slot, text| {
@@ -115,9 +105,6 @@ impl Client {
     }
 
     /// Makes the streams `I0`, `I1` and so on, with the subjects `i.0`, `i.1`.
-    ///
-    /// # Errors
-    /// As [`Client::request`].
     pub fn create_numbered_streams(&mut self, count: u64) -> Result<(), BenchError> {
         let replicas = self.replicas;
         self.request_all(count, |number| {
@@ -127,17 +114,11 @@ impl Client {
     }
 
     /// Makes a stream on one subject.
-    ///
-    /// # Errors
-    /// As [`Client::request`].
     pub fn create_stream(&mut self, name: &str, subject: &str, storage: Storage) -> Result<(), BenchError> {
         self.create_stream_with(name, subject, storage, NO_LIMIT)
     }
 
     /// Makes a stream with more settings, which the client's server leads.
-    ///
-    /// # Errors
-    /// As [`Client::request`].
     pub fn create_stream_with(
         &mut self,
         name: &str,
@@ -150,9 +131,6 @@ impl Client {
     }
 
     /// Makes a stream, which any server may lead.
-    ///
-    /// # Errors
-    /// As [`Client::request`].
     pub fn create_anywhere(
         &mut self,
         name: &str,
@@ -171,9 +149,6 @@ impl Client {
     }
 
     /// How many messages a stream has.
-    ///
-    /// # Errors
-    /// As [`Client::request`].
     pub fn messages(&mut self, stream: &str) -> Result<u64, BenchError> {
         let info = self.request(&format!("$JS.API.STREAM.INFO.{stream}"), "")?;
         number_behind(&info, b"\"messages\":").ok_or_else(|| BenchError::protocol("an info without messages", &info))

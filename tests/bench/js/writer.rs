@@ -49,9 +49,6 @@ impl Writer {
     /// Publishes `count` messages of 64 KiB, 32 at a time.
     ///
     /// A sync may take over a second meanwhile. The leader then hands over, and some messages get "no responders".
-    ///
-    /// # Errors
-    /// As [`Writer::write`].
     pub fn write_large(&mut self, subject: &str, count: u64) -> Result<(), BenchError> {
         let (addresses, payload) = (self.addresses.clone(), "x".repeat(64 << 10));
         let mut large = Self { addresses, peer: None, payload, silence_max: LARGE_SILENCE_MAX, written: self.written };

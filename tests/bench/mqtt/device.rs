@@ -37,9 +37,6 @@ pub struct Device {
 
 impl Device {
     /// Connects without a keep alive. No packet may be larger than `buffer_bytes`.
-    ///
-    /// # Errors
-    /// Any error of the socket or the server.
     pub fn open(address: SocketAddr, id: &str, session: Session, buffer_bytes: usize) -> Result<Self, BenchError> {
         let connect = || {
             let socket = TcpStream::connect(address)?;

@@ -37,7 +37,6 @@ pub enum MqttTask {
     BesideMosquitto(Traffic),
     /// Memory of connected, persistent sessions with one subscription each.
     Idle {
-        /// How many.
         sessions: u64,
         /// The QoS of the subscription; with 1, it has a consumer.
         qos: u8,
@@ -104,9 +103,6 @@ pub fn scenarios() -> Vec<Scenario> {
 }
 
 /// Starts a server and runs the task.
-///
-/// # Errors
-/// Any error of a socket or the server.
 pub fn run(implementation: Implementation, task: MqttTask, scale: f64) -> Result<Figures, BenchError> {
     let port = ReservedPort::new()?;
     let config = format!("{JETSTREAM}\nmqtt {{ listen: \"{}\" }}", port.address());

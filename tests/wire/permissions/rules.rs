@@ -34,20 +34,15 @@ pub struct User {
     pub name: String,
     /// The place of its account among [`ACCOUNTS`].
     pub account: usize,
-    /// What may be published.
     pub publish_allow: Vec<Rule>,
-    /// What may not.
     pub publish_deny: Vec<Rule>,
-    /// What may be subscribed.
     pub subscribe_allow: Vec<Rule>,
-    /// What may not.
     pub subscribe_deny: Vec<Rule>,
     /// How many answers to a request are allowed, if answers are.
     pub responses_max: Option<u64>,
 }
 
 impl User {
-    /// Draws a user.
     pub fn draw(index: usize, random: &mut Random) -> Self {
         let mut list = |count_max: u64, has_queues: bool| -> Vec<Rule> {
             (0..random.below(count_max + 1)).map(|_| Rule::draw(random, has_queues)).collect()

@@ -183,7 +183,6 @@ impl Deliverer {
         Ok(())
     }
 
-    /// Deletes a stream.
     pub fn delete_stream(&mut self, name: &str) -> support::Result<()> {
         self.ask(&format!("STREAM.DELETE.{name}"), &Value::Null)?;
         Ok(())

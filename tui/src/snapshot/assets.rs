@@ -91,7 +91,6 @@ struct ConsumerRatesSnapshot {
 
 impl AssetSnapshot {
     /// What a screen of JetStream shows; none on the other screens and before the first answer.
-    #[must_use]
     pub fn of(app: &App) -> Option<Self> {
         let assets = app.board().assets.as_ref()?;
         let (streams, consumers) = match app.screen() {

@@ -104,7 +104,6 @@ async fn look_up(app: &mut App) {
 }
 
 /// The newest state as plain text in columns.
-#[must_use]
 pub fn to_text(app: &App) -> String {
     let board = app.board();
     let (identity, load) = (&board.server.identity, &board.server.load);
@@ -254,7 +253,6 @@ fn cells(app: &App, row: &Row) -> [String; 10] {
 }
 
 /// The newest state with `delimiter` between all fields.
-#[must_use]
 pub fn to_delimited(app: &App, delimiter: &str) -> String {
     let board = app.board();
     let (identity, load) = (&board.server.identity, &board.server.load);
@@ -443,7 +441,6 @@ struct WarningSnapshot {
 
 impl Snapshot {
     /// The state as the screens would show it: filtered and in order.
-    #[must_use]
     pub fn of(app: &App) -> Self {
         let board = app.board();
         let warnings = app.warnings().into_iter();

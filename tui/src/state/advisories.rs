@@ -81,7 +81,6 @@ impl Advisory {
 }
 
 /// Returns the time and the text that the dashboard shows for an advisory of the system account.
-#[must_use]
 pub fn advisory_text(subject: &str, payload: &[u8]) -> String {
     let Advisory { time, text, .. } = Advisory::decode("", subject, payload, Timestamp::EPOCH);
     format!("{} {}", crate::format::time_of_day(time), crate::format::clean(&text))

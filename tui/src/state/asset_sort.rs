@@ -10,18 +10,12 @@ use super::sort::named;
 /// A field that streams are ordered by: numbers largest first, texts from A to Z.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum StreamKey {
-    /// Name.
     #[default]
     Name,
-    /// Account.
     Account,
-    /// Messages.
     Messages,
-    /// Bytes.
     Bytes,
-    /// Consumers.
     Consumers,
-    /// Subjects.
     Subjects,
     /// Messages stored per second.
     Stored,
@@ -58,7 +52,6 @@ impl StreamKey {
     ];
 
     /// The name in flags and prompts.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Name => "name",
@@ -119,11 +112,8 @@ pub enum ConsumerKey {
     Acked,
     /// Time since the last delivery, longest first.
     Idle,
-    /// Name.
     Name,
-    /// Stream.
     Stream,
-    /// Account.
     Account,
 }
 
@@ -143,7 +133,6 @@ impl ConsumerKey {
     ];
 
     /// The name in flags and prompts.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Unprocessed => "unprocessed",

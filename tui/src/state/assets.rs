@@ -19,11 +19,9 @@ pub(crate) fn sampling_interval_min(assets: usize) -> Duration {
 /// What one reading of `jsz` says, on one server or on all of a cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Assets {
-    /// Whether JetStream is off.
     pub is_disabled: bool,
     /// The server as a whole.
     pub totals: Totals,
-    /// Its streams.
     pub streams: Vec<Stream>,
     /// Their consumers; empty unless they were asked for.
     pub consumers: Vec<Consumer>,
@@ -32,30 +30,23 @@ pub struct Assets {
 /// What all streams and consumers of a server come to.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
-    /// Streams.
     pub streams: u64,
-    /// Consumers.
     pub consumers: u64,
     /// Messages in all streams.
     pub messages: u64,
     /// Bytes in all streams.
     pub bytes: u64,
-    /// Bytes in memory streams.
     pub memory_bytes: u64,
-    /// Bytes in file streams.
     pub storage_bytes: u64,
     /// Requests to the JetStream API since the start.
     pub api_requests: u64,
-    /// Those that were refused.
     pub api_errors: u64,
 }
 
 /// What stays the same of a stream from reading to reading.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct StreamId {
-    /// Its account.
     pub account: String,
-    /// Its name.
     pub name: String,
     /// The ID of its account. In operator mode, two accounts can have one name.
     pub account_id: String,
@@ -64,9 +55,7 @@ pub struct StreamId {
 /// What stays the same of a consumer from reading to reading.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct ConsumerId {
-    /// Its stream.
     pub stream: StreamId,
-    /// Its name.
     pub name: String,
 }
 
@@ -75,7 +64,6 @@ pub struct ConsumerId {
 pub struct Stream {
     /// Account and name.
     pub id: StreamId,
-    /// The configuration.
     pub config: StreamConfig,
     /// What it holds.
     pub state: StreamState,
@@ -83,9 +71,7 @@ pub struct Stream {
     pub lag: Option<u64>,
     /// Its leader, which is empty if it has none; none outside a cluster.
     pub leader: Option<String>,
-    /// Its JetStream domain.
     pub domain: String,
-    /// When it was created.
     pub created: Option<clock::Timestamp>,
     /// How its writes are doing; nats-server does not report that.
     pub writes: Writes,
@@ -106,7 +92,6 @@ pub struct Writes {
 
 impl Stream {
     /// Where its messages lie.
-    #[must_use]
     pub fn storage(&self) -> &'static str {
         match self.config.storage {
             StorageType::File => "file",
@@ -115,13 +100,11 @@ impl Stream {
     }
 
     /// Messages that the store could not read any more.
-    #[must_use]
     pub fn lost(&self) -> u64 {
         self.state.lost.as_ref().map_or(0, |lost| u64::try_from(lost.msgs.len()).unwrap_or(u64::MAX))
     }
 
     /// How much of its limit of messages or bytes is used, in percent, whichever is more; none without a limit.
-    #[must_use]
     pub fn full_percent(&self) -> Option<u64> {
         full_percent(&self.config, &self.state)
     }
@@ -134,20 +117,17 @@ pub struct Consumer {
     pub id: ConsumerId,
     /// Whether the report is that of a follower, which knows neither the backlog nor the clients.
     pub is_follower: bool,
-    /// Configuration and state.
     pub info: ConsumerInfo,
 }
 
 impl Consumer {
     /// `push` or `pull`.
-    #[must_use]
     pub fn mode(&self) -> &'static str {
         let is_push = self.info.config.as_ref().is_some_and(|config| !config.deliver_subject.is_empty());
         if is_push { "push" } else { "pull" }
     }
 
     /// What keeps it from delivering, or that somebody listens.
-    #[must_use]
     pub fn state(&self) -> &'static str {
         if self.is_follower {
             let has_leader = self.info.cluster.as_ref().is_some_and(|cluster| !cluster.leader.is_empty());
@@ -172,13 +152,11 @@ impl Consumer {
     }
 
     /// The messages that it has not delivered yet, if that is known.
-    #[must_use]
     pub fn unprocessed(&self) -> Option<u64> {
         (!self.is_follower).then_some(self.info.num_pending)
     }
 
     /// The subjects it wants; empty when all.
-    #[must_use]
     pub fn filters(&self) -> Vec<String> {
         let Some(config) = &self.info.config else { return Vec::new() };
         if config.filter_subject.is_empty() {

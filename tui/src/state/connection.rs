@@ -21,7 +21,6 @@ pub enum ConnectionState {
 
 impl ConnectionState {
     /// The value of the `state` option.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Open => "open",
@@ -77,15 +76,12 @@ pub struct Connection {
     pub client: Client,
     /// Account it is bound to; empty when the server did not say.
     pub account: String,
-    /// Number of its subscriptions.
     pub subscriptions: u64,
     /// Their subjects, when asked for.
     pub subjects: Vec<String>,
     /// Bytes waiting to be sent to it.
     pub pending_bytes: u64,
-    /// Its counters.
     pub traffic: Traffic,
-    /// When it connected.
     pub start: Option<Timestamp>,
     /// When it last sent or received something.
     pub last_activity: Option<Timestamp>,
@@ -101,7 +97,6 @@ pub struct Connection {
 
 impl Connection {
     /// `ip:port`, with brackets around an IPv6 address.
-    #[must_use]
     pub fn address(&self) -> String {
         if self.ip.contains(':') {
             format!("[{}]:{}", self.ip, self.port)
@@ -114,11 +109,8 @@ impl Connection {
 /// What a client said about itself when it connected, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Client {
-    /// Its name.
     pub name: String,
-    /// Language of its library.
     pub lang: String,
-    /// Version of its library.
     pub version: String,
     /// User it authenticated as.
     pub user: String,

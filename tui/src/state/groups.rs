@@ -25,7 +25,6 @@ pub enum GroupKey {
     Name,
     /// The leader's server; groups without one come first.
     Leader,
-    /// Term.
     Term,
     /// The last committed entry.
     Committed,
@@ -40,7 +39,6 @@ impl GroupKey {
     pub const ALL: [Self; 6] = [Self::Name, Self::Leader, Self::Term, Self::Committed, Self::Log, Self::Lag];
 
     /// The name in flags and prompts.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Name => "name",

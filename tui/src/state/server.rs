@@ -11,7 +11,6 @@ pub struct Server {
     pub identity: Identity,
     /// What it carries.
     pub load: Load,
-    /// Its counters.
     pub traffic: Traffic,
 }
 
@@ -26,25 +25,21 @@ pub struct Identity {
     pub version: String,
     /// Name of its cluster, empty when alone.
     pub cluster: String,
-    /// When it started.
     pub start: Option<Timestamp>,
     /// When it answered, by its own clock.
     pub now: Option<Timestamp>,
     /// How long it runs, in its own words (`3h2m1s`).
     pub uptime: String,
-    /// Whether JetStream is enabled.
     pub has_jetstream: bool,
 }
 
 impl Identity {
     /// Whether `earlier` was the same run of the same server.
-    #[must_use]
     pub fn is_same_run(&self, earlier: &Self) -> bool {
         self.id == earlier.id && self.start == earlier.start
     }
 
     /// Whether `earlier` has another configured name, as after a failover to another server of the cluster.
-    #[must_use]
     pub fn is_other_server(&self, earlier: &Self) -> bool {
         self.name != earlier.name && self.name != self.id
     }
@@ -55,13 +50,9 @@ impl Identity {
 pub struct Load {
     /// CPU use in percent of one core.
     pub cpu_percent: f64,
-    /// Resident memory in bytes.
     pub memory_bytes: u64,
-    /// Cores of the machine.
     pub cores: u64,
-    /// Open client connections.
     pub connections: u64,
-    /// Connections since the start.
     pub connections_total: u64,
     /// Limit of client connections; 0 when unknown.
     pub connections_max: u64,
@@ -69,7 +60,6 @@ pub struct Load {
     pub subscriptions: u64,
     /// Connections to other servers of the cluster.
     pub routes: u64,
-    /// Leaf node connections.
     pub leafnodes: u64,
     /// Connections closed since the start because they did not read fast enough.
     pub slow_consumers: u64,

@@ -161,14 +161,11 @@ impl ServerBoard {
 /// A field that servers are ordered by: numbers largest first, texts from A to Z.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ServerKey {
-    /// Cluster.
     #[default]
     Cluster,
-    /// Name.
     Name,
     /// Client connections.
     Connections,
-    /// Subscriptions.
     Subscriptions,
     /// Messages received per second.
     In,
@@ -203,7 +200,6 @@ impl ServerKey {
     ];
 
     /// The name in flags and prompts.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Cluster => "cluster",

@@ -17,7 +17,6 @@ pub enum SortKey {
     Server(ServerKey),
     /// Name that the client gave itself.
     Name,
-    /// Account.
     Account,
     /// Messages per second in both directions.
     MsgRate,
@@ -55,7 +54,6 @@ impl SortKey {
     ];
 
     /// The name in flags, prompts and requests.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Server(key) => key.name(),
@@ -69,7 +67,6 @@ impl SortKey {
     /// What the server is asked for, so that a limited answer holds the right connections.
     ///
     /// Orders that the server doesn't know are made here from the connections with the lowest ids.
-    #[must_use]
     pub const fn server_name(self) -> &'static str {
         match self {
             Self::Server(key) => key.name(),
@@ -80,7 +77,6 @@ impl SortKey {
     }
 
     /// Whether the server takes this order only when closed connections alone are asked for.
-    #[must_use]
     pub const fn needs_closed(self) -> bool {
         match self {
             Self::Server(key) => key.needs_closed(),

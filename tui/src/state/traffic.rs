@@ -7,13 +7,9 @@ use std::time::Duration;
 /// `in` is what the server received, `out` what it sent.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// Messages received.
     pub in_msgs: u64,
-    /// Messages sent.
     pub out_msgs: u64,
-    /// Bytes received.
     pub in_bytes: u64,
-    /// Bytes sent.
     pub out_bytes: u64,
 }
 
@@ -35,7 +31,6 @@ impl Traffic {
     ///
     /// `None` when no time passed or any counter went back: then the two readings belong to different lives
     /// of the server, and their difference means nothing.
-    #[must_use]
     pub fn rates_since(&self, earlier: &Self, passed: Duration) -> Option<Rates> {
         if passed.is_zero() {
             return None;

@@ -39,18 +39,12 @@ fn connection(row: &ConnectionRow) -> Connection<'_> {
 #[derive(Debug, Serialize)]
 pub struct Account<'a> {
     account: &'a str,
-    /// Number of connections.
     pub connections: u64,
     connection_info: Vec<Connection<'a>>,
-    /// Messages received from them.
     pub in_msgs: u64,
-    /// Messages sent to them.
     pub out_msgs: u64,
-    /// Bytes received from them.
     pub in_bytes: u64,
-    /// Bytes sent to them.
     pub out_bytes: u64,
-    /// Number of their subscriptions.
     pub subscriptions: u64,
     /// The servers that have connections of the account.
     server: Vec<&'a ServerInfo>,
@@ -68,7 +62,6 @@ pub fn accounts(rows: &[ConnectionRow]) -> Vec<Account<'_>> {
 }
 
 impl<'a> Account<'a> {
-    /// Its name.
     pub fn name(&self) -> &str {
         self.account
     }

@@ -12,9 +12,7 @@ use serde::de::{Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 pub(super) enum Node {
     /// Null, true, false and numbers, as JSON writes them.
     Scalar(String),
-    /// A text.
     Text(String),
-    /// A list.
     List(Vec<Node>),
     /// An object, in the order in which its fields were written.
     Object(Vec<(String, Node)>),

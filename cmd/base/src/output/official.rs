@@ -16,7 +16,6 @@ impl Output {
     }
 
     /// Whether programs get the shapes of the official tool, for commands that need other data for them.
-    #[must_use]
     pub fn is_official_document(&self) -> bool {
         self.personality.is_official() && self.format != OutputFormat::Table
     }

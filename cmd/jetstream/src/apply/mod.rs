@@ -48,7 +48,6 @@ pub struct DiffArgs {
 struct Outcome {
     #[serde(flatten)]
     step: Step,
-    /// Whether it was done.
     is_done: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,

@@ -43,7 +43,6 @@ pub(super) struct EntryRecord {
 }
 
 impl EntryRecord {
-    /// The record of an entry.
     pub(super) fn of(bucket: &str, entry: &KeyValueEntry) -> Self {
         let text = std::str::from_utf8(&entry.value).ok();
         let is_put = entry.operation == Operation::Put;

@@ -42,7 +42,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 impl BucketStatus {
-    /// The status of a bucket.
     pub(super) fn of(bucket: &str, info: StreamInfo) -> Self {
         Self {
             bucket: bucket.to_owned(),

@@ -57,7 +57,6 @@ pub(super) fn unknown(bucket: &str, object: &str) -> CommandError {
 }
 
 impl StoreStatus {
-    /// The status of a store.
     pub(super) fn of(bucket: &str, info: StreamInfo) -> Self {
         Self {
             bucket: bucket.to_owned(),

@@ -49,7 +49,6 @@ pub struct ProgressFlags {
 }
 
 impl ProgressFlags {
-    /// Whether it is wanted.
     pub fn is_wanted(self) -> bool {
         !self.no_progress && self.progress != Some(false)
     }

@@ -47,7 +47,6 @@ enum Source {
 }
 
 impl SelectFlags {
-    /// Where to begin.
     pub(crate) fn start(&self) -> ReadStart {
         match (self.from, self.since) {
             (_, Some(time)) => ReadStart::Time(time),

@@ -34,7 +34,6 @@ pub(super) struct ReplicaHash {
 
 impl ReplicaHash {
     /// Returns what is wrong with the replica.
-    #[must_use]
     pub(super) fn problem(&self) -> Option<String> {
         let server = &self.server;
         match (&self.error, self.differing.as_slice()) {
@@ -125,7 +124,6 @@ fn compare_pages(expected: &StreamHashed, found: &StreamHashed, stayed_idle: Opt
 }
 
 /// Returns the results as a table.
-#[must_use]
 pub(super) fn table(rows: &[ReplicaHash]) -> Block {
     let mut table = Table::titled("Replicas").text("Server").number("Messages").text("Content");
     for (index, row) in rows.iter().enumerate() {

@@ -60,7 +60,6 @@ pub(super) async fn peers(invocation: &mut Invocation) -> Result<(), CommandErro
 }
 
 /// Fills a table with the members of a meta group.
-#[must_use]
 pub(crate) fn peer_table(table: Table, peers: &[MetaPeer]) -> Block {
     let mut table =
         table.text("Server").text("Peer ID").text("Cluster").minor().text("State").number("Lag").number("Last Seen");
@@ -85,7 +84,6 @@ pub(crate) fn peer_table(table: Table, peers: &[MetaPeer]) -> Block {
 }
 
 /// Returns a sentence about a meta group that lacks its leader or a server.
-#[must_use]
 pub(crate) fn warning(meta: &MetaGroup) -> Option<String> {
     if meta.leader.is_empty() {
         return Some(leaderless(meta).summary());

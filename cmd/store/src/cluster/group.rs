@@ -34,9 +34,7 @@ pub(crate) struct Group {
 /// A group with its snapshot and the entries of its log.
 #[derive(Debug)]
 pub(crate) struct OpenGroup<'a> {
-    /// The store.
     pub cluster: &'a ClusterStore,
-    /// The group.
     pub group: &'a Group,
     /// The files of its stream, as reading and replaying them leaves them.
     pub(super) disk: Arc<Overlay>,
@@ -52,7 +50,6 @@ impl Group {
         Self { name, stream: Some((stored.account, stored.name)), files, logs }
     }
 
-    /// Whether it is the meta group.
     pub(crate) fn is_meta(&self) -> bool {
         self.name == META_GROUP
     }

@@ -12,7 +12,6 @@ use crate::store::Place;
 /// What was seen of the groups.
 #[derive(Debug, Default)]
 pub(crate) struct VerifiedGroups {
-    /// What is wrong.
     pub findings: Vec<Finding>,
     /// How many groups were read.
     pub count: u64,

@@ -151,9 +151,6 @@ impl Place {
     }
 
     /// The same streams, if at least one of them can be looked into.
-    ///
-    /// # Errors
-    /// As of [`Place::unlocked`].
     pub(crate) fn if_any_unlocked(&self, streams: Vec<StreamEntry>) -> Result<Vec<StreamEntry>, CommandError> {
         self.split(streams.clone())?;
         Ok(streams)

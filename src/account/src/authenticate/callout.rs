@@ -25,7 +25,6 @@ pub const CALLOUT_SUBJECT: &str = "$SYS.REQ.USER.AUTH";
 pub struct CalloutConnect {
     /// The texts that are not empty, secrets included, by their names in the request.
     pub options: Vec<(&'static str, String)>,
-    /// The protocol version.
     pub protocol: i64,
     /// The nonce, if the client has sent a signature.
     pub nonce: String,
@@ -60,7 +59,6 @@ impl CalloutConnect {
     }
 
     /// The name that the client has logged in with, or else `of_jwt`. Tokens, and seeds in the place of a key, are redacted.
-    #[must_use]
     pub fn user<'a>(&'a self, of_jwt: Option<&'a str>) -> Option<&'a str> {
         let option = |wanted: &str| self.options.iter().find(|(name, _)| *name == wanted).map(|(_, it)| it.as_str());
         let key = option("nkey").map(|key| if key.starts_with('S') { REDACTED } else { key });
@@ -112,7 +110,6 @@ pub struct CalloutReply<'a> {
     pub was_sealed: bool,
     /// The user key that the server created for this request.
     pub user_key: &'a str,
-    /// The ID of this server.
     pub server_id: &'a str,
 }
 

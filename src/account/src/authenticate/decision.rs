@@ -22,10 +22,8 @@ pub enum DenyReason {
     /// There is no such user or nkey.
     #[error("unknown user")]
     UserUnknown,
-    /// The password is wrong.
     #[error("wrong password")]
     PasswordWrong,
-    /// The token is wrong.
     #[error("wrong token")]
     TokenWrong,
     /// The nkey comes without a signature.
@@ -58,7 +56,6 @@ pub enum DenyReason {
     /// The user JWT has expired or is not valid yet.
     #[error("the user JWT's claim is expired or not yet valid")]
     UserExpired,
-    /// The user is revoked.
     #[error("the user is revoked")]
     UserRevoked,
     /// The account was not found.
@@ -133,7 +130,6 @@ pub enum Login {
 
 impl Login {
     /// The name to show in monitoring and logs; a token never shows.
-    #[must_use]
     pub fn authorized_user(&self) -> Option<&str> {
         match self {
             Self::Open | Self::SystemAccountOnly => None,
@@ -153,13 +149,11 @@ impl Login {
 pub struct Grant {
     /// How the client has made itself known.
     pub login: Login,
-    /// The client's account.
     pub account: AccountName,
     /// What it may publish and subscribe to.
     pub permissions: Arc<Permissions>,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<JwtUser>>,
-    /// How it is connected.
     pub(super) connection_type: ConnectionType,
     /// Whether it came through a trusted proxy.
     pub(super) came_by_proxy: bool,
@@ -169,7 +163,6 @@ pub struct Grant {
 
 impl Grant {
     /// When the grant must be renewed because the user or its account expires.
-    #[must_use]
     pub fn expires_at(&self, now: clock::Now) -> Option<clock::Moment> {
         // At least once an hour, because the wall clock may be set.
         Some(now.mono + self.jwt_user.as_ref()?.valid_until()?.since(now.wall).min(std::time::Duration::from_hours(1)))
@@ -205,7 +198,6 @@ impl PasswordCheck {
     /// Compares and decides; takes milliseconds to seconds of CPU, depending on the hash.
     ///
     /// A damaged hash, which no password matches, denies.
-    #[must_use]
     pub fn run(self) -> Decision {
         let is_match = bcrypt::verify(self.password.as_bytes(), &self.hash).unwrap_or(false);
         match self.grant {

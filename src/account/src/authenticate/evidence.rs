@@ -20,7 +20,6 @@ pub enum ProxyEvidence {
 /// What a client shows when it connects. Empty texts count as absent, as they do in CONNECT.
 #[derive(Clone, Copy)]
 pub struct Evidence<'a> {
-    /// How the client connects.
     pub connection_type: ConnectionType,
     /// `user` of CONNECT.
     pub user: &'a str,
@@ -47,25 +46,20 @@ pub struct Evidence<'a> {
 /// The parts of CONNECT that only JWTs and callouts use, and its circumstances.
 #[derive(Clone, Copy)]
 pub struct ConnectEvidence<'a> {
-    /// A user JWT.
     pub jwt: &'a str,
-    /// The client's name.
     pub name: &'a str,
     /// The language of its library.
     pub lang: &'a str,
     /// The version of its library.
     pub version: &'a str,
-    /// The protocol version.
     pub protocol: i64,
     /// Where the client connects from.
     pub address: std::net::IpAddr,
-    /// The time.
     pub now: clock::Timestamp,
 }
 
 impl Evidence<'_> {
     /// A client of some type that shows nothing at all.
-    #[must_use]
     pub fn nothing(connection_type: ConnectionType) -> Self {
         Self {
             connection_type,
@@ -116,7 +110,6 @@ pub struct PeerIdentity {
 
 impl PeerIdentity {
     /// Takes the names of a certificate; `subject` is its sequence of relative names in the order of the certificate.
-    #[must_use]
     pub fn new(
         emails: Vec<String>,
         dns_names: Vec<String>,
@@ -138,13 +131,11 @@ impl PeerIdentity {
     }
 
     /// The subject as text, without its domain components.
-    #[must_use]
     pub fn subject(&self) -> &str {
         &self.subject
     }
 
     /// Whether an alternative name is `host`; `*` stands for its first label.
-    #[must_use]
     pub fn names_host(&self, host: &str) -> bool {
         self.alternative_names.iter().any(|name| match (name.strip_prefix("*."), host.split_once('.')) {
             (Some(domain), Some((_, rest))) => domain.eq_ignore_ascii_case(rest),

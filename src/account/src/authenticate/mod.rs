@@ -134,7 +134,6 @@ impl Authenticator {
     }
 
     /// The authenticator that decides about connections of a type. [`Self::authenticate`] and [`Self::renew`] find it themselves.
-    #[must_use]
     pub fn of_type(&self, connection_type: ConnectionType) -> &Self {
         self.port(connection_type).unwrap_or(self)
     }
@@ -144,7 +143,6 @@ impl Authenticator {
     }
 
     /// Whether clients have to make themselves known at all.
-    #[must_use]
     pub fn is_required(&self) -> bool {
         let is_simple = !matches!(self.simple, Simple::None);
         is_simple
@@ -157,21 +155,18 @@ impl Authenticator {
     /// `auth_required` of INFO: false too where clients without credentials become the `no_auth_user`.
     ///
     /// Observed: nats-server 2.15.1 says true where only the system account has users, and lets everybody in.
-    #[must_use]
     pub fn announces_required(&self) -> bool {
         self.is_required() && self.no_auth_user.is_none()
     }
 
     /// Whether a configured user that has published to a subject earlier still exists, and may still do so. `true` if the
     /// configuration does not list all users.
-    #[must_use]
     pub fn may_still_publish(&self, user: &str, subject: &[u8]) -> bool {
         let entry = self.table.user(user).or_else(|| self.table.nkey(user));
         self.takes_jwts() || entry.map_or(!self.table.has_users(), |entry| entry.permissions.may_publish(subject))
     }
 
     /// Whether connections need a nonce to sign for the users. Trusted proxies need one too.
-    #[must_use]
     pub fn needs_nonce(&self) -> bool {
         self.table.has_nkeys() || self.operator.is_some()
     }
@@ -181,7 +176,6 @@ impl Authenticator {
     /// Order: proxy signature, nkey, user (by certificate where `verify_and_map` is on, else by name), token, single user.
     ///
     /// Source: NATS documentation, "Authentication".
-    #[must_use]
     pub fn authenticate(&self, evidence: &Evidence<'_>) -> Decision {
         if let Some(port) = self.port(evidence.connection_type) {
             return port.authenticate(evidence);
@@ -216,7 +210,6 @@ impl Authenticator {
     ///
     /// A client whose password has changed is denied, also if a new hash is one of the same password: passwords are
     /// not kept for the comparison.
-    #[must_use]
     pub fn renew(&self, grant: &Grant) -> Renewal {
         if let Some(port) = self.port(grant.connection_type) {
             return port.renew(grant);

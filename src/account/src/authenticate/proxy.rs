@@ -20,13 +20,11 @@ impl TrustedProxies {
     }
 
     /// Whether connections need a nonce for proxies to sign.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Whether the proxy with this public key is trusted.
-    #[must_use]
     pub fn contains(&self, key: &str) -> bool {
         self.0.iter().any(|known| known.as_str() == key)
     }
@@ -34,7 +32,6 @@ impl TrustedProxies {
     /// What `proxy_sig` of CONNECT says, and the key that has signed.
     ///
     /// Without a signature, or where no proxies are trusted, it says nothing.
-    #[must_use]
     pub fn check(&self, signature: &str, nonce: &[u8]) -> (ProxyEvidence, Option<&str>) {
         if signature.is_empty() || self.0.is_empty() {
             return (ProxyEvidence::None, None);

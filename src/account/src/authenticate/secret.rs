@@ -41,7 +41,6 @@ impl fmt::Debug for Secret {
 /// Whether a configured password is a bcrypt hash: `$2a$`, `$2b$`, `$2x$` or `$2y$`, two digits, `$`.
 ///
 /// Source: NATS documentation, "Username/Password": bcrypted passwords.
-#[must_use]
 pub fn is_bcrypt(text: &str) -> bool {
     match text.as_bytes() {
         [b'$', b'2', b'a' | b'b' | b'x' | b'y', b'$', ten, one, b'$', ..] => {

@@ -91,7 +91,6 @@ pub struct PendingLogin {
 
 impl PendingLogin {
     /// The account to fetch.
-    #[must_use]
     pub fn account(&self) -> &AccountName {
         &self.candidate.account
     }
@@ -110,21 +109,17 @@ pub struct JwtUser {
 }
 
 impl JwtUser {
-    /// The claims.
-    #[must_use]
     pub fn claims(&self) -> &Claims<User> {
         &self.candidate.claims
     }
 
     /// The JWT, if events and reports may show it.
-    #[must_use]
     pub fn shown_jwt(&self) -> Option<&str> {
         let account = self.account.as_ref()?;
         self.candidate.token.as_deref().filter(|_| needs_signature(account, self.claims()))
     }
 
     /// When the user or its account expires.
-    #[must_use]
     pub fn valid_until(&self) -> Option<Timestamp> {
         self.account.as_ref().and_then(|account| time_of(account.claims.expires)).into_iter().chain(self.expires).min()
     }
@@ -146,19 +141,16 @@ pub(super) fn issuer_account(claims: &Claims<User>) -> AccountName {
 
 impl Authenticator {
     /// An account of operator mode, if it has been loaded.
-    #[must_use]
     pub fn trusted_account(&self, key: &str) -> Option<&Arc<TrustedAccount>> {
         self.operator.as_ref()?.accounts.get(key)
     }
 
     /// Whether users may be described by JWTs: in operator mode, or with an auth callout.
-    #[must_use]
     pub fn takes_jwts(&self) -> bool {
         self.operator.is_some() || self.callout.is_some()
     }
 
     /// Whether events and reports may show what a rejected client has sent as its JWT.
-    #[must_use]
     pub fn may_show_jwt(&self, token: &str) -> bool {
         Claims::<User>::decode(token).is_ok_and(|user| {
             self.trusted_account(issuer_account(&user).as_str()).is_some_and(|account| needs_signature(account, &user))
@@ -207,7 +199,6 @@ impl Authenticator {
     }
 
     /// Decides with the accounts that are loaded; never returns [`Decision::NeedsAccount`].
-    #[must_use]
     pub fn resume(&self, login: &PendingLogin, now: Timestamp) -> Decision {
         let candidate = &login.candidate;
         if self.trusted_account(candidate.account.as_str()).is_some_and(|account| account.is_stale) {
@@ -227,7 +218,6 @@ impl Authenticator {
     }
 
     /// What the current accounts and the time mean for a connected user; `None` if no JWT describes it.
-    #[must_use]
     pub fn renew_jwt(&self, grant: &Grant, now: Timestamp) -> Option<Renewal> {
         let user = grant.jwt_user.as_ref()?;
         if user.expires.is_some_and(|expires| expires <= now) {

@@ -17,7 +17,6 @@ const THRESHOLD: Duration = Duration::from_mins(2);
 /// A service that an account offers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExportedService {
-    /// The exporting account.
     pub account: AccountName,
     /// The exported subject; may hold wildcards.
     pub subject: String,
@@ -25,7 +24,6 @@ pub struct ExportedService {
     pub response: ResponseKind,
     /// How long a reply route lives.
     pub threshold: Duration,
-    /// Latency measurement.
     pub latency: Option<LatencyConfig>,
     /// Message traces cross the boundary.
     pub allow_trace: bool,

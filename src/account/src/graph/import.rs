@@ -15,7 +15,6 @@ use crate::matching::intersection;
 /// How the subjects of the two sides correspond.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Correspondence {
-    /// They are the same.
     Same,
     /// The exporter has one subject, and the local one is written as it is, wildcards and all.
     Fixed,
@@ -26,7 +25,6 @@ enum Correspondence {
 /// A service that an account may use under a local subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportedService {
-    /// The exporting account.
     pub account: AccountName,
     /// The local subject; may hold wildcards.
     pub local: String,
@@ -42,7 +40,6 @@ pub struct ImportedService {
 
 impl ImportedService {
     /// Whether it takes a local subject that it matches. Those below `$MQTT.` need an import that names them.
-    #[must_use]
     #[inline]
     pub fn carries(&self, local: &[u8]) -> bool {
         crate::mqtt_subjects::is_imported_by(&self.local, local)
@@ -74,7 +71,6 @@ impl ImportedService {
     }
 
     /// The subject in the exporting account for a request to a local subject, or for a pattern of such.
-    #[must_use]
     pub fn remote_subject<'a>(&'a self, local: &'a [u8]) -> Cow<'a, [u8]> {
         match &self.correspondence {
             Correspondence::Same => Cow::Borrowed(local),
@@ -87,7 +83,6 @@ impl ImportedService {
 /// A stream that an account may subscribe to under a local subject.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ImportedStream {
-    /// The exporting account.
     pub account: AccountName,
     /// The subject in the exporting account; may hold wildcards.
     pub remote: String,
@@ -120,7 +115,6 @@ impl ImportedStream {
     }
 
     /// The subject under which a subscriber of the importing account sees a message of the exporting one.
-    #[must_use]
     pub fn local_subject<'a>(&'a self, remote: &'a [u8]) -> Cow<'a, [u8]> {
         match &self.correspondence {
             Correspondence::Same => Cow::Borrowed(remote),
@@ -130,14 +124,12 @@ impl ImportedStream {
     }
 
     /// Whether it takes a subject of the exporting account that it matches. Those below `$MQTT.` need an import that names them.
-    #[must_use]
     #[inline]
     pub fn carries(&self, remote: &[u8]) -> bool {
         crate::mqtt_subjects::is_imported_by(&self.remote, remote)
     }
 
     /// What a local subscription has to be subscribed to in the exporting account; `None` if it concerns other subjects.
-    #[must_use]
     pub fn remote_subscription(&self, subscription: &[u8]) -> Option<Box<[u8]>> {
         let common = intersection(subscription, self.local.as_bytes())?;
         Some(match &self.correspondence {

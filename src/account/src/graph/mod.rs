@@ -48,7 +48,6 @@ impl AccountGraph {
     }
 
     /// As [`AccountGraph::build`], but leaves out what cannot be used, so that one account does not affect the others.
-    #[must_use]
     pub fn build_usable(configs: &[AccountConfig], system_account: Option<&AccountName>) -> (Self, Vec<GraphError>) {
         let built_in = [Some(&AccountName::new(AccountName::GLOBAL)), system_account].map(Option::<&_>::cloned);
         Builder::build(configs, built_in.into_iter().flatten(), system_account, &|_| None)
@@ -57,7 +56,6 @@ impl AccountGraph {
     /// Resolves only `configs`, against the accounts that `current` returns, and leaves out what cannot be used.
     ///
     /// If the exports of an account have changed, its importers must be among `configs`.
-    #[must_use]
     pub fn replace<'a>(
         configs: &[AccountConfig],
         system_account: Option<&AccountName>,
@@ -71,7 +69,6 @@ impl AccountGraph {
     }
 
     /// An account by its name.
-    #[must_use]
     pub fn get(&self, name: &AccountName) -> Option<&Arc<AccountView>> {
         self.accounts.get(name)
     }
@@ -108,32 +105,25 @@ impl AccountView {
         Self { config, exports, services, services_by_subject, streams, mappings }
     }
 
-    /// The account's name.
-    #[must_use]
     pub fn name(&self) -> &AccountName {
         &self.config.name
     }
 
     /// The account as configured.
-    #[must_use]
     pub fn config(&self) -> &AccountConfig {
         &self.config
     }
 
     /// The subject mappings, for what is published in the account and for requests that come in through imports.
-    #[must_use]
     pub fn mappings(&self) -> &Mappings {
         &self.mappings
     }
 
     /// The services that the account imports, those of the server included.
-    #[must_use]
     pub fn service_imports(&self) -> &[Arc<ImportedService>] {
         &self.services
     }
 
-    /// The streams that the account imports.
-    #[must_use]
     pub fn stream_imports(&self) -> &[Arc<ImportedStream>] {
         &self.streams
     }
@@ -144,13 +134,11 @@ impl AccountView {
     }
 
     /// The service of this account that holds a subject, which may be a pattern.
-    #[must_use]
     pub fn service_export_of(&self, subject: &str) -> Option<&Arc<ExportedService>> {
         self.exports.service_of(subject)
     }
 
     /// The imported services that a request to a subject goes to, in file order.
-    #[must_use]
     pub fn services_for(&self, subject: &[u8]) -> SmallVec<[&Arc<ImportedService>; 2]> {
         if self.services.is_empty() {
             return SmallVec::new();
@@ -162,7 +150,6 @@ impl AccountView {
     }
 
     /// What a subscription of this account has to be subscribed to in the accounts whose streams it imports.
-    #[must_use]
     pub fn shadow_subscriptions(&self, subject: &[u8]) -> Vec<ShadowSubscription> {
         let shadow = |import: &Arc<ImportedStream>| {
             let subject = import.remote_subscription(subject)?;

@@ -19,7 +19,6 @@ pub struct Dependencies {
 
 impl Dependencies {
     /// The index of accounts that were resolved at `now`.
-    #[must_use]
     pub fn new(accounts: &TrustedAccounts, now: Timestamp) -> Self {
         let mut index = Self::default();
         accounts.iter().for_each(|(key, account)| index.note(key, None, Some(account), now));

@@ -34,17 +34,12 @@ pub enum ClaimsError {
     Token(#[from] TokenError),
     /// The issuer is unknown, or is the identity key of an operator that requires signing keys.
     #[error("the issuer {issuer} is not a key that a trusted operator signs with")]
-    Untrusted {
-        /// The key that signed.
-        issuer: String,
-    },
+    Untrusted { issuer: String },
     /// A role is malformed, or is in the wrong list.
     #[error(transparent)]
     Role(#[from] RoleError),
-    /// A claim is invalid.
     #[error("{problem}: {value:?}")]
     Invalid {
-        /// What is wrong.
         problem: &'static str,
         /// The subject, key or other value.
         value: String,
@@ -88,13 +83,11 @@ impl TrustedOperators {
     }
 
     /// Whether an operator forbids the identity keys of accounts to sign users.
-    #[must_use]
     pub fn requires_signing_keys(&self) -> bool {
         self.0.is_empty() || self.0.values().any(|is_strict| *is_strict)
     }
 
     /// Whether a key may sign accounts.
-    #[must_use]
     pub fn contains(&self, key: &str) -> bool {
         self.0.contains_key(key)
     }
@@ -123,7 +116,6 @@ impl TrustedOperators {
 }
 
 /// A time as JWTs have it.
-#[must_use]
 pub fn unix_seconds(time: Timestamp) -> i64 {
     time.nanos().div_euclid(1_000_000_000)
 }

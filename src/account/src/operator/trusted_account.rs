@@ -19,7 +19,6 @@ use crate::import_export::{ServiceImport, StreamImport};
 pub struct TrustedAccount {
     /// The JWT; empty for a placeholder.
     pub token: String,
-    /// Its claims.
     pub claims: Claims<Account>,
     /// A cache could not renew it in time, so it may lack revocations. Its users stay connected, but cannot log in.
     pub is_stale: bool,
@@ -51,7 +50,6 @@ impl TrustedAccount {
 
     /// The system account until the resolver has its JWT. It accepts the users that its own key has signed, so that they can
     /// push the first JWTs.
-    #[must_use]
     pub fn placeholder(key: &AccountName) -> Self {
         Self {
             token: String::new(),
@@ -65,19 +63,16 @@ impl TrustedAccount {
     }
 
     /// Whether it has no JWT, see [`Self::placeholder`].
-    #[must_use]
     pub fn is_placeholder(&self) -> bool {
         self.token.is_empty()
     }
 
     /// The name for people: that in the JWT, or else the key.
-    #[must_use]
     pub fn name_tag(&self) -> &str {
         if self.claims.name.is_empty() { self.key().as_str() } else { &self.claims.name }
     }
 
     /// The public key, which is the account's name in a server.
-    #[must_use]
     pub fn key(&self) -> &AccountName {
         &self.config.name
     }
@@ -88,13 +83,11 @@ impl TrustedAccount {
     }
 
     /// Whether its users may connect.
-    #[must_use]
     pub fn is_valid_at(&self, now: Timestamp) -> bool {
         self.claims.is_valid_at(unix_seconds(now))
     }
 
     /// The account with the imports that their exporters allow at this time.
-    #[must_use]
     pub fn resolve(&self, accounts: &TrustedAccounts, now: Timestamp) -> AccountConfig {
         let mut config = self.config.clone();
         let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());

@@ -11,19 +11,16 @@ use crate::rule_set::RuleSet;
 
 impl Permissions {
     /// [`Permissions::may_publish`] for a client.
-    #[must_use]
     pub fn client_may_publish(&self, subject: &[u8]) -> bool {
         self.may_publish(subject) && !self.publish.withholds(subject, None)
     }
 
     /// Whether a client may name a reply subject. A stream of MQTT would store the response, which may be the client's own text.
-    #[must_use]
     pub fn client_may_ask_for(&self, reply: &[u8]) -> bool {
         !reply.starts_with(RESERVED.as_bytes()) || self.client_may_publish(reply)
     }
 
     /// [`Permissions::may_subscribe`] for a client.
-    #[must_use]
     pub fn client_may_subscribe(&self, subject: &[u8], queue: Option<&[u8]>) -> SubscribeVerdict {
         let verdict = self.may_subscribe(subject, queue);
         if self.is_withheld(subject, queue) {
@@ -37,7 +34,6 @@ impl Permissions {
     }
 
     /// Whether a client must not receive a subject of MQTT, whatever the rules say about the subject itself.
-    #[must_use]
     #[inline]
     pub fn is_withheld(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         self.subscribe.withholds(subject, queue)

@@ -13,7 +13,6 @@ use crate::mqtt_subjects::{self, RESERVED};
 
 impl Permissions {
     /// [`Permissions::may_publish`] for a leafnode. A stored message must also pass [`Permissions::withholds_publishing`].
-    #[must_use]
     pub fn leafnode_may_publish(&self, subject: &[u8]) -> bool {
         if passes_allow_lists(subject, || self.config.reaches_jetstream()) {
             return !self.publish.deny.as_ref().is_some_and(|deny| deny.matches_plain(subject));
@@ -22,7 +21,6 @@ impl Permissions {
     }
 
     /// Whether the topic in the subject of a stored message may not be published.
-    #[must_use]
     pub fn withholds_publishing(&self, stored: &[u8]) -> bool {
         self.publish.withholds(stored, None)
     }
@@ -30,7 +28,6 @@ impl Permissions {
 
 impl PermissionsConfig {
     /// Whether the allow lists let a leafnode use the JetStream of its hub, or name the leafnode's own for the hub.
-    #[must_use]
     pub fn reaches_jetstream(&self) -> bool {
         let names_jetstream = |permission: Option<&SubjectPermission>| {
             let rules = permission?.allow.as_ref().filter(|rules| !rules.is_empty())?;

@@ -118,25 +118,21 @@ impl Permissions {
     }
 
     /// The permissions of a user without any rule: everything is allowed.
-    #[must_use]
     pub fn unrestricted() -> Self {
         Self::default()
     }
 
     /// The permissions as configured, with the subjects of roles instead of the roles.
-    #[must_use]
     pub fn config(&self) -> &PermissionsConfig {
         &self.config
     }
 
     /// Whether there is no rule for publishing, so that [`Permissions::may_publish`] need not be asked.
-    #[must_use]
     pub fn publishes_anything(&self) -> bool {
         self.publish.allow.is_none() && self.publish.deny.is_none()
     }
 
     /// Whether the user may publish to a subject. Responses are a matter of [`crate::ReplyPermits`].
-    #[must_use]
     pub fn may_publish(&self, subject: &[u8]) -> bool {
         self.publish.allow.as_ref().is_none_or(|allow| !has_empty_token(subject) && allow.matches_plain(subject))
             && self.publish.deny.as_ref().is_none_or(|deny| {
@@ -152,7 +148,6 @@ impl Permissions {
     ///
     /// Observed: nats-server 2.15.1 takes the last token `>` of a subscription for one that a rule's `*` allows, and then
     /// delivers deeper subjects too. Such a subscription stands here as well, but only what is allowed is delivered.
-    #[must_use]
     pub fn may_subscribe(&self, subject: &[u8], queue: Option<&[u8]>) -> SubscribeVerdict {
         let queue = queue.filter(|queue| !queue.is_empty());
         let is_allowed = self.subscribe.allow.is_none() || !has_empty_token(subject);
@@ -170,7 +165,6 @@ impl Permissions {
     /// Whether a message may be delivered to a subscription that was [`SubscribeVerdict::AllowedFiltered`].
     ///
     /// `subject` is the literal subject that the message is delivered on.
-    #[must_use]
     pub fn may_deliver(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         let queue = queue.filter(|queue| !queue.is_empty());
         self.allows_subscription(subject, queue) && !self.is_denied(subject, queue)
@@ -186,7 +180,6 @@ impl Permissions {
     }
 
     /// The one place where deny rules are asked about subscriptions and deliveries.
-    #[must_use]
     pub fn is_denied(&self, subject: &[u8], queue: Option<&[u8]>) -> bool {
         self.subscribe.deny.as_ref().is_some_and(|deny| {
             let found = deny.find(subject, queue.filter(|queue| !queue.is_empty()));

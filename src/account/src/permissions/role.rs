@@ -77,7 +77,6 @@ const LIST: &[&str] = &["STREAM.NAMES", "STREAM.LIST"];
 
 impl Role {
     /// Whether an entry of a permission is meant as a role, even if it is malformed.
-    #[must_use]
     pub fn is_meant(text: &str) -> bool {
         text.split(['.', ' ']).next().is_some_and(|first| first.eq_ignore_ascii_case(PREFIX))
     }
@@ -106,13 +105,11 @@ impl Role {
     }
 
     /// The role as it is written.
-    #[must_use]
     pub fn as_str(&self) -> &str {
         &self.text
     }
 
     /// The subjects that the role allows publishing to; never empty.
-    #[must_use]
     pub fn subjects(&self) -> &[String] {
         &self.subjects
     }
@@ -204,7 +201,6 @@ impl Permissions {
         not name; allow subscribing only to a private prefix such as \"_INBOX_name.>\", and set that prefix in the client";
 
     /// Whether the user can receive responses to other clients, under the default prefix or under any prefix.
-    #[must_use]
     pub fn shares_inboxes(&self) -> bool {
         // `?` stands for a random token, which only a wildcard matches.
         [b"_INBOX.?".as_slice(), b"_INBOX.?.?", b"?.?", b"?.?.?"].into_iter().any(|inbox| {

@@ -52,9 +52,6 @@ impl Archive {
     }
 
     /// Reads a file.
-    ///
-    /// # Errors
-    /// As of [`Archive::read_json`].
     pub fn read_bytes(&self, file: &str) -> Result<Vec<u8>, Error> {
         let mut bytes = Vec::new();
         let mut zip = self.zip.lock().unwrap_or_else(PoisonError::into_inner);

@@ -31,14 +31,12 @@ struct Tag {
 
 impl Tags {
     /// An artifact of a server; `kind` is one of [`artifact`].
-    #[must_use]
     pub fn of_server(server: &ServerInfo, kind: &str) -> Self {
         let cluster = if server.cluster.is_empty() { NO_CLUSTER } else { &server.cluster };
         Self::default().with(CLUSTER, cluster).with(SERVER, &server.name).with(KIND, kind)
     }
 
     /// A file about the archive itself.
-    #[must_use]
     pub fn special(name: &str) -> Self {
         Self::default().with(SPECIAL, name)
     }
@@ -67,37 +65,30 @@ impl Tags {
     }
 
     /// Whether this is an artifact of a kind.
-    #[must_use]
     pub fn is(&self, kind: &str) -> bool {
         self.get(KIND) == Some(kind)
     }
 
     /// The account; `None` for a whole server.
-    #[must_use]
     pub fn account_name(&self) -> Option<&str> {
         self.get(ACCOUNT)
     }
 
     /// The stream, if it is about one.
-    #[must_use]
     pub fn stream_name(&self) -> Option<&str> {
         self.get(STREAM)
     }
 
-    /// The server.
-    #[must_use]
     pub fn server_name(&self) -> Option<&str> {
         self.get(SERVER)
     }
 
     /// The cluster; `None` for a server in none.
-    #[must_use]
     pub fn cluster_name(&self) -> Option<&str> {
         self.get(CLUSTER).filter(|name| *name != NO_CLUSTER)
     }
 
     /// The profile, if it is one.
-    #[must_use]
     pub fn profile_name(&self) -> Option<&str> {
         self.get(PROFILE_NAME)
     }

@@ -68,9 +68,6 @@ impl ArchiveWriter {
     }
 
     /// Adds a file as it is.
-    ///
-    /// # Errors
-    /// As of [`ArchiveWriter::add`].
     pub fn add_bytes(&mut self, tags: Tags, extension: &str, bytes: &[u8]) -> Result<(), Error> {
         let path = tags.path()?;
         let path = if tags.is_single() {

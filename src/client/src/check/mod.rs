@@ -26,7 +26,6 @@ pub enum CheckStatus {
 
 impl CheckStatus {
     /// The exit status of a plugin.
-    #[must_use]
     pub const fn exit_status(self) -> u8 {
         match self {
             Self::Ok => 0,
@@ -36,7 +35,6 @@ impl CheckStatus {
     }
 
     /// The word that a plugin prints.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Ok => "OK",
@@ -60,7 +58,6 @@ pub enum Bounds {
 
 impl Bounds {
     /// For limits of which the critical one may be below the warning: then large values are good.
-    #[must_use]
     pub fn of(warning: f64, critical: f64) -> Self {
         if critical != 0.0 && critical < warning { Self::AtLeast } else { Self::AtMost }
     }
@@ -72,7 +69,6 @@ pub struct Metric {
     /// What it is for people; not part of the machine forms but of Prometheus.
     #[serde(skip)]
     pub help: &'static str,
-    /// Its name.
     pub name: &'static str,
     /// What was measured.
     #[serde(serialize_with = "plain_number")]
@@ -122,7 +118,6 @@ pub struct Check {
 
 impl Check {
     /// A check without findings, which is OK; `suite` is the kind of check, `name` the thing checked.
-    #[must_use]
     pub fn new(suite: &'static str, name: impl Into<String>) -> Self {
         Self {
             status: CheckStatus::Ok,
@@ -163,19 +158,16 @@ impl Check {
     }
 
     /// The worst finding.
-    #[must_use]
     pub const fn status(&self) -> CheckStatus {
         self.status
     }
 
     /// The thing checked.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
     /// The measured values.
-    #[must_use]
     pub fn metrics(&self) -> &[Metric] {
         &self.metrics
     }
@@ -188,7 +180,6 @@ impl Check {
     }
 
     /// The line of a Nagios plugin, without a line break: state, name, findings, and the values behind a bar.
-    #[must_use]
     pub fn to_nagios(&self) -> String {
         let mut line = format!("{} {}", self.status.name(), one_line(&self.name));
         for (mark, texts) in [("Crit", &self.criticals), ("Warn", &self.warnings), ("OK", &self.oks)] {
@@ -211,13 +202,11 @@ impl Check {
     }
 
     /// Gauges in the text format of Prometheus, named `<namespace>_<suite>_<metric>` and sorted by that.
-    #[must_use]
     pub fn to_prometheus(&self, namespace: &str) -> String {
         Self::all_to_prometheus(std::slice::from_ref(self), namespace)
     }
 
     /// The gauges of several checks. The samples of one gauge stay together, since collectors reject a text that describes it twice.
-    #[must_use]
     pub fn all_to_prometheus(checks: &[Self], namespace: &str) -> String {
         let prefix = if namespace.is_empty() { String::new() } else { format!("{namespace}_") };
         let mut gauges: BTreeMap<String, Gauge> = BTreeMap::new();
@@ -300,13 +289,11 @@ pub struct Limits {
 
 impl Limits {
     /// Limits of a span, in seconds.
-    #[must_use]
     pub fn seconds(warning: Duration, critical: Duration) -> Self {
         Self { warning: warning.as_secs_f64(), critical: critical.as_secs_f64() }
     }
 
     /// Judges a span that should be short: at a limit it is exceeded.
-    #[must_use]
     pub fn judge_span(self, span: Duration) -> CheckStatus {
         let seconds = span.as_secs_f64();
         if self.critical != 0.0 && seconds >= self.critical {
@@ -354,7 +341,6 @@ impl Limits {
 pub struct ServerDemands {
     /// CPU in percent.
     pub cpu: Limits,
-    /// Memory in bytes.
     pub memory: Limits,
     /// Connections; may be inverted.
     pub connections: Limits,
@@ -364,7 +350,6 @@ pub struct ServerDemands {
     pub uptime: Limits,
     /// Time until certificates end, in seconds; critical below warning.
     pub certificate: Limits,
-    /// Whether clients must authenticate.
     pub is_auth_required: bool,
     /// Whether clients must use TLS.
     pub is_tls_required: bool,
@@ -375,25 +360,18 @@ pub struct ServerDemands {
 /// What a server said about itself, as far as its check needs it.
 #[derive(Clone, Debug, Default)]
 pub struct ServerFacts {
-    /// CPU in percent.
     pub cpu_percent: f64,
-    /// Memory in bytes.
     pub memory_bytes: u64,
-    /// Connections.
     pub connections: u64,
-    /// Subscriptions.
     pub subscriptions: u64,
-    /// Time since the start.
     pub uptime: Duration,
     /// The server's clock.
     pub now: Timestamp,
     /// Ends of certificates by listener, such as `server` or `cluster`.
     pub certificate_ends: Vec<(&'static str, Timestamp)>,
-    /// Whether clients must authenticate.
     pub is_auth_required: bool,
     /// Whether clients must use TLS.
     pub is_tls_required: bool,
-    /// Whether JetStream is on.
     pub has_jetstream: bool,
 }
 

@@ -24,9 +24,7 @@ const IDLE_MAX: Duration = Duration::from_secs(30);
 pub enum Cause {
     /// It has no leader.
     NoQuorum,
-    /// It is paused.
     Paused,
-    /// Its filter matches nothing.
     FilterMatchesNothing,
     /// It starts after the last message of the stream.
     StartsLater,
@@ -58,7 +56,6 @@ pub enum Cause {
 
 impl Cause {
     /// Whether the consumer needs something to change before it advances.
-    #[must_use]
     pub const fn is_obstacle(self) -> bool {
         !matches!(self, Self::Advancing | Self::CaughtUp | Self::SwitchIgnored)
     }
@@ -81,14 +78,12 @@ impl Reason {
     }
 
     /// Returns the reason for a consumer without a leader.
-    #[must_use]
     pub fn no_quorum(detail: &str) -> Self {
         let advice = "Start the offline servers; 'nats-rs doctor' names them.";
         Self::new(Cause::NoQuorum, format!("has no quorum or no leader: {detail}"), advice)
     }
 
     /// Returns the reason for a consumer whose filters match no stored message.
-    #[must_use]
     pub fn no_match(config: &ConsumerConfig, subjects: &[String]) -> Self {
         let (filters, subjects) = (listed(config.filters()), listed(subjects));
         let text = format!("has a filter that matches nothing: {filters}, while the stream has {subjects}");
@@ -97,14 +92,12 @@ impl Reason {
 }
 
 /// Whether so many messages wait for their acknowledgements that no others are delivered.
-#[must_use]
 pub fn is_at_ack_limit(info: &ConsumerInfo) -> bool {
     let limit = info.config.as_ref().and_then(ConsumerConfig::ack_pending_max);
     limit.is_some_and(|limit| info.num_ack_pending >= limit as u64)
 }
 
 /// Returns why a consumer is where it is, the main reason first. `info` must be its leader's report.
-#[must_use]
 pub fn reasons(
     stream: &StreamInfo,
     info: &ConsumerInfo,

@@ -63,7 +63,6 @@ pub struct Examiner {
 }
 
 /// Returns the options for a report of JetStream with everything that the rules read, except consumers.
-#[must_use]
 pub fn report_options() -> JszOptions {
     JszOptions { disk: true, ..Survey::stream_options() }
 }
@@ -125,7 +124,6 @@ impl RollCall {
     }
 
     /// Returns the names of the servers that did not respond, although others have a route or a meta group with them.
-    #[must_use]
     pub fn missing(&self) -> BTreeSet<&str> {
         let mut names: BTreeSet<&str> = BTreeSet::new();
         for topology in self.servers.iter().filter_map(|server| server.topology.as_ref()) {
@@ -181,16 +179,12 @@ impl Examiner {
     pub const INTERVAL: Duration = Duration::from_millis(500);
 
     /// Takes a connection of the system account.
-    #[must_use]
     pub const fn new(connection: Connection) -> Self {
         Self { connection, earlier: None }
     }
 
     /// Measures round trips for `interval`, observes the servers, and compares that with the observation before. The first
     /// call makes that one, too, unless `interval` is zero. Returns `None` if no server responds.
-    ///
-    /// # Errors
-    /// As of [`RollCall::take`].
     pub async fn examine(&mut self, interval: Duration) -> Result<Option<Diagnosis>, Error> {
         let connection = &self.connection;
         let mut roll_call = RollCall::take(connection, RollCall::PATIENCE).await?;

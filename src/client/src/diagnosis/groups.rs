@@ -21,7 +21,6 @@ pub enum MemberTrouble<'a> {
 
 /// Judges a member. A lag of up to `lag_max` entries is normal while clients write; 0 allows any. Unless more than
 /// [`LAG_ENTRIES_MAX`] are allowed, the age of the oldest missing entry counts too.
-#[must_use]
 pub fn member_trouble(
     state: PeerState,
     (lag, lag_ns): (u64, Option<u64>),

@@ -59,7 +59,6 @@ pub enum Severity {
 
 impl Severity {
     /// A sign that also works without colours.
-    #[must_use]
     pub const fn symbol(self) -> &'static str {
         match self {
             Self::Critical => "!!",
@@ -69,7 +68,6 @@ impl Severity {
     }
 
     /// The word for it in JSON.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Critical => "critical",
@@ -138,7 +136,6 @@ pub enum Rule {
 /// One problem.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// How bad it is.
     pub severity: Severity,
     /// The rule that has found it.
     pub rule: Rule,
@@ -194,7 +191,6 @@ pub struct Diagnosis {
 
 impl Diagnosis {
     /// Returns the number of findings that have this severity.
-    #[must_use]
     pub fn count(&self, severity: Severity) -> usize {
         self.findings.iter().filter(|finding| finding.severity == severity).count()
     }
@@ -220,7 +216,6 @@ impl Diagnosis {
 }
 
 /// Applies all rules.
-#[must_use]
 pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     let mut findings = Vec::new();
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {

@@ -27,17 +27,12 @@ pub enum Scope {
 /// The reports of one server.
 #[derive(Clone, Debug, Default)]
 pub struct ServerReports {
-    /// Its identity.
     pub info: ServerInfo,
     /// Whether the requests to all servers pass it.
     pub is_connected: bool,
-    /// Its routes and gateways.
     pub topology: Option<ServerTopology>,
-    /// Its settings and load.
     pub varz: Option<Varz>,
-    /// Its own health check.
     pub health: Option<Healthz>,
-    /// Its leafnode connections.
     pub leafz: Option<Leafz>,
     /// Its JetStream. [`Observation::new`] takes it out.
     pub jsz: Option<Jsz>,
@@ -83,7 +78,6 @@ pub struct Observation {
 
 impl Observation {
     /// Joins the reports of servers.
-    #[must_use]
     pub fn new(scope: Scope, mut servers: Vec<ServerReports>, accounts: Vec<AccountInfo>) -> Self {
         servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         let (mut answers, mut unsurveyed) = (Vec::new(), BTreeSet::new());
@@ -139,32 +133,27 @@ impl Observation {
     }
 
     /// Returns each stream with the figures of its leader.
-    #[must_use]
     pub fn streams(&self) -> &[LedStream] {
         &self.streams
     }
 
     /// Returns the streams of clusters with their replicas.
-    #[must_use]
     pub fn placed(&self) -> &[PlacedStream] {
         &self.placed
     }
 
     /// Whether it has only one server, which is configured for a cluster.
-    #[must_use]
     pub fn is_part_of_cluster(&self) -> bool {
         let mut reports = self.servers.iter().filter_map(|server| server.varz.as_ref());
         self.scope == Scope::OneServer && reports.any(|varz| varz.cluster.port != 0)
     }
 
     /// Whether a server of this name responded, or is a member of a meta group.
-    #[must_use]
     pub fn knows(&self, server: &str) -> bool {
         self.server(server).is_some() || self.metas.iter().any(|meta| meta.peer(server).is_some())
     }
 
     /// Returns its report of a stream from another observation.
-    #[must_use]
     pub fn stream(&self, other: &LedStream) -> Option<&LedStream> {
         fn key(stream: &LedStream) -> [&str; 3] {
             [&stream.place, &stream.account, &stream.info.config.name]

@@ -21,11 +21,9 @@ pub enum ObstacleKind {
 /// A group that needs one of the servers.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Obstacle {
-    /// Its kind.
     pub kind: ObstacleKind,
     /// What is affected, such as `stream APP > ORDERS`.
     pub group: String,
-    /// Why.
     pub reason: String,
     /// Whether it would be none if its followers had the latest entries, which they often lack for a moment under load.
     #[serde(skip)]
@@ -33,7 +31,6 @@ pub struct Obstacle {
 }
 
 /// Returns what would be unavailable without the `stopped` servers. Only members that are current count for a quorum.
-#[must_use]
 pub fn obstacles_to_stopping(now: &Observation, stopped: &[&str]) -> Vec<Obstacle> {
     let unread = |group: String| Obstacle {
         kind: ObstacleKind::Unread,

@@ -33,7 +33,6 @@ pub struct Storage {
 /// What a server stores.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct ServerStorage {
-    /// Its name.
     pub server: String,
     /// The bytes of streams in files.
     pub file_bytes: u64,
@@ -73,9 +72,7 @@ pub struct AccountStorage {
 pub struct StreamStorage {
     /// The readable name of its account.
     pub account: String,
-    /// Its name.
     pub stream: String,
-    /// Whether it is in memory.
     pub is_in_memory: bool,
     /// The bytes of its largest replica.
     pub bytes: u64,
@@ -99,7 +96,6 @@ struct Replica<'a> {
 
 impl Storage {
     /// Sums up a survey that lists streams with their configurations.
-    #[must_use]
     pub fn new(now: &Survey, earlier: Option<&Survey>) -> Self {
         let (mut servers, mut accounts, mut streams) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
         for (server, jsz) in now.servers() {
@@ -233,7 +229,6 @@ fn reserve(disk: StoreDisk) -> u64 {
 }
 
 /// Returns bytes per second with their sign, such as `+1.5 MiB/s`.
-#[must_use]
 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
 pub fn growth_text(rate: f64) -> String {
     match rate.abs() as u64 {

@@ -15,7 +15,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 const CONNECTING_MAX: Duration = Duration::from_secs(2);
 
 /// Returns how much of its limit of messages or bytes a stream uses, whichever is more; `None` without a limit.
-#[must_use]
 pub fn full_percent(config: &StreamConfig, state: &StreamState) -> Option<u64> {
     percent(state.messages, config.max_msgs).max(percent(state.bytes, config.max_bytes))
 }

@@ -70,7 +70,6 @@ const FUNCTIONS: [(&str, Function); 19] = [
 ];
 
 impl Function {
-    /// The function of this name.
     pub(super) fn of(name: &str) -> Option<Self> {
         FUNCTIONS.iter().find(|(known, _)| *known == name).map(|(_, function)| *function)
     }

@@ -36,17 +36,11 @@ pub enum ExpressionError {
     Syntax {
         /// Where, counted from 1.
         column: usize,
-        /// What is wrong there.
         problem: String,
     },
     /// It uses a name that means nothing here.
     #[error("unknown name {name}; available: {known}")]
-    NameUnknown {
-        /// The name.
-        name: String,
-        /// The names that there are.
-        known: String,
-    },
+    NameUnknown { name: String, known: String },
     /// It compares or computes what does not go together.
     #[error("{0}")]
     Mismatch(String),

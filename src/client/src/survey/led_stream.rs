@@ -26,7 +26,6 @@ pub struct LedStream {
     pub is_clustered: bool,
     /// The time of the report, by the clock of its server.
     pub now: Timestamp,
-    /// Its configuration and state.
     pub info: StreamInfo,
     /// The latency of its commits and the lag of its replicas, if its leader reports them.
     pub replication: Option<Replication>,
@@ -39,7 +38,6 @@ pub struct LedStream {
 pub struct LedConsumer {
     /// Whether the leader has reported it. If not, its backlog and its clients are unknown.
     pub is_led: bool,
-    /// Its configuration and state.
     pub info: ConsumerInfo,
 }
 
@@ -124,14 +122,12 @@ pub(crate) fn typed<T: DeserializeOwned>(json: &OrderedJson) -> Result<T, serde_
 
 impl LedStream {
     /// Returns its name with that of its account, as servers print it.
-    #[must_use]
     pub fn title(&self) -> String {
         let name = &self.info.config.name;
         if self.account_name.is_empty() { name.clone() } else { format!("{} > {name}", self.account_name) }
     }
 
     /// Returns the consumer with this name.
-    #[must_use]
     pub fn consumer(&self, name: &str) -> Option<&LedConsumer> {
         let index = self.consumers.binary_search_by(|consumer| consumer.info.name.as_str().cmp(name)).ok()?;
         self.consumers.get(index)

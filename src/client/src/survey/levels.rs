@@ -8,7 +8,6 @@ use monitor_api::MetaClusterInfo;
 /// The format levels of one meta group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Levels {
-    /// The level of the cluster.
     pub cluster: Level,
     /// The highest level that each member supports, by name.
     pub servers: BTreeMap<String, Level>,
@@ -26,14 +25,12 @@ impl Levels {
     }
 
     /// Returns what `meta upgrade` can do.
-    #[must_use]
     pub fn upgrade(&self) -> Upgrade {
         let members: Vec<_> = self.servers.iter().map(|(name, level)| (name.as_str(), *level)).collect();
         Upgrade::best(self.cluster, &members)
     }
 
     /// Returns a sentence for operators if some server supports a higher level than the cluster has.
-    #[must_use]
     pub fn advice(&self) -> Option<String> {
         match self.upgrade() {
             Upgrade::Unneeded(_) => None,

@@ -15,7 +15,6 @@ pub struct MetaGroup {
     pub domain: String,
     /// The name of the leader; empty if no server reports that it leads.
     pub leader: String,
-    /// The number of members.
     pub size: u64,
     /// The number of members that must agree.
     pub quorum_needed: u64,
@@ -33,7 +32,6 @@ pub struct MetaGroup {
     /// What these two follow from.
     #[serde(skip)]
     pub levels: Option<Levels>,
-    /// The members, by name.
     pub peers: Vec<MetaPeer>,
 }
 
@@ -46,7 +44,6 @@ pub struct MetaPeer {
     pub peer: String,
     /// Its cluster, if it responded.
     pub cluster: String,
-    /// Its state.
     pub state: PeerState,
     /// Entries that it lacks.
     pub lag: u64,
@@ -62,7 +59,6 @@ pub struct MetaPeer {
 
 impl Survey {
     /// Returns the meta groups, by domain.
-    #[must_use]
     pub fn meta_groups(&self) -> Vec<MetaGroup> {
         let mut domains: BTreeMap<&str, Vec<(&ServerInfo, &MetaClusterInfo)>> = BTreeMap::new();
         for (server, jsz) in &self.servers {
@@ -127,13 +123,11 @@ impl MetaGroup {
     }
 
     /// Returns the member with this name or peer ID.
-    #[must_use]
     pub fn peer(&self, name: &str) -> Option<&MetaPeer> {
         self.peers.iter().find(|peer| peer.name == name).or_else(|| self.peers.iter().find(|peer| peer.peer == name))
     }
 
     /// Returns the names of the members that are offline, or of those that are not.
-    #[must_use]
     pub fn names(&self, is_offline: bool) -> Vec<&str> {
         let peers = self.peers.iter().filter(|peer| (peer.state == PeerState::Offline) == is_offline);
         peers.map(|peer| peer.name.as_str()).collect()

@@ -52,7 +52,6 @@ pub enum PeerState {
 
 impl PeerState {
     /// Returns the state that a leader's report of a follower stands for.
-    #[must_use]
     pub fn of(peer: &jetstream_api::PeerInfo) -> Self {
         Self::reported(peer.offline, peer.pending, peer.current)
     }
@@ -67,13 +66,11 @@ impl PeerState {
     }
 
     /// Whether it leads or has all entries.
-    #[must_use]
     pub const fn is_current(self) -> bool {
         matches!(self, Self::Leader | Self::Current)
     }
 
     /// Returns a server's name for a list: a leader with `*`, a member that is not current with `!`, or with `?` if unknown.
-    #[must_use]
     pub fn marked(self, server: &str) -> String {
         match self {
             Self::Leader => format!("{server}*"),
@@ -108,7 +105,6 @@ pub struct Survey {
 
 impl Survey {
     /// Returns the options for a report with all streams and their groups.
-    #[must_use]
     pub fn stream_options() -> JszOptions {
         JszOptions {
             accounts: true,
@@ -123,13 +119,11 @@ impl Survey {
     }
 
     /// Returns the options for a report that names the groups of consumers, too.
-    #[must_use]
     pub fn group_options() -> JszOptions {
         JszOptions { consumer: true, config: false, ..Self::stream_options() }
     }
 
     /// Collects responses to `JSZ`.
-    #[must_use]
     pub fn new(answers: Vec<ServerAnswer<Jsz>>) -> Self {
         let responses = answers.len();
         let report = |answer: ServerAnswer<Jsz>| Some((answer.server, answer.report.ok().filter(|jsz| !jsz.disabled)?));
@@ -142,9 +136,6 @@ impl Survey {
     ///
     /// Servers count others for a while after those were killed or restarted. So the timeout is only waited for if a member
     /// is missing that no server reports as offline, or if `domain` has not responded.
-    ///
-    /// # Errors
-    /// As of [`ServerSource::ask`].
     pub async fn take(source: &ServerSource, options: &JszOptions, domain: Option<&str>) -> Result<Self, Error> {
         let any = ServerSelection::Matching(monitor_api::ServerFilter::default());
         let quick = Self::new(source.ask(ServerRequest::Jsz, options, &any, None).await?);
@@ -155,27 +146,21 @@ impl Survey {
     }
 
     /// Queries the servers again, without waiting for those that were missing.
-    ///
-    /// # Errors
-    /// As of [`ServerSource::ask`].
     pub async fn repeat(&self, source: &ServerSource, options: &JszOptions) -> Result<Self, Error> {
         Ok(Self::new(source.ask(ServerRequest::Jsz, options, &ServerSelection::All, Some(self.responses)).await?))
     }
 
     /// Whether no server responded.
-    #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.responses == 0
     }
 
     /// Returns the servers with JetStream that responded, by name.
-    #[must_use]
     pub fn servers(&self) -> &[(ServerInfo, Jsz)] {
         &self.servers
     }
 
     /// Returns the accounts that have replicated streams; the empty name stands for the system account.
-    #[must_use]
     pub fn accounts_with_groups(&self) -> BTreeSet<&str> {
         let accounts = self.servers.iter().flat_map(|(_, jsz)| &jsz.account_details);
         let has_group = |stream: &monitor_api::StreamDetail| {
@@ -186,9 +171,6 @@ impl Survey {
     }
 
     /// Queries the Raft groups of some accounts, or of all. The survey needs [`Survey::group_options`] to name their assets.
-    ///
-    /// # Errors
-    /// As of [`ServerSource::ask`].
     pub async fn query_groups(&self, source: &ServerSource, account: Option<&str>) -> Result<Vec<RaftGroup>, Error> {
         // In operator mode, the request takes the key of an account, and people know its name.
         let known = || self.servers.iter().flat_map(|(_, jsz)| &jsz.account_details);

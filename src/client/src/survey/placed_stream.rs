@@ -13,11 +13,8 @@ use super::{PeerState, Survey, member_name, nanos};
 pub struct PlacedStream {
     /// Its JetStream domain; empty without one.
     pub domain: String,
-    /// Its account.
     pub account: String,
-    /// Its name.
     pub name: String,
-    /// The name of its Raft group.
     pub raft_group: String,
     /// The configured number of replicas.
     pub num_replicas: u64,
@@ -41,9 +38,7 @@ pub struct PlacedStream {
 /// The replica of a stream on one server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct StreamReplica {
-    /// The name of the server.
     pub server: String,
-    /// Its state.
     pub state: PeerState,
     /// Entries that it lacks.
     pub lag: u64,
@@ -61,13 +56,9 @@ pub struct StreamReplica {
 /// What a replica stores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ReplicaContent {
-    /// The number of messages.
     pub messages: u64,
-    /// Their bytes.
     pub bytes: u64,
-    /// The first sequence.
     pub first_seq: u64,
-    /// The last sequence.
     pub last_seq: u64,
 }
 
@@ -82,7 +73,6 @@ impl Survey {
     /// Returns the streams of clustered servers, by domain, account and name. It needs [`Survey::stream_options`].
     ///
     /// nats-server does not list its assignments, so its streams are missing if none of their servers responds.
-    #[must_use]
     pub fn streams(&self) -> Vec<PlacedStream> {
         let mut streams: BTreeMap<[&str; 3], Reports<'_>> = BTreeMap::new();
         let leaders: BTreeMap<_, _> = self.meta_groups().into_iter().map(|meta| (meta.domain, meta.leader)).collect();
@@ -175,13 +165,11 @@ pub(crate) fn number(object: &OrderedJson, name: &str) -> u64 {
 
 impl PlacedStream {
     /// Returns its name with that of its account, as servers print it.
-    #[must_use]
     pub fn title(&self) -> String {
         format!("{} > {}", self.account, self.name)
     }
 
     /// Returns the replica on a server.
-    #[must_use]
     pub fn replica(&self, server: &str) -> Option<&StreamReplica> {
         self.replicas.iter().find(|replica| replica.server == server)
     }
@@ -189,7 +177,6 @@ impl PlacedStream {
     /// Returns the servers whose replicas are current and yet store something else than the leader's.
     ///
     /// Servers do not respond at the same moment, so only replicas that have not changed since `earlier` are compared.
-    #[must_use]
     pub fn diverged(&self, earlier: &Self) -> Vec<&str> {
         let settled = |server: &str| {
             let (now, before) = (self.replica(server)?, earlier.replica(server)?);

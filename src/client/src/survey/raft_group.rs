@@ -11,11 +11,9 @@ use super::{PeerState, Survey, member_name, nanos};
 /// A Raft group. Its figures are those of the leader, or else of the member with the longest log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct RaftGroup {
-    /// Its name.
     pub group: String,
     /// Its JetStream domain; empty without one.
     pub domain: String,
-    /// Its account.
     pub account: String,
     /// The stream that it belongs to; empty for the meta group.
     pub stream: String,
@@ -23,11 +21,8 @@ pub struct RaftGroup {
     pub consumer: String,
     /// The name of the leader; empty without one.
     pub leader: String,
-    /// The term.
     pub term: u64,
-    /// The last committed entry.
     pub committed: u64,
-    /// The last applied entry.
     pub applied: u64,
     /// The number of entries in the log.
     pub log_entries: u64,
@@ -46,7 +41,6 @@ pub struct RaftMember {
     pub server: String,
     /// Its peer ID.
     pub peer: String,
-    /// Its state.
     pub state: PeerState,
     /// Committed entries that it has not acknowledged to the leader.
     pub lag: u64,
@@ -69,7 +63,6 @@ pub struct RaftMember {
 
 impl Survey {
     /// Joins responses to `RAFTZ`; the meta groups come first. `is_complete`: whether all servers were queried.
-    #[must_use]
     pub fn groups(&self, reports: &[(ServerInfo, Raftz)], is_complete: bool) -> Vec<RaftGroup> {
         let mut assets: BTreeMap<&str, (&str, &str)> = BTreeMap::new();
         let mut measured = BTreeMap::new();
@@ -181,14 +174,11 @@ impl RaftGroup {
         }
     }
 
-    /// Whether it is a meta group.
-    #[must_use]
     pub fn is_meta(&self) -> bool {
         self.group == META_GROUP
     }
 
     /// Returns what it replicates: `meta`, `ORDERS` or `ORDERS > billing`.
-    #[must_use]
     pub fn asset(&self) -> String {
         match (self.is_meta(), self.consumer.as_str()) {
             (true, _) => "meta".to_owned(),
@@ -198,13 +188,11 @@ impl RaftGroup {
     }
 
     /// Returns the largest lag of a member.
-    #[must_use]
     pub fn lag(&self) -> u64 {
         self.members.iter().map(|member| member.lag).max().unwrap_or(0)
     }
 
     /// Returns the names of the members, marked as by [`PeerState::marked`].
-    #[must_use]
     pub fn marked_members(&self) -> String {
         self.members.iter().map(|member| member.state.marked(&member.server)).collect::<Vec<_>>().join(", ")
     }

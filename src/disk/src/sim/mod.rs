@@ -86,13 +86,11 @@ pub struct SimDisk {
 
 impl SimDisk {
     /// An empty disk; `seed` decides the sizes of short reads and writes.
-    #[must_use]
     pub fn new(seed: u64) -> Self {
         Self::with_open_files(seed, OpenFiles::new(usize::MAX, usize::MAX))
     }
 
     /// The same with limits for open files.
-    #[must_use]
     pub fn with_open_files(seed: u64, open_files: Arc<OpenFiles>) -> Self {
         Self { state: Arc::new(Mutex::new(State::new(seed))), open_files }
     }
@@ -107,14 +105,12 @@ impl SimDisk {
     }
 
     /// The bytes that programs see in a file.
-    #[must_use]
     pub fn contents(&self, path: &Path) -> Option<Vec<u8>> {
         let state = self.state();
         state.inode_at(path).map(|inode| inode.seen().to_vec())
     }
 
     /// All files with the bytes that programs see, sorted by path.
-    #[must_use]
     pub fn files(&self) -> Vec<(PathBuf, Vec<u8>)> {
         self.state().files()
     }
@@ -162,19 +158,16 @@ impl SimDisk {
     }
 
     /// How many changing operations (writes, truncations, syncs, renames, removals, creations) were tried.
-    #[must_use]
     pub fn changes(&self) -> u64 {
         self.state().changes
     }
 
     /// How many bytes were read so far.
-    #[must_use]
     pub fn bytes_read(&self) -> u64 {
         self.state().bytes_read
     }
 
     /// The changing operations so far, with the path of each.
-    #[must_use]
     pub fn history(&self) -> Vec<(Operation, PathBuf)> {
         self.state().history.clone()
     }
@@ -187,13 +180,11 @@ impl SimDisk {
     }
 
     /// Whether the machine has stopped.
-    #[must_use]
     pub fn is_crashed(&self) -> bool {
         self.state().crashed
     }
 
     /// The disk that is found when the machine comes up again. This one stays as it is.
-    #[must_use]
     pub fn after_crash(&self, outcome: CrashOutcome) -> Self {
         let open_files = OpenFiles::new(usize::MAX, usize::MAX);
         Self { state: Arc::new(Mutex::new(self.state().after_crash(outcome))), open_files }

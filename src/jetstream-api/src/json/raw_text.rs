@@ -74,7 +74,6 @@ macro_rules! words {
             pub const ALL: &[Self] = &[Self::$first, $(Self::$variant,)*];
 
             /// The word on the wire.
-            #[must_use]
             pub const fn as_str(self) -> &'static str {
                 match self {
                     Self::$first => $first_word,
@@ -83,7 +82,6 @@ macro_rules! words {
             }
 
             /// The value that a word stands for.
-            #[must_use]
             pub fn from_word(word: &str) -> Option<Self> {
                 match word {
                     $first_word $(| $also)? => Some(Self::$first),

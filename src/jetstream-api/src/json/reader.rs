@@ -28,9 +28,6 @@ pub fn decode<T: DeserializeOwned + Default>(
 }
 
 /// Reads an object strictly whose fields belong to a shape, but for the field `beside`, which somebody else reads.
-///
-/// # Errors
-/// As [`decode`].
 pub(crate) fn decode_all_but<T: DeserializeOwned + Default>(
     text: &[u8],
     name: &'static str,
@@ -61,9 +58,6 @@ pub fn decode_whole<T: DeserializeOwned>(text: &[u8], name: &'static str) -> Res
 }
 
 /// Reads an object whose fields belong to a shape, but for the flag `beside`, which stands among them.
-///
-/// # Errors
-/// As [`decode`].
 pub(crate) fn decode_beside<T: DeserializeOwned + Default>(
     text: &[u8],
     name: &'static str,
@@ -119,9 +113,6 @@ pub(crate) type Members<'a> = Vec<(String, &'a str)>;
 
 /// Reads a shape whose fields are spread over several structs, such as an answer's envelope and its content: what the
 /// shape doesn't know is skipped, and a text that holds no object leaves everything at its default.
-///
-/// # Errors
-/// As [`decode`].
 pub fn decode_fields<T: DeserializeOwned + Default>(text: &[u8], name: &'static str) -> Result<T, JsonProblem> {
     decode(text, name, Strictness::Lenient)
 }

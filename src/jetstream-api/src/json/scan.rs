@@ -237,7 +237,6 @@ fn quote_byte(byte: u8) -> String {
 }
 
 /// A text in double quotes with Go's escapes (`%q`).
-#[must_use]
 pub fn go_quote(text: &str) -> String {
     let mut out = String::with_capacity(text.len() + 2);
     out.push('"');

@@ -11,7 +11,6 @@ use serde_json::ser::{Formatter, Serializer};
 ///
 /// # Panics
 /// Never for the shapes of this crate: they hold nothing that JSON cannot say.
-#[must_use]
 pub fn encode<T: Serialize + ?Sized>(value: &T) -> Vec<u8> {
     let mut out = Vec::with_capacity(256);
     value.serialize(&mut Serializer::with_formatter(&mut out, GoFormatter)).expect("shapes are plain data");

@@ -32,7 +32,6 @@ const SPAN_MIN: Nanos = Nanos::from_millis(100);
 /// What a check has to know besides the configuration.
 #[derive(Clone, Copy)]
 pub struct StreamContext<'a> {
-    /// The server's limits.
     pub server: ServerLimits,
     /// The account's limits, those of the right tier.
     pub account: AccountLimits,
@@ -67,9 +66,6 @@ pub(crate) fn refuse_if(is_wrong: bool, reason: &str) -> Result<(), ApiError> {
 /// Checks a request to create a stream and completes its configuration; `name` is the one in the subject.
 ///
 /// It is [`check_stream_create_request`] and [`check_stream`] in one, for who has no limits to check in between.
-///
-/// # Errors
-/// What the client is told.
 pub fn check_stream_create(
     request: &StreamConfigRequest,
     name: &str,
@@ -84,9 +80,6 @@ pub fn check_stream_create(
 /// What is left to the caller, in this order: the account's and server's room, [`check_stream`], more than one replica on a
 /// single server (10074), an existing stream of the name, [`check_upstream_filters`], and subjects that overlap with other
 /// streams (10065).
-///
-/// # Errors
-/// What the client is told.
 pub fn check_stream_create_request(request: &StreamConfigRequest, name: &str) -> Result<StreamConfig, ApiError> {
     let config = &request.config;
     if config.name != name {

@@ -55,7 +55,6 @@ impl Meta {
     }
 
     /// Returns how this server stands with the JetStream of a hub.
-    #[must_use]
     pub fn hub_standing(&self) -> HubStanding {
         match self.hub_conflict.as_ref().or(self.rejection()) {
             Some(conflict) => HubStanding::Conflict(conflict.clone()),

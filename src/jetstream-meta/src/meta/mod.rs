@@ -142,25 +142,21 @@ impl Meta {
     }
 
     /// Returns the cluster that this server belongs to or joins.
-    #[must_use]
     pub fn cluster_id(&self) -> Option<ClusterId> {
         self.discovery.head.as_ref().map(|head| head.cluster)
     }
 
     /// Returns the applied metadata, for monitoring only: it may be older than in the last incarnation.
-    #[must_use]
     pub fn metadata(&self) -> &ClusterMetadata {
         &self.replica.metadata
     }
 
     /// Returns the local peer, unless this server has left the meta group.
-    #[must_use]
     pub fn local_peer(&self) -> Option<&LocalPeer> {
         self.replica.local_peer.as_ref()
     }
 
     /// Describes the meta group.
-    #[must_use]
     pub fn status(&self, turn: MetaContext<'_>) -> MetaStatus {
         let member_state = match &self.shown.obstacle {
             Some(obstacle) => obstacle.clone(),
@@ -241,7 +237,6 @@ impl Meta {
     /// This server's metadata is not enough. Two followers can commit and apply an entry while the leader still syncs it. The
     /// leader decides whether a stream exists, and would deny that to the client's next request. It responds to
     /// [`StreamReport::Restored`] only after it has published the result, and a later leader starts with all committed entries.
-    #[must_use]
     pub fn has_finished_restore(&self, stream: StreamId) -> bool {
         self.replica.metadata.stream(stream).is_some_and(|record| record.phase != Phase::Restoring)
             && !self.outbox.has_report(stream, &StreamReport::Restored)
@@ -264,7 +259,6 @@ impl Meta {
     }
 
     /// Returns when [`Self::poll_output`] must be called without an input.
-    #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         let local_peer = self.replica.local_peer.as_ref()?.next_deadline();
         let leader = self.leader.as_ref().map(MetaLeader::next_deadline);

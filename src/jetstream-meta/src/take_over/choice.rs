@@ -42,7 +42,6 @@ pub struct Beginning<'a> {
     pub assigned: &'a Assigned,
     /// Whether its configuration differs from the one that this server knew.
     pub is_changed: bool,
-    /// All consumers.
     pub consumers: Vec<ChosenConsumer<'a>>,
     /// The consumers that were deleted after this server had stopped.
     pub deleted: Vec<&'a str>,
@@ -53,7 +52,6 @@ pub struct Beginning<'a> {
 /// A consumer with its best state.
 #[derive(Debug, PartialEq, Eq)]
 pub struct ChosenConsumer<'a> {
-    /// Its name.
     pub name: &'a str,
     /// Its latest assignment.
     pub assigned: &'a Assigned,
@@ -65,7 +63,6 @@ pub struct ChosenConsumer<'a> {
 
 impl Inventories {
     /// Begins with the inventory of this server.
-    #[must_use]
     pub fn new(own: ServerId, name: &str, inventory: Inventory) -> Self {
         let known = Known { name: name.to_owned(), peer: short_hash(name), inventory };
         Self { own, known: [(own, known)].into() }
@@ -80,13 +77,11 @@ impl Inventories {
     }
 
     /// Returns the inventory of this server.
-    #[must_use]
     pub fn own(&self) -> &Inventory {
         &self.known.get(&self.own).expect("it is never removed").inventory
     }
 
     /// Whether there is one of every server of the old cluster.
-    #[must_use]
     pub fn is_complete(&self) -> bool {
         let servers = self.latest().servers.len();
         servers > 0 && self.known.len() >= servers
@@ -97,7 +92,6 @@ impl Inventories {
     /// A replica whose log has a known end contains that whole log, committed or not. If another one ends in a later term, that has
     /// all committed entries, and the rest may have been replaced. Among the others, the last sequence counts before the end of
     /// the log, because that end is unknown where the log could not be applied.
-    #[must_use]
     pub fn choose(&self, account: &str, name: &str) -> Option<Choice<'_>> {
         let own = self.own().stream(account, name)?;
         let Some(latest) = self.latest().stream(account, name).filter(|it| it.assigned.is_same_asset(&own.assigned))

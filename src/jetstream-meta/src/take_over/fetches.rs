@@ -30,7 +30,6 @@ pub enum InventoryMessage {
     Want(u64),
     /// The response.
     Part {
-        /// Where it begins.
         offset: u64,
         /// The length of the whole inventory; 0 if the sender has none.
         total: u64,
@@ -46,13 +45,11 @@ variants! { InventoryMessage:
 
 impl InventoryMessage {
     /// Returns its bytes.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         encode(self)
     }
 
     /// Reverses [`Self::encode`]; `None` for any other message.
-    #[must_use]
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         Self::read(&mut Cursor::new(bytes)).ok()
     }
@@ -128,7 +125,6 @@ impl Fetches {
     }
 
     /// Whether the inventory of a connected server is still to be expected.
-    #[must_use]
     pub fn is_waiting(&self, connected: &[ServerId], now: Moment) -> bool {
         connected.iter().any(|server| match self.0.get(server) {
             Some(Fetch::Running { progress_at, .. }) => now < *progress_at + SILENCE_MAX,

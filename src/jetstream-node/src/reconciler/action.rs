@@ -58,7 +58,6 @@ pub enum Action {
 /// A stream that runs on this server.
 #[derive(Clone, Copy, Debug)]
 pub struct RunningStream {
-    /// When it was created.
     pub created: Timestamp,
     /// See [`StreamRunner::logged_as`](crate::StreamRunner::logged_as).
     pub logged_as: Option<StreamId>,
@@ -91,15 +90,9 @@ pub trait LocalState {
     fn running(&mut self) -> Option<RunningStream>;
 
     /// Reads the files, as [`StoredStream::read`].
-    ///
-    /// # Errors
-    /// The disk fails.
     fn files(&self) -> Result<Option<StoredStream>, store::Error>;
 
     /// Reads the last sequence in the files, as [`Storage::last_sequence`](crate::Storage::last_sequence).
-    ///
-    /// # Errors
-    /// The disk fails.
     fn last_sequence(&self, config: &StreamConfig) -> Result<u64, store::Error>;
 
     /// Whether a stream has Raft logs that no runner has taken.
@@ -127,7 +120,6 @@ pub trait LocalState {
 /// Returns the report that follows [`Action::Create`].
 ///
 /// The report lets the meta leader confirm the creation. Before the commit, a power failure could still take the files away.
-#[must_use]
 pub fn creation_report(record: &StreamRecord, is_committed: bool) -> StreamReport {
     if is_committed {
         StreamReport::Serving { config_version: record.config_version }

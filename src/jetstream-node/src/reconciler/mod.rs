@@ -117,7 +117,6 @@ pub struct ReconcileRound {
     pub reviews_quorums: bool,
     /// The reports to send to the meta leader.
     pub reports: Vec<(StreamId, StreamReport)>,
-    /// The names to reconcile.
     pub names: Vec<StreamName>,
 }
 
@@ -150,7 +149,6 @@ impl Idle {
 
 impl StaleLogs {
     /// Whether the logs of this stream that no runner has taken are removed.
-    #[must_use]
     pub fn contains(&self, stream: StreamId) -> bool {
         let dropped = self.metadata.dropped(stream).filter(|dropped| dropped.releases(self.own));
         dropped.is_some_and(|dropped| !self.faulty.contains(&(Arc::clone(&dropped.account), dropped.name.clone())))
@@ -237,20 +235,17 @@ impl Reconciler {
 /// Rounds.
 impl Reconciler {
     /// Whether any metadata was published. No round runs before that.
-    #[must_use]
     pub fn has_metadata(&self) -> bool {
         self.has_metadata
     }
 
     /// Whether a round is due now. Otherwise the next one is due at [`Self::next_retry`].
-    #[must_use]
     pub fn has_work(&self) -> bool {
         let Work { streams, names, accounts } = &self.work;
         self.has_metadata && !(self.has_started && streams.is_empty() && names.is_empty() && accounts.is_empty())
     }
 
     /// Returns when idle names are tried again.
-    #[must_use]
     pub fn next_retry(&self) -> Moment {
         self.retry_at
     }
@@ -389,25 +384,21 @@ impl Reconciler {
 /// Questions.
 impl Reconciler {
     /// Whether the first round has ended.
-    #[must_use]
     pub fn has_started(&self) -> bool {
         self.has_started
     }
 
     /// Whether the first round has ended, and no offer waits for its response.
-    #[must_use]
     pub fn has_settled(&self) -> bool {
         self.has_started && !self.idle.values().any(Idle::is_being_adopted)
     }
 
     /// Whether this server is new in the cluster, and the streams on its disk are not adopted or refused yet.
-    #[must_use]
     pub fn is_adopting(&self) -> bool {
         self.is_adopting
     }
 
     /// Returns the names under which no stream runs, although one should or has files.
-    #[must_use]
     pub fn idle(&self) -> &BTreeMap<StreamName, Idle> {
         &self.idle
     }
@@ -416,7 +407,6 @@ impl Reconciler {
     ///
     /// They must be an orphan by the latest metadata too. The cluster may still accept an open offer, and the stream would then
     /// start empty.
-    #[must_use]
     pub fn is_unused(&self, stored: &StoredStream, metadata: &ClusterMetadata, own: ServerId) -> bool {
         matches!(self.idle.get(&(stored.account.as_str().into(), stored.name.clone())), Some(Idle::Orphan(_)))
             && stored.adoption.is_none()
@@ -425,7 +415,6 @@ impl Reconciler {
 
     /// Returns why a stream that is assigned to this server does not run, once that is known; also why this version cannot run a
     /// stream of other servers.
-    #[must_use]
     pub fn fault_of(&self, record: &StreamRecord) -> Option<String> {
         if let Some(unsupported) = &record.unsupported {
             return Some(unsupported.reason.clone());
@@ -443,13 +432,11 @@ impl Reconciler {
 ///
 /// Ending a stream waits for the disk, so it may come long after the cluster has confirmed the deletion. Until then the stream
 /// would acknowledge messages, which are lost with it. The response to a deletion waits until the live servers have the metadata.
-#[must_use]
 pub fn retires(metadata: &ClusterMetadata, stream: StreamId) -> bool {
     metadata.stream(stream).is_none()
 }
 
 /// Returns the name under which a stream is reconciled.
-#[must_use]
 pub fn name_of(record: &StreamRecord) -> StreamName {
     (Arc::clone(&record.account), record.name().to_owned())
 }

@@ -97,7 +97,6 @@ impl Reconciliation {
     }
 
     /// Returns the name.
-    #[must_use]
     pub fn name(&self) -> &StreamName {
         &self.name
     }

@@ -57,7 +57,6 @@ struct Running {
 /// A memory stream of a nats-server that this server has offered.
 #[derive(Clone, Debug)]
 pub struct MemoryStream {
-    /// When it was created.
     created: Timestamp,
     /// The consumers that are still to be created.
     consumers: Vec<ConsumerConfig>,
@@ -144,7 +143,6 @@ impl TakeOver {
     }
 
     /// Whether the consumers of a memory stream are still to be created.
-    #[must_use]
     pub fn has_consumers_to_create(&self) -> bool {
         !self.memory_streams.is_empty()
     }
@@ -235,7 +233,6 @@ pub(super) fn decide(
 
 impl MemoryStream {
     /// Returns the stream that the cluster has made of it, if this server serves that.
-    #[must_use]
     pub fn served_as(
         &self,
         name: &StreamName,

@@ -6,7 +6,6 @@ use super::{Role, StreamRunner};
 
 impl StreamRunner {
     /// Returns its replica.
-    #[must_use]
     pub fn replica(&self) -> Option<&jetstream_replica::StreamReplica> {
         if let Role::Replicated(replicated) = &self.role { Some(&replicated.replica) } else { None }
     }

@@ -89,7 +89,6 @@ pub enum RunnerInput {
 pub enum Progress<T> {
     /// Pass the next input to the runner, and repeat the command.
     Waits,
-    /// It is done.
     Done(T),
 }
 
@@ -103,7 +102,6 @@ impl Reason {
 }
 
 /// Returns the error that a client receives if a leadership ends before its request is done.
-#[must_use]
 pub fn not_leading() -> ApiError {
     ErrorCode::ClusterNotAvail.error()
 }
@@ -111,7 +109,6 @@ pub fn not_leading() -> ApiError {
 /// Opening and rounds.
 impl StreamRunner {
     /// Returns the runner of a new standalone stream. Nothing leads to it before [`Self::start`].
-    #[must_use]
     pub fn new(stream: Stream) -> Self {
         let unopened = Self::unopened(stream.config().storage);
         let mut standalone = Standalone::new(Box::new(stream));
@@ -122,7 +119,6 @@ impl StreamRunner {
     }
 
     /// Returns a runner for [`Self::open_standalone`] or [`Self::open_replica`].
-    #[must_use]
     pub fn unopened(storage: StorageType) -> Self {
         let (tenure, waiters) = Default::default();
         Self {
@@ -136,9 +132,6 @@ impl StreamRunner {
     }
 
     /// Opens a standalone stream from its files, with its consumers. Nothing leads to it before [`Self::start`]. A round must follow.
-    ///
-    /// # Errors
-    /// As [`OpenedStream::from_disk`].
     pub fn open_standalone(
         &mut self,
         (config, created): (StreamConfig, Timestamp),
@@ -463,7 +456,6 @@ impl StreamRunner {
     }
 
     /// Returns the consumers that cannot run, each with the reason.
-    #[must_use]
     pub fn offline_consumers(&self) -> BTreeMap<String, String> {
         match &self.role {
             Role::Standalone(standalone) => standalone.offline_consumers.clone(),
@@ -581,7 +573,6 @@ impl StreamRunner {
 /// Changes of the role.
 impl StreamRunner {
     /// Returns the stream's ID if it has Raft logs on this server that it has taken and not removed.
-    #[must_use]
     pub fn logged_as(&self) -> Option<StreamId> {
         self.logged_as
     }

@@ -55,7 +55,6 @@ pub(crate) struct Profile {
     pub(crate) acks_all: bool,
     /// The `MaxDeliver` of the consumers.
     pub(crate) deliver_max: Option<u64>,
-    /// Their switches.
     pub(crate) order_by: Option<&'static str>,
     pub(crate) has_dead_letters: bool,
 }

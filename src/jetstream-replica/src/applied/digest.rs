@@ -40,7 +40,6 @@ pub(crate) fn hash(parts: &[&[u8]]) -> u64 {
 
 impl Digest {
     /// Whether two replicas differ after the same entry.
-    #[must_use]
     pub fn contradicts(&self, other: &Self) -> bool {
         self.index == other.index
             && (self.hash != other.hash || self.state.zip(other.state).is_some_and(|(a, b)| a != b))
@@ -55,7 +54,6 @@ impl Digests {
 
 impl Applied {
     /// The digest of the present state. It takes time for each gap between messages and each pending acknowledgement.
-    #[must_use]
     pub fn digest(&self) -> Digest {
         let (state, mut bytes) = (self.store.state(), Vec::new());
         for number in [state.msgs, state.bytes, state.first_seq, state.last_seq] {
@@ -72,7 +70,6 @@ impl Applied {
     }
 
     /// The digest at the last [`Change::Check`](crate::Change::Check) since the replica was opened.
-    #[must_use]
     pub fn checked(&self) -> Option<Digest> {
         self.digests.checked
     }

@@ -78,11 +78,8 @@ struct Failure(String);
 /// A consumer of a replica.
 #[derive(Debug)]
 pub struct AppliedConsumer {
-    /// Its name.
     pub name: String,
-    /// When it was created.
     pub created: Timestamp,
-    /// Its configuration.
     pub json: Vec<u8>,
     /// The times of the entries that this replica has applied; snapshots do not contain them.
     pub last_active: store::LastActive,
@@ -93,13 +90,11 @@ pub struct AppliedConsumer {
 
 impl AppliedConsumer {
     /// What was delivered and acknowledged.
-    #[must_use]
     pub fn state(&self) -> &ConsumerState {
         self.store.state()
     }
 
     /// Whether it continues from that state, instead of starting by its policy.
-    #[must_use]
     pub fn has_state(&self) -> bool {
         self.store.has_state()
     }
@@ -193,9 +188,6 @@ impl Clone for AppliedConsumer {
 
 impl Applied {
     /// A replica before the first entry of its log, without consumers and message IDs. The store must have the limits of `config`.
-    ///
-    /// # Errors
-    /// The store fails.
     pub fn new(config: StreamConfig, mut store: Box<dyn ReplicaStore>) -> Result<Self, LocalFault> {
         store.begin_applying()?;
         Ok(Self {
@@ -234,7 +226,6 @@ impl Applied {
     }
 
     /// Returns the lowest level that can express the state.
-    #[must_use]
     pub fn level(&self) -> level::Level {
         if self.lineage.last().is_some() || self.consumers.values().any(|consumer| consumer.skipped_to > 0) {
             return level::Level::THIRD;
@@ -244,7 +235,6 @@ impl Applied {
     }
 
     /// Whether a round that fills several entries waits for its last one.
-    #[must_use]
     pub fn has_incomplete_round(&self) -> bool {
         !self.incomplete.is_empty()
     }
@@ -440,7 +430,6 @@ impl Applied {
 
     /// Whether the store has exactly the messages that follow from the entries. That is not the case while it is being
     /// repaired.
-    #[must_use]
     pub fn is_exact(&self) -> bool {
         self.inexact_index.is_none() && self.store.missing().is_none()
     }
@@ -464,25 +453,21 @@ impl Applied {
     }
 
     /// The last entry that was applied, or that waits for the rest of its round.
-    #[must_use]
     pub fn last(&self) -> EntryId {
         self.last
     }
 
     /// The last entry that is not part of an incomplete round: the state is the one after it.
-    #[must_use]
     pub fn settled(&self) -> EntryId {
         self.settled
     }
 
     /// The time of the last round.
-    #[must_use]
     pub fn time(&self) -> Timestamp {
         self.time
     }
 
     /// The stream's configuration.
-    #[must_use]
     pub fn config(&self) -> &StreamConfig {
         &self.config
     }
@@ -495,13 +480,10 @@ impl Applied {
     }
 
     /// The version that the configuration has in the meta log; `None` before the first leader has recorded it.
-    #[must_use]
     pub fn config_version(&self) -> Option<u64> {
         self.config_version
     }
 
-    /// The messages.
-    #[must_use]
     pub fn store(&self) -> &dyn ReplicaStore {
         self.store.as_ref()
     }
@@ -522,7 +504,6 @@ impl Applied {
     }
 
     /// Why the replica has stopped, if it has.
-    #[must_use]
     pub fn failure(&self) -> Option<String> {
         self.failure.as_ref().map(|failure| failure.0.clone()).or_else(|| self.store.failure())
     }

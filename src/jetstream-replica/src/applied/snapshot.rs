@@ -49,7 +49,6 @@ const INEXACT: u8 = 0x80;
 /// The Raft group whose log a snapshot refers to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Group {
-    /// Its number.
     pub number: u64,
     /// Its members after the snapshot's entry, as the group encodes them.
     pub members: Vec<u8>,
@@ -57,7 +56,6 @@ pub struct Group {
 
 impl Group {
     /// The group and members of a Raft snapshot.
-    #[must_use]
     pub fn of(snapshot: &raft_group::RaftSnapshot) -> Self {
         let mut members = Vec::new();
         snapshot.membership.encode(&mut members);
@@ -118,7 +116,6 @@ impl SnapshotPace {
 impl Applied {
     /// Whether a snapshot is due because of the entries since the last one, or because removed and erased messages wait for it. The
     /// owner also makes one before the first entry, when the log needs space, and before a catch-up. A stream in memory has none.
-    #[must_use]
     pub fn is_snapshot_due(&self, now: Moment) -> bool {
         let SnapshotPace { entry_bytes, started_at, len, ref making, .. } = self.snapshots;
         let waiting = self.store.blocks_awaiting_snapshot();
@@ -341,19 +338,16 @@ impl FoundSnapshot {
     }
 
     /// The snapshot as its group knows it; `None` if it was made before the replica knew its group.
-    #[must_use]
     pub fn raft_snapshot(&self) -> Option<raft_group::RaftSnapshot> {
         self.group.raft_snapshot(self.entry)
     }
 
     /// What the snapshot says about the messages.
-    #[must_use]
     pub fn stored(&self) -> &StoreSnapshot {
         &self.snapshot
     }
 
     /// The consumers with their slots, oldest first.
-    #[must_use]
     pub fn consumers(&self) -> &[(u64, AppliedConsumer)] {
         &self.rest.consumers
     }

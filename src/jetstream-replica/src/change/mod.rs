@@ -66,7 +66,6 @@ pub struct StreamEntry<'a> {
 pub enum Change<'a> {
     /// Stores a message.
     Append {
-        /// The message.
         message: NewMessage<'a>,
         /// Its sequence and time in a mirror; otherwise it gets the next sequence and the entry's time.
         place: Option<(u64, Timestamp)>,
@@ -75,7 +74,6 @@ pub enum Change<'a> {
     Time(Timestamp),
     /// Uses up sequences.
     Skip {
-        /// How many.
         count: u64,
         /// When; in a mirror, a time of its origin.
         time: Timestamp,
@@ -88,7 +86,6 @@ pub enum Change<'a> {
     Expire {
         /// The time by which they have expired.
         time: Timestamp,
-        /// The maximum count.
         msgs_max: u64,
         /// The last message that the leader could see; later ones might need a delete marker.
         last_seq: u64,
@@ -120,7 +117,6 @@ pub enum Change<'a> {
     Check,
     /// Sets how far a fast batch is stored after this round; see [`jetstream::FastBatchProgress`].
     FastBatch {
-        /// Its ID.
         id: &'a [u8],
         /// The reply subject of its first message.
         reply: &'a [u8],
@@ -135,9 +131,7 @@ pub enum Change<'a> {
     PutConsumer {
         /// The number by which later changes name it.
         slot: u64,
-        /// When it was created.
         created: Timestamp,
-        /// Its name.
         name: &'a str,
     },
     /// Deletes the consumer in a slot.
@@ -157,7 +151,6 @@ pub enum ConsumerChange<'a> {
     Acked {
         /// The delivery.
         consumer_seq: u64,
-        /// The message.
         stream_seq: u64,
     },
     /// Starts after a message.
@@ -202,7 +195,6 @@ impl<'a> StreamEntry<'a> {
     }
 
     /// The entry's bytes.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let mut out = head(self.time).to_vec();
         if self.is_continued {
@@ -246,7 +238,6 @@ pub(crate) fn set_continued(entry: &mut [u8]) {
 
 impl<'a> Change<'a> {
     /// Returns the lowest level that can express the change.
-    #[must_use]
     pub fn level(&self) -> Level {
         match self {
             Self::FastBatch { .. } | Self::FastBatchEnd(_) => FAST_BATCH_LEVEL,

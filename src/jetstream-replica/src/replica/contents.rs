@@ -47,9 +47,6 @@ impl Contents {
     }
 
     /// Returns the contents of files whose snapshot is missing or useless. A log that was never compacted needs none.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub(super) fn without_snapshot(files: &ReplicaFiles, logs: &[StoredLog]) -> Result<Self, LocalFault> {
         let mut used = logs.iter().filter(|log| log.state.last > 0).peekable();
         let is_whole = used.peek().is_some() && used.all(|log| log.state.start.index == 0);

@@ -68,7 +68,6 @@ pub use stored::StoredReplica;
 pub struct ReplicaSettings {
     /// The limits of their groups.
     pub raft: Arc<raft_group::Settings>,
-    /// Where their files are.
     pub directory: StoreDirectory,
     /// Whether that directory has keys.
     pub is_encrypted: bool,
@@ -85,9 +84,7 @@ pub struct ReplicaSettings {
 /// The part of the cluster metadata that a replica needs.
 #[derive(Clone, Debug)]
 pub struct StreamSpec {
-    /// Its account.
     pub account: String,
-    /// When it was created.
     pub created: Timestamp,
     /// Its configuration. It takes effect when the leader has written it to the stream's log.
     pub config: Arc<StreamConfig>,
@@ -106,7 +103,6 @@ pub struct StreamSpec {
 pub struct ReplicaParts<'a> {
     /// The settings of the server.
     pub settings: Arc<ReplicaSettings>,
-    /// The stream.
     pub spec: StreamSpec,
     /// Which logs are untrusted.
     pub log_trust: &'a LogTrust,
@@ -147,7 +143,6 @@ pub struct StreamReplica {
 
 impl ReplicaSettings {
     /// Returns where the replica of a stream has its files on this server.
-    #[must_use]
     pub fn files(&self, spec: &StreamSpec) -> ReplicaFiles {
         let durability = if self.raft.syncs_entries { Durability::Synced } else { Durability::Written };
         let mut local = store_config(&spec.config, self.is_encrypted, durability);
@@ -367,7 +362,6 @@ impl StreamReplica {
     /// Whether a message may leave some milliseconds later, together with others: it has entries that no commit waits for.
     ///
     /// Followers that respond to direct gets need each entry at once, and so do those whose memory may be the last copy.
-    #[must_use]
     pub fn may_delay(&self, message: &Message, servers: &Liveness, now: Moment) -> bool {
         let Message::Raft(RaftMessage { to, body: Body::Append { entries, .. }, .. }) = message else { return false };
         let config = &self.spec.config;
@@ -419,17 +413,11 @@ impl StreamReplica {
     }
 
     /// Begins a linearizable read, which [`ReplicaOutput::ReadReady`] or [`ReplicaOutput::Resigned`] ends.
-    ///
-    /// # Errors
-    /// As [`RaftGroup::request_read`].
     pub fn request_read(&mut self, servers: &Liveness, now: Moment) -> Result<ReadId, Refusal> {
         self.group_mut().ok_or(Refusal::NotLeader)?.request_read(raft_group::RaftContext { now, servers })
     }
 
     /// Finishes what is in flight, then hands the leadership to the most up-to-date voter that qualifies. Returns its server.
-    ///
-    /// # Errors
-    /// As [`RaftGroup::transfer_leadership`].
     pub fn step_down(
         &mut self,
         servers: &Liveness,
@@ -464,7 +452,6 @@ impl StreamReplica {
     }
 
     /// Returns what the replica does for clients.
-    #[must_use]
     pub fn role(&self) -> ReplicaRole {
         match (&self.stage, &self.contents) {
             (Stage::Failed(_), _) => ReplicaRole::Failed,
@@ -480,7 +467,6 @@ impl StreamReplica {
     }
 
     /// Describes the replica.
-    #[must_use]
     pub fn status(&self, servers: &Liveness, now: Moment) -> ReplicaStatus {
         let is_member = |group: &RaftGroup| group.membership().member(group.identity().peer).is_some();
         ReplicaStatus {
@@ -497,19 +483,16 @@ impl StreamReplica {
     }
 
     /// Returns what the meta log has last said of the stream.
-    #[must_use]
     pub fn spec(&self) -> &StreamSpec {
         &self.spec
     }
 
     /// Returns the local peer, unless the replica has ended.
-    #[must_use]
     pub fn local_peer(&self) -> Option<&LocalPeer> {
         self.local_peer.as_ref()
     }
 
     /// Returns the applied state, also on a leader; `None` while the files are closed.
-    #[must_use]
     pub fn applied(&self) -> Option<&Applied> {
         self.contents.applied()
     }
@@ -542,13 +525,11 @@ impl StreamReplica {
     }
 
     /// Whether the [`Work`] for a snapshot has no result yet. [`Self::stop`] makes no snapshot then.
-    #[must_use]
     pub fn is_working(&self) -> bool {
         self.works > 0
     }
 
     /// Returns its peer of the current group.
-    #[must_use]
     pub fn group(&self) -> Option<&RaftGroup> {
         self.local_peer.as_ref()?.group()
     }
@@ -567,7 +548,6 @@ impl StreamReplica {
     }
 
     /// Returns the stream's name for the log.
-    #[must_use]
     pub fn label(&self) -> String {
         format!("{} > {}", self.spec.account, self.spec.config.name)
     }

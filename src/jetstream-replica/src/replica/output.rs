@@ -67,13 +67,11 @@ pub(super) enum Done {
 
 impl Work {
     /// Whether it is a part of a transfer. These can keep threads busy for hours, and no client waits for them.
-    #[must_use]
     pub fn is_transfer(&self) -> bool {
         matches!(self.0, Job::Sync(_))
     }
 
     /// Does the work. The replica continues meanwhile.
-    #[must_use]
     pub fn run(self) -> WorkDone {
         WorkDone(match self.0 {
             Job::Snapshot(number, request) => Done::Snapshot(number, request.run()),

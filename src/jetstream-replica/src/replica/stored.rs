@@ -24,7 +24,6 @@ pub struct StoredReplica {
 
 impl StoredReplica {
     /// Looks at the files of a stream, and chooses among its logs.
-    #[must_use]
     pub fn find(
         directory: StoreDirectory,
         (account, config, created): (&str, &StreamConfig, Timestamp),
@@ -42,7 +41,6 @@ impl StoredReplica {
     }
 
     /// Returns its snapshot, if it has one that a start uses.
-    #[must_use]
     pub fn snapshot(&self) -> Option<&FoundSnapshot> {
         if let Contents::WithSnapshot(found) = &self.contents { Some(found) } else { None }
     }
@@ -69,9 +67,6 @@ impl StoredReplica {
     /// [`log_end`](store::Deletion::log_end) of its deletion.
     ///
     /// Files that no whole log continues stay as they are, because their blocks may have more than the log.
-    ///
-    /// # Errors
-    /// As [`StoredReplica::apply_log`].
     pub fn complete(self, log_trust: &LogTrust, now: Timestamp) -> Result<Option<[u64; 3]>, LocalFault> {
         let whole = self.log.as_ref().filter(|log| log.loss().is_none());
         let Some(ChosenLog { log, base: Some((point, membership)) }) = whole else { return Ok(None) };
@@ -84,9 +79,6 @@ impl StoredReplica {
     }
 
     /// Applies the log, and leaves the files as a clean stop does. Returns the digest and the number of messages.
-    ///
-    /// # Errors
-    /// As [`StoredReplica::apply_log`].
     pub fn replay(self) -> Result<(Digest, u64), LocalFault> {
         let (applied, files) = self.apply_log()?;
         let state = (applied.digest(), applied.store().state().msgs);

@@ -48,7 +48,6 @@ pub enum RepairMessage<'a> {
         group: GroupId,
         /// The number that the response repeats.
         round: u64,
-        /// The messages.
         seqs: SequenceSet,
     },
     /// The response to that, with its round.
@@ -71,7 +70,6 @@ pub enum RepairMessage<'a> {
 pub enum Step<'a> {
     /// The leader offers its state to a peer.
     Offer {
-        /// The receiver.
         peer: PeerId,
         /// The size of the stream.
         bytes: u64,
@@ -136,7 +134,6 @@ pub struct DeletedResponse {
     pub index: u64,
     /// All messages before this one.
     pub below: u64,
-    /// Later ones.
     pub deleted: SequenceSet,
     /// The sequence at which the list continues; 0 at its end.
     pub next: u64,
@@ -144,7 +141,6 @@ pub struct DeletedResponse {
 
 impl<'a> RepairMessage<'a> {
     /// Returns the lowest level that has this control message.
-    #[must_use]
     pub fn level(&self) -> Level {
         match self {
             Self::Transfer(
@@ -167,7 +163,6 @@ impl<'a> RepairMessage<'a> {
     }
 
     /// Returns the control message's bytes.
-    #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         let numbers = |kind: u8, numbers: &[u64]| {
             let mut out = vec![kind];

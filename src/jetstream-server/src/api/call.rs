@@ -69,7 +69,6 @@ impl Api {
         self.settings().domain.clone().unwrap_or_default()
     }
 
-    /// The server's name.
     pub(super) fn server_name(&self) -> String {
         self.context.published.view().info.server_name.clone()
     }

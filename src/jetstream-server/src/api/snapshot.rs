@@ -110,7 +110,6 @@ struct Backup {
     state: StreamState,
     consumers: Vec<ConsumerBackup>,
     client: Client,
-    /// When it began.
     start: Timestamp,
 }
 

@@ -59,9 +59,6 @@ impl Call<'_> {
     }
 
     /// The same for a caller that waits until the change is durable.
-    ///
-    /// # Errors
-    /// As [`Call::run`].
     pub(super) fn run_with_receipt<T>(
         &mut self,
         owner: &StreamOwner,
@@ -71,9 +68,6 @@ impl Call<'_> {
     }
 
     /// The same for a change of consumers. The response waits for it as far as it must.
-    ///
-    /// # Errors
-    /// As [`Call::run`].
     pub(super) fn change<T>(
         &mut self,
         owner: &Arc<StreamOwner>,
@@ -90,9 +84,6 @@ impl Call<'_> {
     }
 
     /// Lets `act` look at a stream, which changes nothing.
-    ///
-    /// # Errors
-    /// As [`Call::run`].
     pub(super) fn read_stream<T>(
         &mut self,
         owner: &StreamOwner,

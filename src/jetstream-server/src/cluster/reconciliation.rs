@@ -45,7 +45,6 @@ struct Local<'a> {
 }
 
 impl Pass<'_> {
-    /// Reconciles one name.
     pub(super) fn reconcile(&self, name: &StreamName, batch: &mut Batch) {
         let reconciliation = self.cluster.reconciler.core().begin(name.clone(), Arc::clone(self.metadata));
         self.perform(reconciliation, batch, &mut |_| None);

@@ -81,9 +81,6 @@ pub(crate) struct Changing<'a> {
 
 impl Changing<'_> {
     /// Writes the configuration of the update that follows, outside the claim, so that messages do not wait for its syncs.
-    ///
-    /// # Errors
-    /// As [`ConfigWrite::run`].
     pub(crate) fn write_config(
         &self,
         owner: &StreamOwner,
@@ -180,7 +177,6 @@ impl StreamOwner {
         })
     }
 
-    /// The stream's name.
     pub(crate) fn name(&self) -> &str {
         &self.name
     }
@@ -195,7 +191,6 @@ impl StreamOwner {
         &self.usage
     }
 
-    /// The account.
     pub(crate) fn account(&self) -> &Arc<JsAccount> {
         &self.account
     }

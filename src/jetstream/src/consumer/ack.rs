@@ -26,7 +26,6 @@ pub const REDELIVER_ALL: &[u8] = b"-NAK all";
 
 impl Consumer {
     /// Whether deliveries are to be acknowledged.
-    #[must_use]
     pub fn expects_acks(&self) -> bool {
         self.settings.expects_acks()
     }

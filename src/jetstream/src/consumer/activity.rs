@@ -26,7 +26,6 @@ pub(super) struct Activity {
     check_at: Option<Moment>,
     /// When interest is looked for again.
     interest_at: Option<Moment>,
-    /// When the pause ends.
     pub(super) paused_until: Option<Moment>,
     pub(super) last_delivered: Option<Moment>,
     pub(super) last_ack: Option<Moment>,
@@ -131,7 +130,6 @@ impl Consumer {
     }
 
     /// When [`Consumer::handle_timer`] is due.
-    #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         let deadlines = [
             self.redelivery.deadline(),
@@ -159,7 +157,6 @@ impl Consumer {
     }
 
     /// Whether its deletion has begun.
-    #[must_use]
     pub fn is_leaving(&self) -> bool {
         self.activity.leaving_at.is_some()
     }

@@ -10,7 +10,6 @@ use crate::environment::StreamContext;
 impl Consumer {
     /// The end of the stream when the consumer last found no further message for its filters, also under an earlier leader; 0 before
     /// that.
-    #[must_use]
     pub fn skipped_to(&self) -> u64 {
         self.cursor.skipped_to().max(self.store.skipped_to())
     }

@@ -232,9 +232,6 @@ impl KeyOrder {
     }
 
     /// Loads the ready head whose turn it is, or scans for one step. [`Self::record_delivered`] is due if the message is sent.
-    ///
-    /// # Errors
-    /// A store fails.
     pub(super) fn find_next(&mut self, lent: &mut Lent<'_>, message: &mut StoredMessage) -> Result<Found> {
         let found = match self.ready.peek(lent.stream.config().is_compressed) {
             _ if self.opened_at.is_some() => Found::Held,
@@ -252,9 +249,6 @@ impl KeyOrder {
     /// Scans for some steps although no request needs that, while there are heads. Returns whether more is left.
     ///
     /// Workers that are busy with the backlog of a few keys would otherwise never let the scan reach another one.
-    ///
-    /// # Errors
-    /// A store fails.
     pub(super) fn scan_ahead(
         &mut self,
         steps: usize,

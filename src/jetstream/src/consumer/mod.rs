@@ -71,15 +71,12 @@ pub(crate) use upcoming::LIST_BYTES_MAX;
 pub struct Upstream<'a> {
     /// The account, which some advisories name.
     pub account: &'a str,
-    /// The stream's name.
     pub name: &'a str,
-    /// The server's domain.
     pub domain: Option<&'a str>,
     /// What keeps messages in the stream.
     pub retention: RetentionPolicy,
     /// The largest message that the stream takes: what a consumer with a rate limit may send at once.
     pub message_bytes_max: u64,
-    /// The messages.
     pub store: &'a mut dyn StreamStore,
     /// Takes the messages that the consumer needs no longer. Filled only where `retention` asks consumers. The stream looks
     /// whether another one needs them.
@@ -114,7 +111,6 @@ impl Upstream<'_> {
 /// Returns the tokens that precede the stream in the long form of acknowledgements and flow control, each with its dot.
 ///
 /// Observed: nats-server 2.15.1 writes `_` where there is no domain.
-#[must_use]
 pub fn ack_route(domain: Option<&str>, account: &str) -> String {
     format!("{}.{}.", domain.unwrap_or("_"), jetstream_api::short_hash(account))
 }
@@ -134,7 +130,6 @@ pub enum Lifetime {
 pub struct ConsumerParts {
     /// The configuration, valid and with defaults.
     pub config: ConsumerConfig,
-    /// When it was made.
     pub created: Timestamp,
     /// What was delivered and acknowledged.
     pub store: Box<dyn ConsumerStore>,
@@ -259,20 +254,15 @@ impl Consumer {
         self.note(changed);
     }
 
-    /// The name.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.config.name
     }
 
-    /// The configuration.
-    #[must_use]
     pub fn config(&self) -> &ConsumerConfig {
         &self.config
     }
 
     /// What was delivered and acknowledged.
-    #[must_use]
     pub(crate) fn store_state(&self) -> &store_format::consumer::ConsumerState {
         self.store.state()
     }
@@ -282,8 +272,6 @@ impl Consumer {
         self.store.has_state()
     }
 
-    /// When it was made.
-    #[must_use]
     pub fn created(&self) -> Timestamp {
         self.created
     }
@@ -334,14 +322,12 @@ impl Consumer {
     }
 
     /// Whether [`Consumer::handle_removed`] also matters for messages that the filters don't stand for.
-    #[must_use]
     pub fn has_strays(&self) -> bool {
         let state = self.store.state();
         self.may_have_strays && !(state.pending.is_empty() && state.redelivered.is_empty())
     }
 
     /// Whether a message has to stay for this consumer, in a stream that keeps what consumers need.
-    #[must_use]
     pub fn needs(&self, seq: u64, subject: &[u8]) -> bool {
         if !self.settings.matches(subject) || self.is_leaving() {
             return false;
@@ -358,19 +344,16 @@ impl Consumer {
     }
 
     /// The last sequence of the stream that was delivered.
-    #[must_use]
     pub fn last_delivered(&self) -> u64 {
         self.store.state().delivered.stream_seq
     }
 
     /// Whether a message was delivered and nothing more is expected of it.
-    #[must_use]
     pub fn is_done_with(&self, seq: u64, subject: &[u8]) -> bool {
         seq <= self.last_delivered() && self.settings.matches(subject) && !self.needs(seq, subject)
     }
 
     /// Whether somebody waits for changes to become durable; then [`Consumer::start_sync`] is due.
-    #[must_use]
     pub fn wants_sync(&self) -> bool {
         !self.replies.is_empty()
             || self.uncommitted.is_some()
@@ -443,15 +426,11 @@ impl Consumer {
     }
 
     /// When [`Consumer::start_state_write`] or [`Consumer::maintain`] has something to do.
-    #[must_use]
     pub fn next_maintenance(&self) -> Option<Timestamp> {
         self.store.next_maintenance()
     }
 
     /// Ends it with the server: whoever waits is told, and the state is made durable.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn stop(&mut self, context: &mut StreamContext<'_>) -> store::Result<()> {
         self.end_requests(|rest| status::server_shutdown(context.outputs, rest));
         self.store.stop()
@@ -490,9 +469,6 @@ impl Consumer {
     }
 
     /// Ends it for good: whoever waits is told, and the files are removed.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn delete(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) -> store::Result<()> {
         self.dismiss(upstream, context);
         self.store.delete()

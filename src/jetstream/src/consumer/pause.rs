@@ -11,7 +11,6 @@ use crate::environment::StreamContext;
 /// Whether a consumer is paused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Pause {
-    /// Whether it is.
     pub is_paused: bool,
     /// Until when it is or was.
     pub until: Option<Timestamp>,
@@ -22,9 +21,6 @@ pub struct Pause {
 impl Consumer {
     /// Pauses the consumer, or lets it go on (`None`, or a time that has passed). `meta` is what the store keeps of the
     /// configuration from now on. Durable on return.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn pause(
         &mut self,
         until: Option<Timestamp>,
@@ -52,7 +48,6 @@ impl Consumer {
     }
 
     /// Whether the consumer is paused at a time.
-    #[must_use]
     pub fn pause_state(&self, wall: Timestamp) -> Pause {
         let until = self.config.paused_until();
         let left = until.filter(|until| *until > wall).map(|until| until.since(wall));

@@ -29,7 +29,6 @@ pub(crate) enum Count {
     Scanning {
         /// The matches so far.
         matches: u64,
-        /// The first of them.
         first_seq: Option<std::num::NonZeroU64>,
     },
 }

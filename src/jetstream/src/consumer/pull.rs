@@ -45,7 +45,6 @@ impl Consumer {
     }
 
     /// Whether a request with `no_wait` wants more messages than the consumer has.
-    #[must_use]
     pub fn lacks_messages_for(&self, body: &[u8]) -> bool {
         // Most requests don't have it, and are decoded only once.
         if !body.windows(NO_WAIT.len()).any(|part| part == NO_WAIT) {

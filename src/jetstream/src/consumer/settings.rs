@@ -80,7 +80,6 @@ fn store_ack_policy(policy: AckPolicy) -> store::AckPolicy {
 }
 
 /// What the store of a consumer has to know of its configuration.
-#[must_use]
 pub fn consumer_store_config(config: &ConsumerConfig, durability: Durability) -> ConsumerStoreConfig {
     ConsumerStoreConfig {
         ack_policy: store_ack_policy(config.ack_policy),

@@ -16,7 +16,6 @@ use crate::environment::StreamContext;
 pub(super) const INFO_STEPS: usize = 64;
 
 /// Returns what every replica knows of a consumer's switches; `None` if none is in force.
-#[must_use]
 pub fn switches_info(config: &ConsumerConfig, state: &ConsumerState) -> Option<Box<SwitchesInfo>> {
     let stored = state.switches.as_ref()?;
     let switches = Switches::of(config).ok().filter(|switches| !switches.is_empty())?;
@@ -162,7 +161,6 @@ impl Consumer {
     }
 
     /// Whether order by key or dead letters are in force.
-    #[must_use]
     pub fn has_switches(&self) -> bool {
         self.store.state().switches.is_some()
     }

@@ -16,9 +16,6 @@ impl Consumer {
     /// from now on. Durable on return.
     ///
     /// With other filters, or in a stream that keeps what consumers need, messages may be free now: the stream looks.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn update(
         &mut self,
         config: ConsumerConfig,

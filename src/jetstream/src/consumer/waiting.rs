@@ -25,7 +25,6 @@ pub(super) struct Request {
     pub(super) reply: Box<[u8]>,
     /// How many messages are still wanted; at least one is sent, whatever was asked for.
     pub(super) batch: i64,
-    /// How many were sent.
     pub(super) delivered: u64,
     /// How many bytes are still wanted; 0 without a limit.
     pub(super) bytes: i64,

@@ -18,7 +18,6 @@ pub(super) fn stored_bytes(subject: &[u8], headers: &[u8], payload: &[u8]) -> u6
 
 impl Stream {
     /// What the stream holds now.
-    #[must_use]
     pub fn footprint(&self) -> Footprint {
         // What `max_bytes` pushes out stays until the newer messages are durable. Counting both would make a stream reject
         // messages that fit, only because they come quickly.

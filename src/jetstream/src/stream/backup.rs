@@ -11,7 +11,6 @@ use super::Stream;
 /// A consumer as backups hold it.
 #[derive(Debug, Clone)]
 pub struct ConsumerBackup {
-    /// Its name.
     pub name: String,
     /// JSON with `config` and `state`.
     pub json: Vec<u8>,
@@ -73,7 +72,6 @@ impl ShownState {
 
 impl Stream {
     /// The consumers as a backup of the messages up to `last_seq` holds them. Those that feed mirrors and sources are left out.
-    #[must_use]
     pub fn consumer_backups(&self, last_seq: u64) -> Vec<ConsumerBackup> {
         let kept = self.consumers().filter(|consumer| !consumer.config().direct);
         let shown = kept.map(|consumer| {

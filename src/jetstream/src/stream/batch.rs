@@ -45,7 +45,6 @@ struct AtomicBatch {
 #[derive(Debug, Default)]
 pub(super) struct AtomicBatches {
     open: BTreeMap<Vec<u8>, AtomicBatch>,
-    /// Of all of them.
     bytes: u64,
 }
 

@@ -77,7 +77,6 @@ pub(super) struct ConsumerSet {
 /// How many consumers a stream has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ConsumerCounts {
-    /// All of them.
     pub all: u64,
     /// Those that clients see: not the ones that feed mirrors and sources.
     pub listed: u64,
@@ -87,7 +86,6 @@ pub struct ConsumerCounts {
 
 impl ConsumerCounts {
     /// What one consumer counts; an update can't change that.
-    #[must_use]
     pub fn of(config: &jetstream_api::ConsumerConfig) -> Self {
         let (listed, limited) = (!config.direct, !config.direct && !config.sourcing);
         Self { all: 1, listed: u64::from(listed), limited: u64::from(limited) }
@@ -109,7 +107,6 @@ pub fn take_redefined(stream: &mut super::Stream) -> Vec<String> {
 
 /// Whether some consumer may have something to deliver, so that [`Stream::deliver`](super::Stream::deliver) is due.
 #[inline]
-#[must_use]
 pub fn has_ready_consumers(stream: &super::Stream) -> bool {
     !stream.consumers.set.ready.is_empty()
 }

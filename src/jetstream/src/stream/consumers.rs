@@ -61,7 +61,6 @@ impl Consumers {
         Self { account, ..Self::default() }
     }
 
-    /// The account that they are in.
     pub(super) fn account(&self) -> &str {
         &self.account
     }
@@ -174,9 +173,6 @@ impl Stream {
     }
 
     /// Adds a consumer, new or recovered; one of the same name is replaced.
-    ///
-    /// # Errors
-    /// As [`Consumer::new`].
     pub fn add_consumer(&mut self, parts: ConsumerParts, context: &mut StreamContext<'_>) -> Result<(), ApiError> {
         let made = self.lend(context, |_, upstream, context| Consumer::new(parts, upstream, context));
         self.consumers.set.insert(made?);
@@ -227,7 +223,6 @@ impl Stream {
     }
 
     /// How many consumers there are.
-    #[must_use]
     pub fn consumer_counts(&self) -> ConsumerCounts {
         self.consumers.set.counts()
     }
@@ -238,7 +233,6 @@ impl Stream {
     }
 
     /// A consumer by name.
-    #[must_use]
     pub fn consumer(&self, name: &str) -> Option<&Consumer> {
         self.consumers.set.get(name)
     }

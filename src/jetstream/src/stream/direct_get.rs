@@ -108,7 +108,6 @@ impl Stream {
 /// What direct gets are answered from. A follower has it without a [`Stream`].
 #[derive(Debug)]
 pub struct DirectGets<'a> {
-    /// The stream's configuration.
     pub config: &'a StreamConfig,
     /// Its messages.
     pub store: &'a mut dyn StreamStore,

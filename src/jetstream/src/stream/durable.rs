@@ -53,7 +53,6 @@ impl Stream {
     }
 
     /// Whether a change is durable, so that whoever asked for it may be told.
-    #[must_use]
     pub fn is_durable(&self, position: Position) -> bool {
         position <= self.store.durable()
     }
@@ -82,9 +81,6 @@ impl Stream {
 
     /// Does what is due: expiry, schedules, batches that nothing came for, other streams, consumers. Returns the names of consumers that were
     /// unused for too long and are deleted. [`Stream::deliver`] and [`Stream::start_sync`] are due afterwards.
-    ///
-    /// # Errors
-    /// A store fails.
     pub fn handle_timer(&mut self, context: &mut StreamContext<'_>) -> Result<Vec<String>, store::Error> {
         let names = StreamNames { stream: &self.config.name, domain: self.domain.as_deref() };
         self.publishing.atomic.expire(names, context);

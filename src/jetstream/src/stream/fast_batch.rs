@@ -184,19 +184,16 @@ pub struct FastBatches {
 
 impl FastBatches {
     /// How many take messages.
-    #[must_use]
     pub fn open_count(&self) -> usize {
         self.open.len()
     }
 
     /// Whether the batch with this ID takes messages.
-    #[must_use]
     pub fn is_open(&self, id: &[u8]) -> bool {
         self.open.contains_key(id)
     }
 
     /// Whether [`Self::take_changes`] would return any.
-    #[must_use]
     pub fn has_changes(&self) -> bool {
         self.open.values().any(|batch| batch.is_changed)
     }

@@ -12,15 +12,10 @@ use crate::{ConsumerParts, StreamContext};
 /// Where a standalone stream is on disk, and how it runs.
 #[derive(Debug)]
 pub struct StreamOnDisk<'a> {
-    /// The server's store directory.
     pub directory: &'a StoreDirectory,
-    /// The stream's account.
     pub account: &'a str,
-    /// Its configuration.
     pub config: StreamConfig,
-    /// When it was created.
     pub created: Timestamp,
-    /// The server's JetStream domain.
     pub domain: Option<String>,
     /// The settings of its store. Its consumers have the same durability.
     pub store: StoreConfig,

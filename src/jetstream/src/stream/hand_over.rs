@@ -15,7 +15,6 @@ use crate::environment::StreamContext;
 /// The state of a stream that has ended. The store also has its schedules and the positions of its sources.
 #[derive(Debug)]
 pub struct HandedOver {
-    /// The configuration.
     pub config: StreamConfig,
     /// The messages, all durable.
     pub store: Box<dyn StreamStore>,
@@ -32,9 +31,6 @@ pub struct HandedOver {
 impl Stream {
     /// Finishes the messages in flight and ends the stream, as [`Stream::resign`]. No sync may be under way. The files stay valid
     /// for a stream with one replica.
-    ///
-    /// # Errors
-    /// The store fails.
     pub fn hand_over(mut self, context: &mut StreamContext<'_>) -> Result<HandedOver, store::Error> {
         self.stop_sourcing();
         while let Some(request) = self.start_sync(context) {

@@ -11,7 +11,6 @@ use crate::outputs::Outputs;
 /// What became of a message that came in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// It was stored.
     Stored,
     /// It got a sequence and was not stored, because nobody is interested.
     Skipped,
@@ -187,7 +186,6 @@ impl HeldAcks {
         self.0.pop_front_if(|first| first.position <= durable)
     }
 
-    /// Takes all.
     pub(super) fn take(&mut self) -> VecDeque<HeldAck> {
         std::mem::take(&mut self.0)
     }

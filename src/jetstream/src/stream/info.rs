@@ -11,7 +11,6 @@ use super::Stream;
 impl Stream {
     /// The stream with its configuration and state. Subjects are listed page by page with [`Stream::subjects`]; what the
     /// server adds to metadata (see [`jetstream_api::add_answer_metadata`]) is left to whoever answers.
-    #[must_use]
     pub fn info(&self, wants_deleted: bool, now: Now) -> StreamInfo {
         StreamInfo {
             state: self.state(wants_deleted),
@@ -24,7 +23,6 @@ impl Stream {
     }
 
     /// The state, durable messages only.
-    #[must_use]
     pub fn state(&self, wants_deleted: bool) -> StreamState {
         let state = store_state(&*self.store, wants_deleted);
         let first_seq = state.first_seq.max(u64::from(self.is_purged));
@@ -32,7 +30,6 @@ impl Stream {
     }
 
     /// Messages by subject, for the subjects that a filter stands for: a page of them, and how many there are in all.
-    #[must_use]
     pub fn subjects(&self, filter: &str, offset: usize, limit: usize) -> (BTreeMap<String, u64>, u64) {
         let totals = self.store.subject_totals(&Filter::new(filter.as_bytes()));
         let count = totals.len() as u64;
@@ -42,7 +39,6 @@ impl Stream {
 }
 
 /// Returns the state of a store, without the consumers of its stream.
-#[must_use]
 pub fn store_state(store: &dyn StreamStore, wants_deleted: bool) -> StreamState {
     let state = store.state();
     let lost = store.lost();

@@ -9,9 +9,6 @@ use crate::environment::StreamContext;
 
 impl Stream {
     /// Does one piece of maintenance of the message store, as [`store::StreamStore::maintain`]; whether there may be more.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn maintain(&mut self, now: Timestamp) -> Result<bool, store::Error> {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.left_ids.keep(self.store.as_mut(), self.created, now, false);
@@ -48,15 +45,11 @@ impl Stream {
     }
 
     /// Verifies some of what is on disk, at least a block, as [`store::StreamStore::scrub`].
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn scrub(&mut self, bytes_max: u64) -> Result<ScrubStep, store::Error> {
         self.store.scrub(bytes_max)
     }
 
     /// What damage has taken, as far as it was noticed since the stream was opened.
-    #[must_use]
     pub fn lost(&self) -> &Lost {
         self.store.lost()
     }
@@ -74,9 +67,6 @@ impl Stream {
     }
 
     /// Lets a new stream begin at a sequence; 0 and 1 are where it begins anyway. Durable on return, or with its round.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn begin_at(&mut self, first_seq: u64) -> Result<(), store::Error> {
         if first_seq > 1 {
             let position = self.store.purge(&Purge::Below(first_seq))?.position;
@@ -92,9 +82,6 @@ impl Stream {
     }
 
     /// Makes everything durable and writes the state, as [`store::StreamStore::checkpoint`].
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn checkpoint(&mut self) -> Result<bool, store::Error> {
         self.publishing.schedules.keep(&self.config, self.store.as_mut(), &self.rounds);
         self.store.checkpoint()
@@ -113,25 +100,21 @@ impl Stream {
     }
 
     /// Bytes of all messages, also of those that are not durable yet.
-    #[must_use]
     pub fn held_bytes(&self) -> u64 {
         self.store.held_bytes()
     }
 
     /// The position of the newest change; see [`Stream::is_durable`].
-    #[must_use]
     pub fn assigned(&self) -> Position {
         self.store.assigned()
     }
 
     /// Why the store refuses every change, if it does.
-    #[must_use]
     pub fn failure(&self) -> Option<String> {
         self.store.failure()
     }
 
     /// Why messages are refused for now: the disk is full, or a file can't be made.
-    #[must_use]
     pub fn obstacle(&self) -> Option<String> {
         self.store.obstacle()
     }

@@ -83,13 +83,11 @@ pub use update::store_config;
 pub struct StreamParts {
     /// The configuration, valid and with defaults.
     pub config: StreamConfig,
-    /// When it was created.
     pub created: Timestamp,
     /// The account, which some advisories name.
     pub account: String,
     /// The domain that acknowledgements name.
     pub domain: Option<String>,
-    /// The messages.
     pub store: Box<dyn StreamStore>,
 }
 
@@ -171,9 +169,6 @@ impl LastMessage {
 impl Stream {
     /// A stream on its store. What the store holds of message ids and schedules is read;
     /// an atomic batch that a crash has cut off is taken away.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn open(parts: StreamParts, now: Timestamp) -> Result<Self, store::Error> {
         let StreamParts { config, created, account, domain, store } = parts;
         let state = store.state();
@@ -204,14 +199,11 @@ impl Stream {
         Ok(stream)
     }
 
-    /// The configuration.
-    #[must_use]
     pub fn config(&self) -> &StreamConfig {
         &self.config
     }
 
     /// The configuration, for those who keep it without a copy.
-    #[must_use]
     pub fn shared_config(&self) -> &Arc<StreamConfig> {
         &self.config
     }
@@ -223,20 +215,16 @@ impl Stream {
         }
     }
 
-    /// When it was created.
-    #[must_use]
     pub fn created(&self) -> Timestamp {
         self.created
     }
 
     /// The last sequence that was assigned, durable or not.
-    #[must_use]
     pub fn last_seq(&self) -> u64 {
         self.last.seq
     }
 
     /// How many message ids are remembered.
-    #[must_use]
     pub fn message_ids(&self) -> usize {
         self.dedupe.len()
     }

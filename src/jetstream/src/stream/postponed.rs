@@ -67,13 +67,11 @@ impl PostponedRequests {
 
 impl Stream {
     /// The position of the last message that is not durable yet; `None` if there is none.
-    #[must_use]
     pub fn last_unsettled(&self) -> Option<Position> {
         self.in_flight.last_position()
     }
 
     /// Whether all messages up to a position are durable or refused.
-    #[must_use]
     pub fn is_settled(&self, position: Position) -> bool {
         self.in_flight.first_position().is_none_or(|first| first > position)
     }

@@ -162,9 +162,6 @@ impl Stream {
     }
 
     /// Stops the stream and its consumers, so that nothing is left to be written.
-    ///
-    /// # Errors
-    /// A store fails.
     pub fn stop(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
         self.stop_sourcing();
         self.abandon_batches(context.environment);

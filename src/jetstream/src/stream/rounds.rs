@@ -91,7 +91,6 @@ impl Rounds {
 
 impl Stream {
     /// The store, if it is of this type.
-    #[must_use]
     pub fn store_as_ref<S: StreamStore>(&self) -> Option<&S> {
         (self.store.as_ref() as &dyn Any).downcast_ref()
     }
@@ -134,7 +133,6 @@ impl Stream {
     }
 
     /// Returns the store, if it is of this type.
-    #[must_use]
     pub fn into_store<S: StreamStore>(self) -> Option<Box<S>> {
         (self.store as Box<dyn Any>).downcast().ok()
     }

@@ -23,13 +23,11 @@ pub struct WrittenStates(Vec<(ConsumerId, bool)>);
 
 impl StateWrites {
     /// Whether there are none.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.writes.is_empty()
     }
 
     /// Writes them; several at a time, since a device takes syncs that come together in one go.
-    #[must_use]
     pub fn run(self) -> WrittenStates {
         WrittenStates(self.consumers.into_iter().zip(StateWrite::run_all(&self.writes)).collect())
     }

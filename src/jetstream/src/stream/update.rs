@@ -11,7 +11,6 @@ use crate::environment::StreamContext;
 
 /// What a store has to know of a stream's configuration. `durability` is the server's choice for all streams; one with
 /// asynchronous persistence takes less.
-#[must_use]
 pub fn store_config(config: &StreamConfig, is_encrypted: bool, durability: Durability) -> StoreConfig {
     let keeps_by_limits = config.retention == RetentionPolicy::Limits;
     let defaults = StoreConfig::new(&config.name);

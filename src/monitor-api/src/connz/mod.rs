@@ -27,11 +27,9 @@ pub struct Connz {
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    /// Connections in this answer.
     pub num_connections: u64,
     /// Connections that the state and account options select; other filters do not count here.
     pub total: u64,
-    /// Where this page begins.
     pub offset: i64,
     /// How many connections a page holds.
     pub limit: i64,
@@ -69,20 +67,15 @@ pub struct ConnectionIdentity {
     /// `nats`, `mqtt` or `websocket`.
     #[serde(rename = "type", skip_serializing_if = "String::is_empty")]
     pub client_type: String,
-    /// The peer's address.
     pub ip: String,
-    /// The peer's port.
     pub port: u16,
-    /// When it was accepted.
     #[serde(with = "time")]
     pub start: Timestamp,
     /// When it last sent or received something.
     #[serde(with = "time")]
     pub last_activity: Timestamp,
-    /// When it was closed.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub stop: Option<Timestamp>,
-    /// Why it was closed.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reason: String,
 }
@@ -100,18 +93,13 @@ pub struct ConnectionActivity {
     pub idle: String,
     /// Bytes that wait to be sent.
     pub pending_bytes: u64,
-    /// Messages from the peer.
     pub in_msgs: u64,
-    /// Messages to the peer.
     pub out_msgs: u64,
-    /// Bytes from the peer.
     pub in_bytes: u64,
-    /// Bytes to the peer.
     pub out_bytes: u64,
     /// How often the peer was made to wait for slow receivers.
     #[serde(skip_serializing_if = "is_empty")]
     pub stalls: u64,
-    /// Number of subscriptions.
     pub subscriptions: u64,
 }
 
@@ -146,16 +134,13 @@ pub struct ConnectionClient {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectionAccess {
-    /// The user.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub authorized_user: String,
     /// The account, unless it is the global one.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
-    /// Subjects of its subscriptions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<String>,
-    /// Its subscriptions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list_detail: Vec<SubscriptionInfo>,
     /// The user's JWT; never a bearer token.
@@ -170,7 +155,6 @@ pub struct ConnectionAccess {
     /// Tags of the user.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// The MQTT client identifier.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub mqtt_client: String,
     /// The trusted proxy in between.

@@ -113,13 +113,11 @@ impl SortKey {
     ];
 
     /// Whether only closed connections can be ordered by it.
-    #[must_use]
     pub const fn needs_closed(self) -> bool {
         matches!(self, Self::Stop | Self::Reason)
     }
 
     /// Its name in a request.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Cid => "cid",
@@ -140,7 +138,6 @@ impl SortKey {
     }
 
     /// The key called `name`; the empty name stands for [`SortKey::Cid`].
-    #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
         if name.is_empty() { Some(Self::Cid) } else { Self::ALL.into_iter().find(|key| key.name() == name) }
     }
@@ -202,7 +199,6 @@ impl ConnzOptions {
     }
 
     /// Whether records must carry their subscriptions.
-    #[must_use]
     pub fn needs_subscriptions(&self) -> bool {
         self.subscriptions || self.subscriptions_detail || self.subject_filter().is_some()
     }

@@ -23,9 +23,7 @@ pub struct ConnectionRecord {
     pub client_type: &'static str,
     /// The peer's address; empty when unknown.
     pub ip: String,
-    /// The peer's port.
     pub port: u16,
-    /// When it was accepted.
     pub start: Timestamp,
     /// When it last sent or received something.
     pub last_activity: Timestamp,
@@ -33,7 +31,6 @@ pub struct ConnectionRecord {
     pub rtt: Duration,
     /// What the peer said of itself.
     pub client: ClientDescription,
-    /// Counters.
     pub counters: ConnectionCounters,
     /// User and account.
     pub owner: ConnectionOwner,
@@ -48,7 +45,6 @@ pub struct ConnectionRecord {
 /// What a peer said of itself; empty where it said nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ClientDescription {
-    /// Its name.
     pub name: String,
     /// The language of its library.
     pub lang: String,
@@ -61,17 +57,12 @@ pub struct ClientDescription {
 pub struct ConnectionCounters {
     /// Bytes that wait to be sent.
     pub pending_bytes: u64,
-    /// Messages from the peer.
     pub in_messages: u64,
-    /// Messages to the peer.
     pub out_messages: u64,
-    /// Bytes from the peer.
     pub in_bytes: u64,
-    /// Bytes to the peer.
     pub out_bytes: u64,
     /// How often the peer was made to wait for slow receivers.
     pub stalls: u64,
-    /// Number of subscriptions.
     pub subscriptions: u64,
 }
 
@@ -92,7 +83,6 @@ pub struct ConnectionOwner {
     pub issuer_key: String,
     /// Tags of the user.
     pub tags: Vec<String>,
-    /// The MQTT client identifier.
     pub mqtt_client: String,
     /// The key of the trusted proxy in between; empty if there is none.
     pub proxy_key: String,
@@ -114,9 +104,7 @@ pub struct TlsRecord {
 /// The end of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClosedRecord {
-    /// When.
     pub stop: Timestamp,
-    /// Why.
     pub reason: ClosedReason,
 }
 
@@ -135,7 +123,6 @@ impl ConnectionRecord {
     }
 
     /// The record as answers show it, without user and subscriptions.
-    #[must_use]
     pub fn into_info(self, now: Timestamp) -> ConnectionInfo {
         self.into_detailed(now, Detail::default())
     }

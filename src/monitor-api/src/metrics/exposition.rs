@@ -49,7 +49,6 @@ struct Family {
 
 impl Exposition {
     /// An empty one, which takes at most `asset_series_max` series of single connections, accounts, streams, ...
-    #[must_use]
     pub fn new(asset_series_max: usize) -> Self {
         Self { families: BTreeMap::new(), histograms: String::new(), asset_series: 0, asset_series_max, dropped: 0 }
     }
@@ -118,7 +117,6 @@ impl Exposition {
     }
 
     /// How many series were dropped so far.
-    #[must_use]
     pub const fn dropped(&self) -> u64 {
         self.dropped
     }
@@ -135,7 +133,6 @@ impl Exposition {
     }
 
     /// The whole text, families and series ordered by name, and then the histograms.
-    #[must_use]
     pub fn into_text(self) -> String {
         let mut out = String::new();
         for (name, family) in &self.families {

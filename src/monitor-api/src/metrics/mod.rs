@@ -33,7 +33,6 @@ pub const DEFAULT_ASSET_SERIES_MAX: usize = 200_000;
 /// The reports that are turned into metrics. Those that are missing are left out.
 #[derive(Debug, Clone, Copy)]
 pub struct MetricsSource<'a> {
-    /// General information.
     pub varz: &'a Varz,
     /// Open connections; only their sums are told unless `has_connection_series`.
     pub connz: Option<&'a Connz>,
@@ -41,17 +40,11 @@ pub struct MetricsSource<'a> {
     pub has_connection_series: bool,
     /// Interest.
     pub subsz: Option<&'a Subsz>,
-    /// Routes.
     pub routez: Option<&'a Routez>,
-    /// Gateways.
     pub gatewayz: Option<&'a Gatewayz>,
-    /// Leafnodes.
     pub leafz: Option<&'a Leafz>,
-    /// Health.
     pub healthz: Option<&'a Healthz>,
-    /// Figures of accounts.
     pub accstatz: Option<&'a Accstatz>,
-    /// Details of accounts.
     pub accounts: &'a [AccountInfo],
     /// JetStream, as far as its accounts, streams and consumers are in the report.
     pub jsz: Option<&'a Jsz>,
@@ -59,7 +52,6 @@ pub struct MetricsSource<'a> {
 
 impl<'a> MetricsSource<'a> {
     /// General information only.
-    #[must_use]
     pub const fn new(varz: &'a Varz) -> Self {
         Self {
             varz,
@@ -78,7 +70,6 @@ impl<'a> MetricsSource<'a> {
 }
 
 /// Turns reports into metrics; the caller may add its own before it takes the text.
-#[must_use]
 pub fn exposition(source: &MetricsSource<'_>, asset_series_max: usize) -> Exposition {
     let mut metrics = Exposition::new(asset_series_max);
     let server_id = source.varz.identity.server_id.as_str();

@@ -38,13 +38,11 @@ pub struct ServerFilter {
 /// The facts about a server that a [`ServerFilter`] looks at.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct FilteredServer<'a> {
-    /// Its name.
     pub name: &'a str,
     /// Its cluster's name; empty if it is in none.
     pub cluster: &'a str,
     /// The address that clients are accepted on.
     pub host: &'a str,
-    /// Its tags.
     pub tags: &'a [String],
     /// Its JetStream domain; empty if it has none.
     pub domain: &'a str,
@@ -52,7 +50,6 @@ pub struct FilteredServer<'a> {
 
 impl ServerFilter {
     /// Whether `server` is meant.
-    #[must_use]
     pub fn matches(&self, server: FilteredServer<'_>) -> bool {
         let fits = |wanted: &str, actual: &str| {
             wanted.is_empty() || if self.exact_match { wanted == actual } else { actual.contains(wanted) }
@@ -111,7 +108,6 @@ pub struct ConnectionRequest {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SubscriptionCountRequest {
-    /// The account.
     #[serde(rename = "acc")]
     pub account: String,
     /// The subject whose subscribers are counted; may have wildcards.
@@ -133,7 +129,6 @@ pub struct ServerApiError {
     /// The error of the catalogue, where there is one.
     #[serde(rename = "err_code", skip_serializing_if = "Option::is_none")]
     pub error_code: Option<u16>,
-    /// What is wrong.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub description: String,
 }
@@ -147,7 +142,6 @@ pub enum ServerApiData<T> {
     Absent,
     /// The member is `null`.
     Null,
-    /// The report.
     Report(T),
 }
 
@@ -157,7 +151,6 @@ impl<T> ServerApiData<T> {
     }
 
     /// The report, if there is one.
-    #[must_use]
     pub fn into_report(self) -> Option<T> {
         match self {
             Self::Report(report) => Some(report),
@@ -190,7 +183,6 @@ pub struct ServerApiResponse<T> {
     /// The report.
     #[serde(default = "absent", skip_serializing_if = "ServerApiData::is_absent")]
     pub data: ServerApiData<T>,
-    /// Why there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<ServerApiError>,
 }
@@ -201,20 +193,17 @@ fn absent<T>() -> ServerApiData<T> {
 
 impl<T> ServerApiResponse<T> {
     /// An answer with a report.
-    #[must_use]
     pub const fn report(server: ServerInfo, report: T) -> Self {
         Self { server, data: ServerApiData::Report(report), error: None }
     }
 
     /// The answer to a request that only does something, such as `RELOAD`, `KICK` and `LDM`: done, or why not.
-    #[must_use]
     pub fn done(server: ServerInfo, outcome: Result<(), String>) -> Self {
         let failed = |description| ServerApiError { code: 500, description, ..ServerApiError::default() };
         Self { server, data: ServerApiData::Absent, error: outcome.err().map(failed) }
     }
 
     /// The answer to claims of an account that are not taken over.
-    #[must_use]
     pub fn claims_refused(server: ServerInfo, account: &str, description: String) -> Self {
         let account = Some(account.to_owned());
         let error = ServerApiError { account, code: 500, description, ..ServerApiError::default() };
@@ -222,7 +211,6 @@ impl<T> ServerApiResponse<T> {
     }
 
     /// The answer to a report that was refused; `None` where a server stays silent.
-    #[must_use]
     pub fn refused(server: ServerInfo, error: &Error) -> Option<Self> {
         let code = error.api_code()?;
         let data = if code == 400 { ServerApiData::Absent } else { ServerApiData::Null };
@@ -238,7 +226,6 @@ pub enum AnswerEncoding {
     Plain,
     /// Snappy (S2 framing).
     Snappy,
-    /// Gzip.
     Gzip,
     /// Something unknown was asked for; the answer is plain and says `identity`.
     Identity,
@@ -246,7 +233,6 @@ pub enum AnswerEncoding {
 
 impl AnswerEncoding {
     /// Reads the value of `Accept-Encoding`; snappy is preferred, order and weights do not count.
-    #[must_use]
     pub fn accepted(header: Option<&str>) -> Self {
         let wanted = header.unwrap_or_default().to_lowercase();
         if wanted.is_empty() {
@@ -261,7 +247,6 @@ impl AnswerEncoding {
     }
 
     /// The value of the answer's `Content-Encoding`, where it has one.
-    #[must_use]
     pub const fn content_encoding(self) -> Option<&'static str> {
         match self {
             Self::Plain => None,

@@ -26,7 +26,6 @@ pub struct PeerPortVarz {
     /// Seconds that a TLS handshake may take.
     #[serde(rename = "tls_timeout", skip_serializing_if = "is_empty")]
     pub tls_timeout_seconds: f64,
-    /// Whether they use TLS.
     #[serde(skip_serializing_if = "is_empty")]
     pub tls_required: bool,
     /// Whether certificates of peers are verified.
@@ -44,7 +43,6 @@ pub struct PeerLinkVarz {
     /// What happens when it takes longer.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub write_timeout: String,
-    /// When the certificate expires.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub tls_cert_not_after: Option<Timestamp>,
 }
@@ -53,7 +51,6 @@ pub struct PeerLinkVarz {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClusterVarz {
-    /// The cluster's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The address that routes are accepted on.
@@ -65,13 +62,11 @@ pub struct ClusterVarz {
     /// Seconds that a route has to authenticate.
     #[serde(rename = "auth_timeout", skip_serializing_if = "is_empty")]
     pub auth_timeout_seconds: f64,
-    /// The configured routes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub urls: Vec<String>,
     /// Seconds that a TLS handshake may take.
     #[serde(rename = "tls_timeout", skip_serializing_if = "is_empty")]
     pub tls_timeout_seconds: f64,
-    /// Whether routes use TLS.
     #[serde(skip_serializing_if = "is_empty")]
     pub tls_required: bool,
     /// Whether certificates of peers are verified.
@@ -89,7 +84,6 @@ pub struct ClusterVarz {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct GatewayVarz {
-    /// The cluster's name.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// How gateways are accepted.
@@ -101,7 +95,6 @@ pub struct GatewayVarz {
     /// Attempts to reach a cluster that is not configured.
     #[serde(skip_serializing_if = "is_empty")]
     pub connect_retries: i64,
-    /// The configured clusters.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub gateways: Vec<RemoteGatewayVarz>,
     /// Whether clusters that are not configured are refused.
@@ -116,12 +109,10 @@ pub struct GatewayVarz {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RemoteGatewayVarz {
-    /// Its name.
     pub name: String,
     /// Seconds that a TLS handshake may take.
     #[serde(rename = "tls_timeout", skip_serializing_if = "is_empty")]
     pub tls_timeout_seconds: f64,
-    /// Its known addresses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub urls: Vec<String>,
 }
@@ -154,7 +145,6 @@ pub struct RemoteLeafVarz {
     /// Seconds that a TLS handshake may take.
     #[serde(rename = "tls_timeout", skip_serializing_if = "is_empty")]
     pub tls_timeout_seconds: f64,
-    /// Its addresses.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub urls: Vec<String>,
     /// What does not pass.
@@ -214,7 +204,6 @@ pub struct MqttVarz {
     /// Whether certificates of clients are checked by OCSP.
     #[serde(skip_serializing_if = "is_empty")]
     pub tls_ocsp_peer_verify: bool,
-    /// When the certificate expires.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub tls_cert_not_after: Option<Timestamp>,
     /// The accounts in which subscriptions were refused since the start; nats-server does not report them.
@@ -226,9 +215,7 @@ pub struct MqttVarz {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MqttRefusals {
-    /// The name of the server.
     pub server: String,
-    /// The name of the account.
     pub account: String,
     /// How many there were since the start of the server. A filter whose two consumers are refused counts twice.
     pub count: u64,
@@ -293,7 +280,6 @@ pub struct WebsocketVarz {
     /// Whether certificates of clients are checked by OCSP.
     #[serde(skip_serializing_if = "is_empty")]
     pub tls_ocsp_peer_verify: bool,
-    /// When the certificate expires.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub tls_cert_not_after: Option<Timestamp>,
 }

@@ -26,7 +26,6 @@ use crate::traffic::ConnectionKindCounts;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Varz {
-    /// Who the server is.
     #[serde(flatten)]
     pub identity: VarzIdentity,
     /// Where and how clients are accepted.
@@ -35,17 +34,11 @@ pub struct Varz {
     /// Limits for clients, and the monitoring port.
     #[serde(flatten)]
     pub limits: VarzLimits,
-    /// The cluster port.
     pub cluster: ClusterVarz,
-    /// The gateway port.
     pub gateway: GatewayVarz,
-    /// The leafnode port.
     pub leaf: LeafnodeVarz,
-    /// The MQTT port.
     pub mqtt: MqttVarz,
-    /// The WebSocket port.
     pub websocket: WebsocketVarz,
-    /// JetStream.
     pub jetstream: JetStreamVarz,
     /// Deadlines, start and use of the machine.
     #[serde(flatten)]
@@ -59,14 +52,12 @@ pub struct Varz {
     /// Statistics by kind, and the rest of the configuration.
     #[serde(flatten)]
     pub statistics: VarzStatistics,
-    /// What program it is.
     #[serde(flatten)]
     pub implementation: VarzImplementation,
 }
 
 impl Varz {
     /// When the server's certificates expire, by the listener that shows them.
-    #[must_use]
     pub fn certificate_ends(&self) -> Vec<(&'static str, Timestamp)> {
         let ends = [
             ("server", self.statistics.tls_cert_not_after),
@@ -90,7 +81,6 @@ pub struct VarzIdentity {
     pub server_name: String,
     /// The version that clients may rely on.
     pub version: String,
-    /// The protocol version.
     pub proto: u32,
     /// The commit it was built from.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -108,7 +98,6 @@ pub struct VarzListener {
     pub host: String,
     /// The port, or the one that is told to clients instead.
     pub port: i32,
-    /// Whether clients must authenticate.
     #[serde(skip_serializing_if = "is_empty")]
     pub auth_required: bool,
     /// Whether clients must use TLS.
@@ -147,7 +136,6 @@ pub struct VarzLimits {
     pub ping_max: i64,
     /// The address of the monitoring port.
     pub http_host: String,
-    /// The monitoring port.
     pub http_port: i32,
     /// The prefix of monitoring paths.
     pub http_base_path: String,
@@ -180,18 +168,14 @@ pub struct VarzProcess {
     /// What happens when it takes longer, unless that is the default.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub write_timeout: String,
-    /// When the server started.
     #[serde(with = "time")]
     pub start: Timestamp,
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    /// How long it runs.
     pub uptime: String,
-    /// Resident memory in bytes.
     #[serde(rename = "mem")]
     pub memory_bytes: u64,
-    /// Cores of the machine.
     pub cores: u32,
     /// Threads that run server code.
     #[serde(rename = "gomaxprocs")]
@@ -228,15 +212,12 @@ pub struct VarzTraffic {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VarzConnections {
-    /// Clients.
     pub connections: u64,
     /// Clients since the start.
     pub total_connections: u64,
-    /// Routes.
     pub routes: u64,
     /// Servers that they lead to.
     pub remotes: u64,
-    /// Leafnodes.
     pub leafnodes: u64,
 }
 
@@ -246,19 +227,13 @@ pub struct VarzConnections {
 pub struct VarzMessages {
     /// Messages from peers of all kinds.
     pub in_msgs: u64,
-    /// Their bytes.
     pub in_bytes: u64,
-    /// Messages from clients.
     pub in_client_msgs: u64,
-    /// Their bytes.
     pub in_client_bytes: u64,
     /// Messages to peers of all kinds.
     pub out_msgs: u64,
-    /// Their bytes.
     pub out_bytes: u64,
-    /// Messages to clients.
     pub out_client_msgs: u64,
-    /// Their bytes.
     pub out_client_bytes: u64,
 }
 
@@ -274,22 +249,17 @@ pub struct VarzConfiguration {
     pub config_load_time: Timestamp,
     /// A hash of the configuration.
     pub config_digest: String,
-    /// Tags.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// Metadata.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub metadata: BTreeMap<String, String>,
     /// Optional features and whether they are on.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub feature_flags: BTreeMap<String, bool>,
-    /// The JWTs of trusted operators.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trusted_operators_jwt: Vec<String>,
-    /// Their claims.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trusted_operators_claim: Vec<OrderedJson>,
-    /// The system account.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub system_account: String,
     /// Logins refused because the account is not a pinned one.
@@ -304,14 +274,11 @@ pub struct VarzStatistics {
     /// The cache of OCSP answers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ocsp_peer_cache: Option<OcspCacheVarz>,
-    /// Slow consumers by kind.
     pub slow_consumer_stats: Option<ConnectionKindCounts>,
-    /// Stale connections by kind.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stale_connection_stats: Option<ConnectionKindCounts>,
     /// Waiting for the disk.
     pub disk_io_wait_stats: Option<DiskIoWaitStats>,
-    /// Trusted proxies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proxies: Option<ProxiesVarz>,
     /// When the certificate for clients expires.
@@ -335,13 +302,10 @@ pub struct OcspCacheVarz {
     /// Answers held.
     #[serde(skip_serializing_if = "is_empty")]
     pub cached_responses: u64,
-    /// Those that say revoked.
     #[serde(skip_serializing_if = "is_empty")]
     pub cached_revoked_responses: u64,
-    /// Those that say good.
     #[serde(skip_serializing_if = "is_empty")]
     pub cached_good_responses: u64,
-    /// Those that say unknown.
     #[serde(skip_serializing_if = "is_empty")]
     pub cached_unknown_responses: u64,
 }
@@ -369,7 +333,6 @@ pub struct VarzImplementation {
     /// The program: `nats-rs`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation: String,
-    /// Its own version.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation_version: String,
 }

@@ -69,7 +69,6 @@ pub fn decode(input: &[u8], version: Option<Version>, length_max: usize) -> Resu
 }
 
 /// The protocol level at the start of a CONNECT, which says how to report an error in the rest of it.
-#[must_use]
 pub fn version_of(input: &[u8]) -> Option<Version> {
     let rest = input.strip_prefix(&[CONNECT])?;
     let (_, skipped) = variable(rest).ok()??;

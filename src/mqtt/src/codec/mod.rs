@@ -55,36 +55,27 @@ impl Qos {
 /// What a client sends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Packet<'a> {
-    /// CONNECT.
     Connect(Box<Connect<'a>>),
-    /// PUBLISH.
     Publish(Publish<'a>),
     /// PUBACK, PUBREC, PUBREL or PUBCOMP.
     Ack {
-        /// Which of them.
         kind: AckKind,
-        /// The packet ID.
         id: u16,
         /// Whether its reason code is an error.
         is_refusal: bool,
     },
-    /// SUBSCRIBE.
     Subscribe {
-        /// The packet ID.
         id: u16,
         /// At least one topic filter.
         filters: Vec<(&'a str, SubscriptionOptions)>,
     },
-    /// UNSUBSCRIBE.
     Unsubscribe {
-        /// The packet ID.
         id: u16,
         /// At least one topic filter.
         filters: Vec<&'a str>,
     },
     /// PINGREQ.
     Ping,
-    /// DISCONNECT.
     Disconnect {
         /// Whether the will is published all the same.
         keeps_will: bool,
@@ -134,7 +125,6 @@ pub struct Connect<'a> {
     pub user: Option<&'a [u8]>,
     /// The password, a token or a JWT.
     pub password: &'a [u8],
-    /// The properties.
     pub properties: Properties<'a>,
 }
 
@@ -151,7 +141,6 @@ impl std::fmt::Debug for Connect<'_> {
 pub struct Publish<'a> {
     /// The topic; with an alias, it may be empty.
     pub topic: &'a str,
-    /// The quality of service.
     pub qos: Qos,
     /// The RETAIN flag.
     pub is_retained: bool,
@@ -159,7 +148,6 @@ pub struct Publish<'a> {
     pub id: u16,
     /// The properties, if there are any.
     pub properties: Option<Box<Properties<'a>>>,
-    /// The payload.
     pub payload: &'a [u8],
 }
 
@@ -168,29 +156,18 @@ pub struct Publish<'a> {
 pub struct Properties<'a> {
     /// Payload Format Indicator: the payload is UTF-8.
     pub is_text: bool,
-    /// Message Expiry Interval.
     pub message_expiry: Option<u32>,
-    /// Content Type.
     pub content_type: Option<&'a str>,
-    /// Response Topic.
     pub response_topic: Option<&'a str>,
-    /// Correlation Data.
     pub correlation: Option<&'a [u8]>,
     /// Subscription Identifier; 0 for none.
     pub subscription_id: u32,
-    /// Session Expiry Interval.
     pub session_expiry: Option<u32>,
-    /// Whether there is an Authentication Method.
     pub has_authentication_method: bool,
-    /// Will Delay Interval.
     pub will_delay: u32,
-    /// Receive Maximum.
     pub receive_max: Option<u16>,
-    /// Topic Alias Maximum.
     pub topic_alias_max: u16,
-    /// Topic Alias.
     pub topic_alias: Option<u16>,
-    /// Maximum Packet Size.
     pub packet_bytes_max: Option<u32>,
     /// User Properties, in order.
     pub user: Vec<(&'a str, &'a str)>,
@@ -291,7 +268,6 @@ pub enum Error {
     TooLarge {
         /// Its length, as far as it is known.
         length: usize,
-        /// The limit.
         max: usize,
     },
     /// CONNECT has another protocol level.

@@ -98,7 +98,6 @@ pub struct MqttSession {
 
 impl MqttSession {
     /// A session for a connection that has just been accepted.
-    #[must_use]
     pub fn new(service: Arc<Mqtt>, connection: Arc<Connection>, now: Now) -> Self {
         let client = ClientSession::translated(Arc::clone(&service.server.published), connection, now);
         Self {
@@ -114,7 +113,6 @@ impl MqttSession {
     }
 
     /// Whether the session takes bytes now; while it waits for JetStream or a login, they stay in the socket.
-    #[must_use]
     #[inline]
     pub fn takes_bytes(&self) -> bool {
         self.client.takes_bytes()
@@ -126,19 +124,16 @@ impl MqttSession {
     }
 
     /// Whether the client has no account yet.
-    #[must_use]
     pub fn has_to_log_in(&self) -> bool {
         self.client.has_to_log_in()
     }
 
     /// Received bytes that have not been handled.
-    #[must_use]
     pub fn bytes_kept(&self) -> usize {
         self.rest.len()
     }
 
     /// Whether the client was sent a reason code because of one of its packets, which others may have followed.
-    #[must_use]
     pub fn may_be_sending(&self) -> bool {
         let of_packets = [ClosedReason::ProtocolViolation, ClosedReason::MaxPayloadExceeded];
         self.version == Some(Version::V5)
@@ -151,7 +146,6 @@ impl MqttSession {
     }
 
     /// When the session wants [`MqttSession::handle_deadline`].
-    #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         self.client.next_deadline().map(|(at, _)| at).into_iter().chain(self.check_at).min()
     }

@@ -174,7 +174,6 @@ pub(crate) struct StoredSession {
     pub(crate) seq: u64,
     /// The highest sequence under which another server has stored the record.
     seq_elsewhere: u64,
-    /// The session that has stored it there.
     pub(crate) successor: Option<Box<RemoteMailbox>>,
     findings: Option<Box<Findings>>,
     /// The first one is running if there is a deadline.

@@ -58,7 +58,6 @@ pub enum SignalCommand {
 
 impl SignalCommand {
     /// The command of a name: `stop`, `quit`, `term`, `reopen`, `reload`, `ldm`.
-    #[must_use]
     pub fn by_name(name: &str) -> Option<Self> {
         Some(match name {
             "stop" => Self::Stop,
@@ -85,10 +84,7 @@ pub struct SignalRequest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ArgumentError {
     /// Three dashes, or nothing before `=`.
-    BadSyntax {
-        /// The argument.
-        argument: String,
-    },
+    BadSyntax { argument: String },
     /// A flag that does not exist.
     UnknownFlag {
         /// Its name without dashes.
@@ -107,21 +103,14 @@ pub enum ArgumentError {
         value: String,
         /// The flag is a boolean.
         is_boolean: bool,
-        /// Why not.
         reason: &'static str,
     },
     /// A word that is no flag.
-    UnknownCommand {
-        /// The word.
-        word: String,
-    },
+    UnknownCommand { word: String },
     /// `-t` without `-c`.
     CheckWithoutConfig,
     /// `--signal` with an unknown command.
-    UnknownSignal {
-        /// The command.
-        command: String,
-    },
+    UnknownSignal { command: String },
     /// `--signal` with more than one `=`.
     BadSignal {
         /// What follows the second `=`.

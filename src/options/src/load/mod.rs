@@ -65,9 +65,6 @@ pub fn load_file(path: &Path, inputs: ConfigInputs<'_>) -> Result<Loaded, Errors
 }
 
 /// Reads a configuration from memory; `name` stands for the file in positions.
-///
-/// # Errors
-/// As [`load_file`].
 pub fn load_text(name: &str, text: &[u8], inputs: ConfigInputs<'_>) -> Result<Loaded, Errors> {
     let map = conf::parse_text(name, text, inputs).map_err(|error| Errors(vec![error.into()]))?;
     load_map(name, &map, inputs)

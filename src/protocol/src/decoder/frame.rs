@@ -12,7 +12,6 @@ const LINE_MAX: usize = 32;
 pub struct Frame<'a> {
     /// The format of the content.
     pub kind: u8,
-    /// The content.
     pub content: &'a [u8],
 }
 

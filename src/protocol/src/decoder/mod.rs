@@ -39,7 +39,6 @@ pub struct Publish<'a> {
 
 impl Publish<'_> {
     /// Bytes of headers and payload.
-    #[must_use]
     pub fn size(&self) -> usize {
         self.body.len() - LINE_END.len()
     }
@@ -54,27 +53,21 @@ pub enum ClientOp<'a> {
     Subscribe {
         /// The subject, unchecked.
         subject: &'a [u8],
-        /// The queue, if any.
         queue: Option<&'a [u8]>,
-        /// The subscription id.
         sid: &'a [u8],
     },
     /// UNSUB.
     Unsubscribe {
-        /// The subscription id.
         sid: &'a [u8],
         /// After how many messages; `None` or a value that is no number means at once.
         max: Option<u64>,
     },
-    /// PING.
     Ping,
-    /// PONG.
     Pong,
     /// CONNECT with its JSON.
     Connect(&'a [u8]),
     /// INFO with its JSON.
     Info(&'a [u8]),
-    /// `+OK`.
     Ok,
     /// `-ERR` with its text.
     Err(&'a [u8]),

@@ -25,11 +25,8 @@ pub struct PeerGrammar {
 pub struct PeerMessage<'a> {
     /// The cluster of the leafnode that it comes from.
     pub origin: &'a Word,
-    /// The account.
     pub account: &'a Word,
-    /// The subject.
     pub subject: &'a Word,
-    /// The reply subject.
     pub reply: &'a Word,
     /// The queue groups that the receiver must serve, separated by blanks.
     pub queues: &'a Queues,
@@ -44,11 +41,9 @@ pub struct PeerMessage<'a> {
 pub struct PeerInterest<'a> {
     /// The cluster of the leafnode that has the interest.
     pub origin: &'a Word,
-    /// The account.
     pub account: &'a Word,
     /// The subject, unchecked.
     pub subject: &'a Word,
-    /// The queue group.
     pub queue: &'a Word,
     /// The members of the queue group, 1 without a group, and 0 if the interest has ended.
     pub weight: u32,
@@ -63,9 +58,7 @@ pub enum PeerOp<'a> {
     Interest(PeerInterest<'a>),
     /// `A-`: a gateway has no plain interest in this account.
     NoInterest(&'a [u8]),
-    /// PING.
     Ping,
-    /// PONG.
     Pong,
     /// CONNECT with its JSON.
     Connect(&'a [u8]),

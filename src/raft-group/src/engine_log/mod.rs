@@ -158,34 +158,27 @@ impl EngineLog {
     }
 
     /// Syncs the record of the synced position. The caller does this once a second.
-    ///
-    /// # Errors
-    /// As [`RaftLog::write`].
     pub fn sync_position(&self) -> Result<()> {
         self.shared.check()?;
         self.shared.record.sync_data().map_err(|error| self.shared.fail(&error))
     }
 
     /// Returns the size of the log's files.
-    #[must_use]
     pub fn used_bytes(&self) -> u64 {
         self.shared.bytes(0) + self.shared.bytes(1)
     }
 
     /// Returns the state of one log.
-    #[must_use]
     pub fn state(&self, peer: PeerId) -> Option<LogState> {
         decode_all(&self.engine.get(peer.0, STATE_KEY)?, LogState::read).ok()
     }
 
     /// Whether the files of new writes exceed [`EngineSettings::purge_bytes`].
-    #[must_use]
     pub fn needs_purge(&self) -> bool {
         self.shared.bytes(0) > self.settings.purge_bytes
     }
 
     /// Whether a write of this size fits into the current file. Beginning the next one takes syncs.
-    #[must_use]
     pub fn has_room_for(&self, bytes: u64) -> bool {
         self.shared.active_bytes.load(Ordering::Relaxed).saturating_add(bytes) < self.settings.file_bytes
     }

@@ -70,7 +70,6 @@ pub enum Urgency {
 /// What a step of the [`Purger`] depends on.
 #[derive(Clone, Copy, Debug)]
 pub struct PurgeContext {
-    /// The time.
     pub now: Moment,
     /// The free space of the disk.
     pub free_bytes: u64,
@@ -150,7 +149,6 @@ impl Purger {
     }
 
     /// Whether a purge is under way, so that the next step should follow soon.
-    #[must_use]
     pub fn is_busy(&self, now: Moment) -> bool {
         !self.unlinked.is_empty() || (self.purge.is_some() && now >= self.paused_until)
     }
@@ -198,9 +196,6 @@ impl Purger {
 
     /// Completes a requested erasure without waiting for snapshots, if the disk has room. The server is stopping. One of low
     /// urgency that has not begun is left to the next start.
-    ///
-    /// # Errors
-    /// As [`Self::step`].
     pub fn finish(&mut self, log: &EngineLog, context: PurgeContext, between_writes: BetweenWrites<'_>) -> Result<()> {
         log.shared.check()?;
         if self.purge.take().is_some_and(|purge| purge.cause == Cause::Erasure) || self.erasure_due.is_some() {

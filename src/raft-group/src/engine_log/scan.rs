@@ -64,7 +64,6 @@ impl EngineLog {
     /// Reads whole logs like [`load`](crate::RaftLog::load), but each block only once.
     ///
     /// Returns the logs of as many of the first `states` as fit into `bytes_max`, and at least `count_min` of them.
-    #[must_use]
     pub fn load_many(&self, states: &[LogState], count_min: usize, bytes_max: u64) -> Vec<StoredLog> {
         let ranges: Vec<_> = states.iter().map(|it| (it.identity.peer, it.start.index + 1..=it.last)).collect();
         let mut logs: Vec<_> = states.iter().map(|&state| StoredLog { state, entries: Vec::new() }).collect();

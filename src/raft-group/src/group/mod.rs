@@ -66,13 +66,10 @@ pub enum LastCopy {
 /// A group as monitoring shows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GroupStatus {
-    /// The current term.
     pub term: Term,
-    /// The server of the leader.
     pub leader: Option<ServerId>,
     /// The entry before the first one in the log.
     pub start: LogIndex,
-    /// The last applied entry.
     pub applied: LogIndex,
     /// The last entry known to be committed.
     pub committed: LogIndex,
@@ -82,7 +79,6 @@ pub struct GroupStatus {
     pub last_term: Term,
     /// The server that this peer has voted for in the current term.
     pub vote: Option<ServerId>,
-    /// The members.
     pub members: Vec<MemberStatus>,
     /// On a leader: how long commits take.
     pub commits: Option<Commits>,
@@ -92,7 +88,6 @@ impl GroupStatus {
     /// On a leader: the current voter that follows it in the order of server IDs, among those that qualify.
     ///
     /// Repeated step-downs thus reach every replica. The most up-to-date voter would be the same one or two each time.
-    #[must_use]
     pub fn next_in_turn(&self, qualifies: impl Fn(ServerId) -> bool) -> Option<ServerId> {
         let leader = self.leader?;
         let voters = self.members.iter().filter(|it| it.is_current && it.is_reachable && it.member.role.is_new_voter());
@@ -104,7 +99,6 @@ impl GroupStatus {
 /// A member as monitoring shows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MemberStatus {
-    /// The member.
     pub member: Member,
     /// Whether its server is live; on a leader, also whether the peer still exists.
     pub is_reachable: bool,
@@ -143,19 +137,16 @@ impl fmt::Debug for RaftGroup {
 
 impl RaftGroup {
     /// Returns the stream, the group and the peer.
-    #[must_use]
     pub fn identity(&self) -> LogIdentity {
         self.driver.identity()
     }
 
     /// Returns the applied membership.
-    #[must_use]
     pub fn membership(&self) -> &Membership {
         &self.driver.membership
     }
 
     /// Returns the entry for a complete list of [`Leaders`], if this peer leads.
-    #[must_use]
     pub fn leadership(&self) -> Option<Leadership> {
         let LogIdentity { stream, group, .. } = self.identity();
         self.leader.as_ref().map(|leader| Leadership { stream, group, term: leader.term, leads: true })
@@ -191,25 +182,21 @@ impl RaftGroup {
     }
 
     /// Returns the current term.
-    #[must_use]
     pub fn term(&self) -> Term {
         self.driver.node.raft.term
     }
 
     /// Returns the server of the leader.
-    #[must_use]
     pub fn leader(&self) -> Option<ServerId> {
         self.driver.server_of(self.driver.leader()?)
     }
 
     /// Returns the last entry of the log.
-    #[must_use]
     pub fn last_index(&self) -> LogIndex {
         self.driver.last()
     }
 
     /// Returns the lowest term above `term` of which the log has an entry, or at which it starts.
-    #[must_use]
     pub fn term_after(&self, term: Term) -> Option<Term> {
         let (log, mut found) = (&self.driver.node.raft.raft_log, None);
         let (mut low, mut high) = (log.first_index() - 1, log.last_index() + 1);
@@ -224,25 +211,21 @@ impl RaftGroup {
     }
 
     /// Returns the last entry that is applied, or waits as an output.
-    #[must_use]
     pub fn applied_index(&self) -> LogIndex {
         self.driver.applied()
     }
 
     /// Whether this peer leads, and transfers its leadership once nothing is in flight.
-    #[must_use]
     pub fn is_handing_over(&self) -> bool {
         self.leader.as_deref().is_some_and(RaftLeader::is_handing_over)
     }
 
     /// Whether this peer leads, and lets the messages of clients wait so that a member can catch up.
-    #[must_use]
     pub fn is_holding(&self) -> bool {
         self.leader.as_deref().is_some_and(|leader| leader.catch_up.is_holding())
     }
 
     /// Whether this peer leads, and commits without waiting for `peer`, because a quorum of voters is ahead of it.
-    #[must_use]
     pub fn is_spare(&self, peer: PeerId, context: RaftContext<'_>) -> bool {
         self.serving().is_ok_and(|leader| leader.is_spare(&self.driver, peer, context))
     }
@@ -264,7 +247,6 @@ impl RaftGroup {
     }
 
     /// Whether this server and a quorum have the disk space for new messages. Deletions need none.
-    #[must_use]
     pub fn has_space(&self, context: RaftContext<'_>) -> bool {
         let (servers, membership) = (context.servers, &self.driver.membership);
         let is_low = |member: &Member| servers.lacks_space(member.server);
@@ -279,7 +261,6 @@ impl RaftGroup {
     }
 
     /// Returns the number of entries that are appended but not applied.
-    #[must_use]
     pub fn entries_in_flight(&self) -> u64 {
         self.driver.last() - self.driver.applied()
     }
@@ -343,13 +324,11 @@ impl RaftGroup {
     }
 
     /// Returns the snapshot for the store as it is now; `None` while outputs wait, or before this peer knows its group.
-    #[must_use]
     pub fn snapshot(&self) -> Option<RaftSnapshot> {
         self.driver.snapshot().filter(|_| self.driver.outputs.is_empty())
     }
 
     /// Returns about how many bytes of entries were applied since the last snapshot. The caller decides when one is due.
-    #[must_use]
     pub fn bytes_since_snapshot(&self) -> u64 {
         self.driver.node.store().bytes_through(self.driver.applied()).saturating_sub(self.driver.snapshotted_bytes)
     }
@@ -376,25 +355,21 @@ impl RaftGroup {
     }
 
     /// Whether so much was written during the transfer to `peer` that it must restart from a newer snapshot.
-    #[must_use]
     pub fn has_outrun(&self, peer: PeerId) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.catch_up.is_outrun(&self.driver, peer))
     }
 
     /// Whether a member is catching up from a snapshot, so that [`Retention::Nothing`] would restart its transfer.
-    #[must_use]
     pub fn is_log_claimed(&self) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.catch_up.has_claim())
     }
 
     /// Whether this peer leads, and a member that it can reach still lacks an entry.
-    #[must_use]
     pub fn is_entry_needed(&self, index: LogIndex) -> bool {
         self.leader.as_ref().is_some_and(|leader| leader.needed <= index)
     }
 
     /// Returns the server of a member that would never catch up if this leader did not slow down publishers.
-    #[must_use]
     pub fn slows_publishers_for(&self, now: Moment) -> Option<ServerId> {
         self.leader.as_ref()?.catch_up.slowing(&self.driver, now)
     }
@@ -408,7 +383,6 @@ impl RaftGroup {
     }
 
     /// Describes the group.
-    #[must_use]
     pub fn status(&self, context: RaftContext<'_>) -> GroupStatus {
         let (driver, leader) = (&self.driver, self.leader.as_ref());
         let status = |member: &Member| MemberStatus {

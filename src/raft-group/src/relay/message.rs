@@ -25,7 +25,6 @@ const TEXT_BYTES_MAX: usize = 1024;
 /// A server that the sender of a list passes frames to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reachable {
-    /// Its ID.
     pub server: ServerId,
     /// Set for a leafnode: the incarnation and the number of its [`RelayMessage::Attach`].
     pub attachment: Option<(Incarnation, u64)>,
@@ -35,7 +34,6 @@ pub struct Reachable {
     pub name: String,
     /// The `server_id` in its INFO.
     pub nats_id: String,
-    /// The name of its cluster.
     pub cluster: String,
 }
 
@@ -44,9 +42,7 @@ pub struct Reachable {
 pub enum RelayMessage {
     /// A leafnode asks its hub to relay. It repeats this until it has [`Self::Servers`].
     Attach {
-        /// The leafnode.
         server: ServerId,
-        /// Its incarnation.
         incarnation: Incarnation,
         /// Rises with each connection, so that all servers prefer the latest one to one that has broken unnoticed.
         number: u64,
@@ -61,7 +57,6 @@ pub enum RelayMessage {
     Frame {
         /// The sender. A hub replaces what its leafnode has written here.
         from: ServerId,
-        /// The receiver.
         to: ServerId,
         /// Checksum and items.
         content: Bytes,
@@ -73,7 +68,6 @@ impl RelayMessage {
     pub const LEVEL: Level = Level::SECOND;
 
     /// Returns the bytes that precede the content of a [`Self::Frame`], and all bytes of any other message.
-    #[must_use]
     pub fn head(&self) -> Vec<u8> {
         let mut fields = Vec::new();
         match self {
@@ -99,7 +93,6 @@ impl RelayMessage {
     }
 
     /// Returns the bytes that follow the head.
-    #[must_use]
     pub fn content(&self) -> &[u8] {
         if let Self::Frame { content, .. } = self { content } else { &[] }
     }

@@ -34,7 +34,6 @@ pub enum LinkKind {
 /// What the caller does after a change, in this order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RelayEffect {
-    /// Send a message.
     Send(CarrierId, RelayMessage),
     /// End the link to a server.
     Close(ServerId),
@@ -65,7 +64,6 @@ pub struct RelayTable {
 
 impl Reachable {
     /// Returns how a server that has this entry is connected to it.
-    #[must_use]
     pub fn link_kind(&self) -> LinkKind {
         if self.attachment.is_some() { LinkKind::Leafnode } else { LinkKind::Hub }
     }
@@ -73,7 +71,6 @@ impl Reachable {
 
 impl RelayTable {
     /// Begins without carriers. `has_routes`: the server has a route port.
-    #[must_use]
     pub fn new(own: Reachable, incarnation: Incarnation, has_routes: bool) -> Self {
         Self {
             own,
@@ -154,7 +151,6 @@ impl RelayTable {
     }
 
     /// Returns the request that a leafnode sends periodically, until its hub relays for it.
-    #[must_use]
     pub fn attach_request(&self) -> Option<(CarrierId, RelayMessage)> {
         let (server, incarnation, number) = (self.own.server, self.incarnation, self.attachments);
         let hub = self.hubs.first().filter(|_| self.listed.is_none())?;
@@ -162,20 +158,17 @@ impl RelayTable {
     }
 
     /// Returns the leafnode that this server relays for on a connection.
-    #[must_use]
     pub fn leafnode(&self, carrier: CarrierId) -> Option<&Reachable> {
         self.leafnodes.get(&carrier)
     }
 
     /// Whether frames of `from` are expected on a carrier.
-    #[must_use]
     pub fn leads_to(&self, carrier: CarrierId, from: ServerId) -> bool {
         self.links.get(&from).is_some_and(|(known, _)| *known == carrier)
     }
 
     /// Returns the carrier for a frame that has arrived on `from` and is for another server. Only frames from and to the
     /// leafnodes of this server are passed on, so none can circle.
-    #[must_use]
     pub fn next_hop(&self, from: CarrierId, to: ServerId) -> Option<CarrierId> {
         let direct = || self.direct.iter().find(|(_, (it, _))| it.server == to).map(|(carrier, _)| *carrier);
         let next = self.links.get(&to).map(|(carrier, _)| *carrier).or_else(direct)?;

@@ -15,7 +15,6 @@ use crate::subscription::{Receiver, Subscription};
 /// Which peers learn of a subject that this server wants without a subscription.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Scope {
-    /// All of them.
     AllPeers,
     /// Only those on leafnode connections.
     Leafnodes,

@@ -41,7 +41,6 @@ impl RemoteMatch {
 
 impl Matches {
     /// Whether the subject has no receiver, here or elsewhere.
-    #[must_use]
     #[inline]
     pub fn is_empty(&self) -> bool {
         self.local.is_empty() && self.is_local()
@@ -62,7 +61,6 @@ impl Matches {
     }
 
     /// Whether a queue group has a member, here or elsewhere.
-    #[must_use]
     pub fn has_group(&self, queue: &str) -> bool {
         self.groups().any(|(name, ..)| name == queue)
     }

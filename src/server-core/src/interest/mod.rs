@@ -31,7 +31,6 @@ use remote::RemoteList;
 pub struct InterestKey<'a> {
     /// The subject, which may have wildcards.
     pub subject: &'a str,
-    /// The queue group.
     pub queue: Option<&'a str>,
 }
 

@@ -15,9 +15,7 @@ use crate::peer::Destination;
 pub struct RemoteEntry {
     /// Who has the interest.
     pub destination: Arc<Destination>,
-    /// The subject.
     pub subject: String,
-    /// The queue group.
     pub queue: Option<String>,
     /// The members of the queue group.
     pub weight: u32,
@@ -25,7 +23,6 @@ pub struct RemoteEntry {
 
 impl RemoteEntry {
     /// Its subject and queue group.
-    #[must_use]
     pub fn key(&self) -> InterestKey<'_> {
         InterestKey { subject: &self.subject, queue: self.queue.as_deref() }
     }

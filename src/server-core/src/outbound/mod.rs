@@ -22,9 +22,6 @@ pub trait Link: Send + Sync {
     fn try_write(&self, parts: &[IoSlice<'_>]) -> io::Result<usize>;
 
     /// Pushes out what the link itself still holds (an encrypted record, say).
-    ///
-    /// # Errors
-    /// As [`Link::try_write`].
     fn try_flush(&self) -> io::Result<()>;
 
     /// Wakes the owner of the connection: there is something to write later, or the connection is to be closed.
@@ -124,7 +121,6 @@ pub struct OutboundTotals {
     pub messages: u64,
     /// Bytes of their headers and payloads.
     pub bytes: u64,
-    /// Bytes that wait.
     pub pending: usize,
     /// Bytes that waited when the queue ended, and were dropped.
     pub dropped: usize,
@@ -206,7 +202,6 @@ impl std::fmt::Debug for Outbound {
 
 impl Outbound {
     /// A queue in front of `link` that holds at most `pending_max` bytes.
-    #[must_use]
     pub fn new(link: Box<dyn Link>, pending_max: usize) -> Self {
         let state = State {
             tail: Vec::new(),

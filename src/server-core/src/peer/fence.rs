@@ -36,7 +36,6 @@ pub struct Ping {
 
 impl Ping {
     /// Whether the session has handled its PONG, and so everything that the other server had sent before.
-    #[must_use]
     pub fn is_answered(&self) -> bool {
         self.answered.load(Ordering::Relaxed) >= self.number
     }
@@ -82,7 +81,6 @@ impl Fence {
     }
 
     /// Whether the message that `from` delivers now was routed before the other server knew of the fence.
-    #[must_use]
     #[inline]
     pub fn stops(&self, from: &Connection) -> bool {
         self.0.iter().any(|(connection, ping)| *connection == from.id && !ping.is_answered())

@@ -38,7 +38,6 @@ const REDIRECTS_MAX: usize = 16_384;
 pub type NameHash = [u8; HASH_LENGTH];
 
 /// The hash of a cluster's name or a server's ID.
-#[must_use]
 pub fn name_hash(name: &str) -> NameHash {
     short_hash(name).as_bytes().first_chunk().copied().unwrap_or_default()
 }
@@ -55,7 +54,6 @@ pub struct Gateways {
 
 impl Gateways {
     /// A server that has no connection to another cluster yet.
-    #[must_use]
     pub fn new(cluster: &str, server_id: &str) -> Self {
         let (cluster, server) = (name_hash(cluster), name_hash(server_id));
         let prefix = Word::escaped(&[GATEWAY_REPLIES, &cluster, b".", &server, b"."].concat()).into_owned();
@@ -68,7 +66,6 @@ impl Gateways {
     }
 
     /// Returns the outbound connection to a cluster.
-    #[must_use]
     pub fn to(&self, cluster: &str) -> Option<Arc<Peer>> {
         let hash = name_hash(cluster);
         self.outbound.load().iter().find(|peer| peer.traits.hash == hash && !peer.is_closed()).cloned()
@@ -76,7 +73,6 @@ impl Gateways {
 
     /// Whether a request with this reply subject has just come from a cluster to which there is no outbound connection, so that a
     /// response would be lost.
-    #[must_use]
     pub fn lacks_way_back(&self, account: &AccountState, reply: &[u8]) -> bool {
         account.interest.gateway_replies.get(reply).is_some_and(|redirect| {
             let is_from = |cluster: &NameHash| redirect.prefix[GATEWAY_REPLIES.len()..].starts_with(cluster);
@@ -85,7 +81,6 @@ impl Gateways {
         })
     }
 
-    /// Removes one.
     pub fn remove(&self, peer: &Arc<Peer>) {
         self.outbound.rcu(|known| known.iter().filter(|other| !Arc::ptr_eq(other, peer)).cloned().collect::<Vec<_>>());
     }

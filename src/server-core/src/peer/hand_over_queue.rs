@@ -42,13 +42,11 @@ pub struct HandOverMember {
 
 impl HandOverQueue {
     /// Returns the group with this random number.
-    #[must_use]
     pub fn new(token: u64) -> Self {
         Self(format!("{HAND_OVER_PREFIX}{token:x}").into())
     }
 
     /// Whether the copy on this server is the one that counts.
-    #[must_use]
     pub fn chooses(&self, Copies(copies): Copies<'_>, subject: &[u8]) -> bool {
         let Some((from, remote)) = copies else { return true };
         let members = remote.iter().filter(|found| found.queue.as_deref() == Some(&self.0));
@@ -56,7 +54,6 @@ impl HandOverQueue {
     }
 
     /// Announces this server as a member for each subject in its account.
-    #[must_use]
     pub fn join(
         self,
         mut subjects: Vec<(Arc<AccountState>, String)>,

@@ -53,7 +53,6 @@ pub enum PeerKind {
 
 impl PeerKind {
     /// Whether it is on a leafnode connection.
-    #[must_use]
     pub const fn is_leafnode(self) -> bool {
         matches!(self, Self::Spoke | Self::Hub)
     }
@@ -62,7 +61,6 @@ impl PeerKind {
     /// imports on both sides could pass a message back and forth forever.
     ///
     /// Observed: nats-server 2.15.1.
-    #[must_use]
     pub const fn gets_imports_back(self) -> bool {
         matches!(self, Self::Spoke)
     }
@@ -73,7 +71,6 @@ impl PeerKind {
     }
 
     /// Its place in counters by kind: routes, gateways, leafnodes.
-    #[must_use]
     pub const fn index(self) -> usize {
         match self {
             Self::Route => 0,
@@ -98,7 +95,6 @@ pub enum OriginSupport {
 /// What a handshake has found out about another server.
 #[derive(Clone, Debug, Default)]
 pub struct PeerTraits {
-    /// Its name.
     pub name: String,
     /// The hash of a route's server ID, or of a gateway's cluster name.
     pub hash: NameHash,
@@ -108,9 +104,7 @@ pub struct PeerTraits {
     pub is_solicited: bool,
     /// Lines to it name their account.
     pub has_account: bool,
-    /// It supports headers.
     pub has_headers: bool,
-    /// It supports message traces.
     pub has_traces: bool,
     /// It knows the mark of messages that must not become requests.
     pub has_response_mark: bool,
@@ -130,7 +124,6 @@ const NEW_PEER_AGE_MAX: Duration = Duration::from_secs(5);
 /// A connection to another server after its handshake.
 #[derive(Debug)]
 pub struct Peer {
-    /// The connection.
     pub connection: Arc<Connection>,
     /// The role of the other server.
     pub kind: PeerKind,
@@ -150,7 +143,6 @@ pub struct Peer {
 
 impl Peer {
     /// A peer that has just completed its handshake.
-    #[must_use]
     pub fn new(connection: Arc<Connection>, kind: PeerKind, traits: PeerTraits, may_receive: PeerRules) -> Arc<Self> {
         let may_receive = ArcSwap::from_pointee(may_receive);
         let origin = Word::escaped(traits.cluster.as_bytes()).into_owned();
@@ -170,7 +162,6 @@ impl Peer {
     }
 
     /// Whether the connection has yet to show that it works after an outage of the network.
-    #[must_use]
     pub fn is_in_doubt(&self) -> bool {
         self.is_in_doubt.load(Ordering::Relaxed)
     }
@@ -181,7 +172,6 @@ impl Peer {
     }
 
     /// Whether the connection is so young that its interest, or other connections of a start, may still be on their way.
-    #[must_use]
     pub fn is_new(&self, now: Timestamp) -> bool {
         now.since(self.connection.start) < NEW_PEER_AGE_MAX
     }
@@ -218,7 +208,6 @@ impl Peer {
 /// Receivers behind a peer that are announced as one unit.
 #[derive(Debug)]
 pub struct Destination {
-    /// The peer.
     pub peer: Arc<Peer>,
     /// Set if the receivers are behind a leafnode connection, of this server or of a route: the cluster at its other
     /// end, which is empty for none.
@@ -252,18 +241,13 @@ impl Destination {
 /// The messages from and to one kind of peer.
 #[derive(Debug, Default)]
 pub struct PeerTraffic {
-    /// Messages received.
     pub in_messages: AtomicU64,
-    /// Bytes of them.
     pub in_bytes: AtomicU64,
-    /// Messages sent.
     pub out_messages: AtomicU64,
-    /// Bytes of them.
     pub out_bytes: AtomicU64,
 }
 
 /// Whether servers use a subject among themselves, so that permissions do not apply to interest in it.
-#[must_use]
 pub fn is_link_subject(subject: &str) -> bool {
     subject.starts_with(LOOP_DETECTION_PREFIX)
         || subject.as_bytes().starts_with(GATEWAY_REPLIES)

@@ -53,7 +53,6 @@ pub(super) fn has_denied_topic(message: &Message<'_>, is_denied: impl Fn(&[u8]) 
 pub const MQTT_STORED_IN: &str = "Nmqtt-Stored";
 
 /// Whether a value of [`MQTT_STORED_IN`] has the hash of `name`.
-#[must_use]
 pub fn is_stored_in(hashes: &[u8], name: &str) -> bool {
     let hash = short_hash(name);
     hashes.split(|byte| *byte == b' ').any(|one| one == hash.as_bytes())

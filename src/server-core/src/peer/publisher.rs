@@ -52,14 +52,11 @@ pub struct PeerPublisher {
 
 impl PeerPublisher {
     /// A publisher with an empty match cache.
-    #[must_use]
     pub fn new(account: Arc<AccountState>, view: &ServerView) -> Self {
         let config = view.accounts.get(&account.name).map(|entry| Arc::clone(&entry.view));
         Self { account, config, cache: MatchCache::new(), received: MessageCount::default() }
     }
 
-    /// Its account.
-    #[must_use]
     pub fn account(&self) -> &Arc<AccountState> {
         &self.account
     }

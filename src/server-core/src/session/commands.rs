@@ -8,7 +8,6 @@ use crate::batch::Batch;
 use crate::connection::ConnectionCommand;
 
 /// The reason that reports show for a connection whose login is denied.
-#[must_use]
 pub fn closed_reason_of(reason: DenyReason) -> ClosedReason {
     if reason == DenyReason::ProxyNotTrusted {
         ClosedReason::ProxyNotTrusted
@@ -20,7 +19,6 @@ pub fn closed_reason_of(reason: DenyReason) -> ClosedReason {
 }
 
 /// What a connected user receives when its JWT or account is no longer valid; `None` for an authorization violation.
-#[must_use]
 pub fn expiry_error(reason: DenyReason) -> Option<(ServerError, ClosedReason)> {
     if reason == DenyReason::UserRevoked {
         Some((ServerError::UserAuthenticationRevoked, ClosedReason::Revocation))

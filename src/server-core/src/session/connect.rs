@@ -27,9 +27,7 @@ pub struct Greeting {
 
 /// Credentials from the cookies of a WebSocket upgrade. They fill the fields that the first CONNECT leaves empty.
 pub struct CookieCredentials {
-    /// For `jwt`.
     pub jwt: String,
-    /// For `user`.
     pub user: String,
     /// For `pass`.
     pub password: String,

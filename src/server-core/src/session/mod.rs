@@ -52,7 +52,6 @@ pub enum SessionOutput {
     AuthenticationFailed(ClosedReason, DenyReason),
     /// Write what is queued, then close the connection.
     Close(ClosedReason),
-    /// A line for the log.
     Log(LogLine),
 }
 
@@ -165,7 +164,6 @@ impl std::fmt::Debug for Secrets {
 
 impl ClientSession {
     /// A session for a connection that has just been accepted. `nonce` is what nkey users sign.
-    #[must_use]
     pub fn new(published: Arc<Published>, connection: Arc<Connection>, nonce: String, now: Now) -> Self {
         let view_generation = published.generation();
         let view = published.view();
@@ -203,7 +201,6 @@ impl ClientSession {
     }
 
     /// Whether the session takes bytes now; while a password is checked, the shell leaves them in the socket.
-    #[must_use]
     pub fn takes_bytes(&self) -> bool {
         matches!(self.phase, Phase::AwaitingConnect | Phase::Active)
     }
@@ -219,19 +216,16 @@ impl ClientSession {
     }
 
     /// The shared part of the connection.
-    #[must_use]
     pub fn connection(&self) -> &Arc<Connection> {
         &self.connection
     }
 
     /// Whether the client has no account yet.
-    #[must_use]
     pub fn has_to_log_in(&self) -> bool {
         self.identity.account.is_none()
     }
 
     /// Received bytes that wait for the rest of their operation.
-    #[must_use]
     pub fn bytes_kept(&self) -> usize {
         self.rest.len()
     }
@@ -450,7 +444,6 @@ impl ClientSession {
     }
 
     /// When the session wants [`ClientSession::handle_deadline`], and why.
-    #[must_use]
     pub fn next_deadline(&self) -> Option<(Moment, &'static str)> {
         (self.phase != Phase::Closed).then(|| self.timers.next())
     }

@@ -20,7 +20,6 @@ enum Asked {
     Forbidden,
     /// It is not delivered at all.
     Dropped,
-    /// It is traced.
     Traced(Box<Trace>),
 }
 

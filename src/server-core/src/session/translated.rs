@@ -31,7 +31,6 @@ pub enum Admission {
 
 impl ClientSession {
     /// A session for a connection that has just been accepted. It has no account before [`Self::log_in`].
-    #[must_use]
     pub fn translated(published: Arc<Published>, connection: Arc<Connection>, now: Now) -> Self {
         let mut session = Self::new(published, connection, String::new(), now);
         (session.is_translated, session.identity.account) = (true, None);
@@ -54,19 +53,16 @@ impl ClientSession {
     }
 
     /// The account, once the client has logged in.
-    #[must_use]
     pub fn account(&self) -> Option<&Arc<AccountState>> {
         self.identity.account.as_ref()
     }
 
     /// What the login has given the client.
-    #[must_use]
     pub fn grant(&self) -> Option<&Grant> {
         self.identity.grant.as_deref()
     }
 
     /// The name of the configured user, or else the one that the client has sent.
-    #[must_use]
     pub fn user_name(&self) -> &str {
         match self.identity.grant.as_ref().map(|grant| &grant.login) {
             Some(Login::Certificate(name) | Login::NoAuthUser(name)) => name,
@@ -75,13 +71,11 @@ impl ClientSession {
     }
 
     /// Whether the session has ended, or asked the shell to end it.
-    #[must_use]
     pub fn is_closed(&self) -> bool {
         self.phase == Phase::Closed
     }
 
     /// Bytes of the headers and payload of a message, at most.
-    #[must_use]
     #[inline]
     pub fn payload_max(&self) -> usize {
         self.limits.payload_max
@@ -121,7 +115,6 @@ impl ClientSession {
     }
 
     /// Whether a subject that [`Self::admit`] has let through earlier is not denied by now. A response stays permitted.
-    #[must_use]
     pub fn may_still_publish(&self, subject: &[u8]) -> bool {
         let may_respond = self.identity.permissions.as_ref().is_some_and(|rules| rules.config().responses.is_some());
         may_respond || self.may_publish_uncached(subject)

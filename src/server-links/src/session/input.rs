@@ -73,13 +73,11 @@ impl PeerSession {
     }
 
     /// The largest content of an S2 chunk now.
-    #[must_use]
     pub fn chunk_bytes_max(&self) -> usize {
         if self.has_to_log_in() { EARLY_CHUNK_BYTES_MAX } else { CHUNK_BYTES_MAX }
     }
 
     /// Whether the handshake has agreed on S2. On a WebSocket connection, the shell decodes the chunks.
-    #[must_use]
     pub fn has_agreed_on_s2(&self) -> bool {
         self.wire.compression.has_begun
     }

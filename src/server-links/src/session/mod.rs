@@ -45,7 +45,6 @@ pub enum PeerSetup {
 
 impl PeerSetup {
     /// The kind of the connection.
-    #[must_use]
     pub fn kind(&self) -> PortKind {
         match self {
             Self::Accepted(kind) => *kind,
@@ -86,7 +85,6 @@ pub struct PeerSession {
 
 impl PeerSession {
     /// A session for a new connection, whose link `compressor` wraps. `nonce` is what a leafnode signs.
-    #[must_use]
     pub fn new(
         published: Arc<Published>,
         peering: Arc<Peering>,
@@ -156,37 +154,31 @@ impl PeerSession {
     }
 
     /// The kind of the connection.
-    #[must_use]
     pub fn kind(&self) -> PortKind {
         self.wire.kind
     }
 
     /// What was dialled, if this server has opened the connection.
-    #[must_use]
     pub fn dial(&self) -> Option<&Dial> {
         self.wire.dial.as_ref()
     }
 
     /// Whether the session takes bytes now.
-    #[must_use]
     pub fn takes_bytes(&self) -> bool {
         !self.wire.is_paused
     }
 
     /// Whether the other server has yet to prove who it is.
-    #[must_use]
     pub fn has_to_log_in(&self) -> bool {
         self.wire.dial.is_none() && self.login.grant.is_none()
     }
 
     /// Received bytes that are not handled yet.
-    #[must_use]
     pub fn bytes_kept(&self) -> usize {
         self.input.len()
     }
 
     /// How long a write may take, and whether a peer that takes some bytes gets that time again.
-    #[must_use]
     pub fn write_policy(&self) -> (Duration, bool) {
         if matches!(self.role, Role::ReplicationLink(_)) {
             return (replication::SILENCE_MAX, true);
@@ -205,7 +197,6 @@ impl PeerSession {
     }
 
     /// The compressor of the connection.
-    #[must_use]
     pub fn compressor(&self) -> &Compressor {
         &self.wire.compression.compressor
     }
@@ -216,7 +207,6 @@ impl PeerSession {
     }
 
     /// The `max_payload` of the other side of a leafnode connection, if it has announced one.
-    #[must_use]
     pub fn remote_payload_max(&self) -> Option<usize> {
         let Role::Leafnode(leafnode) = &self.role else { return None };
         leafnode.remote_payload_max()
@@ -431,7 +421,6 @@ impl PeerSession {
     }
 
     /// When the session wants [`PeerSession::handle_deadline`].
-    #[must_use]
     pub fn next_deadline(&self) -> Option<Moment> {
         let announce_at =
             self.wire.exchange.as_ref().filter(|exchange| !exchange.announcing.is_complete()).map(|_| self.announce_at);

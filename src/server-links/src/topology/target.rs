@@ -26,7 +26,6 @@ pub(crate) struct TargetId(pub(super) u64);
 #[derive(Clone, Debug)]
 pub struct Dial {
     pub(crate) target: TargetId,
-    /// What it is for.
     pub purpose: Purpose,
     /// Where to connect, with the credentials.
     pub url: ServerUrl,
@@ -47,7 +46,6 @@ pub struct Dial {
 /// What a connection is opened for.
 #[derive(Clone, Debug)]
 pub enum Purpose {
-    /// A route.
     Route {
         /// The account that it is pinned to; empty for a route of the pool.
         account: String,
@@ -56,7 +54,6 @@ pub enum Purpose {
     },
     /// The outbound connection to the cluster with this name.
     Gateway(String),
-    /// A leafnode remote.
     Leafnode(Arc<RemoteLeafOptions>),
     /// A connection for the frames of replicated JetStream.
     ReplicationLink {
@@ -71,7 +68,6 @@ pub enum Purpose {
 
 impl Dial {
     /// The kind of port that it must reach.
-    #[must_use]
     pub fn kind(&self) -> PortKind {
         match self.purpose {
             Purpose::Route { .. } | Purpose::ReplicationLink { gateway: None, .. } => PortKind::Route,
@@ -81,7 +77,6 @@ impl Dial {
     }
 
     /// The remote, if it is reached over WebSocket.
-    #[must_use]
     pub fn websocket_remote(&self) -> Option<&Arc<RemoteLeafOptions>> {
         if let Purpose::Leafnode(remote) = &self.purpose { self.url.is_websocket().then_some(remote) } else { None }
     }

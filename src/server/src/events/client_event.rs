@@ -22,7 +22,6 @@ use crate::tls::PeerRejected;
 pub(crate) enum ClientEvent {
     /// It is known now.
     Connected,
-    /// It is closed.
     Disconnected(ClosedReason),
     /// It is not who it claims to be.
     Refused(ClosedReason, DenyReason),

@@ -39,14 +39,8 @@ static LOG: OnceLock<Arc<Log>> = OnceLock::new();
 /// Why a log can't be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum LogError {
-    /// The log file.
     #[error("error opening file: {path}: {source}")]
-    File {
-        /// Its path.
-        path: String,
-        /// What the system says.
-        source: std::io::Error,
-    },
+    File { path: String, source: std::io::Error },
     /// The syslog, local or remote.
     #[error("error connecting to syslog: {0}")]
     Syslog(#[source] std::io::Error),

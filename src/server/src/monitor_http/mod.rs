@@ -72,7 +72,6 @@ pub enum MonitorError {
     Listen {
         /// Host and port.
         address: String,
-        /// What the system says.
         source: std::io::Error,
     },
 }

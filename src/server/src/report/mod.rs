@@ -156,7 +156,6 @@ impl Reports {
         *count = count.saturating_add(1);
     }
 
-    /// The server's name.
     pub(crate) fn server_name(&self) -> &str {
         &self.identity.name
     }

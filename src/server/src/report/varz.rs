@@ -28,7 +28,6 @@ const FEATURE_FLAGS: [(&str, bool); 4] = [
 ];
 
 impl Reports {
-    /// General information.
     pub(crate) fn varz(&self) -> Varz {
         let view = self.shared.published.view();
         let configured = self.configured.load();

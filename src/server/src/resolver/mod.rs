@@ -58,7 +58,6 @@ pub enum ResolverError {
     Open {
         /// The directory, or host and port.
         place: String,
-        /// The cause.
         source: std::io::Error,
     },
     /// The resolver does not have the system account.

@@ -50,16 +50,10 @@ pub(crate) use stream::{Agreement, INCOMING_MAX, Progress, TlsStream};
 pub enum TlsError {
     /// A file can't be read.
     #[error("can't read {file}: {source}")]
-    Read {
-        /// The file.
-        file: String,
-        /// What the system says.
-        source: std::io::Error,
-    },
+    Read { file: String, source: std::io::Error },
     /// A file holds no certificate that can be used.
     #[error("error parsing certificate {file}: {reason}")]
     Certificate {
-        /// The file.
         file: String,
         /// What is wrong with it.
         reason: String,
@@ -67,19 +61,13 @@ pub enum TlsError {
     /// A file holds no private key that can be used.
     #[error("error parsing private key {file}: {reason}")]
     Key {
-        /// The file.
         file: String,
         /// What is wrong with it.
         reason: String,
     },
     /// A key that belongs to another certificate.
     #[error("the private key {key_file} does not belong to the certificate {cert_file}")]
-    KeyMismatch {
-        /// The certificate.
-        cert_file: String,
-        /// The key.
-        key_file: String,
-    },
+    KeyMismatch { cert_file: String, key_file: String },
     /// A renewed certificate that peers would reject.
     #[error("the certificate {file} has expired or is not valid yet")]
     Validity {
@@ -108,7 +96,6 @@ pub enum TlsError {
     Staple {
         /// The certificate.
         file: String,
-        /// Why there is none.
         reason: String,
     },
     /// Clients are to be checked that need no certificate.

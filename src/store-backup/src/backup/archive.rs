@@ -32,7 +32,6 @@ impl ArchiveEntry {
         self == &Self::default()
     }
 
-    /// Writes the entry.
     pub(super) fn write(&self, out: &mut impl Write) -> io::Result<()> {
         let mut head = Vec::new();
         put_uvarint(&mut head, self.name.len() as u64);

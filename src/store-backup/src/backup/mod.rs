@@ -44,18 +44,12 @@ pub enum BackupItem {
     File {
         /// Names joined by slashes.
         path: String,
-        /// Its bytes.
         bytes: Vec<u8>,
     },
     /// Version 2: the state of the stream as JSON.
     State(Vec<u8>),
     /// Version 2: a consumer, as JSON with `config` and `state`.
-    Consumer {
-        /// Its name.
-        name: String,
-        /// The JSON.
-        json: Vec<u8>,
-    },
+    Consumer { name: String, json: Vec<u8> },
     /// Version 2: a message; sequences ascend, and what is missing was deleted.
     Message(StoredMessage),
 }
@@ -205,27 +199,18 @@ impl<W: Write> BackupWriter<W> {
     }
 
     /// Adds a consumer, as JSON with `config` and `state`. Before all messages.
-    ///
-    /// # Errors
-    /// See [`BackupWriter::begin`].
     pub fn put_consumer(&mut self, name: &str, json: &[u8], now: Timestamp) -> Result<()> {
         let name = [CONSUMER_PREFIX, name.as_bytes()].concat();
         self.put(&ArchiveEntry { name, timestamp: now, payload: json.to_vec(), ..ArchiveEntry::default() })
     }
 
     /// Adds a message; sequences ascend.
-    ///
-    /// # Errors
-    /// See [`BackupWriter::begin`].
     pub fn put_message(&mut self, message: StoredMessage) -> Result<()> {
         let StoredMessage { seq, timestamp, subject, headers, payload } = message;
         self.put(&ArchiveEntry { name: subject, timestamp, seq, headers, payload })
     }
 
     /// Adds a message from its record; sequences ascend.
-    ///
-    /// # Errors
-    /// See [`BackupWriter::begin`].
     pub fn put_record(&mut self, record: &Record<'_>) -> Result<()> {
         self.put_message(StoredMessage::from_record(record))
     }
@@ -236,9 +221,6 @@ impl<W: Write> BackupWriter<W> {
     }
 
     /// Ends the backup, without which it counts as cut; returns what was written to.
-    ///
-    /// # Errors
-    /// See [`BackupWriter::begin`].
     pub fn finish(mut self) -> Result<W> {
         self.put(&ArchiveEntry::default())?;
         self.out.finish().map_err(Error::Backup)

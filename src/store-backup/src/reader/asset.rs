@@ -30,11 +30,9 @@ pub enum Lock {
 /// How `meta.sum` relates to `meta.inf`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sum {
-    /// It fits.
     Fits,
     /// It does not fit.
     Differs,
-    /// It is missing.
     Missing,
 }
 
@@ -64,7 +62,6 @@ pub struct AssetMeta {
     pub is_key_restored: bool,
     /// The checksum file.
     pub sum: Sum,
-    /// The configuration.
     pub config: Config,
     /// The bytes of `meta.inf` as they are on disk; empty if missing.
     pub raw: Vec<u8>,
@@ -82,14 +79,10 @@ pub struct AssetNames {
 }
 
 impl AssetNames {
-    /// The names of a stream.
-    #[must_use]
     pub fn of_stream(account: &str, stream: &str) -> Self {
         Self { hashed: stream.to_owned(), key_account: account.to_owned(), key_context: stream.to_owned() }
     }
 
-    /// The names of a consumer.
-    #[must_use]
     pub fn of_consumer(account: &str, stream: &str, consumer: &str) -> Self {
         Self {
             hashed: format!("{stream}/{consumer}"),
@@ -99,7 +92,6 @@ impl AssetNames {
     }
 
     /// The names of a consensus group.
-    #[must_use]
     pub fn of_group(group: &str) -> Self {
         Self::of_stream(group, group)
     }
@@ -152,7 +144,6 @@ impl AssetMeta {
     }
 
     /// The configuration, if it can be read.
-    #[must_use]
     pub fn json(&self) -> Option<&Value> {
         match &self.config {
             Config::Json(json) => Some(json),
@@ -161,7 +152,6 @@ impl AssetMeta {
     }
 
     /// Whether the asset has a key file.
-    #[must_use]
     pub const fn is_encrypted(&self) -> bool {
         !matches!(self.lock, Lock::Plain)
     }

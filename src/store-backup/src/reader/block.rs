@@ -24,7 +24,6 @@ pub enum BlockFault {
 pub struct BlockBytes {
     /// The number in the file's name.
     pub number: u64,
-    /// The length of the file.
     pub file_len: u64,
     /// The records, one after the other.
     pub plain: Vec<u8>,
@@ -39,17 +38,14 @@ pub struct BlockBytes {
 /// Bytes of a block that are no record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DamagedBytes {
-    /// The block.
     pub block: u64,
     /// Where they start in the decrypted and decompressed block.
     pub offset: usize,
-    /// How many there are.
     pub len: usize,
     /// Whether they go to the end of the block.
     pub is_tail: bool,
     /// Whether they end in the middle of a record, so that any number of others may have followed.
     pub is_cut: bool,
-    /// Whether all of them are zero.
     pub is_zero: bool,
     /// The highest sequence before them in the block; 0 if none.
     pub after_seq: u64,
@@ -66,13 +62,11 @@ pub struct DamagedBytes {
 
 impl DamagedBytes {
     /// The highest sequence that was there in its full length behind `before`, the highest one known; that if there was none.
-    #[must_use]
     pub const fn written_to(&self, before: u64) -> u64 {
         before.saturating_add(self.written)
     }
 
     /// The highest sequence that may have been given out behind `before`, whatever has become of it.
-    #[must_use]
     pub fn used_to(&self, before: u64) -> u64 {
         let first = before.saturating_add(1);
         if self.is_zero { before } else { highest_believable(&self.hints, first, self.len).unwrap_or(first) }
@@ -86,18 +80,13 @@ pub enum Step<'a> {
     Message {
         /// Where its record starts.
         offset: usize,
-        /// The record's length.
         len: usize,
-        /// The record.
         record: Record<'a>,
     },
     /// A record that deletes, erases or skips, or repeats a sequence.
     Other {
-        /// Where it starts.
         offset: usize,
-        /// Its length.
         len: usize,
-        /// The record.
         record: Record<'a>,
         /// Whether its sequence is not above those before it, so that it counts for nothing.
         is_stale: bool,

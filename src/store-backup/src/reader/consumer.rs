@@ -53,42 +53,31 @@ impl ConsumerReader {
     }
 
     /// Its metadata.
-    #[must_use]
     pub const fn meta(&self) -> &AssetMeta {
         &self.meta
     }
 
-    /// Its directory.
-    #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
     /// A file of it as findings name it.
-    #[must_use]
     pub fn rel(&self, name: &str) -> String {
         self.root.relative(&self.dir.join(name))
     }
 
     /// Where a file of it is.
-    #[must_use]
     pub fn path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
 
     /// The log of ours with its latest changes, relative to the store, if there is one.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn log_rel(&self) -> Result<Option<String>> {
         let path = self.place.log_path();
         Ok(self.root.disk.exists(&path)?.then(|| self.root.relative(&path)))
     }
 
     /// Reads the state: `o.dat`, with what a log of ours adds to it.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn state(&self) -> Result<StateFile> {
         let key = match &self.meta.lock {
             Lock::Plain => None,
@@ -104,9 +93,6 @@ impl ConsumerReader {
     }
 
     /// Whether a log of ours knows more than `o.dat`, which is all that other servers read.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn is_ahead_of_file(&self) -> Result<bool> {
         let key = match &self.meta.lock {
             Lock::Plain => None,

@@ -10,7 +10,6 @@ pub type Result<T> = std::result::Result<T, InspectError>;
 /// A failed offline operation.
 #[derive(Debug, thiserror::Error)]
 pub enum InspectError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] disk::Error),
     /// There is no store at this place.
@@ -24,13 +23,11 @@ pub enum InspectError {
     NotFound {
         /// What was looked for: `stream`, `consumer`, `block` ...
         what: &'static str,
-        /// Its name.
         name: String,
     },
     /// A name fits more than one thing.
     #[error("{name:?} exists in several accounts: {}", accounts.join(", "))]
     Ambiguous {
-        /// The stream.
         name: String,
         /// Where it is.
         accounts: Vec<String>,
@@ -46,25 +43,14 @@ pub enum InspectError {
     Format {
         /// The file, relative to the store.
         file: String,
-        /// What is wrong.
         source: FormatError,
     },
     /// A file is not the JSON that it should be.
     #[error("{file}: {source}")]
-    Json {
-        /// The file.
-        file: String,
-        /// What is wrong.
-        source: serde_json::Error,
-    },
+    Json { file: String, source: serde_json::Error },
     /// A backup cannot be read or written.
     #[error("{file}: {source}")]
-    Backup {
-        /// The file.
-        file: String,
-        /// What is wrong.
-        source: std::io::Error,
-    },
+    Backup { file: String, source: std::io::Error },
     /// A file is not as it was when the plan was made.
     #[error("{file} has changed since the plan was created")]
     Changed {

@@ -26,13 +26,11 @@ impl FromIterator<ServerKey> for KeyRing {
 
 impl KeyRing {
     /// The keys as they are configured in servers.
-    #[must_use]
     pub fn new(keys: &[String]) -> Self {
         Self { keys: keys.iter().map(|key| ServerKey::new(key)).collect() }
     }
 
     /// Whether there is none.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.keys.is_empty()
     }
@@ -50,7 +48,6 @@ impl KeyRing {
     }
 
     /// Opens a key file with any of the keys and either cipher.
-    #[must_use]
     pub fn open(&self, account: &str, context: &str, file: &[u8]) -> Option<Opened> {
         let mut tries = self.keys.iter().enumerate().flat_map(|key| Cipher::ALL.map(|cipher| (key, cipher)));
         tries.find_map(|((by, key), cipher)| {

@@ -20,7 +20,6 @@ const RAFT_DIR: &str = "_js_";
 /// A store on a disk.
 #[derive(Clone, Debug)]
 pub struct StoreRoot {
-    /// Where the files are.
     pub disk: Arc<dyn Disk>,
     /// The directory that a server is configured with.
     pub store_dir: PathBuf,
@@ -51,7 +50,6 @@ pub struct AccountEntry {
 /// One stream's directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StreamEntry {
-    /// The account.
     pub account: String,
     /// The stream's name, which is the directory's.
     pub name: String,
@@ -89,9 +87,6 @@ impl StoreRoot {
     }
 
     /// All accounts, sorted by name. Names that begin with a dot are remains of servers and left out.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn accounts(&self) -> Result<Vec<AccountEntry>> {
         let mut accounts = Vec::new();
         for name in self.dirs(&self.jetstream)?.into_iter().filter(|name| name != OWN_DIR) {
@@ -151,9 +146,6 @@ impl StoreRoot {
     }
 
     /// The consensus groups as `(account, group)`.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn groups(&self) -> Result<Vec<(String, String)>> {
         let of = |account: AccountEntry| {
             let name = account.name;
@@ -163,9 +155,6 @@ impl StoreRoot {
     }
 
     /// Tries keys on the Raft log of a server in a nats-rs cluster; `None` if the store has no encrypted log.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn log_lock(&self, keys: &KeyRing) -> Result<Option<Lock>> {
         let mut lock = None;
         for name in LOG_KEY_FILES {
@@ -178,26 +167,21 @@ impl StoreRoot {
         Ok(lock)
     }
 
-    /// A stream's directory.
-    #[must_use]
     pub fn stream_dir(&self, account: &str, stream: &str) -> PathBuf {
         self.jetstream.join(account).join(STREAMS_DIR).join(stream)
     }
 
     /// A consensus group's directory.
-    #[must_use]
     pub fn group_dir(&self, account: &str, group: &str) -> PathBuf {
         self.jetstream.join(account).join(RAFT_DIR).join(group)
     }
 
     /// Where what is ours alone lies.
-    #[must_use]
     pub fn own_dir(&self) -> PathBuf {
         self.store_dir.join(OWN_DIR)
     }
 
     /// A path as findings and plans name it: relative to the store, with `/`.
-    #[must_use]
     pub fn relative(&self, path: &Path) -> String {
         path.strip_prefix(&self.store_dir).unwrap_or(path).to_string_lossy().into_owned()
     }
@@ -216,9 +200,6 @@ impl StoreRoot {
 
     /// Every file below a directory with its length, sorted; a missing directory has none. Accounts and streams that are links
     /// to other places belong to it.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn files_below(&self, dir: &Path) -> Result<Vec<(PathBuf, u64)>> {
         let mut found = Vec::new();
         let mut open = vec![dir.to_owned()];
@@ -244,9 +225,6 @@ impl StoreRoot {
 
     /// What lies beside `jetstream` and belongs to streams, such as the logs of consumers, with lengths and sorted. Damaged
     /// blocks in quarantine are left out.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn files_of_streams_beside(&self) -> Result<Vec<(PathBuf, u64)>> {
         let own = self.own_dir();
         let mut files = self.files_below(&own)?;

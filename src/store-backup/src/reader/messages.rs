@@ -52,13 +52,11 @@ impl Selection {
 /// A message that was found.
 #[derive(Clone, Copy, Debug)]
 pub struct FoundMessage<'a> {
-    /// The block it is in.
     pub block: u64,
     /// Where its record starts in the decrypted and decompressed block.
     pub offset: usize,
     /// The length of its record.
     pub len: usize,
-    /// The record.
     pub record: Record<'a>,
     /// Whether it is live; only a selection with deleted messages shows others.
     pub is_live: bool,

@@ -39,7 +39,6 @@ pub enum Stale {
     LastBlockMissing,
     /// The last block has another last record.
     LastRecordDiffers,
-    /// There is a newer block.
     NewerBlock,
     /// A block that it lists is missing.
     BlockMissing,
@@ -62,7 +61,6 @@ impl fmt::Display for Stale {
 /// A stream in figures.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Totals {
-    /// Live messages.
     pub msgs: u64,
     /// The sum of their record lengths.
     pub bytes: u64,
@@ -83,7 +81,6 @@ pub struct Picture {
     pub status: IndexStatus,
     /// The blocks' numbers, ascending.
     pub numbers: Vec<u64>,
-    /// The figures.
     pub totals: Totals,
     /// Damage found while the blocks were read; empty if the index fits, since they are not read then.
     pub damage: Vec<DamagedBytes>,
@@ -110,7 +107,6 @@ pub enum BlockView<'a> {
 
 impl BlockView<'_> {
     /// Whether the message with this sequence in this block is live.
-    #[must_use]
     pub fn is_live(self, seq: u64) -> bool {
         match self {
             Self::Listed(block) => {
@@ -206,13 +202,11 @@ impl Picture {
     }
 
     /// The decoded index, also one that doesn't fit any more.
-    #[must_use]
     pub fn index(&self) -> Option<&Index> {
         self.index.as_deref()
     }
 
     /// What is live in a block.
-    #[must_use]
     pub fn block(&self, number: u64) -> BlockView<'_> {
         match (&self.status, &self.index) {
             (IndexStatus::Fits, Some(index)) => {
@@ -226,7 +220,6 @@ impl Picture {
     }
 
     /// Whether a tombstone or the index says that a sequence is deleted.
-    #[must_use]
     pub fn is_known_deleted(&self, seq: u64) -> bool {
         self.dead.contains(seq)
             || !self.revived.contains(seq) && self.index.as_deref().is_some_and(|index| was_deleted(index, seq))
@@ -294,8 +287,6 @@ impl BlockMessages {
 }
 
 impl<'a> Step<'a> {
-    /// The record of the step.
-    #[must_use]
     pub const fn record(&self) -> Record<'a> {
         match self {
             Self::Message { record, .. } | Self::Other { record, .. } => *record,

@@ -22,7 +22,6 @@ const NOTE_LEN_MAX: u64 = 64 << 20;
 pub struct KeptBlock {
     /// The name of its files, without their endings.
     pub name: String,
-    /// Its bytes.
     pub block: BlockBytes,
     /// The messages that were lost with it and can be read.
     pub readable: SequenceSet,

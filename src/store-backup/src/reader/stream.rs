@@ -48,18 +48,12 @@ pub enum IndexFile {
 
 impl StreamReader {
     /// Opens a stream.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn open(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<Self> {
         let names = AssetNames::of_stream(&entry.account, &entry.name);
         Self::open_dir(root, root.stream_dir(&entry.account, &entry.name), names, keys)
     }
 
     /// Opens a consensus group's log.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn open_group(root: &StoreRoot, account: &str, group: &str, keys: &KeyRing) -> Result<Self> {
         Self::open_dir(root, root.group_dir(account, group), AssetNames::of_group(group), keys)
     }
@@ -71,49 +65,40 @@ impl StreamReader {
     }
 
     /// The stream's name, under which its files are hashed.
-    #[must_use]
     pub fn name(&self) -> &str {
         &self.names.hashed
     }
 
     /// The account, or the group's name.
-    #[must_use]
     pub fn key_account(&self) -> &str {
         &self.names.key_account
     }
 
     /// Its metadata.
-    #[must_use]
     pub const fn meta(&self) -> &AssetMeta {
         &self.meta
     }
 
-    /// Its directory.
-    #[must_use]
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
     /// The disk that it is on.
-    #[must_use]
     pub fn disk(&self) -> &dyn Disk {
         self.disk.as_ref()
     }
 
     /// The keys that it is read with.
-    #[must_use]
     pub const fn keys(&self) -> &KeyRing {
         &self.keys
     }
 
     /// A file of it as findings name it.
-    #[must_use]
     pub fn rel(&self, name: &str) -> String {
         format!("{}/{name}", self.rel)
     }
 
     /// Where a file of it is.
-    #[must_use]
     pub fn path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }
@@ -131,24 +116,17 @@ impl StreamReader {
     }
 
     /// What block `number` is hashed with.
-    #[must_use]
     pub fn hasher(&self, number: u64) -> Hasher {
         Hasher::for_block(self.name(), number)
     }
 
     /// The names in `msgs/`, sorted.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn message_files(&self) -> Result<Vec<String>> {
         let entries = list_or_none(self.disk.as_ref(), &self.path("msgs"))?;
         Ok(entries.into_iter().map(|entry| entry.name).collect())
     }
 
     /// The numbers of the blocks, ascending.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn block_numbers(&self) -> Result<Vec<u64>> {
         let mut numbers: Vec<u64> = self.message_files()?.iter().filter_map(|name| block_number(name)).collect();
         numbers.sort_unstable();
@@ -164,9 +142,6 @@ impl StreamReader {
     }
 
     /// A file of the stream; `None` if it is missing.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn small_file(&self, name: &str) -> Result<Option<Vec<u8>>> {
         read_or_none(self.disk.as_ref(), &self.path(name), SMALL_FILE_LEN_MAX)
     }
@@ -256,9 +231,6 @@ impl StreamReader {
     }
 
     /// Whether the key file of any block opens.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn opens_blocks(&self) -> Result<bool> {
         Ok(self.opened_block()?.is_some())
     }

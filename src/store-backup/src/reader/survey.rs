@@ -20,7 +20,6 @@ const BUFFER_LEN_MAX: usize = 16 << 20;
 /// What is known of a block once its records are walked, without them.
 #[derive(Debug)]
 pub struct BlockSurvey {
-    /// The length of its file.
     pub file_len: u64,
     /// Why the file cannot be read as a whole.
     pub fault: Option<BlockFault>,
@@ -43,9 +42,7 @@ pub struct BlockSurvey {
 /// A message of a block.
 #[derive(Clone, Copy, Debug)]
 pub struct SurveyedMessage {
-    /// Its sequence.
     pub seq: u64,
-    /// When it was stored.
     pub time: Timestamp,
     /// Where its record begins in the plain block.
     pub offset: u32,

@@ -27,9 +27,7 @@ const SYNC_AFTER: usize = 8 << 20;
 /// What a backup shall become.
 #[derive(Clone, Debug)]
 pub struct Restore<'a> {
-    /// Where.
     pub directory: &'a StoreDirectory,
-    /// The account.
     pub account: &'a str,
     /// The JSON of the stream's `meta.inf`.
     pub meta: &'a [u8],
@@ -76,9 +74,7 @@ impl Drop for Prepared {
 /// What was restored.
 #[derive(Clone, Debug)]
 pub struct Restored {
-    /// Where the stream is.
     pub location: StoreLocation,
-    /// Its messages.
     pub msgs: u64,
     /// The last sequence that it has used.
     pub last_seq: u64,
@@ -89,7 +85,6 @@ pub struct Restored {
 /// A consumer of a backup.
 #[derive(Clone, Debug)]
 pub struct RestoredConsumer {
-    /// Its name.
     pub name: String,
     /// The JSON of its configuration.
     pub config: Vec<u8>,

@@ -23,7 +23,6 @@ const HEAD_LEN: usize = 10;
 const NODE_LEN: usize = 8 + 8 * CHUNK_WORDS + 2;
 
 /// Length of the encoded form in bytes.
-#[must_use]
 pub fn encoded_len(set: &SequenceSet) -> u64 {
     set.chunk_count().saturating_mul(NODE_LEN as u64).saturating_add(HEAD_LEN as u64)
 }

@@ -29,27 +29,23 @@ pub struct SequenceSet {
 
 impl SequenceSet {
     /// An empty set.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
     /// How many sequences it holds.
-    #[must_use]
     #[inline]
     pub const fn len(&self) -> u64 {
         self.len
     }
 
     /// Whether it holds none.
-    #[must_use]
     #[inline]
     pub const fn is_empty(&self) -> bool {
         self.len == 0
     }
 
     /// Whether it holds `seq`.
-    #[must_use]
     #[inline]
     pub fn contains(&self, seq: u64) -> bool {
         let (chunk, word, bit) = place(seq);
@@ -60,7 +56,6 @@ impl SequenceSet {
     }
 
     /// Whether it holds none of `first..=last`. May say no where only a neighbour within 2048 is held.
-    #[must_use]
     #[inline]
     pub fn is_disjoint(&self, first: u64, last: u64) -> bool {
         let (first, last) = (first / CHUNK_LEN, last / CHUNK_LEN);
@@ -217,7 +212,6 @@ impl SequenceSet {
     }
 
     /// The lowest sequence.
-    #[must_use]
     pub fn first(&self) -> Option<u64> {
         let full = self.full.first_key_value().map(|(first, _)| first * CHUNK_LEN);
         let partial = self.partial.first_key_value().and_then(|(chunk, bitmap)| {
@@ -228,7 +222,6 @@ impl SequenceSet {
     }
 
     /// The highest sequence.
-    #[must_use]
     pub fn last(&self) -> Option<u64> {
         let full = self.full.last_key_value().map(|(_, last)| last * CHUNK_LEN + (CHUNK_LEN - 1));
         let partial = self.partial.last_key_value().and_then(|(chunk, bitmap)| {
@@ -239,7 +232,6 @@ impl SequenceSet {
     }
 
     /// How many sequences of `first..=last` it holds.
-    #[must_use]
     pub fn count_range(&self, first: u64, last: u64) -> u64 {
         if first > last {
             return 0;
@@ -293,7 +285,6 @@ impl SequenceSet {
     }
 
     /// How many chunks it touches, which is what its encoded form costs.
-    #[must_use]
     pub(crate) fn chunk_count(&self) -> u64 {
         self.full.iter().map(|(start, end)| end - start + 1).sum::<u64>() + self.partial.len() as u64
     }

@@ -36,7 +36,6 @@ use crate::{InspectError, Result};
 /// What actions are done with.
 #[derive(Clone, Debug)]
 pub struct Changer {
-    /// The store.
     pub root: StoreRoot,
     /// The keys that open it.
     pub keys: KeyRing,

@@ -16,7 +16,6 @@ use crate::stream::StreamReader;
 /// What a block could do without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Reclaimable {
-    /// The block's number.
     pub block: u64,
     /// Bytes of its records.
     pub bytes: u64,

@@ -19,7 +19,6 @@ use crate::{InspectError, Result};
 pub(super) struct Groups<'a> {
     root: &'a StoreRoot,
     keys: &'a KeyRing,
-    /// The account that has them.
     pub(super) system_account: String,
     names: BTreeSet<String>,
 }

@@ -24,9 +24,6 @@ use crate::{InspectError, Result};
 const LABEL_LEN_MAX: u64 = 1 << 16;
 
 /// Returns why a server of our own clusters has found a stream to be an orphan, if it has.
-///
-/// # Errors
-/// The disk fails.
 pub fn orphan_reason(root: &StoreRoot, stream: &StreamEntry) -> Result<Option<String>> {
     let path = Label::Orphan.path(&root.store_dir, &stream.account, &stream.name);
     let text = read_or_none(root.disk.as_ref(), &path, LABEL_LEN_MAX)?;
@@ -82,9 +79,6 @@ pub fn plan_join_cluster(
 /// Returns the name of a change that was stopped before it had set the Raft groups of nats-server aside.
 ///
 /// It must be undone before the next attempt, which would take the sequences that it has added for those of nats-server.
-///
-/// # Errors
-/// The disk fails.
 pub fn interrupted_take_over(root: &StoreRoot) -> Result<Option<String>> {
     let last = undo_entries(root)?.into_iter().rfind(|entry| !entry.is_undone);
     Ok(last.filter(|entry| entry.is_cut_short && entry.title == "adopt").map(|entry| entry.id))

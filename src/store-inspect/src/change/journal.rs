@@ -192,11 +192,9 @@ impl Journal {
 /// A change that can be undone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct UndoEntry {
-    /// Its name.
     pub id: String,
     /// What was done.
     pub title: String,
-    /// When.
     pub created: String,
     /// Files and directories that it changed.
     pub steps: u64,
@@ -212,7 +210,6 @@ pub struct UndoEntry {
 struct Written {
     head: Head,
     steps: Vec<Step>,
-    /// The last status.
     status: Option<Status>,
     /// Length of the whole lines.
     len: u64,
@@ -226,9 +223,6 @@ impl Written {
 }
 
 /// The changes made to a store, oldest first.
-///
-/// # Errors
-/// The disk fails.
 pub fn undo_entries(root: &StoreRoot) -> Result<Vec<UndoEntry>> {
     let mut entries = Vec::new();
     for entry in list_or_none(root.disk.as_ref(), &undo_dir(root))?.into_iter().filter(|entry| entry.is_dir) {
@@ -247,9 +241,6 @@ pub fn undo_entries(root: &StoreRoot) -> Result<Vec<UndoEntry>> {
 }
 
 /// What is wrong with a store because a change was stopped half-way.
-///
-/// # Errors
-/// The disk fails.
 pub fn cut_short(root: &StoreRoot) -> Result<Vec<Finding>> {
     let entries = undo_entries(root)?.into_iter().filter(|entry| entry.is_cut_short);
     let finding = |entry: UndoEntry| {

@@ -10,9 +10,6 @@ use crate::Result;
 use crate::layout::{StoreRoot, StreamEntry};
 
 /// Plans to move streams out of the servers' reach, to `nats-rs/set-aside`.
-///
-/// # Errors
-/// The disk fails.
 pub fn plan_set_aside(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("set-aside", root, now);
     for entry in streams {
@@ -33,9 +30,6 @@ pub fn plan_set_aside(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp)
 }
 
 /// Plans to remove directories. Each comes with what is lost by that.
-///
-/// # Errors
-/// The disk fails.
 pub fn plan_removal(root: &StoreRoot, dirs: &[(PathBuf, String)], now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("orphans-rm", root, now);
     for (path, loses) in dirs {

@@ -18,24 +18,17 @@ const SCHEMA_VERSION: u32 = 1;
 /// A stream, or a consumer of one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct AssetRef {
-    /// The account.
     pub account: String,
-    /// The stream.
     pub stream: String,
-    /// The consumer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub consumer: Option<String>,
 }
 
 impl AssetRef {
-    /// A stream.
-    #[must_use]
     pub fn stream(account: &str, stream: &str) -> Self {
         Self { account: account.to_owned(), stream: stream.to_owned(), consumer: None }
     }
 
-    /// A consumer.
-    #[must_use]
     pub fn consumer(account: &str, stream: &str, consumer: &str) -> Self {
         Self { consumer: Some(consumer.to_owned()), ..Self::stream(account, stream) }
     }
@@ -62,14 +55,12 @@ pub enum Action {
     RewriteBlock {
         /// The stream.
         asset: AssetRef,
-        /// The block.
         block: u64,
     },
     /// Rewrites a block with its live messages only.
     CompactBlock {
         /// The stream.
         asset: AssetRef,
-        /// The block.
         block: u64,
     },
     /// Gives block files, with their keys, the numbers back that they were written under.
@@ -83,14 +74,12 @@ pub enum Action {
     RemoveBlock {
         /// The stream.
         asset: AssetRef,
-        /// The block.
         block: u64,
     },
     /// Puts messages back into a block, from a copy that a server has set aside, and writes `index.db` with them.
     RestoreMessages {
         /// The stream.
         asset: AssetRef,
-        /// The block.
         block: u64,
         /// The name of the copy, without its ending.
         copy: String,
@@ -116,7 +105,6 @@ pub enum Action {
     WriteText {
         /// The file, relative to the store.
         file: String,
-        /// Its content.
         text: String,
     },
     /// Writes the checksum of the metadata that is there.
@@ -176,7 +164,6 @@ pub enum Action {
         /// The stream.
         asset: AssetRef,
     },
-    /// Moves a directory.
     MoveDir {
         /// Where it is, relative to the store.
         from: String,
@@ -189,10 +176,7 @@ pub enum Action {
         dir: String,
     },
     /// Places the file that keeps a clustered nats-server from starting. It is removed when its Raft groups are put back.
-    Guard {
-        /// The system account.
-        account: String,
-    },
+    Guard { account: String },
     /// Copies a stream's directory from elsewhere.
     CopyStream {
         /// Where it is, absolute.
@@ -204,7 +188,6 @@ pub enum Action {
 
 impl Action {
     /// The stream or consumer that it is about, where it names one.
-    #[must_use]
     pub const fn asset(&self) -> Option<&AssetRef> {
         match self {
             Self::RewriteBlock { asset, .. }
@@ -236,7 +219,6 @@ impl Action {
 /// An action with what it means.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlannedAction {
-    /// The change.
     pub action: Action,
     /// What it does, as a sentence.
     pub does: String,
@@ -261,7 +243,6 @@ pub struct Unsolved {
 pub struct Fingerprint {
     /// The file, relative to the store.
     pub file: String,
-    /// Its length.
     pub len: u64,
     /// When it was changed, in nanoseconds since 1970.
     pub modified: i64,
@@ -303,7 +284,6 @@ pub struct Plan {
 
 impl Plan {
     /// A plan that does nothing yet.
-    #[must_use]
     pub fn new(title: &str, root: &StoreRoot, now: Timestamp) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
@@ -318,7 +298,6 @@ impl Plan {
     }
 
     /// Whether there is nothing to do.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.actions.is_empty()
     }
@@ -335,9 +314,6 @@ impl Plan {
     }
 
     /// Notes all files of a directory as they are, and the directories, so that a new file is noticed too.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub(super) fn record_dir(&mut self, root: &StoreRoot, dir: &Path) -> Result<()> {
         let mut paths = BTreeSet::from([dir.to_owned()]);
         for (path, _) in root.files_below(dir)? {
@@ -353,9 +329,6 @@ impl Plan {
     }
 
     /// Notes all files of a stream as they are.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub(super) fn record_stream(&mut self, root: &StoreRoot, account: &str, stream: &str) -> Result<()> {
         self.record_dir(root, &root.stream_dir(account, stream))
     }

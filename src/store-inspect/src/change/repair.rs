@@ -32,9 +32,6 @@ pub enum Extent {
 }
 
 /// Plans the repair of streams; `on_bytes` hears of every block's length after it was read.
-///
-/// # Errors
-/// The disk fails.
 pub fn plan_repair(
     root: &StoreRoot,
     streams: &[StreamEntry],
@@ -298,9 +295,6 @@ pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
 }
 
 /// Plans to rewrite the indexes of streams.
-///
-/// # Errors
-/// The disk fails.
 pub fn plan_index(root: &StoreRoot, streams: &[StreamEntry], now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("index-rebuild", root, now);
     for entry in streams {

@@ -23,13 +23,11 @@ pub struct AssignedStream {
 
 impl AssignedStream {
     /// Returns the IDs of its servers.
-    #[must_use]
     pub fn peers(&self) -> Vec<String> {
         peers(&self.assignment)
     }
 
     /// Whether it has no files.
-    #[must_use]
     pub fn is_in_memory(&self) -> bool {
         self.assignment["stream"]["storage"] == "memory"
     }

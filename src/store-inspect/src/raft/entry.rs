@@ -26,7 +26,6 @@ pub enum EntryKind {
     Normal,
     /// A snapshot in the form of old servers.
     OldSnapshot,
-    /// The peers.
     PeerState,
     /// A server joins.
     AddPeer,
@@ -34,7 +33,6 @@ pub enum EntryKind {
     RemovePeer,
     /// Another server shall lead.
     LeaderTransfer,
-    /// A snapshot.
     Snapshot,
     /// A kind that this program doesn't know.
     Unknown(u8),
@@ -43,9 +41,7 @@ pub enum EntryKind {
 /// One entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AppendedEntry {
-    /// What it is for.
     pub kind: EntryKind,
-    /// Its content.
     pub data: Vec<u8>,
 }
 
@@ -54,7 +50,6 @@ pub struct AppendedEntry {
 pub struct AppendEntry {
     /// The leader that sent it; may be empty.
     pub leader: String,
-    /// Its term.
     pub term: u64,
     /// The leader's commit index when it was sent.
     pub commit: u64,
@@ -81,7 +76,6 @@ impl EntryKind {
     }
 
     /// Its name, as it is shown and filtered by.
-    #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
             Self::Normal => "normal",
@@ -98,9 +92,6 @@ impl EntryKind {
 
 impl AppendEntry {
     /// Reads a record's payload.
-    ///
-    /// # Errors
-    /// [`FormatError`].
     pub fn decode(bytes: &[u8]) -> Result<Self, FormatError> {
         let mut cursor = Cursor::new(bytes);
         let leader = peer_text(&cursor.bytes8("the leader")?);
@@ -122,7 +113,6 @@ impl AppendEntry {
 
 impl AppendedEntry {
     /// The entry as JSON: its kind, and what it says.
-    #[must_use]
     pub fn to_json(&self) -> Value {
         let kind = self.kind.name();
         let peer = || json!({ "kind": kind, "peer": peer_text(&self.data) });

@@ -57,7 +57,6 @@ pub struct TermVote {
 /// `peers.idx`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct PeerState {
-    /// The cluster's size.
     pub cluster_size: u32,
     /// The servers' ids.
     pub peers: Vec<String>,
@@ -72,9 +71,7 @@ pub struct SnapshotFile {
     pub term: u64,
     /// That entry's index.
     pub index: u64,
-    /// Its name.
     pub name: String,
-    /// Its length.
     pub bytes: u64,
 }
 
@@ -103,25 +100,19 @@ impl GroupReader {
     }
 
     /// The account whose directory it is in.
-    #[must_use]
     pub fn account(&self) -> &str {
         &self.account
     }
 
-    /// Its name.
-    #[must_use]
     pub fn name(&self) -> &str {
         self.log.name()
     }
 
-    /// Its log.
-    #[must_use]
     pub const fn log(&self) -> &StreamReader {
         &self.log
     }
 
     /// What it replicates: account, type, stream and consumer, as its `meta.inf` says.
-    #[must_use]
     pub fn replicates(&self) -> Option<&serde_json::Value> {
         AssetMeta::json(self.log.meta()).and_then(|json| json.get("metadata"))
     }
@@ -166,9 +157,6 @@ impl GroupReader {
     }
 
     /// The snapshots, oldest first.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn snapshots(&self) -> Result<Vec<SnapshotFile>> {
         let mut found = Vec::new();
         for entry in list_or_none(self.log.disk(), &self.log.path("snapshots"))? {
@@ -242,9 +230,6 @@ impl GroupReader {
 
 impl PeerState {
     /// Reads the bytes of `peers.idx`, or of a snapshot's part of it.
-    ///
-    /// # Errors
-    /// [`FormatError`].
     pub fn decode(bytes: &[u8]) -> std::result::Result<Self, FormatError> {
         let mut cursor = Cursor::new(bytes);
         let cluster_size = cursor.u32("the cluster's size")?;

@@ -16,9 +16,6 @@ use crate::{InspectError, Result};
 const LITERAL: u8 = 63 << 2;
 
 /// Writes the files of a group into `dir`, whose name is the group's. `peers` are the IDs of its servers. Nothing is synced.
-///
-/// # Errors
-/// The disk fails.
 pub fn write_group(disk: &dyn Disk, dir: &Path, peers: &[String], state: &[u8]) -> Result<()> {
     let (count, first) = (len_of(peers.len())?, 1_u64.to_le_bytes());
     // The last field leaves open whether the domain extends another one, as at a first start.

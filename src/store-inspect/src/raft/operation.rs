@@ -33,7 +33,6 @@ const NAMES: [&str; 19] = [
 ];
 
 /// An operation as JSON: `operation` is its name, the other fields depend on it; `error` if it can't be read.
-#[must_use]
 pub fn operation(bytes: &[u8]) -> Value {
     let Some((code, data)) = bytes.split_first() else { return json!({ "error": "it is empty" }) };
     let Some(name) = NAMES.get(usize::from(*code)) else { return json!({ "operation": "unknown", "code": code }) };

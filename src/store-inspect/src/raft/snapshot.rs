@@ -33,9 +33,6 @@ pub struct Snapshot {
 
 impl Snapshot {
     /// Reads a file; the hasher is named after the group.
-    ///
-    /// # Errors
-    /// [`FormatError`].
     pub fn decode(bytes: &[u8], hasher: &Hasher) -> Result<Self, FormatError> {
         let mut cursor = Cursor::new(checked(bytes, hasher)?);
         let term = cursor.u64("the term")?;
@@ -47,9 +44,6 @@ impl Snapshot {
 }
 
 /// The streams that a snapshot of `_meta_` assigns, as it says.
-///
-/// # Errors
-/// [`FormatError`].
 pub fn assignments(state: &[u8]) -> Result<Vec<Value>, FormatError> {
     if state.is_empty() {
         return Ok(Vec::new());
@@ -59,9 +53,6 @@ pub fn assignments(state: &[u8]) -> Result<Vec<Value>, FormatError> {
 }
 
 /// A snapshot's state as JSON; the group's name determines its kind.
-///
-/// # Errors
-/// [`FormatError`].
 pub fn state_json(group: &str, state: &[u8]) -> Result<Value, FormatError> {
     if group == META_GROUP {
         return Ok(json!({ "streams": assignments(state)? }));
@@ -117,7 +108,6 @@ fn stream_state(state: &[u8]) -> Result<Value, FormatError> {
 }
 
 /// A consumer's state as JSON, in the names of the server's answers.
-#[must_use]
 pub(crate) fn consumer_json(state: &ConsumerState) -> Value {
     let pair = |pair: store_format::consumer::SequencePair| json!({ "consumer_seq": pair.consumer_seq, "stream_seq": pair.stream_seq });
     let pending: Vec<Value> = state

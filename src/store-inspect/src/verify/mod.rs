@@ -37,7 +37,6 @@ pub enum Depth {
 pub struct VerifiedStream {
     /// What is wrong, by file and place.
     pub findings: Vec<Finding>,
-    /// Blocks.
     pub blocks: u64,
     /// Bytes of blocks that were read.
     pub bytes_read: u64,

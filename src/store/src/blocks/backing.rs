@@ -71,9 +71,6 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     fn overwrite(&mut self, number: u64, offset: u64, bytes: &[u8]) -> Result<bool>;
 
     /// Makes sure that `len` more bytes could be written now, as far as that can be known: other programs may use the space.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     fn check_room(&self, _len: u64) -> Result<()> {
         Ok(())
     }
@@ -87,9 +84,6 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     }
 
     /// Removes a block. Durable with the next sync.
-    ///
-    /// # Errors
-    /// The disk fails.
     fn remove_block(&mut self, number: u64) -> Result<()>;
 
     /// Closes files that are not needed until the next change.
@@ -157,17 +151,11 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     fn drop_staged_state(&mut self);
 
     /// Keeps more ids of messages that have left the stream; durable on return if `is_synced`.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     fn append_message_ids(&mut self, _ids: &[MessageId], _now: Timestamp, _is_synced: bool) -> Result<()> {
         Ok(())
     }
 
     /// Forgets the ids that were kept before the previous call.
-    ///
-    /// # Errors
-    /// The disk fails.
     fn age_message_ids(&mut self) -> Result<()> {
         Ok(())
     }
@@ -178,9 +166,6 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     }
 
     /// Removes what [`Backing::write_state`] writes beside the state, durably.
-    ///
-    /// # Errors
-    /// The disk fails.
     fn remove_side_files(&mut self) -> Result<()>;
 
     /// Says that a block will be read soon. A hint, which nothing waits for.
@@ -223,18 +208,12 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
     fn sync_high_water(&mut self) {}
 
     /// Forgets what [`Backing::record_high_water`] has noted, durably, because the last sequence is to go back.
-    ///
-    /// # Errors
-    /// The disk fails.
     fn forget_high_water(&mut self) -> Result<()>;
 
     /// Turns to a block that the first write makes.
     fn begin_unmade(&mut self, number: u64);
 
     /// Removes the written state, durably.
-    ///
-    /// # Errors
-    /// The disk fails.
     fn remove_state(&mut self) -> Result<()>;
 
     /// Turns to an existing block of which `written_len` bytes are good: later bytes go there.
@@ -245,15 +224,9 @@ pub trait Backing: std::fmt::Debug + Send + 'static {
 
     /// Copies a block as it is on disk to where damaged blocks are kept, with a note about it; durable on return.
     /// Returns whether there is such a place.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     fn quarantine(&mut self, number: u64, note: &str) -> Result<bool>;
 
     /// Removes all such copies, durably.
-    ///
-    /// # Errors
-    /// The disk fails.
     fn clear_quarantine(&mut self) -> Result<()> {
         Ok(())
     }

@@ -178,7 +178,6 @@ impl Block {
         }
     }
 
-    /// Live messages.
     pub(crate) fn msgs(&self) -> u64 {
         (self.last.seq + 1).saturating_sub(self.first.seq).saturating_sub(self.deleted.len())
     }

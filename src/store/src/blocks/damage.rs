@@ -103,9 +103,6 @@ impl<B: Backing> BlockStore<B> {
     /// Verifies blocks on disk, at least one and no more than about `bytes_max` allow, going round the store from call
     /// to call. What turns out to be damaged is reported by [`BlockStore::lost`] as when it is read, unless the block is
     /// still whole in memory: then it is put back on disk from there. Nothing that is in memory gives way to it.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn scrub(&mut self, bytes_max: u64) -> Result<ScrubStep> {
         let mut step = ScrubStep::default();
         if B::IS_VOLATILE {

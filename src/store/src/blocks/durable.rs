@@ -99,9 +99,6 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// `None` if nothing has to be, or if a sync is under way: then the caller asks again after
     /// [`BlockStore::handle_synced`], and what has gathered meanwhile shares the next one.
-    ///
-    /// # Errors
-    /// As [`BlockStore::flush`].
     pub fn start_sync(&mut self) -> Result<Option<SyncRequest>> {
         self.flush()?;
         if self.ledger.is_syncing() || self.config.durability == Durability::Written {
@@ -125,9 +122,6 @@ impl<B: Backing> BlockStore<B> {
     /// Starts a sync of a store that does not wait for the device otherwise, if its maintenance is about to: the caller runs it while
     /// the store goes on. It writes the state, too, if that is due or `wants_state`, else a block that is mostly dead. `None` if
     /// there is nothing of that kind, or if it has failed: the rest is for [`BlockStore::maintain`].
-    ///
-    /// # Errors
-    /// As [`BlockStore::flush`].
     pub fn start_maintenance_sync(&mut self, now: Timestamp, wants_state: bool) -> Result<Option<SyncRequest>> {
         let is_lazy = !B::IS_VOLATILE && !self.is_applying() && self.config.durability == Durability::Written;
         let has_failed = std::mem::take(&mut self.maintenance.has_failed_aside);

@@ -182,7 +182,6 @@ impl<B: Backing> BlockStore<B> {
         }
     }
 
-    /// The configuration.
     pub fn config(&self) -> &StoreConfig {
         &self.config
     }
@@ -379,7 +378,6 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// The sequence of the last message on a subject, durable or not: 0 if there is none, `None` if only a search can find it.
-    #[must_use]
     pub fn newest_on(&self, subject: &[u8]) -> Option<u64> {
         self.catalog.subjects().get(subject).map_or(Some(0), |share| Some(share.last_seq).filter(|seq| *seq != 0))
     }

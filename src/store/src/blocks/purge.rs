@@ -289,9 +289,6 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// The messages that [`BlockStore::expire`] would remove, ascending.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn expired(&mut self, now: Timestamp) -> Result<Vec<u64>> {
         let mut seqs = std::collections::BTreeSet::new();
         if let Some(age_max) = self.config.limits.age_max {

@@ -328,9 +328,6 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Forgets the ids that were kept before the previous call.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn age_message_ids(&mut self) -> Result<()> {
         self.backing.age_message_ids()
     }

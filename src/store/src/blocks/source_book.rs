@@ -16,7 +16,6 @@ const STAMP_LAG_MAX: u64 = 1024;
 /// Whether a position that was noted later replaces an earlier one: it is further on, or in another stream of the same name.
 ///
 /// It may be behind if nats-server has noted it, which has started from an older position than ours.
-#[must_use]
 pub fn supersedes(later: &SourceEntry, earlier: &SourceEntry) -> bool {
     let is_other = !later.identity.is_empty() && !earlier.identity.is_empty() && later.identity != earlier.identity;
     is_other || later.seq > earlier.seq

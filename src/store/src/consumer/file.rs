@@ -54,11 +54,8 @@ const BUFFER_KEPT: usize = 16 << 10;
 /// Where a consumer's files are and how they are protected.
 #[derive(Clone, Debug)]
 pub struct ConsumerLocation {
-    /// The file system.
     pub disk: Arc<dyn Disk>,
-    /// The stream's name.
     pub stream: String,
-    /// The consumer's name.
     pub name: String,
     /// The consumer's directory, `…/obs/NAME`.
     pub dir: PathBuf,
@@ -82,7 +79,6 @@ impl ConsumerLocation {
     }
 
     /// The path of the log of changes since `o.dat` was written.
-    #[must_use]
     pub fn log_path(&self) -> PathBuf {
         self.own_dir.join(own_name(&self.name, ".log"))
     }
@@ -206,9 +202,6 @@ impl FileConsumerStore {
     }
 
     /// Removes the files of a consumer that isn't open, whatever they hold. Durable on return.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn remove(location: &ConsumerLocation) -> Result<()> {
         let ConsumerLocation { disk, name, dir, own_dir, .. } = location;
         create_dir_durably(&**disk, own_dir)?;
@@ -292,9 +285,6 @@ impl FileConsumerStore {
     }
 
     /// Stops with the state in `o.dat` alone, and syncs nothing. For a copy of a state that is durable elsewhere.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn stop_unsynced(self) -> Result<()> {
         if self.is_state_file_old {
             self.disk().put(&self.location.dir.join(STATE), &self.state_file()?, false)?;

@@ -21,19 +21,16 @@ pub struct MemoryConsumerStore {
 
 impl MemoryConsumerStore {
     /// A consumer without state.
-    #[must_use]
     pub fn new(config: ConsumerStoreConfig) -> Self {
         Self::with_state(config, ConsumerState::default(), false)
     }
 
     /// A consumer with the state that another store had, and its [`MemoryConsumerStore::is_set`].
-    #[must_use]
     pub fn with_state(config: ConsumerStoreConfig, state: ConsumerState, is_set: bool) -> Self {
         Self { config, state, is_set, ledger: Ledger::default() }
     }
 
     /// Whether the state was set as a whole. The consumer then continues from it even at position 0, instead of starting by its policy.
-    #[must_use]
     pub const fn is_set(&self) -> bool {
         self.is_set
     }

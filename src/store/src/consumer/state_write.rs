@@ -25,13 +25,11 @@ impl StateWrite {
     }
 
     /// How much is to be written.
-    #[must_use]
     pub fn len_bytes(&self) -> usize {
         self.bytes.len()
     }
 
     /// Writes states aside. Returns for each of them whether it is durable there.
-    #[must_use]
     pub fn run_all(writes: &[Self]) -> Vec<bool> {
         let workers = writes.first().map_or(1, |write| write.disk.syncs_at_once());
         let mut written = Vec::with_capacity(writes.len());

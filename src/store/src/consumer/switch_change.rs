@@ -27,7 +27,6 @@ pub enum SwitchChange {
     },
     /// Notes that a pending message gets a dead letter.
     Dying {
-        /// The message.
         seq: u64,
         /// The value of its header `Nats-Dead-Reason`.
         reason: Arc<[u8]>,
@@ -36,7 +35,6 @@ pub enum SwitchChange {
 
 impl SwitchChange {
     /// Returns the change that only records the scan position.
-    #[must_use]
     pub fn scanned(scan: u64) -> Self {
         Self::Head { scan, ended: 0, is_given_up: false, next: 0, key: Arc::default() }
     }

@@ -16,7 +16,6 @@ pub(super) const DELETED: &str = ".deleted";
 /// When and in which state a stream was deleted on this server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deletion {
-    /// When.
     pub time: Timestamp,
     /// The last entry of its Raft log that its files include, or 0 without a log. `None` if it was not stopped cleanly for
     /// the deletion, so that its files may be outdated.
@@ -30,9 +29,7 @@ pub struct Deletion {
 pub struct KeptStream {
     /// A store directory that has only this stream.
     pub directory: StoreDirectory,
-    /// Its account.
     pub account: String,
-    /// Its name.
     pub name: String,
     /// Its end.
     pub deletion: Deletion,
@@ -50,13 +47,11 @@ impl Deletion {
 
 impl StoreDirectory {
     /// Returns its path.
-    #[must_use]
     pub fn root(&self) -> &Path {
         &self.root
     }
 
     /// Returns another store directory with the same disk and keys.
-    #[must_use]
     pub fn at(&self, root: &Path) -> Self {
         Self { root: root.into(), journal: None, ..self.clone() }
     }
@@ -82,9 +77,6 @@ impl StoreDirectory {
     }
 
     /// Returns the deleted streams that are kept, and removes what a crash has left of others. No stream may be deleted meanwhile.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn recover_deleted(&self) -> Result<Vec<KeptStream>> {
         let mut found = Vec::new();
         for name in self.list(&self.deleted_dir())? {
@@ -99,9 +91,6 @@ impl StoreDirectory {
     }
 
     /// Returns account and name of each stream, without reading their files.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn stream_names(&self) -> Result<Vec<(String, String)>> {
         let mut found = Vec::new();
         for account in self.accounts()? {
@@ -113,9 +102,6 @@ impl StoreDirectory {
 
 impl KeptStream {
     /// Removes the files. The stream is hidden first, so that a crash leaves no part of it that could be brought back.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn discard(&self) -> Result<()> {
         let (disk, streams) = (&self.directory.disk, self.directory.streams_dir(&self.account));
         if disk.exists(&streams.join(&self.name))? {

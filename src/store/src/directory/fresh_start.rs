@@ -17,9 +17,6 @@ const STAYING: [&str; 5] = ["lock", "level", ".levels", "set-aside", super::dele
 
 impl StoreDirectory {
     /// Makes the next [`StoreDirectory::finish_fresh_start`] move everything. Durable on return.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn request_fresh_start(&self) -> Result<()> {
         create_dir_durably(&*self.disk, &self.root.join(SET_ASIDE).join(UNFINISHED))
     }

@@ -47,17 +47,11 @@ impl StoreDirectory {
     }
 
     /// Removes the guard, if there is one. Durable on return.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn lift_guard(&self) -> Result<()> {
         self.guards()?.iter().try_for_each(|guard| self.remove_guard(guard))
     }
 
     /// Returns the files that are guards: one at most, except after a crash during a change of the system account.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn guards(&self) -> Result<Vec<PathBuf>> {
         let dir = self.root.join(JETSTREAM);
         let entries = if self.disk.exists(&dir)? { self.disk.list(&dir)? } else { Vec::new() };

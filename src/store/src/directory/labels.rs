@@ -29,7 +29,6 @@ pub enum Label {
 
 impl Label {
     /// Returns the file of this label in a store directory.
-    #[must_use]
     pub fn path(self, store_dir: &Path, account: &str, stream: &str) -> PathBuf {
         let name = match self {
             Self::Orphan => "orphan",
@@ -42,21 +41,16 @@ impl Label {
 
 impl StoreDirectory {
     /// Whether a server has used the directory as a member of a cluster. Its first start as one writes this file.
-    #[must_use]
     pub fn is_clustered(&self) -> bool {
         self.disk.exists(&self.root.join(CLUSTER_DIRECTORIES[0]).join("doubt")).unwrap_or(false)
     }
 
     /// Whether a run has begun to enter the directory's streams into a cluster, and has not finished.
-    #[must_use]
     pub fn is_adopting(&self) -> bool {
         self.disk.exists(&self.root.join(ENTERING)).unwrap_or(false)
     }
 
     /// Sets what [`StoreDirectory::is_adopting`] returns. Durable on return.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn set_adopting(&self, is_adopting: bool) -> Result<()> {
         let (dir, path) = (self.root.join(CLUSTER_DIRECTORIES[1]), self.root.join(ENTERING));
         if is_adopting {
@@ -84,15 +78,11 @@ impl StoreDirectory {
     }
 
     /// Returns the file of a stream's snapshot, which only replicas have.
-    #[must_use]
     pub fn snapshot_path(&self, account: &str, stream: &str) -> PathBuf {
         self.own_stream_dir(account, stream).join(SNAPSHOT)
     }
 
     /// Returns the text of a label, or `None` if the stream does not have it.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::stream`].
     pub fn label(&self, account: &str, stream: &str, label: Label) -> Result<Option<String>> {
         match self.disk.read_past_damage(&label.path(&self.root, account, stream), LABEL_LEN_MAX) {
             Err(error) if error.is_not_found() => Ok(None),
@@ -101,9 +91,6 @@ impl StoreDirectory {
     }
 
     /// Gives a stream a label, or removes it. Durable on return.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::stream`].
     pub fn set_label(&self, account: &str, stream: &str, label: Label, text: Option<&str>) -> Result<()> {
         if self.label(account, stream, label)?.as_deref() == text {
             return Ok(());
@@ -119,9 +106,6 @@ impl StoreDirectory {
 
     /// Moves a stream to `nats-rs/set-aside/N`, so that its name is free. Returns that directory, which is a store
     /// directory itself. Durable on return.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::stream`].
     pub fn set_aside(&self, account: &str, stream: &str) -> Result<PathBuf> {
         check_name(account)?;
         check_name(stream)?;
@@ -158,9 +142,6 @@ impl StoreDirectory {
     }
 
     /// Returns directory, account and name of each stream that [`StoreDirectory::set_aside`] has moved and that still exists.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn streams_set_aside(&self) -> Result<Vec<(PathBuf, String, String)>> {
         let (root, mut aside, mut found) = (self.root.join(SET_ASIDE), self.clone(), Vec::new());
         // The offline commands name their directories by time.

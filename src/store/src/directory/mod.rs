@@ -57,7 +57,6 @@ pub const OWN_META: &str = "stream.meta";
 pub struct DirectoryKeys {
     /// The cipher of new files.
     pub cipher: Cipher,
-    /// The key.
     pub current: ServerKey,
     /// The key before.
     pub previous: Option<ServerKey>,
@@ -87,27 +86,23 @@ pub struct FoundAsset {
 
 impl StoreDirectory {
     /// The directory that a configuration names as `store_dir`.
-    #[must_use]
     pub fn new(disk: Arc<dyn Disk>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
         let (root, keys, creating_accounts) = (root.into(), keys.map(Arc::new), Arc::default());
         Self { disk, root, keys, durability: Durability::Synced, journal: None, creating_accounts }
     }
 
     /// Returns the directory of a journal. Its new streams and consumers are durable after [`CreationJournal::commit`].
-    #[must_use]
     pub fn with_journal(journal: &Arc<CreationJournal>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
         Self { journal: Some(Arc::clone(journal)), ..Self::new(Arc::<CreationJournal>::clone(journal), root, keys) }
     }
 
     /// The same directory, where streams are made, changed and deleted as durably as this says; the device has everything
     /// on return unless it is said.
-    #[must_use]
     pub fn with_durability(&self, durability: Durability) -> Self {
         Self { durability, ..self.clone() }
     }
 
     /// The disk that everything lies on.
-    #[must_use]
     pub fn disk(&self) -> &Arc<dyn Disk> {
         &self.disk
     }
@@ -131,14 +126,12 @@ impl StoreDirectory {
     }
 
     /// Where a stream's files are.
-    #[must_use]
     pub fn stream_location(&self, account: &str, stream: &str) -> StoreLocation {
         let dir = self.streams_dir(account).join(stream);
         StoreLocation { disk: Arc::clone(&self.disk), dir, keys: self.store_keys(account) }
     }
 
     /// Where a consumer's files are.
-    #[must_use]
     pub fn consumer_location(&self, account: &str, stream: &str, consumer: &str) -> ConsumerLocation {
         ConsumerLocation {
             disk: Arc::clone(&self.disk),
@@ -151,9 +144,6 @@ impl StoreDirectory {
     }
 
     /// The metadata files of a stream or consumer that a start would restore from their second copies, with their bytes.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn restorable_meta(
         &self,
         account: &str,
@@ -202,9 +192,6 @@ impl StoreDirectory {
     }
 
     /// The streams of an account, sorted.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::accounts`].
     pub fn streams(&self, account: &str) -> Result<Vec<FoundAsset>> {
         let mut streams = Vec::new();
         for name in self.list(&self.streams_dir(account))? {
@@ -220,9 +207,6 @@ impl StoreDirectory {
 
     /// The streams of an account of which nothing is left but what is ours alone, sorted: their directories are lost, or another
     /// server has deleted them.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::accounts`].
     pub fn missing_streams(&self, account: &str) -> Result<Vec<String>> {
         let (own, mut missing) = (self.root.join(OWN).join(account).join(STREAMS), Vec::new());
         for name in self.list(&own)? {
@@ -237,9 +221,6 @@ impl StoreDirectory {
 
     /// The consumers of a stream of which nothing is left but what is ours alone, sorted: their directories are lost, or another
     /// server has deleted them.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::accounts`].
     pub fn missing_consumers(&self, account: &str, stream: &str) -> Result<Vec<String>> {
         let own = match self.disk.list(&self.own_stream_dir(account, stream).join(OWN_CONSUMERS)) {
             Err(error) if error.is_not_found() => return Ok(Vec::new()),
@@ -255,9 +236,6 @@ impl StoreDirectory {
     }
 
     /// The consumers of a stream, sorted.
-    ///
-    /// # Errors
-    /// See [`StoreDirectory::accounts`].
     pub fn consumers(&self, account: &str, stream: &str) -> Result<Vec<FoundAsset>> {
         let names = self.list(&self.streams_dir(account).join(stream).join(CONSUMERS))?.into_iter();
         let pair = |name: &str| self.consumer_location(account, stream, name).meta_pair();
@@ -290,9 +268,6 @@ impl StoreDirectory {
 
     /// Creates a consumer as [`FileConsumerStore::create`] does, but through the journal if there is one. The caller knows
     /// that no consumer has this name, not even an offline one.
-    ///
-    /// # Errors
-    /// As there.
     pub fn create_consumer(
         &self,
         location: ConsumerLocation,
@@ -334,9 +309,6 @@ impl StoreDirectory {
     }
 
     /// Puts a stream's metadata right from the second copy if its files do not fit each other; returns whether it did.
-    ///
-    /// # Errors
-    /// The disk fails or is full.
     pub fn repair_stream(&self, account: &str, stream: &str) -> Result<bool> {
         let pair = self.stream_meta(account, stream);
         let is_repaired = pair.repair()?;

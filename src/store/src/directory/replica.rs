@@ -37,9 +37,6 @@ impl StoreDirectory {
     }
 
     /// Whether a stream has a block with bytes, or a consumer.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn has_contents(&self, account: &str, stream: &str) -> Result<bool> {
         let dir = self.streams_dir(account).join(stream);
         let blocks = match self.disk.list(&dir.join(MSGS)) {
@@ -57,9 +54,6 @@ impl StoreDirectory {
     }
 
     /// Removes a stream's snapshot, durably. Its files are those of a stream with one replica from then on.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn remove_snapshot(&self, account: &str, stream: &str) -> Result<()> {
         let own = self.own_stream_dir(account, stream);
         match self.disk.remove_file(&own.join(SNAPSHOT)) {

@@ -15,9 +15,6 @@ const UPLOAD: &str = ".upload-";
 
 /// Whether a directory is that of a stream or consumer which a crash has kept from being made: no file is in it but, at the
 /// most, a key and metadata that was never completed.
-///
-/// # Errors
-/// The disk fails.
 pub fn is_unmade(disk: &dyn Disk, dir: &Path) -> std::result::Result<bool, disk::Error> {
     let entries = disk.list(dir)?;
     let is_made = |name: &str| name != "meta.key" && !name.ends_with(".tmp") && !is_half_named(name, &entries);
@@ -34,7 +31,6 @@ pub fn is_unmade(disk: &dyn Disk, dir: &Path) -> std::result::Result<bool, disk:
 
 impl StoreDirectory {
     /// Where the bytes of a backup are kept until they are restored; `id` is in the file's name.
-    #[must_use]
     pub fn upload_path(&self, id: &str) -> PathBuf {
         self.root.join(OWN).join(format!("{UPLOAD}{id}"))
     }
@@ -44,7 +40,6 @@ impl StoreDirectory {
     ///
     /// The directory must not be in use: what is being made or removed looks the same. Returns what went wrong; each
     /// failure leaves one thing as it is.
-    #[must_use]
     pub fn sweep(&self) -> Vec<Error> {
         let mut errors = Vec::new();
         let mut note = |done: Result<()>| errors.extend(done.err());

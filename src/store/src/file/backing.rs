@@ -295,7 +295,6 @@ impl FileBacking {
         ))
     }
 
-    /// Removes a file; whether it was there.
     pub(super) fn remove_if_there(&self, path: &Path) -> Result<bool> {
         match self.disk().remove_file(path) {
             Ok(()) => Ok(true),
@@ -304,7 +303,6 @@ impl FileBacking {
         }
     }
 
-    /// The length of a block's file.
     pub(super) fn block_len(&self, number: u64) -> Result<usize> {
         let len = self.disk().metadata(&self.block_path(number))?.len;
         Ok(usize::try_from(len).unwrap_or(usize::MAX))

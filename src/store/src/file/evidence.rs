@@ -23,7 +23,6 @@ const BLOCK_STAMPS_LEN_MAX: u64 = 64 << 20;
 /// The files, for one stream.
 #[derive(Debug)]
 pub struct Evidence {
-    /// The stream's directory.
     dir: PathBuf,
     /// Where they are; `None` if there is no such place.
     place: Option<PathBuf>,

@@ -7,7 +7,6 @@ use store_format::cipher::{AssetKey, Cipher, ServerKey};
 pub struct StoreKeys {
     /// The cipher of new files.
     pub cipher: Cipher,
-    /// The key.
     pub current: ServerKey,
     /// The key before, for files that were written with it.
     pub previous: Option<ServerKey>,

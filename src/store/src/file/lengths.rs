@@ -28,7 +28,6 @@ pub struct LengthFiles<'a> {
 
 impl<'a> LengthFiles<'a> {
     /// The files of the stream in `dir`. `key` is the stream's, in an encrypted store.
-    #[must_use]
     pub fn new(disk: &'a dyn Disk, dir: &Path, stream: &'a str, key: Option<AssetKey>) -> Self {
         Self { disk, dir: own_place(dir).map(|place| place.join(LENGTHS)), stream, key }
     }

@@ -53,9 +53,7 @@ pub type FileStore = BlockStore<FileBacking>;
 /// Where a stream's files are and how they are protected.
 #[derive(Clone, Debug)]
 pub struct StoreLocation {
-    /// The file system.
     pub disk: Arc<dyn Disk>,
-    /// The stream's directory.
     pub dir: PathBuf,
     /// The keys of an encrypted store.
     pub keys: Option<StoreKeys>,
@@ -63,7 +61,6 @@ pub struct StoreLocation {
 
 impl StoreLocation {
     /// A store that is not encrypted.
-    #[must_use]
     pub fn plain(disk: Arc<dyn Disk>, dir: &Path) -> Self {
         Self { disk, dir: dir.to_owned(), keys: None }
     }

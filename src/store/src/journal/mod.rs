@@ -61,7 +61,6 @@ struct Staged {
 
 impl CreationJournal {
     /// Returns the journal of the store directory `root`. [`CreationJournal::recover`] has to be called first.
-    #[must_use]
     pub fn new(disk: Arc<dyn Disk>, root: &Path) -> Arc<Self> {
         Arc::new(Self {
             disk,
@@ -85,7 +84,6 @@ impl CreationJournal {
     }
 
     /// Whether a newer version has left records that this one does not know. The store directory must not be changed then.
-    #[must_use]
     pub fn is_newer(&self) -> bool {
         read(&*self.disk, self.file.lock().path())
             .is_ok_and(|bytes| bytes.is_some_and(|bytes| record::is_newer(&bytes)))
@@ -126,7 +124,6 @@ impl CreationJournal {
     }
 
     /// Returns whether a creation waits for [`CreationJournal::commit`].
-    #[must_use]
     pub fn has_uncommitted(&self) -> bool {
         self.staged_count.load(Ordering::Acquire) > 0
     }
@@ -178,9 +175,6 @@ impl CreationJournal {
     }
 
     /// Flushes the journal and removes its file, at a clean stop.
-    ///
-    /// # Errors
-    /// As [`CreationJournal::flush`].
     pub fn close(&self) -> Result<()> {
         self.commit()?;
         self.empty(&mut self.file.lock())

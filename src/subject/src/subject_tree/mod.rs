@@ -32,19 +32,16 @@ impl<V> Default for SubjectTree<V> {
 
 impl<V> SubjectTree<V> {
     /// Makes an empty tree.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
     /// How many subjects there are.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.length
     }
 
     /// Whether there are no subjects.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.length == 0
     }
@@ -69,7 +66,6 @@ impl<V> SubjectTree<V> {
     }
 
     /// The value of a subject.
-    #[must_use]
     pub fn find(&self, subject: impl AsRef<[u8]>) -> Option<&V> {
         self.root.find(subject.as_ref())
     }
@@ -155,7 +151,6 @@ impl<V> SubjectTree<V> {
 
     /// Whether each subject matches at least one of several filters. What lies below a `>` is not looked at, so `orders.>`
     /// costs nothing where all subjects begin so, and the first subject that doesn't match ends the search.
-    #[must_use]
     pub fn is_covered_by<F: AsRef<[u8]>>(&self, filters: &[F]) -> bool {
         let filters: Vec<&[u8]> = filters.iter().map(AsRef::as_ref).collect();
         walk::is_covered(&self.root, &filters)
@@ -181,7 +176,6 @@ impl<V> SubjectTree<V> {
 
     /// Bytes that the tree takes on the heap by its own reckoning, values included and what they point to not. Walks
     /// everything; for measurements.
-    #[must_use]
     pub fn heap_bytes(&self) -> usize {
         self.root.heap_bytes()
     }

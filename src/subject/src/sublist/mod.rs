@@ -98,7 +98,6 @@ impl<T> Default for Sublist<T> {
 
 impl<T: Item> Sublist<T> {
     /// Makes an empty list.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
@@ -247,26 +246,22 @@ impl<T: Item> Sublist<T> {
     }
 
     /// How many subscriptions there are.
-    #[must_use]
     pub fn len(&self) -> usize {
         self.length
     }
 
     /// Whether there are no subscriptions.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.length == 0
     }
 
     /// What the monitoring endpoint reports about this list.
-    #[must_use]
     pub fn stats(&self) -> SublistStats {
         self.counters.stats(self.length)
     }
 
     /// Bytes that the trie takes on the heap by its own reckoning, items in place included and what they point to not.
     /// Walks everything; for measurements.
-    #[must_use]
     pub fn heap_bytes(&self) -> usize {
         self.root.heap_bytes()
     }

@@ -22,7 +22,6 @@ pub struct MatchResult<T> {
 /// A queue group in a match, whatever subjects its members subscribe to.
 #[derive(Clone, Debug)]
 pub struct QueueMembers<T> {
-    /// Its name.
     pub queue: Arc<str>,
     /// Its members; never empty.
     pub members: Vec<T>,
@@ -36,19 +35,16 @@ impl<T> Default for MatchResult<T> {
 
 impl<T> MatchResult<T> {
     /// Makes an empty result.
-    #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
     /// Whether nobody subscribes.
-    #[must_use]
     pub fn is_empty(&self) -> bool {
         self.plain.is_empty() && self.queues.is_empty()
     }
 
     /// How many deliveries a message causes: plain subscribers and queue groups.
-    #[must_use]
     pub fn fanout(&self) -> usize {
         self.plain.len() + self.queues.len()
     }

@@ -59,7 +59,6 @@ impl Counters {
 /// Source: NATS documentation, "Monitoring": Subscription Routing Information.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SublistStats {
-    /// Subscriptions at the moment.
     pub num_subscriptions: u64,
     /// Subscriptions ever added.
     pub num_inserts: u64,
@@ -88,7 +87,6 @@ impl SublistStats {
     }
 
     /// Mean fanout; 0 before the first match.
-    #[must_use]
     pub fn avg_fanout(&self) -> f64 {
         if self.fanout_samples == 0 { 0.0 } else { self.fanout_total as f64 / self.fanout_samples as f64 }
     }

@@ -33,7 +33,6 @@ pub(super) struct QueueGroup<T> {
 }
 
 impl<T: Item> Subscribers<T> {
-    /// Adds a subscriber.
     pub(super) fn add(&mut self, queue: Option<&str>, item: T, names: &mut QueueNames) {
         if let Self::None = self
             && queue.is_none()
@@ -116,7 +115,6 @@ impl<T: Item> Subscribers<T> {
         matches!(self, Self::None)
     }
 
-    /// The plain subscribers.
     #[inline]
     pub(super) fn plain(&self) -> &[T] {
         match self {
@@ -177,7 +175,6 @@ impl<T: Item> Crowd<T> {
 }
 
 impl<T> QueueGroup<T> {
-    /// The name of the group.
     pub(super) fn name(&self) -> &Arc<str> {
         &self.name
     }

@@ -36,7 +36,6 @@ impl<'a> TokenKey<'a> {
         self.bytes
     }
 
-    /// The hash of the token.
     pub(super) fn hash(&self) -> u64 {
         self.hash
     }

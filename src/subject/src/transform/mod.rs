@@ -84,26 +84,21 @@ impl SubjectTransform {
     }
 
     /// The filter that says which subjects are transformed.
-    #[must_use]
     pub fn source(&self) -> &str {
         &self.source
     }
 
     /// The destination as it was written.
-    #[must_use]
     pub fn destination(&self) -> &str {
         &self.destination
     }
 
     /// Whether its results contain white space, so that no message can be published to them. Functions may have it between
     /// their arguments.
-    #[must_use]
     pub fn adds_white_space(&self) -> bool {
         self.parts.iter().any(|part| matches!(part, Part::Literal(token) if has_white_space(token.as_bytes())))
     }
 
-    /// Whether a subject is one to transform.
-    #[must_use]
     pub fn is_match(&self, subject: impl AsRef<[u8]>) -> bool {
         is_subset(subject, &self.source)
     }
@@ -156,7 +151,6 @@ impl SubjectTransform {
 
     /// Transforms a subject that matches the source, as [`Self::apply_into`] does. Where a function cut a character in
     /// half, U+FFFD stands for its parts.
-    #[must_use]
     pub fn apply(&self, subject: &str, random: RandomSource<'_>) -> String {
         let mut result = Vec::new();
         self.apply_into(subject, &mut result, random);
@@ -165,7 +159,6 @@ impl SubjectTransform {
 
     /// The transform that leads back. None where there is none, as when a wildcard of the source is not used; transforms
     /// made by [`Self::new_strict`] have one unless they use a wildcard twice in place of another.
-    #[must_use]
     pub fn reverse(&self) -> Option<Self> {
         let mut places = Vec::new();
         let source = rewrite_tokens(&self.destination, |token| match parse(token) {
@@ -264,7 +257,6 @@ pub fn validate_mapping(source: &str, destination: &str) -> Result<(), Transform
 }
 
 /// The destination that leaves subjects as they are: `foo.*.*` becomes `foo.$1.$2`.
-#[must_use]
 pub fn identity_destination(source: &str) -> String {
     let mut wildcards = 0;
     rewrite_tokens(source, |token| {
@@ -277,7 +269,6 @@ pub fn identity_destination(source: &str) -> String {
 
 /// The filter that covers what a destination with references to wildcards leads to, and the references in their order:
 /// `foo.$2.{{wildcard(1)}}` becomes `foo.*.*`.
-#[must_use]
 pub fn destination_filter(destination: &str) -> (String, Vec<String>) {
     let mut references = Vec::new();
     let filter = rewrite_tokens(destination, |token| {

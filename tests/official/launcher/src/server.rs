@@ -54,7 +54,6 @@ impl Server {
         format!("{}://localhost:{}", self.client.scheme, self.client.port)
     }
 
-    /// The port for clients.
     pub fn client_port(&self) -> u16 {
         self.client.port
     }

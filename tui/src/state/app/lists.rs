@@ -146,13 +146,11 @@ impl App {
         self.lists.connections.position(rows)
     }
 
-    /// The selected stream.
     pub(crate) fn selected_stream(&self) -> Option<&StreamRow> {
         let rows = self.visible_streams();
         self.lists.streams.position(&rows).and_then(|index| rows.get(index).copied())
     }
 
-    /// The selected server.
     pub(crate) fn selected_server(&self) -> Option<&ServerRow> {
         let rows = self.visible_servers();
         self.lists.servers.position(&rows).and_then(|index| rows.get(index).copied())
@@ -164,7 +162,6 @@ impl App {
         self.lists.groups.position(&rows).and_then(|index| rows.get(index).copied())
     }
 
-    /// The selected consumer.
     pub(crate) fn selected_consumer(&self) -> Option<&ConsumerRow> {
         let rows = self.visible_consumers();
         self.lists.consumers.position(&rows).and_then(|index| rows.get(index).copied())

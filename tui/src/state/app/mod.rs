@@ -290,25 +290,21 @@ impl App {
     }
 
     /// What to ask the server for.
-    #[must_use]
     pub fn query(&self) -> Query {
         self.query.clone()
     }
 
     /// Whether the user or the number of refreshes ended the run.
-    #[must_use]
     pub const fn is_finished(&self) -> bool {
         self.is_finished
     }
 
     /// Whether Ctrl-C ended the run.
-    #[must_use]
     pub const fn is_interrupted(&self) -> bool {
         self.is_interrupted
     }
 
     /// What deserves attention now, worst first.
-    #[must_use]
     pub fn warnings(&self) -> Vec<Warning> {
         let find = if self.screen.is_for_all_servers() { warnings::find_for_servers } else { warnings::find };
         find(self.board(), &self.link, self.interval(), self.now)

@@ -52,7 +52,6 @@ impl Stream {
 }
 
 /// Returns the directories of the streams that a manifest names, below `root`; `None` if it is not valid.
-#[must_use]
 pub fn manifest_paths(text: &[u8], root: &Path) -> Option<Vec<PathBuf>> {
     Some(Manifest::decode(text).ok()?.streams.iter().map(|stream| stream.path(root)).collect())
 }

@@ -20,9 +20,6 @@ use super::layout::{GoVersion, Layout, PlacedConsumer, PlacedStream};
 use super::staging::Staging;
 
 /// Removes what this server does not keep, writes the rest as the layout has it, and syncs all.
-///
-/// # Errors
-/// The disk fails.
 pub(super) fn assemble(staging: &Staging, layout: &Layout, system_account: &str, keys: &KeyRing) -> Result<()> {
     let (root, own) = (&staging.root, staging.report.server);
     let write = |group: &Value, state: &[u8]| {

@@ -57,7 +57,6 @@ impl fmt::Display for GoVersion {
 #[derive(Debug, Default)]
 pub(super) struct Layout {
     pub(super) version: GoVersion,
-    /// The names of its servers.
     pub(super) servers: BTreeMap<u64, String>,
     pub(super) streams: Vec<PlacedStream>,
     /// The account, name and configured replicas of each stream that gets fewer.

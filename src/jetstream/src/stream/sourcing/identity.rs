@@ -24,7 +24,6 @@ pub(super) fn find_entry(entries: &[SourceEntry]) -> Option<SourceEntry> {
 
 impl Stream {
     /// Returns the identity, which has eight characters.
-    #[must_use]
     pub fn identity(&self) -> String {
         let first = self.first_identity();
         match find_entry(&self.store.sources().entries) {

@@ -14,14 +14,10 @@ pub enum SubscriptionChange {
     Listen {
         /// Which subscription it is from now on; never used twice in a stream's life.
         listener: Listener,
-        /// The subject.
         subject: String,
     },
     /// End a subscription. What still comes of it is ignored.
-    StopListening {
-        /// Which one.
-        listener: Listener,
-    },
+    StopListening { listener: Listener },
     /// Let direct gets of another stream reach this one, too; it holds nearly all that the other does. One server or mirror
     /// answers each of them.
     AnswerFor {

@@ -145,7 +145,6 @@ pub(super) struct Accepted {
 /// What a delivered message is to this stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Arrival {
-    /// The next one.
     Next,
     /// Nothing: it was here before, or belongs to an earlier consumer.
     Old,

@@ -13,7 +13,6 @@ use crate::page;
 /// What a server gives for a report.
 #[derive(Debug, Clone, Default)]
 pub struct ConnzSource {
-    /// The server's id.
     pub server_id: String,
     /// When the report is made.
     pub now: Timestamp,

@@ -27,7 +27,6 @@ const BASIC: &[u8] = &[0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x30, 0x01, 0x01];
 pub(crate) enum Status {
     /// It is not revoked.
     Good,
-    /// It is revoked.
     Revoked,
     /// The responder does not know it.
     Unknown,

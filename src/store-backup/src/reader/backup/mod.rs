@@ -84,13 +84,11 @@ pub struct BackupSummary {
     pub format: BackupFormat,
     /// The stream; the newer format names it only in the file beside the backup.
     pub stream: Option<String>,
-    /// Messages in it.
     pub messages: u64,
     /// The lowest sequence; 0 if there is none.
     pub first_seq: u64,
     /// The highest sequence.
     pub last_seq: u64,
-    /// Its consumers.
     pub consumers: Vec<String>,
     /// Whether it goes on to its end.
     pub is_complete: bool,
@@ -135,7 +133,6 @@ impl Backup {
     }
 
     /// Whether damage is left out.
-    #[must_use]
     pub fn is_partial(&self) -> bool {
         self.reading == Reading::Partial
     }
@@ -172,13 +169,11 @@ impl Backup {
     }
 
     /// The file with the content.
-    #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
     }
 
     /// The files of the older form, as a store with one stream.
-    #[must_use]
     pub const fn files(&self) -> Option<(&StoreRoot, &StreamEntry)> {
         match &self.content {
             Content::Files { root, entry } => Some((root, entry)),
@@ -200,7 +195,6 @@ impl Backup {
     }
 
     /// Its form.
-    #[must_use]
     pub const fn format(&self) -> BackupFormat {
         match self.content {
             Content::Files { .. } => BackupFormat::V1,
@@ -209,7 +203,6 @@ impl Backup {
     }
 
     /// The stream's configuration, from the backup or from `backup.json` beside it.
-    #[must_use]
     pub fn config(&self) -> Option<Value> {
         let beside = || self.sidecar.as_ref().and_then(|sidecar| sidecar.get("config")).cloned();
         match &self.content {
@@ -222,7 +215,6 @@ impl Backup {
     }
 
     /// Whether there is a `backup.json` beside it.
-    #[must_use]
     pub const fn has_head(&self) -> bool {
         self.sidecar.is_some()
     }
@@ -388,9 +380,6 @@ fn files_of(unpacked: &Unpacked, path: &Path) -> Result<Content> {
 }
 
 /// A consumer as backups of the newer form hold it.
-///
-/// # Errors
-/// The disk fails.
 pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
     let mut config = reader.meta().json().cloned().unwrap_or(Value::Null);
     let mut created = None;
@@ -443,7 +432,6 @@ pub fn raise_floor(consumer: &mut Value, first_seq: u64) {
 }
 
 /// The state of a stream as the newer form begins with it.
-#[must_use]
 pub fn archive_state(totals: &Totals, subjects: u64, consumers: u64) -> Value {
     json!({
         "messages": totals.msgs,

@@ -42,9 +42,6 @@ impl Border {
 
 impl<B: Backing> MessageReader<'_, B> {
     /// How many messages from `from` on the filters stand for.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn count_matches(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
         let to = self.catalog.visible_last(self.ledger);
         if from > to {
@@ -269,9 +266,6 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// How many subjects that the filters stand for have their last message at `from` or later.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
         let (mut count, mut unsure) = (0, Vec::new());
         let visible_last = self.catalog.visible_last(self.ledger);
@@ -289,9 +283,6 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// How many messages from `from` on the filters stand for, and the first and last of them.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn filtered_state(&mut self, filters: &[Filter], from: u64) -> Result<FilteredState> {
         let Some(first_seq) = self.next_match(filters, from)? else { return Ok(FilteredState::default()) };
         let msgs = self.count_matches(filters, from)?;

@@ -14,25 +14,16 @@ use crate::state::SubjectState;
 
 impl<B: Backing> MessageReader<'_, B> {
     /// Loads the message with this sequence; `None` if there is none.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_seq(&mut self, seq: u64) -> Result<Option<StoredMessage>> {
         self.read_record(seq, StoredMessage::from_record)
     }
 
     /// As [`MessageReader::load_seq`], into a message whose memory is used again; whether there is one.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_seq_into(&mut self, seq: u64, message: &mut StoredMessage) -> Result<bool> {
         Ok(self.read_record(seq, |record| message.fill(record))?.is_some())
     }
 
     /// As [`MessageReader::load_next`], into a message whose memory is used again; whether there is one.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_next_into(&mut self, filters: &[Filter], from: u64, message: &mut StoredMessage) -> Result<bool> {
         match self.next_match(filters, from)? {
             Some(seq) => self.load_seq_into(seq, message),
@@ -62,9 +53,6 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Loads the first message from `from` on that one of the filters stands for; no filters stand for every subject.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_next(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>> {
         match self.next_match(filters, from)? {
             Some(seq) => self.load_seq(seq),
@@ -73,9 +61,6 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Loads the last message up to `from` that one of the filters stands for.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_previous(&mut self, filters: &[Filter], from: u64) -> Result<Option<StoredMessage>> {
         match self.previous_match(filters, from)? {
             Some(seq) => self.load_seq(seq),
@@ -84,17 +69,11 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Loads the last message that a filter stands for.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_last(&mut self, filter: &Filter) -> Result<Option<StoredMessage>> {
         self.last_match(filter)?.map_or(Ok(None), |seq| self.load_seq(seq))
     }
 
     /// As [`MessageReader::load_last`], into a message whose memory is used again; whether there is one.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn load_last_into(&mut self, filter: &Filter, message: &mut StoredMessage) -> Result<bool> {
         self.last_match(filter)?.map_or(Ok(false), |seq| self.load_seq_into(seq, message))
     }
@@ -168,9 +147,6 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// Returns the first message in `from..=to` that one of the filters stands for. No later block is read.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn first_match(&mut self, filters: &[Filter], from: u64, to: u64) -> Result<Option<u64>> {
         let to = to.min(self.catalog.visible_last(self.ledger));
         let Some(start) = self.catalog.block_index(from.max(1)).filter(|_| from <= to) else { return Ok(None) };
@@ -265,9 +241,6 @@ impl<B: Backing> MessageReader<'_, B> {
     /// The first sequence whose message was stored at `time` or later; the one behind the last if there is none.
     ///
     /// Times are taken to grow with sequences.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn seq_from_time(&mut self, time: Timestamp) -> Result<u64> {
         let to = self.catalog.visible_last(self.ledger);
         // An erased record has no time, and a block may end with one.
@@ -288,9 +261,6 @@ impl<B: Backing> MessageReader<'_, B> {
     }
 
     /// First and last sequence and count of every subject that the filters stand for, in order of subject.
-    ///
-    /// # Errors
-    /// The disk fails.
     pub fn subject_states(&mut self, filters: &[Filter]) -> Result<Vec<SubjectState>> {
         let Some((low, high)) = self.catalog.subjects.block_span(filters) else { return Ok(Vec::new()) };
         let to = self.catalog.visible_last(self.ledger);
