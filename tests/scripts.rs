@@ -53,6 +53,11 @@ fn the_official_clients_work_with_each_role() {
 }
 
 #[test]
+fn clients_log_in_with_oidc_tokens() {
+    succeed(&mut script("oidc/run.py"));
+}
+
+#[test]
 fn async_nats_passes_its_own_tests_on_both_servers() {
     succeed(&mut script("official/run.py"));
 }
@@ -88,6 +93,11 @@ mod repeated {
     #[test]
     fn the_official_clients_with_three_replicas() {
         succeed(script("interop/run.py").arg("--replicated"));
+    }
+
+    #[test]
+    fn an_oidc_login_costs_at_most_half_more_than_a_nats_jwt() {
+        succeed(&mut script("oidc/cost.py"));
     }
 
     #[test]

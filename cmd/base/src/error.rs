@@ -419,6 +419,10 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
                 "the server's certificate is an authority's certificate (CA:TRUE), which clients reject: install one without CA:TRUE on the server",
             ),
         ),
+        Error::Connect { failure: ConnectFailure::LoginTooLong, .. } => (
+            CommandErrorKind::Unreachable,
+            Some("the login is too long: set max_control_line: 16KB or more in the server's configuration, and reload"),
+        ),
         Error::Connect { failure: ConnectFailure::Address, .. } => (CommandErrorKind::Unreachable, None),
         Error::Connect { failure: ConnectFailure::Unreachable, .. } | Error::ConnectTimeout { .. } => {
             (CommandErrorKind::Unreachable, Some("check that the server is running, or choose another with --server"))

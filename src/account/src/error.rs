@@ -21,6 +21,8 @@ pub enum PermissionError {
         /// The queue as written.
         queue: String,
     },
+    #[error("a template is not valid, or a list is too long")]
+    InvalidTemplate,
     /// A role is malformed, or is in the wrong list.
     #[error(transparent)]
     Role(#[from] RoleError),
@@ -76,6 +78,9 @@ pub enum AuthError {
         user: String,
         source: PermissionError,
     },
+    /// `number` counts the rules of the issuer from 1.
+    #[error("invalid permissions in rule {number} of the OIDC issuer {issuer:?}: {source}")]
+    OidcRule { issuer: String, number: usize, source: PermissionError },
     /// Two users have the same name.
     #[error("Duplicate user {user:?} detected")]
     UserDuplicate { user: String },

@@ -21,6 +21,10 @@ mod trie;
 mod user;
 
 pub use account::{AccountConfig, AccountName, MessageTraceConfig};
+pub use authenticate::oidc::{
+    KeyCache, KeyError, KeySet, KeySource, OidcConfig, OidcProblem, OidcRule, OidcToken, OidcUser, PendingToken,
+    RuleProblem, discovered_keys_url, discovery_url, is_protected_url, looks_like_token,
+};
 pub use authenticate::{
     AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
     CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,

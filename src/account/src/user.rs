@@ -96,6 +96,8 @@ pub struct AuthConfig {
     pub proxy_required: bool,
     /// `auth_callout`.
     pub callout: Option<AuthCalloutConfig>,
+    /// The issuers whose tokens are accepted.
+    pub oidc: Vec<crate::OidcConfig>,
 }
 
 impl std::fmt::Debug for AuthConfig {

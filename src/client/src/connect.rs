@@ -84,7 +84,7 @@ fn most_telling(failures: Vec<ConnectError>, settings: &ConnectionSettings, logi
     let timeout = settings.timeout;
     let servers = settings.address.map_or_else(|| settings.context.servers_redacted(), |address| address.to_string());
     let rank = |failure| match failure {
-        ConnectFailure::Denied(_) => 0,
+        ConnectFailure::Denied(_) | ConnectFailure::LoginTooLong => 0,
         ConnectFailure::TlsIdentity
         | ConnectFailure::TlsAuthority
         | ConnectFailure::TlsAbsent
@@ -167,6 +167,7 @@ fn failure_class(error: &async_nats::ConnectError, login: LoginKind) -> ConnectF
         ConnectErrorKind::Authentication | ConnectErrorKind::AuthorizationViolation => ConnectFailure::Denied(login),
         ConnectErrorKind::ServerParse | ConnectErrorKind::Dns => ConnectFailure::Address,
         ConnectErrorKind::Tls => tls_failure(error).unwrap_or(ConnectFailure::Tls),
+        ConnectErrorKind::Io if error.to_string().contains("control line exceeded") => ConnectFailure::LoginTooLong,
         ConnectErrorKind::TimedOut | ConnectErrorKind::Io | ConnectErrorKind::MaxReconnects => {
             tls_failure(error).unwrap_or(ConnectFailure::Unreachable)
         }

@@ -284,6 +284,8 @@ pub enum LoginKind {
 pub enum ConnectFailure {
     /// The server refused the credentials.
     Denied(LoginKind),
+    /// CONNECT, usually with a token, is longer than the server's `max_control_line`.
+    LoginTooLong,
     /// Nobody answered at the address.
     Unreachable,
     /// TLS could not be agreed on.

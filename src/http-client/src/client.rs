@@ -62,7 +62,30 @@ impl Client {
     ///
     /// # Errors
     /// Why there is no complete response.
-    pub fn send(&self, url: &str, mut upload: Option<Upload<'_>>, timeout: Duration) -> Result<Response, Error> {
+    pub fn send(&self, url: &str, upload: Option<Upload<'_>>, timeout: Duration) -> Result<Response, Error> {
+        self.follow(url, upload, |_| true, timeout)
+    }
+
+    /// As [`Self::send`] with GET, for a response that nobody must be able to replace.
+    ///
+    /// # Errors
+    /// Also [`Error::Tls`], if `is_protected` rejects the URL or that of a redirect.
+    pub fn get_protected(
+        &self,
+        url: &str,
+        is_protected: fn(&str) -> bool,
+        timeout: Duration,
+    ) -> Result<Response, Error> {
+        self.follow(url, None, is_protected, timeout)
+    }
+
+    fn follow(
+        &self,
+        url: &str,
+        mut upload: Option<Upload<'_>>,
+        is_protected: fn(&str) -> bool,
+        timeout: Duration,
+    ) -> Result<Response, Error> {
         let (start, mut url) = (Instant::now(), url.to_owned());
         // `ureq` would keep the first proxy for all redirects, and does not repeat a POST request.
         for _ in 0..=REDIRECTS_MAX {
@@ -70,6 +93,9 @@ impl Client {
             let (Ok(uri), Ok(base)) = (url.parse::<Uri>(), Url::parse(&url)) else { return Err(Error::BadUrl) };
             if !matches!(base.scheme(), "http" | "https") {
                 return Err(Error::BadUrl);
+            }
+            if !is_protected(&url) {
+                return Err(Error::Tls(std::io::Error::other("the URL, or that of a redirect, does not use HTTPS")));
             }
             let response = self.send_once(uri, upload, timeout.saturating_sub(start.elapsed())).map_err(from_ureq)?;
             let location = match (response.status().as_u16(), response.headers().get(LOCATION)) {

@@ -55,6 +55,13 @@ fn bodies_end_with_their_length_their_last_chunk_or_the_connection() {
 }
 
 #[test]
+fn a_protected_request_follows_no_redirect_to_another_kind_of_url() {
+    let (address, requests) = web_server(&[&redirect(302, "/plain"), WHOLE]);
+    let response = client().get_protected(&format!("http://{address}"), |url| !url.ends_with("plain"), LONG);
+    assert!(matches!(response, Err(Error::Tls(_))) && requests.try_iter().count() == 1);
+}
+
+#[test]
 fn time_size_and_redirects_have_limits() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     for timeout in [Duration::ZERO, Duration::from_millis(50)] {

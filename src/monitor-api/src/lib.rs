@@ -97,8 +97,8 @@ pub use service_latency::{LatencyStatus, RemoteLatency, ServiceLatency};
 pub use subsz::{SublistCounts, SublistStats, SubscriptionInfo, Subsz, SubszOptions, SubszSource, subsz};
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
 pub use varz::{
-    ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, LeafnodeVarz, MqttRefusals, MqttVarz, OcspCacheVarz,
-    PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
+    ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, IssuerVarz, LeafnodeVarz, MqttRefusals, MqttVarz,
+    OcspCacheVarz, PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
     VarzConnections, VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess,
     VarzStatistics, VarzTraffic, WebsocketVarz,
 };

@@ -14,6 +14,7 @@ use crate::reader::Reader;
 pub(crate) fn check(options: &Options, reader: &mut Reader<'_>) {
     check_users(options, reader);
     check_callout(options, reader);
+    crate::oidc::check_accounts(options, reader);
     if reader.problems.is_empty() {
         check_latency(options, reader);
         check_graph(options, reader);

@@ -27,7 +27,10 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(&["authorization"], FieldKind::Map, "Users of the global account, or one user or token.", |o, e, r| {
         o.auth.has_block = true;
         let mut draft = AuthDraft { no_auth_user: o.auth.config.no_auth_user.take(), ..AuthDraft::default() };
-        r.block(&mut draft, e, AUTHORIZATION);
+        match e.value.kind.as_map() {
+            Some(map) => r.map(&mut draft, map, &[AUTHORIZATION, crate::oidc::FIELDS]),
+            None => r.wrong_type(e, FieldKind::Map),
+        }
         finish(&mut o.auth.config, draft, e, r);
     }),
     Field::new(&["no_auth_user"], FieldKind::Text, "User of clients without credentials.", |o, e, r| {
@@ -47,6 +50,7 @@ pub(crate) struct AuthDraft {
     pub(crate) users: Option<Vec<User>>,
     pub(crate) default_permissions: Option<PermissionsConfig>,
     pub(crate) callout: Option<AuthCalloutConfig>,
+    pub(crate) oidc: Vec<account::OidcConfig>,
     pub(crate) proxy_required: bool,
     no_auth_user: Option<String>,
 }
@@ -136,6 +140,7 @@ fn finish(config: &mut AuthConfig, draft: AuthDraft, entry: &ConfEntry, reader: 
     config.timeout = draft.timeout;
     config.proxy_required = draft.proxy_required;
     config.callout = draft.callout;
+    config.oidc = draft.oidc;
 }
 
 /// A user as written.
@@ -167,7 +172,7 @@ pub(crate) const USER: &[Field<UserDraft>] = &[
         &["allowed_connection_types", "connection_types", "clients"],
         FieldKind::Texts,
         "STANDARD, WEBSOCKET, LEAFNODE, LEAFNODE_WS, MQTT, MQTT_WS, IN_PROCESS (all).",
-        read_connection_types,
+        |d, e, r| read_connection_types(&mut d.connection_types, e, r),
     ),
     Field::new(&["proxy_required"], FieldKind::Boolean, "Require a trusted proxy for this user (false).", |d, e, r| {
         r.boolean_to(e, &mut d.proxy_required);
@@ -213,7 +218,7 @@ fn read_user(map: &Map, position: &Position, reader: &mut Reader<'_>, account: &
     })
 }
 
-fn read_connection_types(draft: &mut UserDraft, entry: &ConfEntry, reader: &mut Reader<'_>) {
+pub(crate) fn read_connection_types(types: &mut Vec<ConnectionType>, entry: &ConfEntry, reader: &mut Reader<'_>) {
     for (text, position) in reader.texts(entry).unwrap_or_default() {
         let connection_type = match text.to_ascii_uppercase().as_str() {
             "STANDARD" => ConnectionType::Standard,
@@ -228,8 +233,8 @@ fn read_connection_types(draft: &mut UserDraft, entry: &ConfEntry, reader: &mut 
                 continue;
             }
         };
-        if !draft.connection_types.contains(&connection_type) {
-            draft.connection_types.push(connection_type);
+        if !types.contains(&connection_type) {
+            types.push(connection_type);
         }
     }
 }

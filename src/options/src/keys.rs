@@ -83,10 +83,14 @@ impl Keys {
 
     fn add_authorization(&mut self) {
         self.add("authorization", auth::AUTHORIZATION);
+        self.add("authorization", crate::oidc::FIELDS);
         self.add("authorization.users[]", auth::USER);
         self.add_permissions("authorization.users[].permissions");
         self.add_permissions("authorization.default_permissions");
         self.add("authorization.auth_callout", auth::CALLOUT);
+        self.add("authorization.oidc[]", crate::oidc::ISSUER);
+        self.add("authorization.oidc[].rules[]", crate::oidc::RULE);
+        self.add_permissions("authorization.oidc[].rules[].permissions");
     }
 
     fn add_accounts(&mut self) {

@@ -32,6 +32,7 @@ mod monitoring;
 mod mqtt;
 mod nkey;
 mod ocsp;
+mod oidc;
 mod operator;
 mod options;
 mod origin;

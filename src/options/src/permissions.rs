@@ -93,12 +93,21 @@ fn read_subjects(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleList) -> 
 pub(crate) fn read_rules(entry: &ConfEntry, reader: &mut Reader<'_>, list: RuleList) -> Vec<SubjectRule> {
     let mut rules = Vec::new();
     for (text, position) in reader.texts(entry).unwrap_or_default() {
-        match rule(&text, list) {
+        let read = if reader.takes_templates { template } else { rule };
+        match read(&text, list) {
             Ok(rule) => rules.push(rule),
             Err(reason) => reader.contradiction(&position, reason),
         }
     }
     rules
+}
+
+/// Checks an entry of an OIDC rule with a value for each template, and keeps it as it is written.
+fn template(text: &str, list: RuleList) -> Result<SubjectRule, String> {
+    let example = account::OidcRule::example_entry(text)
+        .ok_or_else(|| format!("{text:?} has an invalid template; write {{{{claim(NAME)}}}} or {{{{subject()}}}}"))?;
+    rule(&example, list).map_err(|reason| reason.replace(&format!("{example:?}"), &format!("{text:?}")))?;
+    Ok(SubjectRule { subject: text.to_owned(), queue: None })
 }
 
 fn rule(text: &str, list: RuleList) -> Result<SubjectRule, String> {

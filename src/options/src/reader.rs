@@ -29,6 +29,8 @@ pub(crate) struct Reader<'a> {
     path: Vec<String>,
     /// A file contains a password or token in plain text.
     pub(crate) has_plain_secret: bool,
+    /// The permissions that are being read are those of an OIDC rule.
+    pub(crate) takes_templates: bool,
 }
 
 impl<'a> Reader<'a> {
@@ -40,6 +42,7 @@ impl<'a> Reader<'a> {
             origins: Origins::default(),
             path: Vec::new(),
             has_plain_secret: false,
+            takes_templates: false,
         }
     }
 

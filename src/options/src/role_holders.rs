@@ -40,6 +40,12 @@ pub fn role_holders(options: &Options, origins: &Origins) -> Vec<RoleHolder> {
         add(format!("user {name:?}"), Some(user_position(user, *count, origins)), &user.permissions);
         *count += 1;
     }
+    for (issuer, config) in options.auth.config.oidc.iter().enumerate() {
+        for (at, rule) in config.rules.iter().enumerate() {
+            let position = origins.get(&format!("authorization.oidc.{issuer}.rules.{at}")).cloned();
+            add(format!("a client of rule {} of {:?}", at + 1, config.issuer), position, &rule.example_permissions());
+        }
+    }
     let position = |block: &str| origins.first_of(&[&format!("{block}.default_permissions"), block]).cloned();
     let name = "a user with the default permissions";
     add(name.to_owned(), position("authorization"), &options.auth.config.default_permissions);

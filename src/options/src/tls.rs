@@ -400,7 +400,7 @@ fn read_handshake_first(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reade
     };
 }
 
-fn looks_like_certificate(bytes: &[u8]) -> Result<(), String> {
+pub(crate) fn looks_like_certificate(bytes: &[u8]) -> Result<(), String> {
     check_pem(bytes, "CERTIFICATE-----", "certificate")
 }
 

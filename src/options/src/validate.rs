@@ -174,6 +174,11 @@ impl Check<'_> {
             "operators do not allow Accounts to be configured directly",
         );
         self.fail_if(has_users, &["authorization.users"], "operators do not allow users to be configured directly");
+        self.fail_if(
+            !auth.oidc.is_empty(),
+            &["authorization.oidc"],
+            "operators do not allow OIDC logins, because only JWTs define their users; use an auth callout",
+        );
         self.fail_if(has_both, &["trusted"], "conflicting options for 'TrustedKeys' and 'TrustedOperators'");
         self.fail_if(
             has_callout,

@@ -132,6 +132,8 @@ pub struct ConnectionDetails {
     pub proxy_key: String,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<account::JwtUser>>,
+    /// When its OIDC token expires.
+    pub token_expires: Option<clock::Timestamp>,
     /// The user JWT of a login that has failed, unless it is a secret.
     pub rejected_jwt: Option<Arc<str>>,
     /// The client ID of an MQTT client.

@@ -270,7 +270,9 @@ impl Hub {
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
-        let logins = Logins { identity: identity.clone(), resolver: account_requests.clone() };
+        let logins =
+            Logins { identity: identity.clone(), resolver: account_requests.clone(), issuers: Default::default() };
+        logins.issuers.configure(&options, &clock);
         let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
         let settings = PeerSettings::new(&options, &view, peer_ports.addresses(&options, &client_ports))
             .map_err(ViewError::from)?;
@@ -545,6 +547,7 @@ impl Hub {
         self.shared.tls.report_refused();
         self.shared.newcomers.report();
         self.shared.tls.renew_staples(&self.commands);
+        self.shared.logins.issuers.refresh();
         let diskless = disk::Diskless::begin();
         batch.begin(self.shared.clock.now());
         let published = &self.shared.published;

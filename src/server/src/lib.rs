@@ -10,6 +10,7 @@ mod events;
 
 mod hub;
 mod identity;
+mod issuers;
 
 mod listen;
 mod log;

@@ -1,4 +1,4 @@
-//! Logins that wait for an account or for an auth callout service. The authenticator makes all decisions.
+//! Logins that wait for an account, for OIDC keys or for an auth callout service. The authenticator makes all decisions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +26,7 @@ pub(crate) struct Logins {
     pub(crate) identity: Identity,
     /// `None` without an operator.
     pub(crate) resolver: Option<mpsc::Sender<AccountRequest>>,
+    pub(crate) issuers: crate::issuers::Issuers,
 }
 
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
@@ -47,6 +48,10 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
                     wait_for_jetstream(shared, grant).await;
                 }
                 decision
+            }
+            Decision::NeedsKeys(login) => {
+                let timeout = shared.published.view().settings.auth_timeout_of(connection.connection_type);
+                crate::issuers::decide(shared, &login, timeout).await
             }
             Decision::NeedsCallout(callout) => {
                 service = Some(callout.account.clone());

@@ -13,6 +13,7 @@ mod frames;
 mod headers;
 mod mqtt_packets;
 mod nkeys;
+mod oidc;
 mod operations;
 mod peers;
 mod proxy;
@@ -52,6 +53,9 @@ pub const TARGETS: &[Target] = &[
     Target { name: "mqtt", run: mqtt_packets::run, words: mqtt_packets::WORDS },
     Target { name: "nkeys", run: nkeys::run, words: nkeys::WORDS },
     Target { name: "jwt", run: tokens::run, words: tokens::WORDS },
+    Target { name: "oidc_token", run: oidc::run_token, words: oidc::WORDS },
+    Target { name: "oidc_keys", run: oidc::run_keys, words: oidc::WORDS },
+    Target { name: "oidc_discovery", run: oidc::run_discovery, words: oidc::WORDS },
     Target { name: "value", run: documents::run_value, words: documents::VALUE_WORDS },
     Target { name: "document", run: documents::run_document, words: documents::DOCUMENT_WORDS },
     Target { name: "request", run: operations::run_request, words: operations::WORDS },

@@ -263,7 +263,8 @@ impl Authenticator {
             Decision::Allowed(_)
             | Decision::NeedsPasswordCheck(_)
             | Decision::NeedsAccount(_)
-            | Decision::NeedsCallout(_) => {
+            | Decision::NeedsCallout(_)
+            | Decision::NeedsKeys(_) => {
                 callout.map_or(Decision::Denied(DenyReason::CredentialsMissing), Decision::NeedsCallout)
             }
         }

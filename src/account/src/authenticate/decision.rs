@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::oidc::{OidcProblem, OidcUser, PendingToken};
 use super::table::UserEntry;
 use super::{Callout, JwtUser, PendingLogin};
 use crate::account::AccountName;
@@ -88,6 +89,8 @@ pub enum DenyReason {
     /// The auth callout has not accepted the client.
     #[error("the auth callout has not accepted the client")]
     CalloutFailed,
+    #[error("OIDC: {0}")]
+    Oidc(OidcProblem),
 }
 
 /// The outcome of an authentication.
@@ -103,6 +106,8 @@ pub enum Decision {
     NeedsAccount(Box<PendingLogin>),
     /// To be decided by a service.
     NeedsCallout(Box<Callout>),
+    /// To be decided with the keys of an OIDC issuer.
+    NeedsKeys(Box<PendingToken>),
 }
 
 /// How a client has made itself known.
@@ -126,6 +131,8 @@ pub enum Login {
     NoAuthUser(Arc<str>),
     /// A user JWT: its key, or the name that a callout service has given or accepted.
     Jwt(Arc<str>),
+    /// The token of an OIDC issuer.
+    Oidc(Arc<OidcUser>),
 }
 
 impl Login {
@@ -134,6 +141,7 @@ impl Login {
         match self {
             Self::Open | Self::SystemAccountOnly => None,
             Self::Token => Some(REDACTED),
+            Self::Oidc(user) => Some(user.subject()),
             Self::SingleUser(name)
             | Self::User(name)
             | Self::Nkey(name)
@@ -162,10 +170,21 @@ pub struct Grant {
 }
 
 impl Grant {
+    /// Whether a user JWT or an OIDC token describes the user. Its claims then decide about renewals, not its secrets.
+    pub fn has_claims(&self) -> bool {
+        self.jwt_user.is_some() || self.token_expires().is_some()
+    }
+
+    /// When its OIDC token expires.
+    pub fn token_expires(&self) -> Option<clock::Timestamp> {
+        if let Login::Oidc(user) = &self.login { Some(user.expires) } else { None }
+    }
+
     /// When the grant must be renewed because the user or its account expires.
     pub fn expires_at(&self, now: clock::Now) -> Option<clock::Moment> {
+        let end = self.token_expires().or_else(|| self.jwt_user.as_ref()?.valid_until())?;
         // At least once an hour, because the wall clock may be set.
-        Some(now.mono + self.jwt_user.as_ref()?.valid_until()?.since(now.wall).min(std::time::Duration::from_hours(1)))
+        Some(now.mono + end.since(now.wall).min(std::time::Duration::from_hours(1)))
     }
 }
 

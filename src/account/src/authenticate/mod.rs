@@ -7,6 +7,7 @@ mod callout;
 mod decision;
 mod distinguished_name;
 mod evidence;
+pub(crate) mod oidc;
 mod proxy;
 mod secret;
 mod table;
@@ -68,6 +69,7 @@ pub struct Authenticator {
     callout: Option<AuthCalloutConfig>,
     /// The configured accounts that a callout may assign, with their default permissions.
     callout_accounts: BTreeMap<AccountName, Option<PermissionsConfig>>,
+    issuers: Vec<oidc::Issuer>,
     /// Those that decide instead of this one about the connections of a port.
     ports: Vec<(ConnectionType, Arc<Self>)>,
 }
@@ -106,6 +108,7 @@ impl Authenticator {
         Ok(Self {
             operator: None,
             ports: Vec::new(),
+            issuers: oidc::Issuer::compile_all(config, accounts)?,
             callout: config.callout.clone(),
             callout_accounts: built_in.into_iter().chain(configured).take_while(|_| config.callout.is_some()).collect(),
             is_system_account_only: is_system_account_only(config, accounts, context),
@@ -147,6 +150,7 @@ impl Authenticator {
         let is_simple = !matches!(self.simple, Simple::None);
         is_simple
             || self.takes_jwts()
+            || self.takes_oidc_tokens()
             || self.is_system_account_only
             || self.table.has_users()
             || self.table.has_nkeys()
@@ -160,10 +164,11 @@ impl Authenticator {
     }
 
     /// Whether a configured user that has published to a subject earlier still exists, and may still do so. `true` if the
-    /// configuration does not list all users.
+    /// configuration does not list all users. The client of an OIDC token has no user name here.
     pub fn may_still_publish(&self, user: &str, subject: &[u8]) -> bool {
         let entry = self.table.user(user).or_else(|| self.table.nkey(user));
-        self.takes_jwts() || entry.map_or(!self.table.has_users(), |entry| entry.permissions.may_publish(subject))
+        let is_unlisted = !self.table.has_users() || (user.is_empty() && self.takes_oidc_tokens());
+        self.takes_jwts() || entry.map_or(is_unlisted, |entry| entry.permissions.may_publish(subject))
     }
 
     /// Whether connections need a nonce to sign for the users. Trusted proxies need one too.
@@ -173,7 +178,7 @@ impl Authenticator {
 
     /// Decides about a client.
     ///
-    /// Order: proxy signature, nkey, user (by certificate where `verify_and_map` is on, else by name), token, single user.
+    /// Order: proxy signature, OIDC token, nkey, user (by certificate where `verify_and_map` is on, else by name), token, single user.
     ///
     /// Source: NATS documentation, "Authentication".
     pub fn authenticate(&self, evidence: &Evidence<'_>) -> Decision {
@@ -186,11 +191,11 @@ impl Authenticator {
         if evidence.proxy == ProxyEvidence::Untrusted {
             return Decision::Denied(DenyReason::ProxyNotTrusted);
         }
-        match (&self.operator, &self.callout) {
+        self.by_token_or(evidence, || match (&self.operator, &self.callout) {
             (Some(operator), _) => self.by_jwt(operator, evidence),
             (None, Some(callout)) => self.delegate(callout, evidence, self.by_configuration(evidence)),
             (None, None) => self.by_configuration(evidence),
-        }
+        })
     }
 
     fn by_configuration(&self, evidence: &Evidence<'_>) -> Decision {
@@ -240,9 +245,10 @@ impl Authenticator {
             Decision::Allowed(new) if new.account == grant.account => Renewal::Stays(new),
             Decision::Allowed(_) => Renewal::Moved,
             Decision::Denied(reason) => Renewal::Denied(reason),
-            Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
-                Renewal::Denied(DenyReason::CredentialsMissing)
-            }
+            Decision::NeedsPasswordCheck(_)
+            | Decision::NeedsAccount(_)
+            | Decision::NeedsCallout(_)
+            | Decision::NeedsKeys(_) => Renewal::Denied(DenyReason::CredentialsMissing),
         }
     }
 
@@ -257,6 +263,7 @@ impl Authenticator {
             }
             (
                 Login::Jwt(_)
+                | Login::Oidc(_)
                 | Login::Open
                 | Login::SystemAccountOnly
                 | Login::Token

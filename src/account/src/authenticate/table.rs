@@ -167,20 +167,24 @@ impl PermissionsCompiler<'_> {
         if let Some(known) = self.defaults.get(&user.account) {
             return Ok(Arc::clone(known));
         }
-        let compiled = match self.default_of(&user.account) {
+        let compiled = match default_permissions(self.config, self.accounts, &user.account) {
             Some(config) => compile(config)?,
             None => Arc::new(Permissions::unrestricted()),
         };
         self.defaults.insert(user.account.clone(), Arc::clone(&compiled));
         Ok(compiled)
     }
+}
 
-    /// The account's own defaults, or for the users of `authorization`, which are in the global account, its defaults.
-    fn default_of(&self, account: &AccountName) -> Option<&PermissionsConfig> {
-        let configured = self.accounts.iter().find(|config| config.name == *account);
-        configured.and_then(|config| config.default_permissions.as_ref()).or_else(|| {
-            let is_global = account.as_str() == AccountName::GLOBAL;
-            self.config.default_permissions.as_ref().filter(|_| is_global)
-        })
-    }
+/// The account's own defaults, or for the users of `authorization`, which are in the global account, its defaults.
+pub(super) fn default_permissions<'a>(
+    config: &'a AuthConfig,
+    accounts: &'a [AccountConfig],
+    account: &AccountName,
+) -> Option<&'a PermissionsConfig> {
+    let configured = accounts.iter().find(|config| config.name == *account);
+    configured.and_then(|config| config.default_permissions.as_ref()).or_else(|| {
+        let is_global = account.as_str() == AccountName::GLOBAL;
+        config.default_permissions.as_ref().filter(|_| is_global)
+    })
 }

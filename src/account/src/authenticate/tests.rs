@@ -60,12 +60,16 @@ fn decide(authenticator: &Authenticator, evidence: &Evidence<'_>) -> Result<Gran
         decision @ (Decision::Allowed(_)
         | Decision::Denied(_)
         | Decision::NeedsAccount(_)
-        | Decision::NeedsCallout(_)) => decision,
+        | Decision::NeedsCallout(_)
+        | Decision::NeedsKeys(_)) => decision,
     };
     match decision {
         Decision::Allowed(grant) => Ok(grant),
         Decision::Denied(reason) => Err(reason),
-        Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+        Decision::NeedsPasswordCheck(_)
+        | Decision::NeedsAccount(_)
+        | Decision::NeedsCallout(_)
+        | Decision::NeedsKeys(_) => {
             unreachable!("a check decides")
         }
     }

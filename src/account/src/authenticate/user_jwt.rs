@@ -217,8 +217,11 @@ impl Authenticator {
         Decision::Allowed(grant)
     }
 
-    /// What the current accounts and the time mean for a connected user; `None` if no JWT describes it.
+    /// What the current accounts and the time mean for a connected user; `None` unless [`Grant::has_claims`].
     pub fn renew_jwt(&self, grant: &Grant, now: Timestamp) -> Option<Renewal> {
+        if let Login::Oidc(user) = &grant.login {
+            return Some(self.renew_token(grant, user, now));
+        }
         let user = grant.jwt_user.as_ref()?;
         if user.expires.is_some_and(|expires| expires <= now) {
             return Some(Renewal::Denied(DenyReason::UserExpired));

@@ -9,7 +9,7 @@ use crate::error::RoleError;
 use crate::permissions::Role;
 
 /// The subjects that one list may expand to, including those of its roles, and the bytes of each.
-const SUBJECTS_MAX: usize = 4096;
+pub(crate) const SUBJECTS_MAX: usize = 4096;
 const SUBJECT_BYTES_MAX: usize = 4096;
 
 /// Checks a template as far as that is possible without a user. Each call in a role counts as a part of one name.
@@ -41,7 +41,7 @@ pub(crate) fn expand(template: &UserRights, user: &Claims<User>, account: &Claim
     let expand_list = |patterns: &[String], needs_all: bool| {
         let (mut rules, mut subjects) = (Vec::new(), 0);
         for pattern in patterns {
-            let expanded = expand_pattern(pattern, user, account)?;
+            let expanded = expand_pattern(pattern, |call| values(&call.to_lowercase(), user, account))?;
             let is_kept = |rule: &String| Role::is_meant(pattern) || (is_rule(rule) && !Role::is_meant(rule));
             let is_complete = !expanded.is_empty() && expanded.iter().all(is_kept);
             for rule in expanded.into_iter().filter(is_kept) {
@@ -68,12 +68,15 @@ pub(crate) fn expand(template: &UserRights, user: &Claims<User>, account: &Claim
 }
 
 /// One text for each combination of values. Values are not expanded again.
-fn expand_pattern(pattern: &str, user: &Claims<User>, account: &Claims<Account>) -> Option<Vec<String>> {
+pub(crate) fn expand_pattern<'a>(
+    pattern: &str,
+    mut values_of: impl FnMut(&str) -> Option<Vec<&'a str>>,
+) -> Option<Vec<String>> {
     let (mut starts, mut rest) = (vec![String::new()], pattern);
     let mut bytes = pattern.len();
     while let Some((literal, after)) = rest.split_once("{{") {
         let (call, after) = after.split_once("}}")?;
-        let values = values(&call.trim().to_lowercase(), user, account)?;
+        let values = values_of(call.trim())?;
         bytes += values.iter().map(|value| value.len()).max().unwrap_or(0);
         if starts.len().saturating_mul(values.len()) > SUBJECTS_MAX || bytes > SUBJECT_BYTES_MAX {
             return None;

@@ -9,6 +9,7 @@
 mod consumers;
 mod examiner;
 mod groups;
+mod issuers;
 mod latency;
 mod links;
 mod mqtt;
@@ -105,6 +106,8 @@ pub enum Rule {
     Certificate,
     /// The JWT of an operator or account expires.
     Jwt,
+    /// A server cannot load the keys of an OIDC issuer.
+    IssuerKeys,
     /// A replica lags, recovers or moves, or is missing.
     Replica,
     /// Replicas store different messages.

@@ -65,6 +65,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     commits(now, earlier, found);
     clocks(now, found);
     jwts(now, found);
+    super::issuers::find(now, found);
     builds(now, found);
     for (cluster, servers) in now.clusters() {
         settings(cluster, &servers, found);

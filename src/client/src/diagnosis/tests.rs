@@ -137,6 +137,12 @@ fn each_fault_gives_one_finding() {
         (("abc", "/jsz/account_details/0", json!({"max_streams": 1})), Rule::Limit, "1 of 1 allowed streams"),
         (("b", "/varz/cluster", json!({"tls_cert_not_after": soon})), Rule::Certificate, "expires in 1d23h"),
         (("b", "/varz", json!({"trusted_operators_claim": [{"name": "O", "exp": 5}]})), Rule::Jwt, "O has expired"),
+        (("b", "/varz", json!({"oidc_issuers": [{"issuer": "I", "error": "e"}]})), Rule::IssuerKeys, "no keys"),
+        (
+            ("b", "/varz", json!({"oidc_issuers": [{"keys": 1, "loaded": NOW, "error": "e"}, {"keys": 1}]})),
+            Rule::IssuerKeys,
+            "old keys",
+        ),
         (
             ("b", "/varz", json!({"gateway": {"name": "C", "gateways": [{"name": "C"}, {"name": "D"}]}})),
             Rule::Link,

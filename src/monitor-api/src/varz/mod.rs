@@ -284,6 +284,23 @@ pub struct VarzStatistics {
     /// When the certificate for clients expires.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub tls_cert_not_after: Option<Timestamp>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub oidc_issuers: Vec<IssuerVarz>,
+}
+
+/// The keys that a server has of an OIDC issuer.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct IssuerVarz {
+    pub issuer: String,
+    /// The number of those that can verify signatures.
+    pub keys: usize,
+    /// When they were last loaded successfully.
+    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    pub loaded: Option<Timestamp>,
+    /// Why the last attempt has failed.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub error: String,
 }
 
 /// The cache of OCSP answers.

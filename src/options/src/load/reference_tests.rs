@@ -52,6 +52,7 @@ const REQUIRED: &[(&str, &[(&str, &str)])] = &[
     ("authorization", &[("user", "u")]),
     ("users[]", &[("user", "u"), ("password", "p")]),
     ("auth_callout", &[("issuer", "ACFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVYYOU"), ("auth_users", "[u]")]),
+    ("oidc[]", &[("issuer", "\"https://h\""), ("audience", "a"), ("rules", "[{}]")]),
     ("cluster", &[("port", "1")]),
     ("remotes[]", &[("url", "\"nats://h:2\"")]),
     ("*[]", &[("destination", "d"), ("weight", "50")]),

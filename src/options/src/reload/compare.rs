@@ -194,6 +194,7 @@ impl<'a> Comparison<'a> {
         self.change(old_timeout != new_timeout, change.clone(), || {
             format!("Reloaded: authorization timeout = {}", new_timeout.as_secs_f64())
         });
+        self.change(old.oidc != new.oidc, change.clone(), || "Reloaded: authorization oidc".to_owned());
         let is_changed = old.users != new.users || old.default_permissions != new.default_permissions;
         self.change(is_changed, change, || "Reloaded: authorization users".to_owned());
         self.no_auth_user();

@@ -38,9 +38,10 @@ impl ClientSession {
                 self.connect_received(batch);
                 self.accept(batch, grant);
             }
-            Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
-                self.deny(batch, DenyReason::CredentialsMissing)
-            }
+            Decision::NeedsPasswordCheck(_)
+            | Decision::NeedsAccount(_)
+            | Decision::NeedsCallout(_)
+            | Decision::NeedsKeys(_) => self.deny(batch, DenyReason::CredentialsMissing),
             Decision::Denied(reason) => self.deny(batch, reason),
         }
         self.phase == Phase::Closed
@@ -88,7 +89,7 @@ impl ClientSession {
                 self.phase = Phase::CheckingPassword;
                 self.outputs.push_back(SessionOutput::CheckPassword(check));
             }
-            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
                 self.phase = Phase::CheckingPassword;
                 self.outputs.push_back(SessionOutput::FinishLogin(Box::new(decision)));
             }
@@ -120,12 +121,13 @@ impl ClientSession {
         } else {
             self.phase = Phase::AwaitingConnect;
             // The account may be new, or may have changed since the decision.
-            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some());
-            if has_jwt {
+            let is_outdated = matches!(&decision, Decision::Allowed(grant) if grant.has_claims())
+                && self.published.generation() != self.view_generation;
+            if is_outdated {
                 (self.view_generation, self.view) = (self.published.generation(), self.published.view());
             }
             self.decided(batch, decision);
-            if has_jwt && self.phase == Phase::Active {
+            if is_outdated && self.phase == Phase::Active {
                 self.apply_view(batch);
             }
             if self.phase == Phase::Active {
@@ -144,9 +146,11 @@ impl ClientSession {
             // Seeds, which somebody may give by mistake, begin with S.
             (nkey, _) if nkey.starts_with('U') => format!(" - Nkey {nkey:?}"),
             (_, "") => String::new(),
-            (_, user) => format!(" - User {user:?}"),
+            (_, user) => format!(" - User {:?}", shown_user(user)),
         };
-        self.log(LogLine::Error(format!("authentication error{user}: {reason}")));
+        let token =
+            self.view.authenticator.describe_refused_token(&self.options.auth_token, &self.options.pass, reason);
+        self.log(LogLine::Error(format!("authentication error{user}: {reason}{token}")));
         if self.view.authenticator.may_show_jwt(&self.options.jwt) {
             self.connection.update_details(|details| details.rejected_jwt = Some(self.options.jwt.as_str().into()));
         }
@@ -203,7 +207,10 @@ impl ClientSession {
     /// Takes over a grant's permissions.
     pub(super) fn apply_grant(&mut self, grant: Grant, now: Now) {
         self.timers.expires_at = grant.expires_at(now);
-        self.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
+        self.connection.update_details(|details| {
+            details.jwt_user.clone_from(&grant.jwt_user);
+            details.token_expires = grant.token_expires();
+        });
         let permissions = &grant.permissions;
         self.identity.permissions = Some(Arc::clone(permissions));
         self.connection.permissions.store(Some(Arc::clone(permissions)));
@@ -272,7 +279,7 @@ impl ClientSession {
             if let Some(user) = user {
                 user.clone_into(&mut details.user);
             }
-            if details.jwt_user.is_some() {
+            if identity.grant.as_deref().is_some_and(Grant::has_claims) {
                 // The client has not proven the key that it named.
                 details.nkey.clear();
             }
@@ -284,8 +291,12 @@ impl ClientSession {
 /// Whom the client claims to be; a token never shows.
 fn claimed_user(options: &ConnectOptions) -> String {
     let hidden = if options.auth_token.is_empty() { "" } else { REDACTED };
-    let claims = [claimed_key(options), options.user.clone(), hidden.to_owned()];
+    let claims = [claimed_key(options), shown_user(&options.user).to_owned(), hidden.to_owned()];
     claims.into_iter().find(|claim| !claim.is_empty()).unwrap_or_default()
+}
+
+fn shown_user(user: &str) -> &str {
+    if account::looks_like_token(user) { REDACTED } else { user }
 }
 
 /// The key that the client names; a seed, which somebody took for it, never shows.

@@ -109,7 +109,7 @@ impl ClientSession {
         let renewal = authenticator.renew_jwt(grant, batch.now.wall).unwrap_or_else(|| authenticator.renew(grant));
         // Where the way in has changed, the client may know the new one, too.
         if !matches!(renewal, Renewal::Stays(_))
-            && grant.jwt_user.is_none()
+            && !grant.has_claims()
             && let Some(decision) = self.judge_anew()
         {
             self.judged_anew(batch, decision);
@@ -131,7 +131,7 @@ impl ClientSession {
         match decision {
             Decision::Allowed(grant) if old == Some(&grant.account) => self.take_over_grant(batch, grant),
             // It is to connect anew.
-            Decision::Allowed(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+            Decision::Allowed(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
                 self.close(ClosedReason::AuthenticationFailure)
             }
             Decision::Denied(reason) => self.deny(batch, reason),

@@ -186,7 +186,8 @@ impl ClientSession {
         // Secrets have done their duty, unless a new configuration asks for them.
         let password = std::mem::take(&mut self.options.pass);
         let token = std::mem::take(&mut self.options.auth_token);
-        if self.jwt_user().is_none() && (!password.is_empty() || !token.is_empty()) {
+        let has_claims = self.identity.grant.as_ref().is_some_and(|grant| grant.has_claims());
+        if !has_claims && (!password.is_empty() || !token.is_empty()) {
             self.identity.secrets = Some(Box::new(Secrets { password, token }));
         }
         self.options.jwt = String::new();

@@ -42,7 +42,7 @@ pub use translated::Admission;
 pub enum SessionOutput {
     /// Run this off the network threads, then call [`ClientSession::handle_password_checked`] with its decision.
     CheckPassword(PasswordCheck),
-    /// Fetch the account or send the callout, then call [`ClientSession::handle_password_checked`] with the decision.
+    /// Fetch the account or the keys, or send the callout, then call [`ClientSession::handle_password_checked`] with the decision.
     FinishLogin(Box<account::Decision>),
     /// Begin TLS as the client, on a connection that this server has opened.
     StartTls,
@@ -73,7 +73,7 @@ pub enum LogLine {
 /// | From | Event | To |
 /// |---|---|---|
 /// | `AwaitingConnect` | CONNECT is accepted, or another operation logs in as the `no_auth_user` | `Active` |
-/// | `AwaitingConnect` | CONNECT needs a password check, an account lookup or a callout | `CheckingPassword` |
+/// | `AwaitingConnect` | CONNECT needs a password check, an account lookup, OIDC keys or a callout | `CheckingPassword` |
 /// | `Active` | a further CONNECT needs one of them, or a reload needs a password check | `CheckingPassword` |
 /// | `CheckingPassword` | the decision admits the client | `Active` |
 /// | `CheckingPassword` | the decision on a CONNECT needs another check | `CheckingPassword` |
@@ -363,6 +363,17 @@ impl ClientSession {
     }
 
     fn handle_decode_error(&mut self, batch: &mut Batch, error: &Error) {
+        // The first line of a client that has to log in is CONNECT, and the token of a user with many groups exceeds the default.
+        if let Error::ControlLineTooLong { limit, .. } = error
+            && self.has_to_log_in()
+            && self.view.authenticator.takes_oidc_tokens()
+        {
+            let remedy =
+                format!("CONNECT with this token needs more than {limit} bytes; raise max_control_line on the server");
+            self.log(LogLine::Error(format!("{error}: {remedy}")));
+            self.send_error_text(batch, &format!("{}: {remedy}", ServerError::MaximumControlLineExceeded));
+            return self.close(error.closed_reason());
+        }
         self.log(LogLine::Error(error.to_string()));
         self.fail(batch, error.told_to_client(), error.closed_reason());
     }
@@ -399,12 +410,16 @@ impl ClientSession {
     }
 
     fn send_error(&mut self, batch: &mut Batch, error: &ServerError) {
+        self.send_error_text(batch, &error.to_string());
+    }
+
+    fn send_error_text(&mut self, batch: &mut Batch, text: &str) {
         if self.is_translated {
             return;
         }
         let mut line = Vec::new();
-        protocol::write_error(&mut line, &error.to_string());
-        self.trace_sent("-ERR", &error.to_string());
+        protocol::write_error(&mut line, text);
+        self.trace_sent("-ERR", text);
         batch.append_protocol(&self.connection, &line);
     }
 

@@ -62,10 +62,11 @@ impl ClientSession {
         self.identity.grant.as_deref()
     }
 
-    /// The name of the configured user, or else the one that the client has sent.
+    /// The name of the configured user, or else the one that the client has sent. Beside an OIDC token, that means nothing.
     pub fn user_name(&self) -> &str {
         match self.identity.grant.as_ref().map(|grant| &grant.login) {
             Some(Login::Certificate(name) | Login::NoAuthUser(name)) => name,
+            Some(Login::Oidc(_)) => "",
             Some(_) | None => &self.options.user,
         }
     }

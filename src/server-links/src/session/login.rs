@@ -22,7 +22,7 @@ pub(super) struct Login {
 impl Login {
     /// The decision of the port's authenticator; `None` before CONNECT, and where [`Self::renew_jwt`] decides.
     pub(super) fn judge(&self, wire: &Wire, now: Timestamp) -> Option<Decision> {
-        if self.grant.as_ref().is_some_and(|grant| grant.jwt_user.is_some()) {
+        if self.grant.as_ref().is_some_and(Grant::has_claims) {
             return None;
         }
         let connect = self.connect.as_ref()?;
@@ -63,7 +63,7 @@ impl Login {
         }))
     }
 
-    /// Checks a leafnode with a user JWT against the current accounts and the time.
+    /// Checks a leafnode with a user JWT or an OIDC token against the current accounts and the time.
     pub(super) fn renew_jwt(&mut self, wire: &Wire, now: Now) -> Handled {
         let Some(old) = &self.grant else { return Ok(()) };
         let Some(renewal) = wire.view.authenticator.renew_jwt(old, now.wall) else { return Ok(()) };

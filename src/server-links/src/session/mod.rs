@@ -280,7 +280,7 @@ impl PeerSession {
     pub fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
         if self.failure.is_none() {
             // The account may be new, or may have changed since the decision.
-            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some());
+            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.has_claims());
             if has_jwt {
                 self.wire.view = self.published.view();
             }
@@ -302,7 +302,7 @@ impl PeerSession {
                 wire.pause_for(SessionOutput::CheckPassword(check));
                 return Ok(());
             }
-            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
                 wire.pause_for(SessionOutput::FinishLogin(Box::new(decision)));
                 return Ok(());
             }
@@ -315,7 +315,7 @@ impl PeerSession {
         };
         if let Some(old) = &self.login.grant {
             // A leafnode learns its account and its permissions when it connects.
-            let is_same = grant.jwt_user.is_none()
+            let is_same = !grant.has_claims()
                 && old.account == grant.account
                 && old.permissions.config() == grant.permissions.config();
             return if is_same { Ok(()) } else { Err(Failure::quiet(ClosedReason::AuthenticationFailure)) };

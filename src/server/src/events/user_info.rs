@@ -15,7 +15,11 @@ pub(super) fn user_info(connection: &Connection, now: clock::Timestamp) -> UserI
             .map(|user| user.claims().name.clone())
             .filter(|name| *name != details.user)
             .unwrap_or_default(),
-        expires: jwt_user.and_then(|user| user.expires).map(|at| at.since(now)).unwrap_or_default(),
+        expires: jwt_user
+            .and_then(|user| user.expires)
+            .or(details.token_expires)
+            .map(|at| at.since(now))
+            .unwrap_or_default(),
         user: if details.nkey.is_empty() { details.user } else { details.nkey },
         account,
         permissions: connection.permissions.load().as_deref().and_then(permissions),

@@ -71,7 +71,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         clock,
         tls: crate::tls::PublishedTls::default(),
         proxy_protocol: false,
-        logins: crate::login::Logins { identity: identity.clone(), resolver: None },
+        logins: crate::login::Logins { identity: identity.clone(), resolver: None, issuers: Default::default() },
         events: crate::events::Events::new(Arc::default()).0,
     });
     let readiness = watch::Sender::new(Readiness::Accepting);

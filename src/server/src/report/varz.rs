@@ -152,6 +152,7 @@ impl Reports {
                 .as_ref()
                 .map(|keys| ProxiesVarz { trusted: keys.iter().map(|key| ProxyInfo { key: key.clone() }).collect() }),
             tls_cert_not_after: configured.certificate_expiry[ClientPort::Standard as usize],
+            oidc_issuers: self.shared.logins.issuers.report(),
             ocsp_peer_cache: self.shared.tls.ocsp_cache(),
         }
     }

@@ -1,0 +1,136 @@
+//! The token of an OIDC issuer: a JWT in the compact form, whose claims may be anything.
+//!
+//! Source: RFC 7515, "JSON Web Signature"; RFC 7519, "JSON Web Token".
+
+use std::fmt;
+use std::sync::Arc;
+
+use clock::Timestamp;
+use data_encoding::BASE64URL_NOPAD;
+use serde_json::{Map, Value};
+
+/// Claims that are lists with spaces between their items.
+///
+/// Source: RFC 8693, section 4.2; Microsoft, "Access token claims reference".
+const SPACE_SEPARATED: [&str; 2] = ["scope", "scp"];
+
+/// The characters of a claim that a line of the log shows.
+const SHOWN_CHARS_MAX: usize = 200;
+
+/// Whether a text may be a token, so that logs and reports must not show it. A token in a URL is also sent as the user.
+pub fn looks_like_token(text: &str) -> bool {
+    text.starts_with(jwt::TOKEN_PREFIX) && text.contains('.')
+}
+
+/// A token whose signature has not been verified.
+#[derive(Clone)]
+pub struct OidcToken {
+    header: Map<String, Value>,
+    pub(super) claims: TokenClaims,
+    /// The header and the claims, as they were sent.
+    pub(super) signed: Box<str>,
+    /// Empty if it is missing or cannot be read.
+    pub(super) signature: Vec<u8>,
+}
+
+impl OidcToken {
+    /// Reads a token; `None` unless it has a header, claims and an issuer. A token from a file may end with a line break.
+    pub fn decode(text: &str) -> Option<Self> {
+        if text.len() > jwt::TOKEN_BYTES_MAX {
+            return None;
+        }
+        let mut parts = text.trim_ascii().splitn(3, '.');
+        let (header, claims) = (parts.next()?, parts.next()?);
+        let object = |part: &str| serde_json::from_slice(&BASE64URL_NOPAD.decode(part.as_bytes()).ok()?).ok();
+        let token = Self {
+            header: object(header)?,
+            claims: TokenClaims(Arc::new(object(claims)?)),
+            signed: format!("{header}.{claims}").into(),
+            signature: BASE64URL_NOPAD.decode(parts.next().unwrap_or_default().as_bytes()).unwrap_or_default(),
+        };
+        (!token.claims.issuer().is_empty()).then_some(token)
+    }
+
+    pub(super) fn algorithm(&self) -> &str {
+        self.header.get("alg").and_then(Value::as_str).unwrap_or_default()
+    }
+
+    pub(super) fn key_id(&self) -> Option<&str> {
+        self.header.get("kid")?.as_str()
+    }
+
+    /// Whether the header names extensions that a verifier must understand.
+    pub(super) fn has_critical_extensions(&self) -> bool {
+        self.header.contains_key("crit")
+    }
+}
+
+/// Shows what the checks look at, for the log. Nobody can log in with that.
+impl fmt::Debug for OidcToken {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let audience = self.claims.values("aud").join(", ");
+        write!(
+            out,
+            "issuer {:?}, subject {:?}, audience {:?}, algorithm {:?}, key {:?}",
+            shortened(self.claims.issuer()),
+            shortened(self.claims.subject()),
+            shortened(&audience),
+            shortened(self.algorithm()),
+            shortened(self.key_id().unwrap_or_default()),
+        )
+    }
+}
+
+pub(super) fn shortened(text: &str) -> String {
+    text.chars().take(SHOWN_CHARS_MAX).collect()
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct TokenClaims(Arc<Map<String, Value>>);
+
+impl TokenClaims {
+    pub(super) fn issuer(&self) -> &str {
+        self.0.get("iss").and_then(Value::as_str).unwrap_or_default()
+    }
+
+    pub(super) fn subject(&self) -> &str {
+        self.0.get("sub").and_then(Value::as_str).unwrap_or_default()
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
+    /// A claim in Unix seconds, which may have a fraction.
+    pub(super) fn time(&self, name: &str) -> Option<Timestamp> {
+        let seconds = self.0.get(name)?.as_f64()?;
+        #[expect(clippy::cast_possible_truncation, reason = "the conversion saturates")]
+        let whole = seconds as i64;
+        Some(Timestamp::from_nanos(whole.saturating_mul(1_000_000_000)))
+    }
+
+    /// The text, number or flag of a claim, or those in its array, as texts. Dots in `path` lead into objects.
+    pub(super) fn values(&self, path: &str) -> Vec<String> {
+        let text = |value: &Value| match value {
+            Value::String(text) => Some(text.clone()),
+            Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+            Value::Null | Value::Array(_) | Value::Object(_) => None,
+        };
+        match find(&self.0, path) {
+            None => Vec::new(),
+            Some(Value::Array(items)) => items.iter().filter_map(text).collect(),
+            Some(Value::String(list)) if SPACE_SEPARATED.contains(&path) => {
+                list.split_ascii_whitespace().map(str::to_owned).collect()
+            }
+            Some(value) => Vec::from_iter(text(value)),
+        }
+    }
+}
+
+/// Names have dots too, as in `kubernetes.io.namespace`. The longest name that exists is taken.
+fn find<'a>(object: &'a Map<String, Value>, path: &str) -> Option<&'a Value> {
+    object.get(path).or_else(|| {
+        let (inner, dot) = path.rmatch_indices('.').find_map(|(dot, _)| Some((object.get(&path[..dot])?, dot)))?;
+        find(inner.as_object()?, &path[dot + 1..])
+    })
+}

@@ -1,0 +1,205 @@
+//! `authorization { oidc }`: the issuers whose tokens are accepted, and their rules.
+
+use account::{AccountName, KeySet, KeySource, OidcConfig, OidcRule, is_protected_url};
+use conf::{ConfEntry, Position, Value, ValueKind};
+
+use crate::field::{Field, FieldKind};
+use crate::options::Options;
+use crate::reader::Reader;
+use crate::{auth, permissions, tls};
+
+const URL_RULE: &str = "must start with https://, or with http:// for localhost";
+
+/// What only the `authorization` of clients has.
+pub(crate) const FIELDS: &[Field<auth::AuthDraft>] = &[Field::new(
+    &["oidc"],
+    FieldKind::Maps,
+    "Issuers whose tokens clients may log in with; not in nats-server (none).",
+    |d, e, r| d.oidc = read(e, r),
+)];
+
+pub(crate) const ISSUER: &[Field<OidcConfig>] = &[
+    Field::new(&["issuer"], FieldKind::Text, "The iss of its tokens, exactly; required.", |c, e, r| {
+        c.issuer = r.text(e).unwrap_or_default();
+    }),
+    Field::new(&["audience"], FieldKind::Texts, "The aud of a token must have one of these; required.", |c, e, r| {
+        r.texts_to(e, &mut c.audiences);
+    }),
+    Field::new(&["jwks_url"], FieldKind::Text, "URL of its keys (that in its discovery document).", |c, e, r| {
+        let Some(url) = r.text(e) else { return };
+        if !is_protected_url(&url) {
+            r.contradiction(&e.value.position, format!("jwks_url {URL_RULE}"));
+        }
+        set_keys(c, KeySource::Url(url), e, r);
+    }),
+    Field::new(&["jwks_file"], FieldKind::Text, "File with its keys, instead of a URL.", |c, e, r| {
+        let Some(path) = r.text(e) else { return };
+        r.check_file(e, &path, |bytes| KeySet::decode(bytes).map(drop).map_err(|error| error.to_string()));
+        set_keys(c, KeySource::File(path), e, r);
+    }),
+    Field::new(
+        &["ca_file"],
+        FieldKind::Text,
+        "PEM file with the authorities of its URLs (those of the system).",
+        |c, e, r| {
+            r.text_to(e, &mut c.ca_file);
+            if let Some(path) = &c.ca_file {
+                r.check_file(e, path, tls::looks_like_certificate);
+            }
+        },
+    ),
+    Field::new(&["rules"], FieldKind::Maps, "The first rule that matches a token decides; required.", |c, e, r| {
+        r.each_map(e, |r, map, _| {
+            let mut rule = OidcRule::default();
+            r.map(&mut rule, map, &[RULE]);
+            c.rules.push(rule);
+        });
+    }),
+];
+
+pub(crate) const RULE: &[Field<OidcRule>] = &[
+    Field::new(
+        &["claims"],
+        FieldKind::Map,
+        "Claims that a token must have, each with a value or an array of alternatives (any token).",
+        read_claims,
+    ),
+    Field::new(&["account"], FieldKind::Text, "Account of its clients ($G).", |rule, e, r| {
+        if let Some(account) = r.text(e) {
+            rule.account = AccountName::new(&account);
+        }
+    }),
+    Field::new(
+        &["permissions"],
+        FieldKind::Map,
+        "Permissions of its clients, which may have templates such as {{claim(team)}} (those of the account).",
+        |rule, e, r| {
+            r.takes_templates = true;
+            rule.permissions = permissions::read(e, r);
+            r.takes_templates = false;
+        },
+    ),
+    Field::new(&["allowed_connection_types"], FieldKind::Texts, "As for a user (all).", |rule, e, r| {
+        auth::read_connection_types(&mut rule.allowed_connection_types, e, r);
+    }),
+];
+
+fn read(entry: &ConfEntry, reader: &mut Reader<'_>) -> Vec<OidcConfig> {
+    let mut issuers: Vec<OidcConfig> = Vec::new();
+    reader.each_map(entry, |reader, map, position| {
+        let mut config = OidcConfig::default();
+        reader.map(&mut config, map, &[ISSUER]);
+        check_issuer(&config, position, reader);
+        if issuers.iter().any(|other| other.issuer == config.issuer) {
+            reader.duplicate(position, "OIDC issuer", &config.issuer);
+        }
+        issuers.push(config);
+    });
+    // Clients would need no login at all.
+    if entry.value.kind.as_array().is_some_and(|values| values.is_empty()) {
+        reader.contradiction(&entry.key_position, "oidc needs at least one issuer");
+    }
+    issuers
+}
+
+fn check_issuer(config: &OidcConfig, position: &Position, reader: &mut Reader<'_>) {
+    if config.issuer.is_empty() {
+        reader.contradiction(position, "an element of oidc needs an issuer");
+    } else if config.keys == KeySource::Discovery && !is_protected_url(&config.issuer) {
+        reader.contradiction(position, format!("an OIDC issuer without jwks_url or jwks_file {URL_RULE}"));
+    }
+    if config.audiences.is_empty() || config.audiences.iter().any(String::is_empty) {
+        let text = "an OIDC issuer needs an audience; without one, its tokens for all other services would be accepted";
+        reader.contradiction(position, text);
+    }
+    if config.rules.is_empty() {
+        reader.contradiction(
+            position,
+            "an OIDC issuer needs rules, such as [{ claims { groups: staff }, account: APP }]",
+        );
+    }
+}
+
+fn set_keys(config: &mut OidcConfig, keys: KeySource, entry: &ConfEntry, reader: &mut Reader<'_>) {
+    if std::mem::replace(&mut config.keys, keys) != KeySource::Discovery {
+        reader.contradiction(&entry.key_position, "an OIDC issuer takes jwks_url or jwks_file, not both");
+    }
+}
+
+fn read_claims(rule: &mut OidcRule, entry: &ConfEntry, reader: &mut Reader<'_>) {
+    let Some(map) = entry.value.kind.as_map() else { return reader.wrong_type(entry, FieldKind::Map) };
+    reader.warn_of_duplicates(map);
+    let text = |value: &Value| match &value.kind {
+        ValueKind::Text(text) => Some(text.clone()),
+        ValueKind::Integer { source, .. } => Some(source.to_string()),
+        ValueKind::Bool(flag) => Some(flag.to_string()),
+        ValueKind::Float(_) | ValueKind::Time(_) | ValueKind::Array(_) | ValueKind::Map(_) => None,
+    };
+    for claim in map.entries() {
+        let values = claim.value.kind.as_array().unwrap_or(std::slice::from_ref(&claim.value));
+        match values.iter().map(text).collect::<Option<Vec<_>>>().filter(|texts| !texts.is_empty()) {
+            Some(texts) => drop(rule.claims.insert(claim.key.clone(), texts)),
+            None => reader.bad_value(
+                claim,
+                "a claim takes text, an integer, true or false, or an array of them; name a nested claim as \"outer.inner\"",
+            ),
+        }
+    }
+}
+
+/// Checks that the accounts of the rules exist, when all of a file has been read.
+pub(crate) fn check_accounts(options: &Options, reader: &mut Reader<'_>) {
+    let system = options.accounts.effective_system_account();
+    for (issuer, config) in options.auth.config.oidc.iter().enumerate() {
+        for (at, OidcRule { account, .. }) in config.rules.iter().enumerate() {
+            let is_built_in = account.as_str() == AccountName::GLOBAL || system.as_ref() == Some(account);
+            if !is_built_in && options.accounts.get(account).is_none() {
+                let position = reader.origins.get(&format!("authorization.oidc.{issuer}.rules.{at}.account")).cloned();
+                let text = format!("the account {:?} of this OIDC rule is not in accounts", account.as_str());
+                reader.problem(position, crate::error::ProblemKind::Contradiction(text), None);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::{ConfigInputs, load_text, validate};
+
+    /// The errors of an issuer with these settings.
+    fn errors(settings: &str, others: &str) -> String {
+        let inputs = ConfigInputs { read_file: &|_| Ok(b"{}".to_vec()), environment: &|_| None };
+        let text = format!(
+            "authorization {{ oidc: [{{ issuer: \"https://a\", audience: a, rules: [{{}}]\n{settings} }}] }}\n{others}"
+        );
+        let loaded = load_text("a.conf", text.as_bytes(), inputs);
+        loaded.and_then(|it| validate(&it.options, &it.origins)).err().map(|it| it.to_string()).unwrap_or_default()
+    }
+
+    #[test]
+    fn mistakes_that_would_admit_too_many_are_errors() {
+        for (settings, error) in [
+            ("audience: []", "needs an audience"),
+            ("issuer: \"http://a\"", "must start with https://"),
+            ("jwks_url: \"http://a\"", "must start with https://"),
+            ("jwks_url: \"https://a\", jwks_file: a", "not both"),
+            ("jwks_file: a", "not a JSON Web Key Set"),
+            ("rules: []", "needs rules"),
+            ("}, { issuer: \"https://a\"", "OIDC issuer \"https://a\""),
+            ("rules: [{ claim { a: b } }]", "did you mean \"claims\""),
+            ("rules: [{ claims { a { b: c } } }]", "outer.inner"),
+            ("rules: [{ claims { a: [] } }]", "a claim takes"),
+            ("rules: [{ account: B }]", "a.conf:2:11: the account \"B\""),
+            ("rules: [{ permissions { publish: \"{{tag(a)}}\" } }]", "invalid template"),
+            ("rules: [{ permissions { publish: \"{{claim(a)\" } }]", "invalid template"),
+            ("rules: [{ permissions { publish: \"a..{{claim(a)}}\" } }]", "\"a..{{claim(a)}}\" is not a valid"),
+            ("rules: [{ permissions { subscribe: \"$ROLE.read.{{claim(a)}}\" } }]", "invalid role"),
+        ] {
+            assert!(errors(settings, "").contains(error), "{settings}: {}", errors(settings, ""));
+        }
+        let operator = "trusted: OCFIRY65OQE7DFP5KLNS2PF2LVZMUZYJX4OZIEQ36N2IQANUB5XVYOCS";
+        assert!(errors("", operator).contains("operators do not allow OIDC"));
+        let valid = "rules: [{ account: B, permissions { publish: \"$ROLE.kv-read.{{ claim(a.b) }}\" } }]";
+        assert_eq!(errors(valid, "accounts { B {} }"), "");
+    }
+}
