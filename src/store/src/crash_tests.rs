@@ -365,6 +365,8 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
             crash_everywhere(&config, cipher, seed, &mut count);
         }
     }
+    // The lengths of a block are the first file in our directory, and a power cut interrupts a later purge.
+    crash_everywhere(&plain(), None, 39, &mut count);
     count.tell("streams", 1400);
 }
 

@@ -221,10 +221,14 @@ impl MetaPair {
     pub(crate) fn keep_copy(&self) -> Result<()> {
         self.keep_key_copy()?;
         let Ok((inf, false)) = self.read_fitting()? else { return Ok(()) };
-        if self.read_copy()?.is_some_and(|copy| copy.inf == inf) {
+        let copy = self.read_copy()?;
+        if copy.as_ref().is_some_and(|copy| copy.inf == inf) {
             return Ok(());
         }
-        self.write_copy(&inf, Checksum::default(), false)
+        // An update was killed after it had written the copy. The files themselves may never have been synced, so a power cut could
+        // empty them, and leave the copy of that update or no copy at all.
+        let is_update_interrupted = copy.is_some_and(|copy| copy.follows == self.hasher().checksum(&[&inf]));
+        self.write_copy(&inf, Checksum::default(), is_update_interrupted)
     }
 
     fn keep_key_copy(&self) -> Result<()> {

@@ -174,7 +174,8 @@ fn crash_everywhere(keys: Option<&StoreKeys>, config: ConsumerStoreConfig, seed:
 #[test]
 fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
     let mut count = CrashCount::default();
-    for seed in 0..seeds(16) {
+    // In seed 219, an update of sealed metadata is killed between its second copy and its files.
+    for seed in (0..seeds(16)).chain([219]) {
         let policy = [AckPolicy::Explicit, AckPolicy::All, AckPolicy::None, AckPolicy::Explicit][seed as usize % 4];
         let max_deliver = (seed % 3 == 0).then_some(2);
         let config = ConsumerStoreConfig { max_deliver, ..ConsumerStoreConfig::new(policy) };
@@ -188,7 +189,8 @@ fn no_promised_change_is_lost_by_a_crash_at_any_operation() {
 #[test]
 fn no_promised_head_is_lost_by_a_crash_at_any_operation() {
     let (mut count, config) = (CrashCount::default(), ConsumerStoreConfig::new(AckPolicy::Explicit));
-    for seed in 0..seeds(4) {
+    // In seed 10, the only unsynced change is one that `o.dat` does not show.
+    for seed in (0..seeds(4)).chain([10]) {
         let keys = (seed % 4 == 3).then(|| keys("k"));
         crash_everywhere(keys.as_ref(), config, FIRST_ORDERED_SEED + seed, &mut count);
     }

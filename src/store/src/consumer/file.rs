@@ -261,7 +261,9 @@ impl FileConsumerStore {
         store.log.lacks_state_file_time = found.lacks_state_file_time;
         let is_log_ahead = found.is_state_file_old && found.recovery != ConsumerRecovery::StateFile;
         store.log.is_only_copy = is_log_ahead && store.log.tail.is_none();
-        if is_log_ahead && config.durability == Durability::Synced {
+        // Heads and dying messages are only in the log, so it can be ahead of an `o.dat` with the very bytes that it names last.
+        let may_be_ahead = is_log_ahead || (store.has_switches() && found.recovery != ConsumerRecovery::StateFile);
+        if may_be_ahead && config.durability == Durability::Synced {
             // Nor may it have synced the last changes. A client that repeats one changes nothing, and gets its confirmation at once.
             store.disk().open(&store.location.log_path(), OpenMode::Read)?.sync_data()?;
         }

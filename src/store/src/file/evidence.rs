@@ -157,8 +157,10 @@ impl Evidence {
     }
 }
 
-/// Makes our directory of a stream that another server has created. Consumers take it for durable once it exists.
-fn create_place(disk: &dyn Disk, place: &Path) -> Result<(), disk::Error> {
+/// Makes our directory of a stream that another server has created.
+///
+/// The high-water mark and the logs of consumers take it for durable once it exists. So files that need no sync create it here too.
+pub(super) fn create_place(disk: &dyn Disk, place: &Path) -> Result<(), disk::Error> {
     if disk.exists(place)? {
         return Ok(());
     }

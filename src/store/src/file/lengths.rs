@@ -11,6 +11,7 @@ use store_format::cipher::AssetKey;
 use store_format::lengths::Lengths;
 
 use super::backing::{FILE_LEN_MAX, FileBacking, own_place};
+use super::evidence::create_place;
 use super::open::stream_key;
 
 /// The directory of the files, in that of ours for the stream.
@@ -88,7 +89,11 @@ impl<'a> LengthFiles<'a> {
         let (path, bytes) = (self.path(number)?, lengths.encode(&Hasher::named(self.stream), self.key.as_ref()).ok()?);
         let open = || self.disk.open(&path, OpenMode::WriteOrCreate);
         let file = match open() {
-            Err(error) if error.is_not_found() => self.disk.create_dir_all(self.dir.as_ref()?).and_then(|()| open()),
+            Err(error) if error.is_not_found() => {
+                let dir = self.dir.as_ref()?;
+                create_place(self.disk, dir.parent()?).ok()?;
+                self.disk.create_dir_all(dir).and_then(|()| open())
+            }
             opened => opened,
         };
         let file = file.ok()?;

@@ -65,6 +65,16 @@ fn damaged_lengths_are_restored_after_a_stop_and_after_a_kill() {
 }
 
 #[test]
+fn a_power_cut_does_not_take_the_copy_that_has_corrected_a_length() {
+    let (disk, mut store, messages) = filled(false);
+    store.maintain(Timestamp::EPOCH).expect("there is space");
+    drop(store);
+    flip(&disk, 7);
+    assert!(all(&mut open(&disk, false)) == messages);
+    assert!(all(&mut open(&disk.after_crash(CrashOutcome::Lost), false)) == messages);
+}
+
+#[test]
 fn a_message_that_is_read_without_its_block_is_checked_too() {
     for seq in [71, 72] {
         let (disk, mut store, messages) = filled(false);

@@ -10,6 +10,7 @@ use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::sources::Sources;
 
 use super::backing::own_place;
+use super::evidence::create_place;
 
 const COPY: &str = "sources";
 /// Longer files are none of ours.
@@ -18,7 +19,7 @@ const FILE_LEN_MAX: u64 = 64 << 20;
 /// Keeps a copy of the file that was written with a state. Not synced: a torn copy has a wrong checksum and counts for nothing.
 pub(super) fn keep(disk: &dyn Disk, dir: &Path, stream: &str, state: Checksum, file: &[u8]) -> Result<(), disk::Error> {
     let Some(place) = own_place(dir) else { return Ok(()) };
-    disk.create_dir_all(&place)?;
+    create_place(disk, &place)?;
     let checksum = Hasher::named(stream).checksum(&[&state, file]);
     disk.open(&place.join(COPY), OpenMode::CreateOrEmpty)?.write_all_at(&[&checksum, &state, file].concat(), 0)
 }
