@@ -107,6 +107,8 @@ fn connection(info: ConnectionInfo) -> Connection {
         subscriptions: activity.subscriptions,
         subjects: access.subscriptions_list,
         pending_bytes: activity.pending_bytes,
+        rate_wait: Duration::from_millis(activity.rate_wait_ms),
+        is_rate_limited: activity.rate_limited,
         traffic: Traffic {
             in_msgs: activity.in_msgs,
             out_msgs: activity.out_msgs,

@@ -19,6 +19,7 @@ mod reply_permits;
 mod rule_set;
 mod trie;
 mod user;
+mod user_limits;
 
 pub use account::{AccountConfig, AccountName, MessageTraceConfig};
 pub use authenticate::{
@@ -49,3 +50,4 @@ pub use permissions::{
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};
+pub use user_limits::{LimitedUser, Rates, UserLimits};

@@ -11,6 +11,8 @@ pub struct AccountLimits {
     pub payload_max: Option<u64>,
     /// Leafnode connections.
     pub leafnodes_max: Option<u64>,
+    /// What its clients and leafnodes may publish together.
+    pub rates: crate::Rates,
 }
 
 impl AccountLimits {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::account::AccountName;
 use crate::permissions::PermissionsConfig;
+use crate::user_limits::UserLimits;
 
 /// The ways a client may connect, for `allowed_connection_types`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,6 +61,7 @@ pub struct User {
     pub allowed_connection_types: Vec<ConnectionType>,
     /// Only connections signed by a trusted proxy.
     pub proxy_required: bool,
+    pub limits: UserLimits,
 }
 
 /// `authorization { auth_callout { … } }`.

@@ -144,6 +144,8 @@ fn record(info: ConnectionInfo) -> ConnectionRecord {
         in_bytes: activity.in_bytes,
         out_bytes: activity.out_bytes,
         stalls: activity.stalls,
+        rate_wait_ms: activity.rate_wait_ms,
+        is_rate_limited: activity.rate_limited,
         subscriptions: activity.subscriptions,
     };
     let owner = ConnectionOwner {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use account::{AccountConfig, AccountLimits, AccountName, MessageTraceConfig, User};
+use account::{AccountConfig, AccountLimits, AccountName, MessageTraceConfig, Rates, User};
 use conf::{ConfEntry, Map, ValueKind};
 
 use crate::auth::read_users;
@@ -15,6 +15,7 @@ use crate::options::Options;
 use crate::permissions;
 use crate::reader::Reader;
 use crate::subjects;
+use crate::user_limits::read_rate;
 
 /// Accounts and what concerns all of them. Users stand in [`crate::AuthOptions`].
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -221,10 +222,22 @@ pub(crate) const LIMITS: &[Field<AccountLimits>] = &[
             l.leafnodes_max = read_limit(e, r);
         },
     ),
+    Field::new(
+        &[Rates::MESSAGES],
+        FieldKind::Integer,
+        "Messages that the account may publish in a second on each server; -1: no limit; not in nats-server (-1).",
+        |l, e, r| l.rates.messages = read_rate(e, r),
+    ),
+    Field::new(
+        &[Rates::BYTES],
+        FieldKind::Size,
+        "Bytes that the account may publish in a second on each server; -1: no limit; not in nats-server (-1).",
+        |l, e, r| l.rates.bytes = read_rate(e, r),
+    ),
 ];
 
 /// Negative is no limit; 0 is none at all.
-fn read_limit(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<u64> {
+pub(crate) fn read_limit(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<u64> {
     let number = reader.integer_within(entry, i64::from(i32::MIN), i64::from(i32::MAX))?;
     u64::try_from(number).ok()
 }

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use account::{AccountName, AuthCalloutConfig, AuthConfig, ConnectionType, Credential, PermissionsConfig, User};
+use account::{
+    AccountName, AuthCalloutConfig, AuthConfig, ConnectionType, Credential, PermissionsConfig, User, UserLimits,
+};
 use conf::{ConfEntry, Map, Position, ValueKind};
 
 use crate::field::{Field, FieldKind};
@@ -10,6 +12,7 @@ use crate::nkey;
 use crate::options::Options;
 use crate::permissions;
 use crate::reader::Reader;
+use crate::user_limits;
 
 /// A longer time to authenticate is probably a duration that lacks its quotes.
 const TIMEOUT_WARN: Duration = Duration::from_secs(60);
@@ -146,6 +149,7 @@ pub(crate) struct UserDraft {
     password: Option<String>,
     permissions: Option<PermissionsConfig>,
     connection_types: Vec<ConnectionType>,
+    limits: UserLimits,
     proxy_required: bool,
 }
 
@@ -169,6 +173,7 @@ pub(crate) const USER: &[Field<UserDraft>] = &[
         "STANDARD, WEBSOCKET, LEAFNODE, LEAFNODE_WS, MQTT, MQTT_WS, IN_PROCESS (all).",
         read_connection_types,
     ),
+    Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |d, e, r| d.limits = user_limits::read(e, r)),
     Field::new(&["proxy_required"], FieldKind::Boolean, "Require a trusted proxy for this user (false).", |d, e, r| {
         r.boolean_to(e, &mut d.proxy_required);
     }),
@@ -210,6 +215,7 @@ fn read_user(map: &Map, position: &Position, reader: &mut Reader<'_>, account: &
         permissions: draft.permissions,
         allowed_connection_types: draft.connection_types,
         proxy_required: draft.proxy_required,
+        limits: draft.limits,
     })
 }
 

@@ -93,6 +93,11 @@ impl<T> Field<T> {
     }
 }
 
+/// Whether the description of a key says that nats-server does not know it.
+pub fn is_own_setting(about: &str) -> bool {
+    about.contains("not in nats-server")
+}
+
 /// Finds a key in a table; case does not matter.
 pub(crate) fn find<'f, T>(fields: &'f [Field<T>], key: &str) -> Option<&'f Field<T>> {
     fields.iter().find(|field| field.names.iter().any(|name| name.eq_ignore_ascii_case(key)))

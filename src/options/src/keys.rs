@@ -4,7 +4,7 @@ use crate::field::{Field, FieldKind};
 use crate::load::TABLES;
 use crate::{
     accounts, auth, cluster, compression, exports, gateway, jetstream, jetstream_limits, leaf_remote, leafnodes,
-    mappings, mqtt, ocsp, operator, permissions, server, tls, websocket,
+    mappings, mqtt, ocsp, operator, permissions, server, tls, user_limits, websocket,
 };
 
 /// A key of the configuration.
@@ -84,6 +84,7 @@ impl Keys {
     fn add_authorization(&mut self) {
         self.add("authorization", auth::AUTHORIZATION);
         self.add("authorization.users[]", auth::USER);
+        self.add("authorization.users[].limits", user_limits::FIELDS);
         self.add_permissions("authorization.users[].permissions");
         self.add_permissions("authorization.default_permissions");
         self.add("authorization.auth_callout", auth::CALLOUT);
@@ -92,6 +93,7 @@ impl Keys {
     fn add_accounts(&mut self) {
         self.add("accounts.*", accounts::ACCOUNT);
         self.add("accounts.*.users[]", auth::USER);
+        self.add("accounts.*.users[].limits", user_limits::FIELDS);
         self.add_permissions("accounts.*.users[].permissions");
         self.add_permissions("accounts.*.default_permissions");
         self.add("accounts.*.limits", accounts::LIMITS);
@@ -119,6 +121,7 @@ impl Keys {
         self.add("leafnodes", leafnodes::LEAFNODES);
         self.add("leafnodes.authorization", leafnodes::AUTH);
         self.add("leafnodes.authorization.users[]", leafnodes::USER);
+        self.add("leafnodes.authorization.users[].limits", user_limits::FIELDS);
         self.add("leafnodes.compression", compression::FIELDS);
         self.add_tls("leafnodes.tls");
         self.add("leafnodes.remotes[]", leaf_remote::REMOTE);

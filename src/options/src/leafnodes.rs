@@ -16,6 +16,7 @@ use crate::nkey;
 use crate::options::Options;
 use crate::reader::Reader;
 use crate::tls::{self, TlsOptions, TlsUse};
+use crate::user_limits;
 
 /// A user that leafnodes connect as.
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -27,6 +28,7 @@ pub struct LeafUser {
     pub account: Option<AccountName>,
     /// The leafnode must come through a trusted proxy.
     pub proxy_required: bool,
+    pub limits: account::UserLimits,
 }
 
 /// Secrets never show.
@@ -238,6 +240,7 @@ pub(crate) const USER: &[Field<LeafUser>] = &[
     Field::new(&["proxy_required"], FieldKind::Boolean, "Require a trusted proxy (false).", |u, e, r| {
         r.boolean_to(e, &mut u.proxy_required);
     }),
+    Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |u, e, r| u.limits = user_limits::read(e, r)),
 ];
 
 fn read_user(map: &Map, _position: &Position, reader: &mut Reader<'_>) -> LeafUser {

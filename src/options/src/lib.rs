@@ -47,6 +47,7 @@ mod surprises;
 mod tls;
 mod unbuilt;
 mod url;
+mod user_limits;
 mod validate;
 mod websocket;
 
@@ -58,7 +59,7 @@ pub use cluster::{ClusterOptions, PeerLivenessOptions, RoutePermissions, RoutePo
 pub use compression::Compression;
 pub use conf::{ConfigInputs, Position};
 pub use error::{Errors, Problem, ProblemKind, Warning};
-pub use field::FieldKind;
+pub use field::{FieldKind, is_own_setting};
 pub use flags::{AuthFlags, ClusterFlags, FlagConflict, FlagOverrides, LoggingFlags, ServerFlags, TlsFlags};
 pub use flatten::{Setting, flatten};
 pub use gateway::{GatewayOptions, RemoteGatewayOptions};

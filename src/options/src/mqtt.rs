@@ -133,7 +133,7 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
     Field::new(
         &["max_keep_alive"],
         FieldKind::Duration,
-        "Longest keep alive that clients with MQTT 5 are granted (no limit).",
+        "Longest keep alive that clients with MQTT 5 are granted; not in nats-server (no limit).",
         |o, e, r| r.some_duration_to(e, &mut o.keep_alive_max),
     ),
     Field::new(&["reject_qos2_publish"], FieldKind::Boolean, "Reject messages with QoS 2 (false).", |o, e, r| {

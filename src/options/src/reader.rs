@@ -25,6 +25,7 @@ pub(crate) struct Reader<'a> {
     pub(crate) problems: Vec<Problem>,
     pub(crate) warnings: Vec<Warning>,
     pub(crate) origins: Origins,
+    pub(crate) own_settings: Vec<(String, Position)>,
     /// The keys that lead to what is being read.
     path: Vec<String>,
     /// A file contains a password or token in plain text.
@@ -38,6 +39,7 @@ impl<'a> Reader<'a> {
             problems: Vec::new(),
             warnings: Vec::new(),
             origins: Origins::default(),
+            own_settings: Vec::new(),
             path: Vec::new(),
             has_plain_secret: false,
         }
@@ -62,6 +64,10 @@ impl<'a> Reader<'a> {
             if let Some(earlier) = seen.insert(field.name(), entry.key_position.clone()) {
                 let message = format!("{:?} is set again here; the one at {earlier} is overridden", field.name());
                 self.warn(Some(entry.key_position.clone()), message, false);
+            }
+            if crate::is_own_setting(field.about) {
+                let path = [self.path.as_slice(), &[field.name().to_owned()]].concat().join(".");
+                self.own_settings.push((path, entry.key_position.clone()));
             }
             self.inside(field.name(), &entry.key_position, |reader| (field.read)(target, entry, reader));
         }

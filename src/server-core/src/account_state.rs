@@ -13,6 +13,7 @@ use crate::interest::{Interest, Matches, Scope};
 use crate::latency::AwaitedReplies;
 use crate::peer::{LOOP_DETECTION_PREFIX, PeerTraffic, Withheld};
 use crate::subscription::SubscriptionRef;
+use crate::throttle::AccountThrottle;
 
 /// Counters of an account; every thread adds, once per read and not per message.
 #[derive(Debug, Default)]
@@ -72,6 +73,7 @@ pub struct AccountState {
     /// Who wants what.
     pub interest: Interest,
     pub counters: AccountCounters,
+    pub throttle: AccountThrottle,
     /// The largest message that a hub with the same JetStream takes in this account, as it has last announced; 0 without such a hub.
     pub hub_payload_max: AtomicU64,
     /// Whether its remote logs in to an account of another name on that hub. The hub then takes its JetStream requests.
@@ -105,6 +107,7 @@ impl AccountState {
             name,
             interest: Interest::default(),
             counters: counters.continued(),
+            throttle: AccountThrottle::default(),
             reply_routes: ReplyRoutes::default(),
             awaited_replies: AwaitedReplies::default(),
             remote_latencies: Default::default(),

@@ -80,6 +80,10 @@ pub struct ConnectionCounters {
     pub subscriptions: AtomicU64,
     /// How often its publishing was made to wait for a slow receiver.
     pub stalls: AtomicU64,
+    /// How long it has waited for the rates of its user and account, in nanoseconds.
+    pub rate_wait: AtomicU64,
+    /// Whether it waits for one of them now.
+    pub is_rate_limited: AtomicBool,
     /// Wall time of the last message in or out or change of interest, in nanoseconds; deliveries are noted by any thread.
     pub last_activity: AtomicU64,
     /// The last measured round trip, in nanoseconds; 0 for none yet.

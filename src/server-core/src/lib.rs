@@ -27,6 +27,7 @@ mod run;
 mod session;
 mod shares;
 mod subscription;
+mod throttle;
 mod trace;
 mod translator;
 mod view;
@@ -68,6 +69,7 @@ pub use session::{
 };
 pub use shares::{Share, Shares};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
+pub use throttle::{AccountThrottle, Allowance, RateWait, Throttle, TooManyConnections};
 pub use trace::{StreamVerdict, Trace};
 pub use translator::{Offer, Recipient, Translator};
 pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings, WebsocketSettings};

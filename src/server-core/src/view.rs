@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use account::{AccountLimits, AccountMap, AccountView, Authenticator, ConnectionType, TrustedProxies};
+use account::{AccountLimits, AccountMap, AccountView, Authenticator, ConnectionType, Grant, TrustedProxies};
 use arc_swap::ArcSwap;
 use protocol::{Info, InfoLine};
 
@@ -14,6 +14,7 @@ use crate::account_state::AccountState;
 use crate::connection::Connection;
 use crate::event_source::EventSource;
 use crate::peer::{Gateways, PeerTraffic};
+use crate::throttle::Allowance;
 use crate::wire_trace::WireTrace;
 
 /// The settings that connections obey.
@@ -115,6 +116,13 @@ pub struct AccountEntry {
     pub limits: AccountLimits,
     /// What it is configured with: exports, imports, mappings.
     pub view: Arc<AccountView>,
+}
+
+impl AccountEntry {
+    /// The rates and the limit of connections for a login to this account.
+    pub fn allowance<'a>(&'a self, grant: &'a Grant) -> Allowance<'a> {
+        Allowance { account: &self.state, account_rates: self.limits.rates, user: grant.limited.as_ref() }
+    }
 }
 
 /// The published state of a server; immutable.

@@ -17,6 +17,8 @@ pub(crate) struct Progress {
 pub(crate) struct InputBuffer {
     rest: Vec<u8>,
     needed: usize,
+    /// The decoder has stopped before the unit in `rest`, which may be complete.
+    has_stopped: bool,
 }
 
 impl InputBuffer {
@@ -31,6 +33,9 @@ impl InputBuffer {
 
     /// Passes `input` to `decode`. Returns the bytes after the place where that has stopped, if it has.
     pub(crate) fn feed<'a>(&mut self, mut input: &'a [u8], mut decode: impl FnMut(&[u8]) -> Progress) -> &'a [u8] {
+        if !self.rest.is_empty() && self.has_stopped && !self.decode_rest(&mut decode) {
+            return input;
+        }
         while !self.rest.is_empty() {
             let missing = self.needed.saturating_sub(self.rest.len());
             let wanted =
@@ -38,13 +43,9 @@ impl InputBuffer {
             let (now, later) = input.split_at(wanted.min(input.len()));
             self.rest.extend_from_slice(now);
             input = later;
-            if now.is_empty() || self.rest.len() < self.needed {
+            if now.is_empty() || self.rest.len() < self.needed || !self.decode_rest(&mut decode) {
                 return input;
             }
-            let progress = decode(&self.rest);
-            self.rest.drain(..progress.taken);
-            let Some(needed) = progress.needed else { return input };
-            self.needed = needed;
         }
         self.rest.shrink_to(SPARE_BYTES_MAX);
         let progress = decode(input);
@@ -52,5 +53,14 @@ impl InputBuffer {
         self.rest.extend_from_slice(&input[progress.taken..]);
         self.needed = needed;
         &[]
+    }
+
+    /// Returns whether the decoder continues.
+    fn decode_rest(&mut self, decode: &mut impl FnMut(&[u8]) -> Progress) -> bool {
+        let progress = decode(&self.rest);
+        self.rest.drain(..progress.taken);
+        self.has_stopped = progress.needed.is_none() && !self.rest.is_empty();
+        self.needed = progress.needed.unwrap_or(self.needed);
+        progress.needed.is_some()
     }
 }

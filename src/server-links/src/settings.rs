@@ -263,7 +263,14 @@ fn port_settings(
 
 fn user(credential: Credential, account: Option<&AccountName>, proxy_required: bool) -> User {
     let account = account.cloned().unwrap_or_else(|| AccountName::new(AccountName::GLOBAL));
-    User { credential, account, permissions: None, allowed_connection_types: Vec::new(), proxy_required }
+    User {
+        credential,
+        account,
+        permissions: None,
+        allowed_connection_types: Vec::new(),
+        proxy_required,
+        limits: account::UserLimits::default(),
+    }
 }
 
 fn password(user: &str, password: Option<&String>) -> Credential {
@@ -286,8 +293,9 @@ fn leafnode_users(options: &Options) -> Vec<User> {
     }
     auth.users
         .iter()
-        .map(|one| {
-            user(
+        .map(|one| User {
+            limits: one.limits,
+            ..user(
                 password(&one.user, Some(&one.password)),
                 one.account.as_ref(),
                 one.proxy_required || auth.proxy_required,

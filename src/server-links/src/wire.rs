@@ -92,7 +92,10 @@ pub(crate) fn with_remedy(error: &str) -> String {
         ),
         ("Permissions Violation", "check the permissions of the leafnode's user"),
         ("Duplicate Remote", RIVAL_REMEDY),
-        ("maximum account active", "raise max_leafnodes in the limits of the account"),
+        (
+            "maximum account active",
+            "raise max_leafnodes in the limits of the account, or max_connections in those of the user",
+        ),
         (" port", "correct the port in the URL"),
     ];
     REMEDIES

@@ -21,7 +21,7 @@ use tokio::time::{Instant, Sleep};
 
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
-use crate::network::{READ_START, ThreadContext};
+use crate::network::{READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
 use crate::tls::Progress;
@@ -43,8 +43,8 @@ const STALL_LONG: Duration = Duration::from_millis(5);
 const STALL_MAX: Duration = Duration::from_millis(10);
 
 /// How long a connection that ends is still read: after its last bytes, and in all.
-const LINGER_PAUSE: Duration = Duration::from_millis(250);
-const LINGER_MAX: Duration = Duration::from_secs(2);
+pub(crate) const LINGER_PAUSE: Duration = Duration::from_millis(250);
+pub(crate) const LINGER_MAX: Duration = Duration::from_secs(2);
 
 /// A socket that has been accepted or opened.
 #[derive(Debug)]
@@ -109,6 +109,8 @@ pub(crate) struct Driver {
     /// Those against which the client's certificate was verified.
     pub(crate) authorities: Option<Arc<certificates::Authorities>>,
     reader: OwnedReadHalf,
+    /// Bytes of one read at the most.
+    pub(crate) read_bytes: usize,
     timer: Pin<Box<Sleep>>,
     timer_at: Moment,
     blocked: Option<Blocked>,
@@ -142,6 +144,7 @@ impl Driver {
             frames: None,
             authorities: None,
             reader,
+            read_bytes: READ_BYTES,
             timer: Box::pin(tokio::time::sleep_until(Instant::now())),
             timer_at: Moment::default(),
             blocked: None,
@@ -165,6 +168,7 @@ impl Driver {
                 ClosedReason::InternalClient
             }
         };
+        self.report_held_input(reason);
         let mut subscriptions = Vec::new();
         let farewell = {
             let farewell = pin!(self.take_leave(reason, &mut subscriptions));
@@ -208,48 +212,31 @@ impl Driver {
             if let Some(reason) = self.handle_outputs().await {
                 return reason;
             }
-            self.set_timer();
-            let ended = match self.next_event(self.session.takes_bytes()).await {
-                Event::Read(Ok(0)) => Some(ClosedReason::ClientClosed),
-                Event::Read(Ok(count)) => self.handle_input(Some(count)).await,
-                Event::FramesLeft => self.handle_input(None).await,
-                Event::Read(Err(_)) => Some(ClosedReason::ReadError),
-                Event::Writable => {
-                    self.handle_writable();
-                    None
-                }
-                Event::Woken => self.handle_woken(),
-                Event::Deadline => self.handle_deadline(),
-            };
-            if ended == Some(ClosedReason::WriteError) {
-                return Box::pin(self.handle_last_input()).await.unwrap_or(ClosedReason::WriteError);
-            }
-            if let Some(reason) = ended {
-                return reason;
-            }
-        }
-    }
-
-    /// Handles what the peer had sent when a write to it failed; returns the session's own reason to end, if it has one.
-    ///
-    /// A peer that sends its last messages and closes at once makes the next write fail, and that can be noticed before the
-    /// messages are read. The socket still holds them, and reports its end after them.
-    async fn handle_last_input(&mut self) -> Option<ClosedReason> {
-        let until = Instant::now() + LINGER_MAX;
-        while self.session.takes_bytes() && Instant::now() < until {
-            let count = if self.has_frames_left() {
-                None
+            let ended = if let Some(wait) = self.session.rate_wait().copied() {
+                Box::pin(self.wait_for_rate(wait)).await
             } else {
-                let read = tokio::time::timeout(LINGER_PAUSE, poll_fn(|context| self.poll_read(context))).await;
-                let Ok(Ok(count @ 1..)) = read else { break };
-                Some(count)
+                self.set_timer();
+                match self.next_event(self.session.takes_bytes()).await {
+                    Event::Read(Ok(0)) => Some(ClosedReason::ClientClosed),
+                    Event::Read(Ok(count)) => self.handle_input(Some(count)).await,
+                    Event::FramesLeft => self.handle_input(None).await,
+                    Event::Read(Err(_)) => Some(ClosedReason::ReadError),
+                    Event::Writable => {
+                        self.handle_writable();
+                        None
+                    }
+                    Event::Woken => self.handle_woken(),
+                    Event::Deadline => self.handle_deadline(),
+                }
             };
-            let ended = self.handle_input(count).await;
-            if let Some(reason) = self.handle_outputs().await.or(ended) {
-                return Some(reason);
+            let Some(reason) = ended else { continue };
+            // TLS can end in the same read as the messages that wait.
+            let has_gone = matches!(reason, ClosedReason::ClientClosed | ClosedReason::ReadError);
+            if reason == ClosedReason::WriteError || (has_gone && self.session.rate_wait().is_some()) {
+                return Box::pin(self.handle_last_input(reason)).await.unwrap_or(reason);
             }
+            return reason;
         }
-        None
     }
 
     /// Waits for whatever comes first. What was read is in the scratch buffer from [`READ_START`] on.
@@ -306,9 +293,9 @@ impl Driver {
         Poll::Ready(Event::Deadline)
     }
 
-    fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
+    pub(crate) fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         let mut scratch = self.context.scratch.borrow_mut();
-        let mut buffer = ReadBuf::new(&mut scratch[READ_START..]);
+        let mut buffer = ReadBuf::new(&mut scratch[READ_START..][..self.read_bytes]);
         ready!(Pin::new(&mut self.reader).poll_read(context, &mut buffer))?;
         let count = buffer.filled().len();
         self.has_hung_up = count == 0;
@@ -322,7 +309,7 @@ impl Driver {
     }
 
     /// Handles the bytes of a read, or without one the frames that are left.
-    async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
+    pub(crate) async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
         let context = Rc::clone(&self.context);
         let (stall, ended) = match count {
             None => self.handle_frames_left(&context),
@@ -428,7 +415,7 @@ impl Driver {
     }
 
     /// The stall gate: a producer that is faster than its receivers waits a little, and holds no lock meanwhile.
-    async fn wait_for_receivers(&mut self, stall: Stall) {
+    pub(crate) async fn wait_for_receivers(&mut self, stall: Stall) {
         let wait = match stall {
             Stall::None => return,
             Stall::Pause => PAUSE,
@@ -449,7 +436,7 @@ impl Driver {
 
     /// Goes on writing. The runtime learns whether the socket is still full, so that it waits properly: it must not be
     /// told so while the socket takes bytes, since nothing would wake the connection then.
-    fn handle_writable(&mut self) {
+    pub(crate) fn handle_writable(&mut self) {
         let mut batch = self.context.batch.borrow_mut();
         let connection = &self.connection;
         let mut flushed = Flushed::Closed;
@@ -470,7 +457,7 @@ impl Driver {
         }
     }
 
-    fn handle_woken(&mut self) -> Option<ClosedReason> {
+    pub(crate) fn handle_woken(&mut self) -> Option<ClosedReason> {
         if let Some(end) = self.connection.outbound.end() {
             return Some(self.queue_ended(end));
         }
@@ -512,7 +499,7 @@ impl Driver {
         }
     }
 
-    fn handle_deadline(&mut self) -> Option<ClosedReason> {
+    pub(crate) fn handle_deadline(&mut self) -> Option<ClosedReason> {
         if self.write_deadline_passed() {
             return Some(ClosedReason::SlowConsumerWriteDeadline);
         }
@@ -572,7 +559,7 @@ impl Driver {
         self.session.peer().map_or((settings.write_deadline, settings.retries_slow_writes), PeerSession::write_policy)
     }
 
-    fn next_deadline(&self) -> Option<Moment> {
+    pub(crate) fn next_deadline(&self) -> Option<Moment> {
         let session = self.session.next_deadline();
         let write = self.blocked.map(|blocked| blocked.since + self.write_policy().0);
         session.into_iter().chain(write).min()

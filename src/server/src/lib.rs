@@ -8,6 +8,7 @@ mod client_port;
 mod connection;
 mod events;
 
+mod held_input;
 mod hub;
 mod identity;
 

@@ -8,7 +8,8 @@ use clock::{Moment, Rng};
 use data_encoding::BASE64URL_NOPAD;
 use mqtt::MqttSession;
 use server_core::{
-    Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, SessionOutput,
+    Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, RateWait, SessionOutput,
+    Throttle,
 };
 use server_links::{Compressor, PeerSession, PeerSetup};
 
@@ -138,6 +139,26 @@ impl Session {
             Self::Peer(peer) => peer.takes_bytes(),
             Self::Upgrade(_) => true,
         }
+    }
+
+    #[inline]
+    fn throttle(&mut self) -> Option<&mut Throttle> {
+        match self {
+            Self::Client(client) => Some(&mut client.throttle),
+            Self::Mqtt(mqtt) => Some(mqtt.throttle()),
+            Self::Peer(peer) => Some(&mut peer.throttle),
+            Self::Upgrade(_) => None,
+        }
+    }
+
+    /// While there is one, the session is given no bytes.
+    #[inline]
+    pub(crate) fn rate_wait(&mut self) -> Option<&RateWait> {
+        self.throttle()?.wait()
+    }
+
+    pub(crate) fn end_rate_wait(&mut self, now: Moment) -> bool {
+        self.throttle().is_some_and(|throttle| throttle.end_wait(now))
     }
 
     #[inline]

@@ -81,6 +81,10 @@ pub struct Connection {
     pub subjects: Vec<String>,
     /// Bytes waiting to be sent to it.
     pub pending_bytes: u64,
+    /// How long it has waited for the rates of its user and account.
+    pub rate_wait: Duration,
+    /// Whether it waits for one of them now.
+    pub is_rate_limited: bool,
     pub traffic: Traffic,
     pub start: Option<Timestamp>,
     /// When it last sent or received something.

@@ -7,7 +7,7 @@ use crate::asset_columns::age;
 use crate::format::{bytes, count, whole};
 use crate::state::app::App;
 use crate::state::board::Row;
-use crate::state::connection::ConnectionState;
+use crate::state::connection::{Connection, ConnectionState};
 use crate::state::sort::{ServerKey, SortKey};
 
 /// One column of the table.
@@ -20,6 +20,7 @@ pub(super) enum Column {
     User,
     Subs,
     Pending,
+    RateWait,
     MsgsTo,
     MsgsFrom,
     BytesTo,
@@ -34,7 +35,7 @@ pub(super) enum Column {
 }
 
 /// All columns from left to right.
-const ORDER: [Column; 18] = [
+const ORDER: [Column; 19] = [
     Column::Host,
     Column::Cid,
     Column::Name,
@@ -42,6 +43,7 @@ const ORDER: [Column; 18] = [
     Column::User,
     Column::Subs,
     Column::Pending,
+    Column::RateWait,
     Column::MsgsTo,
     Column::MsgsFrom,
     Column::BytesTo,
@@ -66,6 +68,7 @@ impl Column {
             Self::User => "USER",
             Self::Subs => "SUBS",
             Self::Pending => "PENDING",
+            Self::RateWait => "RATE_WAIT",
             Self::MsgsTo if has_rates => "MSGS_TO/S",
             Self::MsgsFrom if has_rates => "MSGS_FROM/S",
             Self::BytesTo if has_rates => "BYTES_TO/S",
@@ -88,7 +91,7 @@ impl Column {
     const fn weight(self) -> u8 {
         match self {
             Self::Host | Self::Cid => 0,
-            Self::Subs | Self::Pending | Self::Reason => 1,
+            Self::Subs | Self::Pending | Self::RateWait | Self::Reason => 1,
             Self::Name | Self::Subjects => 2,
             Self::MsgsTo | Self::MsgsFrom => 3,
             Self::BytesTo | Self::BytesFrom => 4,
@@ -124,7 +127,7 @@ impl Column {
             Self::Rtt => Some(SortKey::Server(ServerKey::Rtt)),
             Self::Idle => Some(SortKey::Server(ServerKey::Idle)),
             Self::Reason => Some(SortKey::Server(ServerKey::Reason)),
-            Self::Host | Self::User | Self::Lang | Self::Version | Self::Subjects => None,
+            Self::Host | Self::User | Self::RateWait | Self::Lang | Self::Version | Self::Subjects => None,
         }
     }
 
@@ -133,6 +136,7 @@ impl Column {
             Self::Name => rows.iter().any(|row| !row.connection.client.name.is_empty()),
             Self::Account => rows.iter().any(|row| !row.connection.account.is_empty()),
             Self::User => rows.iter().any(|row| !row.connection.client.user.is_empty()),
+            Self::RateWait => rows.iter().any(|row| !rate_wait(&row.connection).is_empty()),
             Self::Reason => app.query().state != ConnectionState::Open,
             Self::Subjects => app.query().has_subscriptions,
             Self::Host
@@ -162,6 +166,7 @@ impl Column {
             Self::User => connection.client.user.clone(),
             Self::Subs => connection.subscriptions.to_string(),
             Self::Pending => bytes(connection.pending_bytes, is_raw),
+            Self::RateWait => rate_wait(connection),
             Self::MsgsTo | Self::MsgsFrom | Self::BytesTo | Self::BytesFrom => self.traffic_text(app, row),
             Self::Lang => connection.client.lang.clone(),
             Self::Version => connection.client.version.clone(),
@@ -187,6 +192,18 @@ impl Column {
             (pick(traffic.in_bytes, rates.in_bytes), true)
         };
         if is_size { bytes(value, settings.is_raw) } else { count(value, settings.is_raw) }
+    }
+}
+
+/// The time that a connection has waited for its rate, and whether it still does.
+fn rate_wait(connection: &Connection) -> String {
+    let seconds = connection.rate_wait.as_secs_f64();
+    if connection.is_rate_limited {
+        format!("{seconds:.1}s now")
+    } else if connection.rate_wait.is_zero() {
+        String::new()
+    } else {
+        format!("{seconds:.1}s")
     }
 }
 

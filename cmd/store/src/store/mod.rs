@@ -21,6 +21,7 @@ mod key;
 mod list;
 mod meta;
 mod orphans;
+mod own_settings;
 mod place;
 mod repair;
 mod verify;

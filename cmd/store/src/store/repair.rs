@@ -19,6 +19,7 @@ use store_inspect::finding::Severity;
 
 use super::changing::{ChangeArgs, PlanView, StoppedArgs, carry_out, check_solved, propose, unsolved_text, write_plan};
 use super::consumer::warn_of_switches;
+use super::own_settings::warn_of_own_settings;
 use super::place::{Place, StoreArgs, inspect_error, now, read_key};
 use super::verify::BeyondMessages;
 use super::{give_back, in_use};
@@ -86,6 +87,9 @@ pub struct PrepareArgs {
     store: StoreArgs,
     /// Streams to prepare; default: all
     streams: Vec<String>,
+    /// Server's configuration; names the settings in it that nats-server rejects
+    #[arg(long, value_name = "FILE")]
+    config: Option<PathBuf>,
     #[command(flatten)]
     cluster: give_back::Args,
     #[command(flatten)]
@@ -256,6 +260,7 @@ fn undo_view(entries: &[UndoEntry]) -> Vec<Block> {
 /// Prepares a store for nats-server.
 pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
+    warn_of_own_settings(args.config.as_deref(), invocation)?;
     if args.cluster.cluster {
         return give_back::run(&args.cluster, &place, &args.change, invocation).await;
     }

@@ -9,6 +9,7 @@ use crate::account::AccountName;
 use crate::error::RoleProblem;
 use crate::permissions::Permissions;
 use crate::user::ConnectionType;
+use crate::user_limits::LimitedUser;
 
 /// What reports show instead of a secret.
 pub(super) const REDACTED: &str = "[REDACTED]";
@@ -76,6 +77,10 @@ pub enum DenyReason {
     /// A role of the user is malformed, or is in the wrong list.
     #[error("the user has an invalid role: {0}")]
     Role(RoleProblem),
+    #[error(
+        "a tag of the user has an invalid limit; write it as msgs_per_second:100, bytes_per_second:1mb or max_connections:5"
+    )]
+    LimitTagInvalid,
     /// The account does not allow bearer tokens.
     #[error("the account does not allow bearer tokens")]
     BearerNotAllowed,
@@ -154,6 +159,8 @@ pub struct Grant {
     pub permissions: Arc<Permissions>,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<JwtUser>>,
+    /// The user, if it has rates or a limit of connections; see [`crate::UserLimits::of_user`].
+    pub limited: Option<Arc<LimitedUser>>,
     pub(super) connection_type: ConnectionType,
     /// Whether it came through a trusted proxy.
     pub(super) came_by_proxy: bool,

@@ -393,6 +393,7 @@ impl Authenticator {
             connection_type: evidence.connection_type,
             came_by_proxy: evidence.proxy == ProxyEvidence::Trusted,
             entry: None,
+            limited: None,
             jwt_user: None,
         })
     }
@@ -490,6 +491,7 @@ fn grant_entry(entry: &Arc<UserEntry>, evidence: &Evidence<'_>, login: Login) ->
         connection_type: evidence.connection_type,
         came_by_proxy: evidence.proxy == ProxyEvidence::Trusted,
         entry: Some(Arc::clone(entry)),
+        limited: entry.limited.clone(),
         jwt_user: None,
     }
 }

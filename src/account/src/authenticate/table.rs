@@ -11,6 +11,7 @@ use crate::account::{AccountConfig, AccountName};
 use crate::error::AuthError;
 use crate::permissions::{Permissions, PermissionsConfig};
 use crate::user::{AuthConfig, ConnectionType, Credential, User};
+use crate::user_limits::LimitedUser;
 
 /// What a user proves itself with.
 #[derive(Clone, Debug)]
@@ -28,6 +29,7 @@ pub(super) struct UserEntry {
     pub(super) account: AccountName,
     pub(super) permissions: Arc<Permissions>,
     pub(super) is_proxy_required: bool,
+    pub(super) limited: Option<Arc<LimitedUser>>,
     connection_types: Vec<ConnectionType>,
 }
 
@@ -40,6 +42,7 @@ impl UserEntry {
             account: AccountName::new(AccountName::GLOBAL),
             permissions,
             is_proxy_required,
+            limited: None,
             connection_types: Vec::new(),
         }
     }
@@ -109,6 +112,7 @@ impl UserTable {
             proof,
             account: user.account.clone(),
             is_proxy_required: is_proxy_required || user.proxy_required,
+            limited: user.limits.of_user("configuration", &name),
             connection_types: user.allowed_connection_types.clone(),
         });
         if is_nkey {

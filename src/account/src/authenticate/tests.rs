@@ -20,6 +20,7 @@ fn user(name: &str, password: &str) -> User {
         permissions: None,
         allowed_connection_types: Vec::new(),
         proxy_required: false,
+        limits: crate::UserLimits::default(),
     }
 }
 

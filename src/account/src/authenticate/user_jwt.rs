@@ -11,6 +11,7 @@ use jwt::claims::{User, UserRights};
 use jwt::{Claims, PublicKey, decode_signature};
 
 use super::callout::{Callout, CalloutConnect, deny_callout_subject};
+use super::decision::REDACTED;
 use super::{Authenticator, Decision, DenyReason, Evidence, Grant, Login, ProxyEvidence, Renewal};
 use crate::account::AccountName;
 use crate::limits::ConnectionLimits;
@@ -19,6 +20,7 @@ use crate::operator::{
 };
 use crate::permissions::{Permissions, PermissionsConfig};
 use crate::user::ConnectionType;
+use crate::user_limits::UserLimits;
 
 /// What logins depend on in operator mode.
 #[derive(Clone)]
@@ -295,6 +297,8 @@ impl Authenticator {
         let absent = if scoped.is_some() { -1 } else { 0 };
         let limit = |claimed: Option<i64>| limit_of(claimed.unwrap_or(absent)).filter(|max| *max > 0 || !is_callout);
         let name = candidate.name.as_ref().unwrap_or(&claims.subject);
+        // Clients with tokens, which a callout has not named, are not all one user.
+        let limited = tagged_limits(claims)?.of_user("jwt", if name == REDACTED { &claims.subject } else { name });
         Ok(Grant {
             login: Login::Jwt(name.as_str().into()),
             account: candidate.account.clone(),
@@ -302,6 +306,7 @@ impl Authenticator {
             connection_type: origin.connection_type,
             came_by_proxy: origin.came_by_proxy,
             entry: None,
+            limited,
             jwt_user: Some(Arc::new(JwtUser {
                 candidate: Arc::clone(candidate),
                 account: account.cloned(),
@@ -318,6 +323,7 @@ impl Authenticator {
 /// Why a server would reject the user.
 pub fn check_user(account: &TrustedAccount, user: &Claims<User>) -> Result<(), DenyReason> {
     deny_unless(issuer_account(user) == *account.key(), DenyReason::IssuerUnknown)?;
+    tagged_limits(user)?;
     check_issuer(account, user)?.map_or(Ok(()), |scoped| permissions_of(&scoped, None).map(drop))
 }
 
@@ -332,6 +338,10 @@ pub fn user_permissions(account: &TrustedAccount, user: &Claims<User>) -> Result
 
 fn permissions_of(rights: &UserRights, defaults: Option<&PermissionsConfig>) -> Result<PermissionsConfig, DenyReason> {
     Ok(rights::permissions(&rights.permissions).map_err(invalid)?.or_else(|| defaults.cloned()).unwrap_or_default())
+}
+
+fn tagged_limits(user: &Claims<User>) -> Result<UserLimits, DenyReason> {
+    UserLimits::from_tags(&user.nats.tags).map_err(|_| DenyReason::LimitTagInvalid)
 }
 
 fn invalid(error: ClaimsError) -> DenyReason {

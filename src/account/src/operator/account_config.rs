@@ -14,6 +14,7 @@ use crate::import_export::{
 };
 use crate::limits::AccountLimits;
 use crate::mapping::{Mapping, MappingDestination, Mappings};
+use crate::user_limits::Rates;
 
 /// Bytes of a description or its URL.
 const INFO_BYTES_MAX: usize = 8 * 1024;
@@ -51,6 +52,7 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
             subscriptions_max: limit_of(limits.subs),
             payload_max: limit_of(limits.payload),
             leafnodes_max: limit_of(limits.leaf),
+            rates: Rates::from_tags(&account.tags).map_err(|tag| invalid("a tag has an invalid rate", tag.0))?,
         },
         message_trace: account.trace.as_ref().map(trace).transpose()?,
         ..AccountConfig::empty(AccountName::new(&claims.subject))

@@ -100,6 +100,12 @@ pub struct ConnectionActivity {
     /// How often the peer was made to wait for slow receivers.
     #[serde(skip_serializing_if = "is_empty")]
     pub stalls: u64,
+    /// How long it has waited for the rates of its user and account. Not in nats-server.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub rate_wait_ms: u64,
+    /// Whether it waits for one of them now. Not in nats-server.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub rate_limited: bool,
     pub subscriptions: u64,
 }
 

@@ -63,6 +63,9 @@ pub struct ConnectionCounters {
     pub out_bytes: u64,
     /// How often the peer was made to wait for slow receivers.
     pub stalls: u64,
+    /// How long it has waited for the rates of its user and account.
+    pub rate_wait_ms: u64,
+    pub is_rate_limited: bool,
     pub subscriptions: u64,
 }
 
@@ -168,6 +171,8 @@ impl ConnectionRecord {
             in_bytes: self.counters.in_bytes,
             out_bytes: self.counters.out_bytes,
             stalls: self.counters.stalls,
+            rate_wait_ms: self.counters.rate_wait_ms,
+            rate_limited: self.counters.is_rate_limited,
             subscriptions: self.counters.subscriptions,
         }
     }

@@ -224,6 +224,9 @@ impl Attached {
                 self.task = Task::Draining;
                 return Ok(Taken::Later);
             }
+            if client.throttle.is_on() && !client.throttle.admits(publish.charged_size(), batch.now.mono) {
+                return Ok(Taken::Later);
+            }
             return self.handle_publish(batch, client, workspace, publish).map(|()| Taken::Yes);
         }
         workspace.deliver(batch, client);

@@ -13,7 +13,7 @@ use std::sync::atomic::Ordering;
 use account::{Decision, PeerIdentity};
 use clock::{Moment, Now};
 use protocol::ClosedReason;
-use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, wire_trace};
+use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, Throttle, wire_trace};
 
 use crate::codec::{self, Packet, Reason, Version, encode};
 use crate::service::Mqtt;
@@ -123,6 +123,12 @@ impl MqttSession {
             }
     }
 
+    /// As [`ClientSession::throttle`].
+    #[inline]
+    pub fn throttle(&mut self) -> &mut Throttle {
+        &mut self.client.throttle
+    }
+
     /// Whether the client has no account yet.
     pub fn has_to_log_in(&self) -> bool {
         self.client.has_to_log_in()
@@ -186,6 +192,10 @@ impl MqttSession {
         self.check_at = None;
         self.client.handle_deadline(batch);
         if let Phase::Attached(attached) = &mut self.phase {
+            // A client that is not read is not silent.
+            if self.client.throttle.wait().is_some() {
+                attached.record_input(batch.now.mono);
+            }
             let result = attached.handle_deadline(batch, &mut self.client);
             self.check(result);
         }

@@ -102,6 +102,14 @@ pub(super) fn admit<'a>(
     }
 }
 
+impl Publish<'_> {
+    /// The bytes that count for a rate: the payload, and the properties as the headers that they become.
+    pub(super) fn charged_size(&self) -> usize {
+        let lines = self.properties.as_ref().and_then(|asked| properties::to_lines(asked));
+        self.payload.len() + lines.map_or(0, |lines| lines.len())
+    }
+}
+
 fn receipt(qos: Qos, id: u16, reason: Reason) -> Receipt {
     match qos {
         Qos::AtMostOnce => Receipt::None,

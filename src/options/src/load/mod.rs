@@ -41,6 +41,8 @@ pub struct Loaded {
     pub options: Options,
     /// Where each setting stands.
     pub origins: Origins,
+    /// The path and the position of each key that nats-server rejects.
+    pub own_settings: Vec<(String, Position)>,
     /// `sha256:…` over what the file says, for `-t` and `config_digest`.
     pub digest: String,
     /// The settings of the file and its includes, one per line, without secrets.
@@ -86,6 +88,7 @@ fn load_map(name: &str, map: &Map, inputs: ConfigInputs<'_>) -> Result<Loaded, E
     Ok(Loaded {
         options,
         origins: reader.origins,
+        own_settings: reader.own_settings,
         digest: conf::digest(map),
         redacted: crate::flatten::redacted_text(map),
         warnings: reader.warnings,

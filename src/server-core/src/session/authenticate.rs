@@ -169,6 +169,17 @@ impl ClientSession {
                 ClosedReason::MaxConnectionsExceeded,
             );
         }
+        if let Err(refusal) = self.throttle.log_in(&self.connection, entry.allowance(&grant), batch.now.mono) {
+            let user = grant.login.authorized_user().unwrap_or_default();
+            self.connection.update_details(|details| {
+                details.account = Some(state);
+                user.clone_into(&mut details.user);
+            });
+            self.log(LogLine::Error(format!("{refusal} - User {user:?}")));
+            // Clients know this error, and try another server.
+            let told = Some(ServerError::MaximumAccountConnectionsExceeded);
+            return self.fail(batch, told, ClosedReason::MaxAccountConnectionsExceeded);
+        }
         let limits = entry.limits;
         self.leave_account();
         if !state.take_connection(limits.connections_max) {

@@ -144,10 +144,12 @@ impl ClientSession {
     }
 
     fn take_over_grant(&mut self, batch: &mut Batch, grant: Grant) {
-        if !self.view.accounts.contains_key(&grant.account) {
+        let Some(entry) = self.view.accounts.get(&grant.account) else {
             self.close(ClosedReason::MissingAccount);
             return;
-        }
+        };
+        self.throttle.renew(&self.connection, entry.allowance(&grant), batch.now.mono);
+        self.find_traced();
         self.apply_grant(grant, batch.now);
         self.recheck_subscriptions(batch);
         self.renew_shadows(batch);

@@ -27,6 +27,7 @@ use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::connection::Connection;
 use crate::subscription::SubscriptionRef;
+use crate::throttle::Throttle;
 use crate::view::{Published, ServerView};
 
 use crate::match_cache::MatchCache;
@@ -113,6 +114,10 @@ pub struct ClientSession {
     limits: DecoderLimits,
     phase: Phase,
     traced: bool,
+    /// Messages are traced or throttled. Other clients pay one branch for both.
+    inspects_messages: bool,
+    /// While it waits, the shell reads nothing. After the wait, it passes no bytes to [`Self::handle_bytes`], to continue.
+    pub throttle: Throttle,
     /// The client speaks another protocol, see `translated.rs`.
     is_translated: bool,
     rest: Vec<u8>,
@@ -185,6 +190,8 @@ impl ClientSession {
             limits,
             phase: Phase::AwaitingConnect,
             traced: false,
+            inspects_messages: false,
+            throttle: Throttle::default(),
             is_translated: false,
             rest: Vec::new(),
             read: ReadCounters::default(),
@@ -308,10 +315,15 @@ impl ClientSession {
             }
             match decode_client(next, &self.limits) {
                 Ok(Decoded::Op(ClientOp::Publish(publish), length)) => {
-                    taken += length;
-                    if self.traced {
-                        self.trace_publish(&publish);
+                    if self.inspects_messages {
+                        if !self.throttle.admits(publish.size(), batch.now.mono) {
+                            break;
+                        }
+                        if self.traced {
+                            self.trace_publish(&publish);
+                        }
                     }
+                    taken += length;
                     self.handle_publish(batch, &publish, input, taken);
                 }
                 Ok(Decoded::Op(op, length)) => {
@@ -435,6 +447,7 @@ impl ClientSession {
     pub fn handle_closed(&mut self, batch: &mut Batch) -> Vec<SubscriptionRef> {
         self.phase = Phase::Closed;
         let subscriptions = self.remove_all_subscriptions(batch);
+        self.throttle = Throttle::default();
         if std::mem::take(&mut self.identity.has_account_place)
             && let Some(account) = &self.identity.account
         {

@@ -140,6 +140,10 @@ impl ClientSession {
     fn ping_due(&mut self, batch: &mut Batch, now: Moment) {
         let interval = self.ping_interval();
         self.timers.ping_at = now + interval;
+        // The PONG would wait behind the client's messages.
+        if self.throttle.wait().is_some() {
+            return;
+        }
         let rtt_due = self.timers.ping_sent.is_none_or(|sent| now.since(sent) > RTT_INTERVAL);
         if self.is_translated || (now.since(self.timers.last_input) < interval && !rtt_due) {
             return;

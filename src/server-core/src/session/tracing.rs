@@ -8,9 +8,10 @@ use super::ClientSession;
 use crate::wire_trace;
 
 impl ClientSession {
-    /// Looks up whether connections are traced.
+    /// Looks up whether connections are traced, and whether this one is throttled.
     pub(super) fn find_traced(&mut self) {
         self.traced = self.view.settings.wire_trace.is_on;
+        self.inspects_messages = self.traced || self.throttle.is_on();
         self.connection.traced.store(self.traced, Ordering::Relaxed);
     }
 

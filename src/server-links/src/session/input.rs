@@ -213,6 +213,11 @@ impl PeerSession {
             let Ok(PeerDecoded::Op(PeerOp::Message(message), length)) = &decoded else {
                 break decoded.map(Some).map_err(Failure::from);
             };
+            if !self.throttle.admits(message.body.len(), batch.now.mono) {
+                wire.is_paused = true;
+                self.is_held_by_rate = true;
+                break Ok(None);
+            }
             *taken += length;
             let Err(denied) = exchange.publishers.publish(batch, &context, accounts, message, *taken) else { continue };
             if wire.kind == PortKind::Route {

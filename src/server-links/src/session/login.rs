@@ -84,6 +84,14 @@ impl Login {
         }
     }
 
+    /// The limits of a leafnode that has logged in. The system account has none: the heartbeats of JetStream must not wait.
+    pub(super) fn allowance<'a>(&'a self, wire: &'a Wire) -> Option<server_core::Allowance<'a>> {
+        let grant = self.grant.as_ref().filter(|_| wire.kind == PortKind::Leafnode)?;
+        let entry =
+            wire.view.accounts.get(&grant.account).filter(|entry| !wire.view.is_system_account(&entry.state))?;
+        Some(entry.allowance(grant))
+    }
+
     /// Whether the certificate names the host of a configured route or gateway.
     fn has_known_host(&self, wire: &Wire) -> bool {
         let options = &wire.settings.options;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use account::{Decision, PeerIdentity};
 use clock::Moment;
 use protocol::{ClosedReason, PeerConnect, PeerGrammar, ServerError};
-use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, SessionOutput};
+use server_core::{Batch, Connection, ConnectionCommand, LogLine, Published, SessionOutput, Throttle};
 
 use crate::credentials::Credentials;
 use crate::gateway::Gateway;
@@ -77,6 +77,10 @@ pub struct PeerSession {
     login: Login,
     input: Input,
     probe: Probe,
+    /// As [`server_core::ClientSession::throttle`]. Only a leafnode that has logged in here has limits.
+    pub throttle: Throttle,
+    /// The input is paused before a message that the throttle has not admitted.
+    is_held_by_rate: bool,
     /// When the next part of the existing interest is announced.
     announce_at: Moment,
     /// Set once the session has decided to close the connection.
@@ -148,6 +152,8 @@ impl PeerSession {
             login: Login::default(),
             input: Input::default(),
             probe: Probe::default(),
+            throttle: Throttle::default(),
+            is_held_by_rate: false,
             announce_at: Moment::default(),
             failure: None,
         }
@@ -256,6 +262,13 @@ impl PeerSession {
         }
         self.probe.handle_traffic(batch.now.mono);
         self.role.carrier().into_iter().for_each(|carrier| carrier.handle_traffic(batch));
+        if self.is_held_by_rate && self.failure.is_none() {
+            self.is_held_by_rate = false;
+            self.wire.is_paused = false;
+            // The PONGs wait behind the leafnode's messages.
+            self.wire.timers.pings_out = 0;
+            self.take_held_input(batch);
+        }
         self.take_input(batch, bytes);
         // Much interest may precede the response that confirms a connection.
         if let Some(until) = self.wire.timers.handshake_until.as_mut().filter(|_| self.wire.dial.is_some()) {
@@ -313,12 +326,17 @@ impl PeerSession {
                 return Err(Failure { reason: closed, ..Failure::unauthorized(cause) });
             }
         };
-        if let Some(old) = &self.login.grant {
+        if let Some(old) = &mut self.login.grant {
             // A leafnode learns its account and its permissions when it connects.
             let is_same = grant.jwt_user.is_none()
                 && old.account == grant.account
                 && old.permissions.config() == grant.permissions.config();
-            return if is_same { Ok(()) } else { Err(Failure::quiet(ClosedReason::AuthenticationFailure)) };
+            if !is_same {
+                return Err(Failure::quiet(ClosedReason::AuthenticationFailure));
+            }
+            old.limited = grant.limited;
+            self.renew_limits(batch);
+            return Ok(());
         }
         self.login.expires_at = grant.expires_at(batch.now);
         wire.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
@@ -326,8 +344,25 @@ impl PeerSession {
         match &mut self.role {
             Role::Route(route) => route.handle_connect(wire, batch, connect),
             Role::Gateway(gateway) => gateway.handle_connect(wire, connect),
-            Role::Leafnode(leafnode) => leafnode.handle_connect(wire, batch, connect, grant),
+            Role::Leafnode(leafnode) => {
+                // First, so that a leafnode at its limit still replaces its own stale connection, for its next attempt.
+                leafnode.handle_connect(wire, batch, connect, grant)?;
+                let Some(allowance) = self.login.allowance(wire) else { return Ok(()) };
+                self.throttle.log_in(&wire.connection, allowance, batch.now.mono).map_err(|refusal| Failure {
+                    logged: refusal.to_string(),
+                    ..Failure::sent(
+                        ClosedReason::MaxAccountConnectionsExceeded,
+                        ServerError::MaximumAccountConnectionsExceeded,
+                    )
+                })
+            }
             Role::ReplicationLink(_) => Ok(()),
+        }
+    }
+
+    fn renew_limits(&mut self, batch: &Batch) {
+        if let Some(allowance) = self.login.allowance(&self.wire) {
+            self.throttle.renew(&self.wire.connection, allowance, batch.now.mono);
         }
     }
 
@@ -409,7 +444,8 @@ impl PeerSession {
             Role::Leafnode(leafnode) => leafnode.refresh(wire, batch)?,
             Role::ReplicationLink(_) => {}
         }
-        if Arc::ptr_eq(&old, &wire.settings) {
+        self.renew_limits(batch);
+        if Arc::ptr_eq(&old, &self.wire.settings) {
             return Ok(());
         }
         // The peer only learns of another mode in a handshake.
@@ -488,7 +524,7 @@ impl PeerSession {
         }
         exchange.publishers.clear();
         self.input.release();
-        if self.wire.timers.pings_out >= self.wire.port().pings_out_max {
+        if self.wire.timers.pings_out >= self.wire.port().pings_out_max && !self.is_held_by_rate {
             let counters = &self.published.counters;
             counters.stale_connections.fetch_add(1, Ordering::Relaxed);
             counters.stale_peers[self.wire.kind as usize].fetch_add(1, Ordering::Relaxed);
@@ -527,6 +563,7 @@ impl PeerSession {
     pub fn handle_closed(&mut self, batch: &mut Batch, reason: ClosedReason) -> LogLine {
         let wire = &mut self.wire;
         wire.is_paused = true;
+        self.throttle = Throttle::default();
         wire.peering.set_record(wire.connection.id, None);
         // First, so that JetStream knows of the end before it learns that the next attempt has failed.
         if let Role::ReplicationLink(replication) = &mut self.role {

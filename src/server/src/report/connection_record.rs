@@ -57,6 +57,8 @@ fn counters(connection: &Connection) -> ConnectionCounters {
         in_bytes: counters.in_bytes.load(Ordering::Relaxed),
         out_bytes: outbound.bytes,
         stalls: counters.stalls.load(Ordering::Relaxed),
+        rate_wait_ms: counters.rate_wait.load(Ordering::Relaxed).div_ceil(1_000_000),
+        is_rate_limited: counters.is_rate_limited.load(Ordering::Relaxed),
         subscriptions: counters.subscriptions.load(Ordering::Relaxed),
     }
 }

@@ -13,6 +13,7 @@ mod mappings;
 mod metrics;
 mod peer_ports;
 mod peers;
+mod rate_waits;
 mod statsz;
 mod subsz;
 mod varz;

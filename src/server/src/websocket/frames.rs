@@ -136,7 +136,11 @@ impl Driver {
         let mut room = context.inflated.borrow_mut();
         room.resize(INFLATED_BYTES, 0);
         let (mut stall, mut taken, mut work) = (Stall::None, 0, 0);
-        while self.session.takes_bytes() && stall == Stall::None && work < TURN_BYTES {
+        while self.session.takes_bytes()
+            && self.session.rate_wait().is_none()
+            && stall == Stall::None
+            && work < TURN_BYTES
+        {
             let limits = self.message_limits();
             let Some(frames) = &mut self.frames else { return (stall, None) };
             let step = frames.reader.read(&mut bytes[taken..], &mut room, limits);

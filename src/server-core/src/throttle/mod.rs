@@ -1,0 +1,266 @@
+//! The rates of users and accounts, and the connections of a user. All of them count on this server alone.
+//!
+//! A session asks its [`Throttle`] before it publishes a message. The message is charged to the buckets of the user and
+//! the account. If one has no room, the charge is a reservation: the session keeps its bytes, and the shell reads nothing
+//! until the reserved time. Connections that share a bucket therefore take turns in the order in which they asked.
+//!
+//! The limit applies to messages and not to reads, because one TLS record or compressed frame can hold thousands of them.
+
+mod buckets;
+#[cfg(test)]
+mod tests;
+mod users;
+
+use std::fmt;
+use std::num::NonZeroU64;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use account::{LimitedUser, Rates};
+use clock::Moment;
+use parking_lot::Mutex;
+use protocol::{ClosedReason, ServerError};
+
+use crate::account_state::AccountState;
+use crate::connection::{Connection, ConnectionCommand};
+use buckets::{Buckets, Debt};
+use users::{Place, Users};
+
+/// After a wait, a connection may publish what the rate allows in this time, and pays for it in its next wait. Timers are
+/// no finer, so with shorter turns the connection that wakes first would take most of a high rate.
+const TURN: Duration = Duration::from_millis(1);
+
+/// What the connections of an account share.
+#[derive(Debug, Default)]
+pub struct AccountThrottle {
+    buckets: Buckets,
+    /// The lock is a leaf.
+    users: Mutex<Users>,
+    waited_nanos: AtomicU64,
+}
+
+impl AccountThrottle {
+    /// How long the connections of the account have waited in all, for its rates and those of its users.
+    pub fn waited(&self) -> Duration {
+        Duration::from_nanos(self.waited_nanos.load(Ordering::Relaxed))
+    }
+}
+
+/// The limits of a connection, and what they are shared with.
+#[derive(Clone, Copy, Debug)]
+pub struct Allowance<'a> {
+    pub account: &'a Arc<AccountState>,
+    pub account_rates: Rates,
+    pub user: Option<&'a Arc<LimitedUser>>,
+}
+
+/// A login of a user that has all its connections.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("maximum user connections exceeded: the user has reached its max_connections of {max} on this server")]
+pub struct TooManyConnections {
+    pub max: u64,
+}
+
+/// Until when a connection waits, and for which rate.
+#[derive(Clone, Copy, Debug)]
+pub struct RateWait {
+    pub until: Moment,
+    /// The time before this has been counted.
+    since: Moment,
+    /// `user` or `account`.
+    owner: &'static str,
+    setting: &'static str,
+    rate: NonZeroU64,
+}
+
+impl fmt::Display for RateWait {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "the {}'s {} of {}", self.owner, self.setting, self.rate)
+    }
+}
+
+/// The limits of one connection; empty for one that has none.
+#[derive(Debug, Default)]
+pub struct Throttle(Option<Box<Limited>>);
+
+#[derive(Debug)]
+struct Limited {
+    connection: Arc<Connection>,
+    account: Arc<AccountState>,
+    account_rates: Rates,
+    user: Option<(Arc<LimitedUser>, Arc<Buckets>)>,
+    wait: Option<RateWait>,
+    /// The size of the message that has been charged, and is published after the wait.
+    reserved: Option<usize>,
+    turn_left: Duration,
+}
+
+impl Throttle {
+    /// Takes the limits of a login, instead of those of an earlier one.
+    ///
+    /// # Errors
+    /// The user may have no further connection.
+    pub fn log_in(
+        &mut self,
+        connection: &Arc<Connection>,
+        allowance: Allowance<'_>,
+        now: Moment,
+    ) -> Result<(), TooManyConnections> {
+        self.0 = None;
+        if allowance.user.is_none() && allowance.account_rates == Rates::default() {
+            return Ok(());
+        }
+        let mut limited = Limited::new(connection, allowance);
+        if let Some(user) = allowance.user {
+            let place = place_of(connection);
+            let mut users = allowance.account.throttle.users.lock();
+            let is_reached = |max: &u64| !users.has_room(&user.id, *max, &place.mqtt_client);
+            if let Some(max) = user.limits.connections_max.filter(is_reached) {
+                return Err(TooManyConnections { max });
+            }
+            limited.user = Some((Arc::clone(user), users.join(&user.id, connection.id, place, now)));
+        }
+        self.0 = Some(limited);
+        Ok(())
+    }
+
+    /// Takes the limits that a reload or a new account JWT gives to an open connection. If they have changed, a wait ends.
+    /// If the user now has too many connections, the newest are closed.
+    pub fn renew(&mut self, connection: &Arc<Connection>, allowance: Allowance<'_>, now: Moment) {
+        let is_unlimited = allowance.user.is_none() && allowance.account_rates == Rates::default();
+        if is_unlimited && self.wait().is_none() {
+            self.0 = None;
+            return;
+        }
+        let limited = self.0.get_or_insert_with(|| Limited::new(connection, allowance));
+        let user = limited.user.as_ref().map(|(user, _)| user);
+        if limited.account_rates == allowance.account_rates && user == allowance.user {
+            return;
+        }
+        limited.refund();
+        if let Some(wait) = &mut limited.wait {
+            wait.until = now;
+            // The debts of the other connections were computed from the old rates.
+            limited.shares().for_each(|(_, buckets, _)| buckets.cancel_debts(now));
+        }
+        limited.account_rates = allowance.account_rates;
+        limited.change_user(allowance.user, now);
+    }
+
+    /// Whether messages need [`Self::admits`].
+    #[inline]
+    pub fn is_on(&self) -> bool {
+        self.0.is_some()
+    }
+
+    /// Whether a message with this many bytes of headers and payload may be published now. If not, the session must offer
+    /// the same message again after [`Self::end_wait`].
+    #[inline]
+    pub fn admits(&mut self, size: usize, now: Moment) -> bool {
+        self.0.as_mut().is_none_or(|limited| limited.admits(size, now))
+    }
+
+    #[inline]
+    pub fn wait(&self) -> Option<&RateWait> {
+        self.0.as_ref()?.wait.as_ref()
+    }
+
+    /// Counts the time that has been waited, and returns whether the wait has ended now.
+    pub fn end_wait(&mut self, now: Moment) -> bool {
+        let Some(limited) = &mut self.0 else { return false };
+        let Some(wait) = &mut limited.wait else { return false };
+        let (counters, nanos) = (&limited.connection.counters, now.nanos().saturating_sub(wait.since.nanos()));
+        counters.rate_wait.fetch_add(nanos, Ordering::Relaxed);
+        limited.account.throttle.waited_nanos.fetch_add(nanos, Ordering::Relaxed);
+        wait.since = now;
+        if now < wait.until {
+            return false;
+        }
+        limited.wait = None;
+        counters.is_rate_limited.store(false, Ordering::Relaxed);
+        true
+    }
+}
+
+impl Limited {
+    fn new(connection: &Arc<Connection>, allowance: Allowance<'_>) -> Box<Self> {
+        Box::new(Self {
+            connection: Arc::clone(connection),
+            account: Arc::clone(allowance.account),
+            account_rates: allowance.account_rates,
+            user: None,
+            wait: None,
+            reserved: None,
+            turn_left: Duration::ZERO,
+        })
+    }
+
+    #[inline(never)]
+    fn admits(&mut self, size: usize, now: Moment) -> bool {
+        if self.wait.is_some() {
+            return false;
+        }
+        if self.reserved.take().is_some() {
+            return true;
+        }
+        let debts =
+            self.shares().filter_map(|(owner, buckets, rates)| Some((owner, buckets.charge(rates, size, now)?)));
+        let Some((owner, Debt { until, cost, setting, rate })) = debts.max_by_key(|(_, debt)| debt.until) else {
+            return true;
+        };
+        if let Some(left) = self.turn_left.checked_sub(cost) {
+            self.turn_left = left;
+            return true;
+        }
+        self.wait = Some(RateWait { until, since: now, owner, setting, rate });
+        self.reserved = Some(size);
+        self.turn_left = TURN.saturating_sub(cost);
+        self.connection.counters.is_rate_limited.store(true, Ordering::Relaxed);
+        false
+    }
+
+    /// The buckets that the connection draws from, each with its owner and rates.
+    fn shares(&self) -> impl Iterator<Item = (&'static str, &Buckets, Rates)> {
+        let of_user = self.user.as_ref().map(|(user, buckets)| ("user", &**buckets, user.limits.rates));
+        of_user.into_iter().chain([("account", &self.account.throttle.buckets, self.account_rates)])
+    }
+
+    fn refund(&mut self) {
+        if let Some(size) = self.reserved.take() {
+            self.shares().for_each(|(_, buckets, rates)| buckets.refund(rates, size));
+        }
+    }
+
+    fn change_user(&mut self, new: Option<&Arc<LimitedUser>>, now: Moment) {
+        let place = place_of(&self.connection);
+        let mut users = self.account.throttle.users.lock();
+        if let Some((old, _)) = self.user.take() {
+            users.leave(&old.id, self.connection.id);
+        }
+        let Some(new) = new else { return };
+        self.user = Some((Arc::clone(new), users.join(&new.id, self.connection.id, place, now)));
+        let excess = users.take_excess(&new.id, new.limits.connections_max.unwrap_or(u64::MAX));
+        drop(users);
+        for connection in excess.iter().filter_map(|place| place.connection.upgrade()) {
+            connection.send(ConnectionCommand::Refuse(
+                ServerError::MaximumAccountConnectionsExceeded,
+                ClosedReason::MaxAccountConnectionsExceeded,
+            ));
+        }
+    }
+}
+
+impl Drop for Limited {
+    fn drop(&mut self) {
+        self.refund();
+        self.connection.counters.is_rate_limited.store(false, Ordering::Relaxed);
+        if let Some((user, _)) = &self.user {
+            self.account.throttle.users.lock().leave(&user.id, self.connection.id);
+        }
+    }
+}
+
+fn place_of(connection: &Arc<Connection>) -> Place {
+    Place { connection: Arc::downgrade(connection), mqtt_client: connection.details().mqtt_client }
+}

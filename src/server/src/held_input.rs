@@ -1,0 +1,86 @@
+//! Input that is handled later than it was sent: while a connection waits for its rate, and after its peer has gone.
+
+use std::future::poll_fn;
+use std::rc::Rc;
+
+use protocol::ClosedReason;
+use server_core::{LogLine, RateWait};
+use tokio::time::Instant;
+
+use crate::connection::{Driver, Event, LINGER_MAX, LINGER_PAUSE};
+use crate::session::Session;
+
+/// Bytes of one read of a connection that has had to wait for its rate. Its session keeps them during the next waits.
+const LIMITED_READ_BYTES: usize = 16 * 1024;
+
+impl Driver {
+    /// Handles one event of a connection that waits for its rate. It is written to and obeys commands, but is not read.
+    pub(crate) async fn wait_for_rate(&mut self, wait: RateWait) -> Option<ClosedReason> {
+        if std::mem::replace(&mut self.read_bytes, LIMITED_READ_BYTES) != LIMITED_READ_BYTES {
+            self.log(&LogLine::Info(format!("Rate Limit Reached: the connection is slowed to {wait}")));
+        }
+        self.set_timer_to(self.next_deadline().map_or(wait.until, |at| at.min(wait.until)));
+        match self.next_event(false).await {
+            Event::Read(_) | Event::FramesLeft => None,
+            Event::Writable => {
+                self.handle_writable();
+                None
+            }
+            Event::Woken => self.handle_woken(),
+            Event::Deadline => {
+                let context = Rc::clone(&self.context);
+                if self.session.end_rate_wait(context.shared.clock.mono()) {
+                    let stall = self.handle_bytes(&context, &[]);
+                    self.flush_now();
+                    self.wait_for_receivers(stall).await;
+                }
+                self.handle_deadline()
+            }
+        }
+    }
+
+    /// Handles what a peer that has gone had sent, at its rate. Returns the session's own reason to end, if it has one.
+    ///
+    /// A peer that sends its last messages and closes at once makes the next write fail, and that can be noticed before the
+    /// messages are read. The socket still holds them, and reports its end after them.
+    pub(crate) async fn handle_last_input(&mut self, reason: ClosedReason) -> Option<ClosedReason> {
+        let mut ended = (reason != ClosedReason::WriteError).then_some(reason);
+        let mut until = Instant::now() + LINGER_MAX;
+        loop {
+            if let Some(wait) = self.session.rate_wait().copied() {
+                let failed = self.wait_for_rate(wait).await.filter(|reason| *reason != ClosedReason::WriteError);
+                // After a failed write, nothing else looks at the commands.
+                self.with_batch(Session::handle_mail);
+                self.flush_now();
+                if let Some(reason) = self.handle_outputs().await.or(failed) {
+                    return Some(reason);
+                }
+                until = Instant::now() + LINGER_MAX;
+                continue;
+            }
+            if ended.is_some() || !self.session.takes_bytes() || Instant::now() >= until {
+                return ended;
+            }
+            let count = if self.has_frames_left() {
+                None
+            } else {
+                let read = tokio::time::timeout(LINGER_PAUSE, poll_fn(|context| self.poll_read(context))).await;
+                let Ok(Ok(count @ 1..)) = read else { return None };
+                Some(count)
+            };
+            ended = self.handle_input(count).await;
+            if let Some(reason) = self.handle_outputs().await {
+                return Some(reason);
+            }
+        }
+    }
+
+    /// Logs that a connection ends with messages that have not been published.
+    pub(crate) fn report_held_input(&mut self, reason: ClosedReason) {
+        if let Some(wait) = self.session.rate_wait().copied() {
+            self.log(&LogLine::Warning(format!(
+                "Closed while it waited for {wait}: {reason}; the messages that still waited are not published"
+            )));
+        }
+    }
+}
