@@ -163,7 +163,7 @@ fn serve(arguments: ServeArguments) -> ExitCode {
         file.is_some().then(|| -> server::Reload { Box::new(move || load(&arguments)) });
     let logging = &loaded.options.logging;
     let logs_here = logging.file.is_none() && !logging.syslog && logging.remote_syslog.is_none();
-    match Server::start(Start { loaded, file, reload }) {
+    match Server::start(Start { loaded, file, reload, git_commit: env!("NATS_RS_GIT_COMMIT") }) {
         Ok(server) => {
             server::report_faults_in_log();
             match server.wait() {

@@ -62,6 +62,8 @@ pub struct Start {
     pub file: Option<PathBuf>,
     /// Reads the configuration again; `None` without a file.
     pub reload: Option<Reload>,
+    /// The commit of the program; empty if it is not known.
+    pub git_commit: &'static str,
 }
 
 impl std::fmt::Debug for Start {
@@ -247,11 +249,11 @@ impl Hub {
     /// A hub that does nothing yet. Its ports are taken, but still closed.
     fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<Self, StartError> {
         // A configuration may be large: where its settings are in the file is of no use any more.
-        let Start { loaded: Loaded { options, digest, redacted, warnings, .. }, file, reload } = start;
+        let Start { loaded: Loaded { options, digest, redacted, warnings, .. }, file, reload, git_commit } = start;
         crate::log::configure(&options.logging)?;
         let clock = Clock::real();
         let options = Arc::new(options);
-        let identity = Identity::new(options.server.name.as_deref(), clock.wall());
+        let identity = Identity::new(options.server.name.as_deref(), clock.wall(), git_commit);
         crate::log::banner(&identity, file.as_deref(), &digest);
         for warning in warnings {
             tracing::warn!("{warning}");

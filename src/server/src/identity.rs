@@ -19,12 +19,6 @@ pub const IMPLEMENTATION_VERSION: &str = env!("CARGO_PKG_VERSION");
 /// What stands where the Go server names its compiler.
 pub(crate) const COMPILER: &str = "rust";
 
-/// The revision of the build, empty if it was not given.
-pub const GIT_COMMIT: &str = match option_env!("NATS_RS_GIT_COMMIT") {
-    Some(commit) => commit,
-    None => "",
-};
-
 /// Who a run of the server is.
 #[derive(Debug, Clone)]
 pub(crate) struct Identity {
@@ -39,10 +33,12 @@ pub(crate) struct Identity {
     /// Its configured name, or the id.
     pub(crate) name: String,
     pub(crate) start: Timestamp,
+    /// The commit of the program; empty if it is not known.
+    pub(crate) git_commit: &'static str,
 }
 
 impl Identity {
-    pub(crate) fn new(name: Option<&str>, start: Timestamp) -> Self {
+    pub(crate) fn new(name: Option<&str>, start: Timestamp, git_commit: &'static str) -> Self {
         let mut secret = [0; 32];
         Rng::secret_bytes(&mut secret);
         let key = KeyPair::from_random(KeyKind::Server, secret).expect("a server key can be made of any 32 bytes");
@@ -50,6 +46,6 @@ impl Identity {
         let name = name.map_or_else(|| id.clone(), str::to_owned);
         Rng::secret_bytes(&mut secret);
         let curve_pair = Arc::new(CurveKeyPair::from_random(secret));
-        Self { id, curve_key: curve_pair.public_key(), key: Arc::new(key), curve_pair, name, start }
+        Self { id, curve_key: curve_pair.public_key(), key: Arc::new(key), curve_pair, name, start, git_commit }
     }
 }

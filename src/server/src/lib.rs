@@ -39,7 +39,7 @@ mod websocket;
 mod withheld;
 
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
-pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+pub use identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 pub use jetstream_server::JetStreamError;
 pub use log::LogError;
 pub use monitor_http::MonitorError;

@@ -16,9 +16,7 @@ use server_core::{AccountEntry, ServerView, Settings, WebsocketSettings};
 
 use crate::accounts::Accounts;
 use crate::client_port::ClientPort;
-use crate::identity::{
-    API_LEVEL, COMPILER, EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity,
-};
+use crate::identity::{API_LEVEL, COMPILER, EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
 
 /// The time to authenticate when none is configured.
 const AUTH_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
@@ -285,7 +283,7 @@ fn info(
         server_name: identity.name.clone(),
         version: EMULATED_VERSION.to_owned(),
         proto: 1,
-        git_commit: GIT_COMMIT.to_owned(),
+        git_commit: identity.git_commit.to_owned(),
         go: COMPILER.to_owned(),
         host: address.host.clone(),
         port: address.port,

@@ -74,7 +74,7 @@ fn a_fault_in_a_connection_costs_that_connection_and_is_counted() {
     let nothing = ConfigInputs { read_file: &|_| Err(std::io::ErrorKind::NotFound.into()), environment: &|_| None };
     let config = b"listen: \"127.0.0.1:-1\"\nhttp: \"127.0.0.1:-1\"\nlog_file: \"/dev/null\"";
     let loaded = options::load_text("test.conf", config, nothing).expect("valid");
-    let server = Server::start(Start { loaded, file: None, reload: None }).expect("started");
+    let server = Server::start(Start { loaded, file: None, reload: None, git_commit: "" }).expect("started");
     let mut others: Vec<Client> = (0..4).map(|_| Client::connect(&server)).collect();
     others[0].send("SUB a 1\r\n");
     others.iter_mut().for_each(Client::ping);

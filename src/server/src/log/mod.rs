@@ -25,7 +25,7 @@ use line::{LineStyle, Severity};
 use output::Output;
 use writer::{Entry, Writer};
 
-use crate::identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
+use crate::identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION, Identity};
 
 /// The target of events that end the server.
 pub(crate) const FATAL: &str = "fatal";
@@ -140,7 +140,7 @@ pub(crate) fn flush() {
 pub(crate) fn banner(identity: &Identity, file: Option<&Path>, digest: &str) {
     tracing::info!("Starting nats-server");
     tracing::info!("  Version:  {EMULATED_VERSION} ({IMPLEMENTATION} {IMPLEMENTATION_VERSION})");
-    tracing::info!("  Git:      [{}]", if GIT_COMMIT.is_empty() { "not set" } else { GIT_COMMIT });
+    tracing::info!("  Git:      [{}]", if identity.git_commit.is_empty() { "not set" } else { identity.git_commit });
     tracing::info!("  Name:     {}", identity.name);
     tracing::info!("  ID:       {}", identity.id);
     if let Some(file) = file {

@@ -6,7 +6,7 @@ use monitor_api::{
 };
 
 use super::Reports;
-use crate::identity::{GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+use crate::identity::{IMPLEMENTATION, IMPLEMENTATION_VERSION};
 
 impl Reports {
     /// The heartbeat, under the given server block.
@@ -35,7 +35,7 @@ impl Reports {
                 implementation: IMPLEMENTATION.to_owned(),
                 implementation_version: IMPLEMENTATION_VERSION.to_owned(),
                 drained: self.shared.published.is_drained(),
-                git_commit: GIT_COMMIT.to_owned(),
+                git_commit: self.identity.git_commit.to_owned(),
             },
         };
         StatszMessage { server, statsz }

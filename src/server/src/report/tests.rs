@@ -55,7 +55,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
     let loaded = loaded(text);
     let options = Arc::new(loaded.options.clone());
     let clock = Clock::real();
-    let identity = Identity::new(Some("unit"), clock.wall());
+    let identity = Identity::new(Some("unit"), clock.wall(), "");
     let address = ClientAddress { host: "127.0.0.1".to_owned(), port: 4222, websocket_port: 0, mqtt_port: 0 };
     let view = build_view(&options, &identity, &address, &mut Accounts::default(), &Arc::default(), clock.wall())
         .expect("accounts that fit together");

@@ -15,7 +15,7 @@ use server_core::ServerView;
 use super::accountz::system_account;
 use super::{Configured, Reports};
 use crate::client_port::ClientPort;
-use crate::identity::{COMPILER, EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+use crate::identity::{COMPILER, EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 
 /// Optional features of JetStream that configurations may name, and whether they are on by themselves.
 ///
@@ -59,7 +59,7 @@ impl Reports {
             server_name: self.identity.name.clone(),
             version: EMULATED_VERSION.to_owned(),
             proto: 1,
-            git_commit: GIT_COMMIT.to_owned(),
+            git_commit: self.identity.git_commit.to_owned(),
             toolchain: COMPILER.to_owned(),
         }
     }
