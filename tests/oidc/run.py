@@ -139,6 +139,7 @@ class Pods(Server):
             }}
             authorization {{ timeout: 50, oidc: [{{ issuer: "{KUBERNETES}", audience: nats, jwks_file: "{self.keys_file}", rules: [
               {{ claims {{ sub: "system:serviceaccount:audit:default" }}, account: AUDIT }}
+              {{ claims {{ "kubernetes.io.namespace": batch }}, account: AUDIT, limits {{ max_connections: 1, msgs_per_second: 100 }} }}
               {{ claims {{ "kubernetes.io.namespace": {namespaces} }}, account: SHOP, permissions {{
                 publish: ["pods.{own}", "$ROLE.consume.ORDERS.{own}", "$SYS.REQ.USER.INFO"]
               }} }}
@@ -195,9 +196,19 @@ def service_accounts_use_every_port(workspace):
     local.publish("pods.edge")
     assert audit.receive().subject == "pods.edge"
 
-    assert_refused(server, token(name="a.b"), "rule 2 has a template for a claim that is empty or contains a dot")
+    assert_refused(server, token(name="a.b"), "rule 3 has a template for a claim that is empty or contains a dot")
     assert 'claim "kubernetes.io.serviceaccount.name"' in server.log()
     assert response(server, user=token()).startswith("-ERR")
+
+    # Each subject is one user, whichever token it has.
+    limited = server.nats(auth_token=token("batch", "one"))
+    assert "maximum" in response(server, auth_token=token("batch", "one")).lower()
+    assert response(server, auth_token=token("batch", "two")) == "PONG"
+    begin = time.monotonic()
+    for _ in range(130):
+        limited.publish("batch")
+    limited.flush()
+    assert time.monotonic() - begin > 0.2
 
     large = token(groups=[f"group-{number}" for number in range(400)])
     assert "raise max_control_line" in response(server, auth_token=large)
@@ -222,8 +233,12 @@ def service_accounts_use_every_port(workspace):
     for text in [server.log(), leaf.log(), json.dumps(reports), *(event.payload.decode() for event in events.early)]:
         assert TOKEN_START not in text, text[max(text.index(TOKEN_START) - 300, 0) :][:400]
 
+    server.stop()
+    command = [program("NATS_RS_BIN"), "store", "prepare-for-go", server.directory, "--config", server.config_file, "--dry-run"]
+    assert "nats-server rejects authorization.oidc" in subprocess.run(command, capture_output=True, text=True).stderr
+
     # The retained message is kept although its user is not in the configuration.
-    server.restart()
+    server.start()
     device, next_event = server.mqtt(token(name="other"))
     assert next_event() == "Success"
     device.subscribe("pods/#")

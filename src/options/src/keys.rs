@@ -91,6 +91,7 @@ impl Keys {
         self.add("authorization.auth_callout", auth::CALLOUT);
         self.add("authorization.oidc[]", crate::oidc::ISSUER);
         self.add("authorization.oidc[].rules[]", crate::oidc::RULE);
+        self.add("authorization.oidc[].rules[].limits", user_limits::FIELDS);
         self.add_permissions("authorization.oidc[].rules[].permissions");
     }
 

@@ -6,7 +6,7 @@ use conf::{ConfEntry, Position, Value, ValueKind};
 use crate::field::{Field, FieldKind};
 use crate::options::Options;
 use crate::reader::Reader;
-use crate::{auth, permissions, tls};
+use crate::{auth, permissions, tls, user_limits};
 
 const URL_RULE: &str = "must start with https://, or with http:// for localhost";
 
@@ -77,6 +77,14 @@ pub(crate) const RULE: &[Field<OidcRule>] = &[
             r.takes_templates = true;
             rule.permissions = permissions::read(e, r);
             r.takes_templates = false;
+        },
+    ),
+    Field::new(
+        &["limits"],
+        FieldKind::Map,
+        "Rates and connections of each subject on each server (none).",
+        |rule, e, r| {
+            rule.limits = user_limits::read(e, r);
         },
     ),
     Field::new(&["allowed_connection_types"], FieldKind::Texts, "As for a user (all).", |rule, e, r| {

@@ -133,10 +133,6 @@ pub struct OidcUser {
 }
 
 impl OidcUser {
-    pub fn issuer(&self) -> &str {
-        self.claims.issuer()
-    }
-
     /// Unique only among the users of its issuer.
     pub fn subject(&self) -> &str {
         self.claims.subject()
@@ -282,6 +278,7 @@ impl Authenticator {
             came_by_proxy,
             entry: None,
             jwt_user: None,
+            limited: rule.config.limits.of_user(&format!("oidc {}", issuer.name), claims.subject()),
         }))
     }
 

@@ -10,6 +10,7 @@ use crate::error::PermissionError;
 use crate::operator::template::{SUBJECTS_MAX, expand_pattern};
 use crate::permissions::{Permissions, PermissionsConfig, Role, SubjectRule};
 use crate::user::ConnectionType;
+use crate::user_limits::UserLimits;
 
 /// An element of `rules`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,6 +22,8 @@ pub struct OidcRule {
     pub permissions: Option<PermissionsConfig>,
     /// Empty allows every type.
     pub allowed_connection_types: Vec<ConnectionType>,
+    /// For each subject.
+    pub limits: UserLimits,
 }
 
 impl Default for OidcRule {
@@ -30,6 +33,7 @@ impl Default for OidcRule {
             account: AccountName::new(AccountName::GLOBAL),
             permissions: None,
             allowed_connection_types: Vec::new(),
+            limits: UserLimits::default(),
         }
     }
 }
