@@ -16,6 +16,7 @@ mod memory;
 mod monitoring;
 mod operator;
 mod queues;
+mod rates;
 mod scripts;
 mod starting;
 mod store;

@@ -138,6 +138,15 @@ fn damaged_server() -> Server {
     server
 }
 
+fn add_rate_limited(metrics: &mut Metrics) {
+    let config = "http: 127.0.0.1:@HTTP_PORT@\nauthorization { users: [{ user: u, password: u, limits { msgs_per_second: 2 } }] }";
+    let server = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+    let mut client = Client::connect(server.address(), "u").unwrap();
+    client.send("PUB a 0\r\n\r\n".repeat(1000)).unwrap();
+    add_running(metrics, &server, "natsrs_rate_limited_connections");
+    add_running(metrics, &server, "natsrs_rate_wait_seconds");
+}
+
 /// The start that a metric shares with the others of its section.
 fn prefix(name: &str) -> &str {
     let words = if name.starts_with("natsrs_") { 1 } else { 2 };
@@ -169,6 +178,7 @@ fn sections(metrics: &Metrics) -> String {
 fn the_metrics_reference_is_current() {
     let mut metrics = Metrics::new();
     add_recorded(&mut metrics);
+    add_rate_limited(&mut metrics);
     add_running(&mut metrics, &damaged_server(), "natsrs_stream_lost_messages");
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     add_running(&mut metrics, cluster.server(0), "natsrs_replica_lag_bytes");

@@ -78,6 +78,25 @@ fn a_response_may_have_roles() -> Result<()> {
 }
 
 #[test]
+fn the_tags_of_a_response_limit_the_user_that_it_names() -> Result<()> {
+    let [issuer] = account_keys();
+    let server = start(OURS, &config(&issuer, 60, ""))?;
+    let mut service =
+        Service::new(Client::begin(&server, None, json!({"user": "AUTH", "pass": "p"}))?.accepted()?, None)?;
+    let mut login = |name: &str, tag: &str| {
+        let client = Client::begin(&server, None, json!({"auth_token": "t"}))?;
+        let claims = json!({"aud": "APP", "name": name, "tags": [tag]});
+        service.respond(|request| response(request, (&issuer, json!({})), (&issuer, claims))).map(|_| client)
+    };
+    let _open = ["ann", "bob", "", ""].map(|name| login(name, "max_connections:1").unwrap().accepted().unwrap());
+    assert!(login("ann", "max_connections:1")?.line()?.contains("maximum account active connections"));
+    assert_eq!(login("eve", "msgs_per_second:many")?.line()?, REJECTED);
+    login("eve", "bytes_per_second:1")?.accepted()?.publish("a", &[0; 100])?;
+    server.wait_for_log("a tag of the user has an invalid limit")?;
+    server.wait_for_log("the user's bytes_per_second of 1")
+}
+
+#[test]
 fn only_the_right_response_is_accepted() {
     on_both(|implementation| {
         let [issuer, forger] = account_keys();

@@ -6,6 +6,7 @@ mod client;
 mod commands;
 mod imports;
 mod logins;
+mod rates;
 mod resolvers;
 mod role_subjects;
 mod roles;

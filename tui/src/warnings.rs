@@ -48,6 +48,7 @@ pub(crate) fn find(board: &Board, link: &Link, interval: Duration, now: Moment) 
     find_diagnosed(board, &mut found);
     find_closed(board, &mut found);
     find_pending(board, &mut found);
+    find_rate_limited(board, &mut found);
     if board.servers.taken.is_some_and(|taken| now.since(taken) < SERVERS_AGE_MAX) {
         find_silent(board, &mut found);
     }
@@ -155,6 +156,18 @@ fn find_pending(board: &Board, found: &mut Vec<Warning>) {
         );
         found.push(if percent >= PENDING_CRITICAL_PERCENT { critical(text) } else { warning(text) });
     }
+}
+
+fn find_rate_limited(board: &Board, found: &mut Vec<Warning>) {
+    let mut waiting = board.rows.iter().map(|row| &row.connection).filter(|connection| connection.is_rate_limited);
+    let Some(first) = waiting.next() else { return };
+    let user = if first.client.user.is_empty() { String::new() } else { format!(" of user {:?}", first.client.user) };
+    let others = match waiting.count() {
+        0 => String::new(),
+        count => format!(", like {count} more"),
+    };
+    let name = named(&first.client.name);
+    found.push(warning(format!("connection {}{name}{user} waits for a rate limit{others}", first.cid)));
 }
 
 fn named(name: &str) -> String {

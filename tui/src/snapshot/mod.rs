@@ -390,6 +390,10 @@ struct ConnectionSnapshot {
     #[serde(skip_serializing_if = "Option::is_none")]
     subscriptions_list: Option<Vec<String>>,
     pending_bytes: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rate_wait_ms: Option<u64>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    rate_limited: bool,
     #[serde(flatten)]
     traffic: TrafficSnapshot,
     rates: Option<RatesSnapshot>,
@@ -520,6 +524,8 @@ fn connection_snapshot(app: &App, row: &Row) -> ConnectionSnapshot {
         subscriptions: connection.subscriptions,
         subscriptions_list: app.query().has_subscriptions.then(|| connection.subjects.clone()),
         pending_bytes: connection.pending_bytes,
+        rate_wait_ms: u64::try_from(connection.rate_wait.as_millis()).ok().filter(|millis| *millis > 0),
+        rate_limited: connection.is_rate_limited,
         traffic: connection.traffic.into(),
         rates: row.rates.map(Into::into),
         rtt_ns: connection.rtt.and_then(|rtt| u64::try_from(rtt.as_nanos()).ok()),
