@@ -75,18 +75,23 @@ impl Diagnoser {
 /// # Errors
 /// `/varz` cannot be read. Any other report that is missing becomes a finding.
 pub async fn observe_port(source: &HttpSource) -> Result<Observation, Error> {
-    let varz: Varz = source.get("/varz").await?;
+    let varz: Varz = source.get("/varz?symptoms=1").await?;
+    let closed = match varz.symptoms {
+        Some(_) => Ok(None),
+        None => source.get("/connz?state=closed&sort=stop&auth=1").await.map(Some),
+    };
     let path = format!("{}&disk=1", jsz_path(&AssetDepth::Consumers.options().unwrap_or_default()));
     let jsz = source.get::<Jsz>(&path).await;
     let health = source.get_whatever_status::<Healthz>("/healthz?details=1").await;
     let leafz = source.get::<Leafz>("/leafz").await;
-    let errors = [jsz.as_ref().err(), health.as_ref().err(), leafz.as_ref().err()];
+    let errors = [jsz.as_ref().err(), health.as_ref().err(), leafz.as_ref().err(), closed.as_ref().err()];
     let reports = ServerReports {
         info: ServerInfo { name: varz.identity.server_name.clone(), ..ServerInfo::default() },
         unread: errors.into_iter().flatten().map(ToString::to_string).collect(),
         varz: Some(varz),
         health: health.ok(),
         leafz: leafz.ok(),
+        closed: closed.ok().flatten(),
         jsz: jsz.ok(),
         ..ServerReports::default()
     };

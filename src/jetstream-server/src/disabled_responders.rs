@@ -42,7 +42,7 @@ impl InternalReceiver for DisabledResponder {
             return;
         }
         if self.is_for_all || api::route(&self.context, None, batch, message) {
-            self.context.requests.push(None, message);
+            self.context.enqueue(None, message);
         }
     }
 

@@ -32,6 +32,7 @@ mod settings;
 mod stored_subjects;
 mod stream_owner;
 mod switch;
+mod symptoms;
 mod targets;
 mod thread_plan;
 mod timers;

@@ -69,7 +69,7 @@ impl JsReceiver {
     fn take_request(&self, batch: &mut Batch, message: &InternalDelivery<'_>) {
         let (account, context) = (&self.account, &*self.context);
         if api::route(context, Some(account), batch, message) && !account.take_traffic(batch, message) {
-            context.requests.push(Some(account), message);
+            context.enqueue(Some(account), message);
         }
     }
 
@@ -86,7 +86,7 @@ impl JsReceiver {
     /// Lets whoever waits for an answer be told that nobody is there.
     fn report_no_listener(&self, message: &InternalDelivery<'_>) {
         if !message.reply.is_empty() && message.others == OtherReceivers::None {
-            self.context.requests.push(Some(&self.account), message);
+            self.context.enqueue(Some(&self.account), message);
         }
     }
 }

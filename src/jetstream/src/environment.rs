@@ -80,6 +80,9 @@ pub trait Environment {
 
     /// Counts a batch that is over.
     fn close_batch(&self, _kind: BatchKind) {}
+
+    /// Counts something that the stream rejects, drops or repeats.
+    fn record(&self, _occurrence: crate::Occurrence<'_>) {}
 }
 
 /// The bytes with which a stream counts against the limits of its account and its server.

@@ -14,6 +14,7 @@ mod input;
 mod instant_log;
 mod log_clock;
 mod mistake;
+mod occurrence;
 mod outputs;
 mod stream;
 
@@ -24,6 +25,7 @@ pub use consumer::{
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
 pub use log_clock::LogClock;
+pub use occurrence::Occurrence;
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,

@@ -42,6 +42,7 @@ mod server_info;
 pub mod server_subject;
 mod service_latency;
 mod subsz;
+mod symptom;
 mod traffic;
 mod varz;
 
@@ -95,6 +96,10 @@ pub use server_event::{
 pub use server_info::{ClientConnection, ClientCredentials, ClientInfo, ServerId, ServerInfo};
 pub use service_latency::{LatencyStatus, RemoteLatency, ServiceLatency};
 pub use subsz::{SublistCounts, SublistStats, SubscriptionInfo, Subsz, SubszOptions, SubszSource, subsz};
+pub use symptom::{
+    NextReport, RecentCount, Symptom, SymptomCount, SymptomHistory, SymptomReport, Threshold, VarzOptions,
+    shown_subject, without_quoted,
+};
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
 pub use varz::{
     ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, LeafnodeVarz, MqttRefusals, MqttVarz, OcspCacheVarz,

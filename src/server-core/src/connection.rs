@@ -228,6 +228,9 @@ pub struct Connection {
     pub reply_permits: Mutex<Option<Box<ReplyPermits>>>,
     /// Whether there are such rights, to keep the lock out of the way of those who have none.
     pub has_reply_permits: AtomicBool,
+    /// Where [`Self::record`] counts; `None` for the connections of the server itself.
+    pub symptoms: Option<Arc<crate::Symptoms>>,
+    pub(crate) is_end_recorded: AtomicBool,
     details: Mutex<ConnectionDetails>,
     trace_log: OnceLock<TraceLog>,
     translator: OnceLock<Arc<dyn Translator>>,
@@ -271,6 +274,8 @@ impl Connection {
             permissions: ArcSwapOption::empty(),
             reply_permits: Mutex::new(None),
             has_reply_permits: AtomicBool::new(false),
+            symptoms: None,
+            is_end_recorded: AtomicBool::new(false),
             details: Mutex::new(ConnectionDetails::default()),
             trace_log: OnceLock::new(),
             translator: OnceLock::new(),

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
+use monitor_api::Symptom;
 use protocol::{MessageHead, MessageHeads, Word};
 use subject::overlap::matches_filter;
 
@@ -105,6 +106,7 @@ impl<'a> Publisher<'a> {
             return false;
         }
         if self.no_stall {
+            connection.record(Symptom::SlowConsumerSkipped, batch.now.mono, || "its queue is full".to_owned());
             return true;
         }
         let stall = if pending >= connection.outbound.pending_max() { Stall::Long } else { Stall::Short };

@@ -27,6 +27,7 @@ mod run;
 mod session;
 mod shares;
 mod subscription;
+mod symptoms;
 mod trace;
 mod translator;
 mod view;
@@ -64,10 +65,12 @@ pub use peer::{
 pub use publish_internal::{publish_all, publish_internal};
 pub use remote_latency::join_remote_latency;
 pub use session::{
-    Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, closed_reason_of, expiry_error,
+    Admission, ClientSession, CookieCredentials, Greeting, LogLine, SessionOutput, asks_for_websocket,
+    closed_reason_of, expiry_error,
 };
 pub use shares::{Share, Shares};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
+pub use symptoms::Symptoms;
 pub use trace::{StreamVerdict, Trace};
 pub use translator::{Offer, Recipient, Translator};
 pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings, WebsocketSettings};

@@ -198,6 +198,7 @@ pub struct Published {
     is_drained: AtomicBool,
     /// Counters of the whole server.
     pub counters: ServerCounters,
+    pub symptoms: Arc<crate::Symptoms>,
     /// What events begin with.
     pub event_source: Arc<EventSource>,
     /// Set while this server replicates JetStream.
@@ -214,6 +215,7 @@ impl Published {
             generation: AtomicU64::new(1),
             is_drained: AtomicBool::new(false),
             counters: ServerCounters::default(),
+            symptoms: Arc::default(),
             event_source: Arc::default(),
             replication_host: parking_lot::Mutex::default(),
             hub_state: crate::HubStateCell::default(),

@@ -10,6 +10,7 @@ mod forwarding;
 mod gateway;
 mod input_buffer;
 mod leafnode;
+mod losses;
 mod permission;
 mod probation;
 mod probe;

@@ -37,6 +37,8 @@ pub struct PeerRecord {
 pub struct Peering {
     state: Mutex<State>,
     problems: Mutex<BTreeMap<String, Moment>>,
+    /// The lock is a leaf.
+    pub(crate) losses: Mutex<crate::losses::Losses>,
     /// The accounts of this server, and those that only other servers have.
     pub accounts: Arc<AccountDirectory>,
     wake: Box<dyn Fn() + Send + Sync>,
@@ -66,7 +68,7 @@ impl Peering {
     ) -> Self {
         let state =
             Mutex::new(State { topology: Topology::new(Arc::new(settings), rng), connections: BTreeMap::new() });
-        Self { state, problems: Mutex::default(), accounts, wake: Box::new(wake) }
+        Self { state, problems: Mutex::default(), losses: Mutex::default(), accounts, wake: Box::new(wake) }
     }
 
     /// Takes over a new configuration, after its view has been published.

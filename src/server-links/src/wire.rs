@@ -6,12 +6,14 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use clock::Moment;
+use monitor_api::{Symptom, without_quoted};
 use options::Compression;
 use protocol::{ClosedReason, PeerGrammar, PeerInfo, ServerError};
 use server_core::{Batch, Connection, LogLine, PeerTraits, Ping, Published, ServerView, SessionOutput, wire_trace};
 
 use crate::compression::Level;
 use crate::exchange::Exchange;
+use crate::losses::Established;
 use crate::probation::Probation;
 use crate::s2::Compressor;
 use crate::settings::{PROTOCOL, PeerSettings, PortKind, PortSettings};
@@ -152,6 +154,8 @@ pub(crate) struct Wire {
     pub(crate) exchange: Option<Exchange>,
     /// Whether both servers have accepted the connection.
     pub(crate) is_confirmed: bool,
+    /// Set when the connection is confirmed.
+    pub(crate) established: Option<Established>,
     /// Whether the session takes no bytes: it waits for the shell, or is closed.
     pub(crate) is_paused: bool,
     pub(crate) outputs: VecDeque<SessionOutput>,
@@ -194,6 +198,12 @@ impl Wire {
         self.timers.pings_out += 1;
         self.timers.ping_sent = batch.now.mono;
         self.timers.last_ping = self.exchange.as_ref().map(|exchange| exchange.peer.ping());
+    }
+
+    /// Logs and counts an error after which the connection stays open.
+    pub(crate) fn report(&mut self, batch: &Batch, text: String) {
+        self.connection.record(Symptom::LinkError, batch.now.mono, || without_quoted(&text));
+        self.log(LogLine::Error(text));
     }
 
     pub(crate) fn log(&mut self, line: LogLine) {
@@ -313,6 +323,8 @@ impl Wire {
     /// Ends the handshake: both servers have accepted the connection.
     pub(crate) fn confirm(&mut self, now: Moment, info: &Arc<PeerInfo>, logged: String) {
         self.is_confirmed = true;
+        let name = if info.server_name.is_empty() { &info.server_id } else { &info.server_name }.clone();
+        self.established = Some(Established { kind: self.kind, name, id: info.server_id.clone(), since: now });
         self.measure_rtt(now);
         self.timers.handshake_until = None;
         self.timers.ping_at = Some(now + FIRST_PING_MAX.min(self.ping_interval()));

@@ -9,6 +9,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use clock::Moment;
+use monitor_api::Symptom;
 use protocol::{ClosedReason, ServerError};
 use server_core::{
     Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, QueueEnd, SessionOutput, Stall, SubscriptionRef,
@@ -165,6 +166,7 @@ impl Driver {
                 ClosedReason::InternalClient
             }
         };
+        self.record_closed(reason);
         let mut subscriptions = Vec::new();
         let farewell = {
             let farewell = pin!(self.take_leave(reason, &mut subscriptions));
@@ -370,6 +372,9 @@ impl Driver {
         // A server learns only now that its certificate was rejected.
         let line = if self.session.peer().is_some() { LogLine::Error } else { LogLine::Debug };
         self.log(&line(format!("TLS error: {error}")));
+        if self.session.peer().is_some() {
+            self.record_end(Symptom::LinkRefused, format_args!("TLS error: {error}"));
+        }
         ClosedReason::ReadError
     }
 
@@ -491,11 +496,13 @@ impl Driver {
         }
         if let Some(index) = self.connection.kind.peer_index() {
             self.context.shared.published.counters.slow_peers[index].fetch_add(1, ordering);
+            self.connection.record(Symptom::SlowLink, self.now(), || exceeded.to_string());
             return self.log(&LogLine::Error(format!(
                 "Slow Consumer Detected: {exceeded}; the other server reads too slowly; check its load and the network ({})",
                 self.connection.kind.name()
             )));
         }
+        self.record_end(Symptom::SlowConsumer, exceeded);
         let state = if self.is_slow_consumer { "State" } else { "Detected" };
         tracing::info!("{} - Slow Consumer {state}: {exceeded}", self.label());
     }

@@ -543,7 +543,9 @@ impl Hub {
     /// Forgets replies across accounts that are overdue, reports those that were measured, and drops unused accounts.
     fn sweep(&mut self, batch: &mut Batch) {
         self.shared.tls.report_refused();
-        self.shared.newcomers.report();
+        self.shared.newcomers.report(&self.shared.published.symptoms, self.shared.clock.mono());
+        self.shared.published.symptoms.make_room(self.shared.clock.mono());
+        self.shared.events.record_dropped(&self.shared.published.symptoms, self.shared.clock.mono());
         self.shared.tls.renew_staples(&self.commands);
         let diskless = disk::Diskless::begin();
         batch.begin(self.shared.clock.now());
@@ -551,10 +553,12 @@ impl Hub {
         let view = published.view();
         for account in self.accounts.iter() {
             sweep_replies(batch, &published.counters, &view, account);
-            crate::withheld::report(account, &published.counters);
+            crate::withheld::report(account, published, batch.now.mono);
         }
         for problem in self.shared.mqtt.sweep(batch) {
             tracing::error!("{problem}");
+            let example = || monitor_api::without_quoted(&problem);
+            published.symptoms.record(monitor_api::Symptom::MqttNotStored, "", batch.now.mono, example);
         }
         batch.flush();
         drop(diskless);

@@ -32,6 +32,7 @@ mod resolver;
 mod session;
 mod signal;
 mod socket_link;
+mod symptoms;
 #[cfg(test)]
 mod tests;
 mod tls;

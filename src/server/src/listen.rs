@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use disk::{Disk, RealDisk};
+use monitor_api::Symptom;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::connection::Accepted;
@@ -173,6 +174,13 @@ pub(crate) async fn accept(
         match accepted {
             Ok((socket, remote)) if context.shared.published.view().info.jetstream && is_for_stores(&socket) => {
                 tracing::error!("Rejected {remote}: JetStream needs the remaining open files");
+                let example = || format!("client at {remote}: JetStream needs the remaining open files");
+                context.shared.published.symptoms.record(
+                    Symptom::NoFileDescriptors,
+                    "",
+                    context.shared.clock.mono(),
+                    example,
+                );
                 drop(socket);
                 // Each costs a line of the log.
                 tokio::time::sleep(PAUSE_MIN).await;
@@ -183,6 +191,7 @@ pub(crate) async fn accept(
             }
             Err(error) => {
                 tracing::error!("Temporary Client Accept Error ({error}), sleeping {}ms", pause.as_millis());
+                crate::symptoms::record_accept_error(&context.shared, &error);
                 tokio::time::sleep(pause).await;
                 pause = (pause * 2).min(PAUSE_MAX);
             }

@@ -61,6 +61,17 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
     };
     if let Some(service) = &service {
         tracing::warn!("{} - Auth callout in account {service}: {error}", ClientLabel(connection));
+        match &error {
+            // The service works, so the session counts a failed login.
+            CalloutError::Rejected(_) | CalloutError::User(_) => {}
+            CalloutError::Timeout
+            | CalloutError::Encryption
+            | CalloutError::Token(_)
+            | CalloutError::OtherUser
+            | CalloutError::OtherServer
+            | CalloutError::Expired
+            | CalloutError::Issuer => driver.record_end(monitor_api::Symptom::CalloutUnanswered, &error),
+        }
         shared.events.callout_failed(&mut context.batch.borrow_mut(), shared, connection, service, &error);
     }
     // Reports have a reason of their own for a missing proxy, and count accounts that are not pinned.

@@ -6,9 +6,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use clock::Moment;
+use monitor_api::Symptom;
 use parking_lot::Mutex;
 use protocol::{ClosedReason, ServerError};
-use server_core::{Connection, ConnectionCommand, ConnectionId, ConnectionKind};
+use server_core::{Connection, ConnectionCommand, ConnectionId, ConnectionKind, Symptoms};
 
 /// What one is reckoned at, beside what it has sent.
 const EACH_BYTES: usize = 16 * 1024;
@@ -111,11 +113,12 @@ impl Newcomers {
     }
 
     /// Tells the log how many were closed since the last time.
-    pub(crate) fn report(&self) {
+    pub(crate) fn report(&self, symptoms: &Symptoms, now: Moment) {
         let total = self.closed_total();
         let closed = total - self.closed_told.swap(total, Ordering::Relaxed);
         if closed > 0 {
             tracing::warn!("Closed {closed} unauthenticated connections to make room for others");
+            symptoms.record_many(Symptom::CrowdedOut, "", closed, now, || format!("{closed} connections"));
         }
     }
 }

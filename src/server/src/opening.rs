@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use clock::Moment;
+use monitor_api::Symptom;
 use options::HandshakeFirst;
 use protocol::{ClosedReason, ProxyDecoded, ProxySource, ServerError, decode_proxy};
 use server_core::{ConnectionCommand, Greeting, LogLine};
@@ -22,6 +23,9 @@ const PROXY_SIGN_BYTES: usize = 6;
 
 /// The first byte of every TLS connection: a record that is part of a handshake.
 const HANDSHAKE_RECORD: u8 = 0x16;
+
+/// How NATS clients, servers and MQTT clients begin. Anything else on a port with TLS is a probe or a scanner.
+const STARTS_WITHOUT_TLS: [&[u8]; 3] = [b"CONNECT {", b"INFO {", &[0x10]];
 
 impl Driver {
     /// Brings the connection to where the client may say CONNECT.
@@ -186,6 +190,7 @@ impl Driver {
     async fn read_proxy_header(&mut self, mut ahead: Vec<u8>) -> Result<Vec<u8>, ClosedReason> {
         let until = self.now() + PROXY_TIMEOUT;
         if !self.fill(&mut ahead, PROXY_SIGN_BYTES, until).await? {
+            self.record_end(Symptom::Probe, "it has sent no PROXY protocol header");
             return Err(self.proxy_failed("it did not come in time"));
         }
         if !ahead.starts_with(b"PROXY ") && !ahead.starts_with(b"\r\n\r\n\0\r") {
@@ -213,6 +218,7 @@ impl Driver {
 
     fn proxy_failed(&self, why: &str) -> ClosedReason {
         tracing::warn!("Error reading PROXY protocol header from {}: {why}", self.connection.remote);
+        self.record_end(Symptom::ProxyHeaderInvalid, monitor_api::without_quoted(why));
         ClosedReason::ProtocolViolation
     }
 
@@ -239,6 +245,7 @@ impl Driver {
     ) -> Result<Vec<u8>, ClosedReason> {
         let start = self.now();
         if !tls.allows_handshake(start) {
+            self.record_end(Symptom::TlsRateLimit, ServerError::ConnectionThrottling);
             let reason = ClosedReason::MaxConnectionsExceeded;
             self.connection.send(ConnectionCommand::Refuse(ServerError::ConnectionThrottling, reason));
             self.take_mail().await?;
@@ -279,9 +286,13 @@ impl Driver {
         loop {
             if ahead.is_empty() && !self.fill(&mut ahead, 1, until).await? {
                 self.log(&LogLine::Error("TLS handshake timeout".to_owned()));
+                self.record_end(Symptom::TlsTimeout, "TLS handshake timeout");
                 return Err(ClosedReason::TlsHandshakeError);
             }
             if std::mem::take(&mut is_first) && ahead.first() != Some(&HANDSHAKE_RECORD) {
+                if !STARTS_WITHOUT_TLS.iter().any(|start| ahead.starts_with(start)) {
+                    self.record_end(Symptom::Probe, "it did not begin with TLS");
+                }
                 return Err(self.handshake_failed("first record does not look like a TLS handshake"));
             }
             match self.take_records(&mut ahead, &mut plain) {
@@ -310,6 +321,8 @@ impl Driver {
     fn handshake_failed(&self, why: &str) -> ClosedReason {
         let remedy = self.session.peer().map_or("", |_| "; check the tls blocks and certificates of both servers");
         self.log(&LogLine::Error(format!("TLS handshake error: {why}{remedy}")));
+        let symptom = if self.session.peer().is_some() { Symptom::LinkRefused } else { Symptom::TlsFailed };
+        self.record_end(symptom, format_args!("TLS handshake error: {why}"));
         ClosedReason::TlsHandshakeError
     }
 

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use monitor_api::Symptom;
 use options::{ChangeKind, Loaded, Options, Port, ReloadPlan};
 use protocol::{ClosedReason, ServerError};
 use server_core::{ConnectionCommand, install_services};
@@ -19,8 +20,16 @@ impl Hub {
     pub(crate) fn handle_reload(&mut self, answer: oneshot::Sender<Result<(), String>>) {
         let digest = match self.reload() {
             Ok(digest) => digest,
-            Err(error) => return drop(answer.send(Err(error))),
+            Err(error) => {
+                self.shared
+                    .published
+                    .symptoms
+                    .record(Symptom::ReloadRejected, "", self.shared.clock.mono(), || error.clone());
+                return drop(answer.send(Err(error)));
+            }
         };
+        self.shared.published.symptoms.resolve(Symptom::ReloadRejected);
+        self.shared.published.symptoms.resolve(Symptom::TlsFilesRejected);
         let report = move || {
             tracing::info!("Reloaded server configuration ({digest})");
             drop(answer.send(Ok(())));

@@ -78,6 +78,7 @@ impl Session {
                 Connection::new(arrival.id, kind, arrival.remote, now.wall, Outbound::new(link, pending_max));
             connection.connection_type = types[usize::from(arrival.is_websocket)];
             connection.forwarded_for = arrival.forwarded_for;
+            connection.symptoms = Some(Arc::clone(&shared.published.symptoms));
             connection.set_trace_log(log_trace);
             Arc::new(connection)
         };

@@ -2,12 +2,16 @@
 
 use std::sync::atomic::Ordering;
 
-use server_core::{AccountState, ServerCounters, Withheld};
+use clock::Moment;
+use monitor_api::{Symptom, shown_subject};
+use server_core::{AccountState, Published, Withheld};
 
 /// Logs and counts those of an account since the last call.
-pub(crate) fn report(account: &AccountState, counters: &ServerCounters) {
+pub(crate) fn report(account: &AccountState, published: &Published, now: Moment) {
     let Some(Withheld { count, server, subject }) = account.take_withheld() else { return };
-    counters.withheld_messages.fetch_add(count, Ordering::Relaxed);
+    published.counters.withheld_messages.fetch_add(count, Ordering::Relaxed);
+    let example = || format!("for the server {server:?} on {}", shown_subject(subject.as_bytes()));
+    published.symptoms.record_many(Symptom::Withheld, account.name.as_str(), count, now, example);
     tracing::warn!(
         "Withheld {count} responses, deliveries or republished messages of account {} from servers that could execute them as \
          requests; the first was for {server:?} on {subject:?}",

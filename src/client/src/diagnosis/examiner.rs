@@ -243,8 +243,9 @@ pub(crate) async fn report<T: DeserializeOwned>(
 
 async fn query(connection: &Connection, server: &mut ServerReports, detail: Detail) {
     let (info, details) = (server.info.clone(), HealthzOptions { details: true, ..HealthzOptions::default() });
+    let wanted = monitor_api::VarzOptions { symptoms: detail == Detail::All };
     let (varz, health, leafz, ()) = tokio::join!(
-        report(connection, &info, ServerRequest::Varz, &NoOptions {}),
+        report(connection, &info, ServerRequest::Varz, &wanted),
         report(connection, &info, ServerRequest::Healthz, &details),
         report(connection, &info, ServerRequest::Leafz, &NoOptions {}),
         survey(connection, server, detail),
@@ -252,6 +253,10 @@ async fn query(connection: &Connection, server: &mut ServerReports, detail: Deta
     server.varz = varz.map_err(|reason| server.unread.push(reason)).ok();
     server.health = health.map_err(|reason| server.unread.push(reason)).ok();
     server.leafz = leafz.map_err(|reason| server.unread.push(reason)).ok();
+    if wanted.symptoms && server.varz.as_ref().is_some_and(|varz| varz.symptoms.is_none()) {
+        let closed = report(connection, &info, ServerRequest::Connz, &super::symptoms::closed_options()).await;
+        server.closed = closed.map_err(|reason| server.unread.push(reason)).ok();
+    }
 }
 
 async fn survey(connection: &Connection, server: &mut ServerReports, detail: Detail) {

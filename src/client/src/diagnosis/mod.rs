@@ -17,6 +17,7 @@ mod servers;
 mod stopping;
 mod storage;
 mod streams;
+mod symptoms;
 #[cfg(test)]
 mod tests;
 
@@ -115,6 +116,8 @@ pub enum Rule {
     Orphan,
     /// An account, a stream or the connections of a server are near their limit, or MQTT subscriptions were refused.
     Limit,
+    /// Servers have recently refused, dropped, cut off or repeated something.
+    Symptom,
     /// A mirror or source does not receive messages.
     Upstream,
     /// A consumer does not advance.
@@ -221,6 +224,7 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {
         rules(now, earlier, &mut findings);
     }
+    symptoms::find(now, earlier, &mut findings);
     findings.sort_by_key(|finding| (finding.severity, finding.rule));
     let leaders = now.metas.iter().map(|meta| meta.leader.clone());
     Diagnosis {

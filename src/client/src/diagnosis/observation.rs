@@ -34,6 +34,8 @@ pub struct ServerReports {
     pub varz: Option<Varz>,
     pub health: Option<Healthz>,
     pub leafz: Option<Leafz>,
+    /// Its latest closed connections, if `varz` has no symptoms.
+    pub closed: Option<monitor_api::Connz>,
     /// Its JetStream. [`Observation::new`] takes it out.
     pub jsz: Option<Jsz>,
     /// By how many nanoseconds its clock is ahead of this machine's; the round trip leaves a range.
@@ -200,7 +202,11 @@ impl Observation {
 
     /// Returns the name of a stream with the readable name of its account.
     pub(super) fn title(&self, account: &str, stream: &str) -> String {
-        format!("{} > {stream}", self.account_names.get(account).map_or(account, String::as_str))
+        format!("{} > {stream}", self.account_name(account))
+    }
+
+    pub(super) fn account_name<'a>(&'a self, account: &'a str) -> &'a str {
+        self.account_names.get(account).map_or(account, String::as_str)
     }
 
     /// Returns the servers by the name of their cluster, without those that have none.

@@ -237,6 +237,7 @@ impl StreamRunner {
             }
             Role::Replicated(replicated) => replicated.handle_message(input, host),
             Role::Ended(Reason::Failed) if input.kind == InputKind::Publish && !input.reply.is_empty() => {
+                host.context().environment.record(jetstream::Occurrence::Rejected(&Reason::Failed.error()));
                 let body = json::encode(&PubAckResponse::refused(host.names().1, Reason::Failed.error()));
                 host.context().outputs.send(input.reply, b"", b"", &body);
             }

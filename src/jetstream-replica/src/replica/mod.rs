@@ -328,8 +328,9 @@ impl StreamReplica {
         let may_respond = !(input.reply.is_empty() || (input.kind == InputKind::Publish && self.spec.config.no_ack));
         match &mut self.contents {
             Contents::Leading(_) if self.lacks_space && input.kind == InputKind::Publish => {
+                let error = ErrorCode::StorageResourcesExceeded.error();
+                context.environment.record(jetstream::Occurrence::Rejected(&error));
                 if may_respond {
-                    let error = ErrorCode::StorageResourcesExceeded.error();
                     let response = json::encode(&PubAckResponse::refused(&self.spec.config.name, error));
                     context.outputs.send(input.reply, b"", b"", &response);
                 }

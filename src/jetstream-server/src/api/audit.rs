@@ -82,6 +82,12 @@ impl Api {
         }
     }
 
+    /// Describes who has made a request.
+    pub(super) fn requester(&self, message: &InternalMessage) -> String {
+        let client = self.client_of(message).and_then(|it| serde_json::from_str(it.get()).ok());
+        client.map_or_else(|| "a server".to_owned(), requester_text)
+    }
+
     /// Who made a request, as advisories describe it.
     pub(super) fn client_of(&self, message: &InternalMessage) -> Client {
         let message = message.as_delivery();
@@ -97,7 +103,7 @@ impl Call<'_> {
 
     /// Describes [`Call::client`] for the log.
     pub(super) fn requester(&self) -> String {
-        self.client().map_or_else(|| "a server".to_owned(), requester_text)
+        self.api.requester(self.message)
     }
 
     /// Logs who has deleted or purged a stream.

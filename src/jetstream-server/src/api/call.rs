@@ -146,6 +146,7 @@ impl Api {
                 return hold(&self.context, account, &request, envelope);
             }
         }
+        self.record_answer(message, &answer, batch.now.mono);
         let (pending, held) = (answer.waits_for.take(), answer.holds.take());
         let audit = (answer.noted != Noted::Silently).then(|| self.audit(batch, message)).flatten();
         let detour = self.response_detour(message, answer.headers.len() + answer.payload.len());

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use account::AccountName;
 use clock::Moment;
+use monitor_api::Symptom;
 use parking_lot::Mutex;
+use server_core::Symptoms;
 
 /// A client can cause any number of them, so the log has one line in this time for each cause.
 const QUIET_PERIOD: Duration = Duration::from_secs(10);
@@ -29,7 +31,12 @@ struct Count {
 }
 
 impl DroppedRequests {
-    pub(crate) fn record(&self, cause: DropCause, account: &AccountName, now: Moment) {
+    pub(crate) fn record(&self, cause: DropCause, account: &AccountName, now: Moment, symptoms: &Symptoms) {
+        let (symptom, reason) = match cause {
+            DropCause::NoInterest => (Symptom::ApiResponseLost, "its reply subject has no subscriber"),
+            DropCause::TooMany => (Symptom::ApiOverloaded, "too many wait for a subscriber of their reply subjects"),
+        };
+        symptoms.record(symptom, account.as_str(), now, || format!("a relayed request: {reason}"));
         let mut counts = self.0.lock();
         let count = &mut counts[cause as usize];
         count.total += 1;
@@ -39,10 +46,6 @@ impl DroppedRequests {
         count.logged_at = Some(now);
         let total = count.total;
         drop(counts);
-        let reason = match cause {
-            DropCause::NoInterest => "its reply subject has no subscriber",
-            DropCause::TooMany => "too many wait for a subscriber of their reply subjects",
-        };
         tracing::warn!(
             "JetStream does not respond to a relayed request of account '{}': {reason} ({total} since the start)",
             account.as_str()

@@ -26,6 +26,7 @@ mod settle;
 mod snapshot;
 mod stream;
 mod stream_list;
+mod symptoms;
 mod tasks;
 mod transfer;
 mod undelete;

@@ -176,8 +176,13 @@ impl RequestQueue {
         Self { waiting, arrived, requests_max, infos_max, held, bytes_max, dropped_relayed }
     }
 
-    /// Takes a request in, and forgets a line if too many wait: their senders time out.
-    pub(crate) fn push(&self, account: Option<&Arc<JsAccount>>, message: &InternalDelivery<'_>) {
+    /// Takes a request in, and forgets a line if too many wait: their senders time out. Returns the account and the
+    /// length of that line.
+    pub(super) fn push(
+        &self,
+        account: Option<&Arc<JsAccount>>,
+        message: &InternalDelivery<'_>,
+    ) -> Option<(AccountName, u64)> {
         let (account, message) = (account.cloned(), message.to_message());
         let is_asking = only_asks(message.subject.as_bytes());
         let mut waiting = self.waiting.lock();
@@ -189,13 +194,16 @@ impl RequestQueue {
             if is_asking { (&mut waiting.asking, self.infos_max) } else { (&mut waiting.changing, self.requests_max) };
         lines.insert(queued);
         let has_too_many = lines.of.get(&own).map_or(0, VecDeque::len) + parked >= max;
+        let mut dropped = None;
         if let Some(account) = has_too_many.then_some(own).or_else(|| lines.over_limit(max, self.bytes_max)) {
             let forgotten = std::iter::from_fn(|| lines.pop(&account)).count();
             waiting.dropped += forgotten as u64;
             tracing::warn!("JetStream API queue limit reached, dropping {forgotten} requests");
+            dropped = Some((account, forgotten as u64));
         }
         drop(waiting);
         self.arrived.notify_one();
+        dropped
     }
 
     /// Waits for a request; `None` when there will be none any more. [`RequestQueue::done`] is due after each.

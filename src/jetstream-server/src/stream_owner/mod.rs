@@ -260,6 +260,11 @@ impl StreamOwner {
         if is_filled && let Some(me) = self.me.upgrade() {
             batch.touch_owner(me);
         }
+        if is_full {
+            let (symptom, example) =
+                (monitor_api::Symptom::StreamOverloaded, || format!("stream {}: its inbox is full", self.name));
+            self.context.published.symptoms.record(symptom, self.account.name(), batch.now.mono, example);
+        }
         if is_full && kind == InputKind::Publish && self.account.may_report_drops() {
             tracing::warn!(
                 "Dropping messages due to excessive stream ingest rate on '{}' > '{}'",

@@ -449,6 +449,11 @@ impl Environment for Surroundings<'_> {
         self.open_batches(kind).add(&self.0.account.state().name, 1)
     }
 
+    fn record(&self, occurrence: jetstream::Occurrence<'_>) {
+        let (context, names) = (&self.0.context, (self.0.account.name(), self.0.name.as_str()));
+        crate::symptoms::record_of_stream(&context.published.symptoms, names, context.clock.mono(), occurrence);
+    }
+
     fn close_batch(&self, kind: BatchKind) {
         self.open_batches(kind).remove(&self.0.account.state().name, 1);
     }

@@ -373,7 +373,8 @@ impl FastBatches {
             batch.durable = fast.sequence;
             batch.check_flow(batches, reply, context.outputs);
         }
-        if is_duplicate && fast.commit.is_none() {
+        if let (Refused::Duplicate(seq), None) = (&refused, &fast.commit) {
+            context.environment.record(crate::Occurrence::Duplicate { seq: *seq });
             return None;
         }
         // A batch that fails at once is answered like a single message.
@@ -382,6 +383,7 @@ impl FastBatches {
             return Some(refused);
         }
         if let Refused::Because(error) = refused {
+            context.environment.record(crate::Occurrence::Rejected(&error));
             send_flow(reply, &BatchFlow::Err { seq: fast.sequence, error }, context.outputs);
         }
         if fast.gap_ok && fast.commit.is_none() {

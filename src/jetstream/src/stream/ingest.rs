@@ -20,6 +20,7 @@ use super::in_flight::{Extra, Outcome};
 use super::{Rules, Stream};
 use crate::environment::{Footprint, StreamContext};
 use crate::input::Input;
+use crate::occurrence::Occurrence;
 
 /// A message on its way in; what changes on the way is owned.
 #[derive(Debug, Clone)]
@@ -165,6 +166,7 @@ impl Stream {
 
     /// Answers a message that is not stored.
     pub(super) fn refuse(&self, reply: &[u8], error: ApiError, context: &mut StreamContext<'_>) {
+        context.environment.record(Occurrence::Rejected(&error));
         if reply.is_empty() || self.config.no_ack {
             return;
         }
@@ -180,6 +182,7 @@ impl Stream {
         tail: &[u8],
         context: &mut StreamContext<'_>,
     ) {
+        context.environment.record(Occurrence::Duplicate { seq });
         if reply.is_empty() || self.config.no_ack {
             return;
         }

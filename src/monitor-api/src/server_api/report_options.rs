@@ -3,7 +3,7 @@
 use super::NoOptions;
 use crate::{
     AccountzOptions, AccstatzOptions, ConnzOptions, ExpvarzOptions, GatewayzOptions, HealthzOptions, IpqueueszOptions,
-    JszOptions, LeafzOptions, ProfilezOptions, RaftzOptions, RoutezOptions, SubszOptions,
+    JszOptions, LeafzOptions, ProfilezOptions, RaftzOptions, RoutezOptions, SubszOptions, VarzOptions,
 };
 
 /// The options of a report.
@@ -22,6 +22,7 @@ macro_rules! named {
 
 named! {
     NoOptions => "StatszEventOptions",
+    VarzOptions => "StatszEventOptions",
     ConnzOptions => "ConnzEventOptions",
     RoutezOptions => "RoutezEventOptions",
     SubszOptions => "SubszEventOptions",

@@ -20,6 +20,7 @@ use crate::go_time::{nanos, time, time_or_zero};
 use crate::jsz::JetStreamVarz;
 use crate::omit::is_empty;
 use crate::ordered_json::OrderedJson;
+use crate::symptom::SymptomReport;
 use crate::traffic::ConnectionKindCounts;
 
 /// The answer.
@@ -54,6 +55,9 @@ pub struct Varz {
     pub statistics: VarzStatistics,
     #[serde(flatten)]
     pub implementation: VarzImplementation,
+    /// Only if [`crate::VarzOptions`] ask for them, and the server counts them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub symptoms: Option<Vec<SymptomReport>>,
 }
 
 impl Varz {

@@ -354,6 +354,9 @@ impl Deliveries {
             self.mailbox.post(batch, Mail::Held);
         }
         if self.is_full(packets.connection) {
+            packets
+                .connection
+                .record(monitor_api::Symptom::MqttBacklog, batch.now.mono, || "too many wait for it".to_owned());
             self.gap = self.gap.or((!key.is_shared).then_some(Gap::NoRoom));
             return false;
         }

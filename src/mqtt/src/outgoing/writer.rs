@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use monitor_api::Symptom;
 use server_core::{Batch, Connection, SHARED_BODY_MIN, wire_trace};
 
 use super::Item;
@@ -90,6 +91,7 @@ impl Writer {
             }
         }
         if self.topic.is_empty() {
+            packets.connection.record(Symptom::MqttNoTopic, batch.now.mono, || "a message for it".to_owned());
             return false;
         }
         flags.is_retained |= !flags.qos.is_acknowledged() && sparkplug::is_certificate(item.subject);
@@ -122,6 +124,8 @@ impl Writer {
         }
         let length = head.remaining_length();
         if length > LENGTH_MAX || 1 + encode::variable_length(length) + length > self.packet_bytes_max {
+            let detail = || format!("a packet of {length} bytes, of {} allowed", self.packet_bytes_max);
+            packets.connection.record(Symptom::MqttTooLarge, batch.now.mono, detail);
             return false;
         }
         head.write(&mut packets.bytes);

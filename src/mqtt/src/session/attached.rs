@@ -6,6 +6,7 @@ use std::time::Duration;
 use clock::Moment;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::short_hash;
+use monitor_api::{Symptom, without_quoted};
 use protocol::{ClosedReason, Word};
 use server_core::{Batch, ClientSession, LogLine};
 
@@ -378,7 +379,11 @@ impl Attached {
             Tag(Purpose::Message | Purpose::Retained | Purpose::Unreleased | Purpose::Deletion, _) => {
                 match self.publications.handle_response(batch, requests, &response) {
                     Some(problem) if problem.is_fatal => return Err(problem.failure.into()),
-                    Some(problem) => client.log(LogLine::Error(problem.failure.to_string())),
+                    Some(problem) => {
+                        let text = problem.failure.to_string();
+                        client.connection().record(Symptom::MqttNotStored, batch.now.mono, || without_quoted(&text));
+                        client.log(LogLine::Error(text));
+                    }
                     None => {}
                 }
             }

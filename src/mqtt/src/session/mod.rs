@@ -12,6 +12,7 @@ use std::sync::atomic::Ordering;
 
 use account::{Decision, PeerIdentity};
 use clock::{Moment, Now};
+use monitor_api::{Symptom, without_quoted};
 use protocol::ClosedReason;
 use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, wire_trace};
 
@@ -222,6 +223,21 @@ impl MqttSession {
             }
         }
         subscriptions
+    }
+
+    /// Counts an end whose cause says more than its [`ClosedReason`]. The shell calls this before it counts that.
+    pub fn record_end(&self, now: Moment) {
+        let Some(refusal) = &self.refusal else { return };
+        let symptom = if refusal.reason == Reason::ServerUnavailable {
+            Symptom::MqttNotStored
+        } else if refusal.reason == Reason::KeepAliveTimeout {
+            Symptom::StaleConnection
+        } else if refusal.closed == ClosedReason::ProtocolViolation && self.version.is_some() {
+            Symptom::ProtocolViolation
+        } else {
+            return;
+        };
+        self.client.connection().record_end(symptom, now, || without_quoted(&refusal.text));
     }
 
     /// Continues as far as possible with what has waited: the login, requests, received packets.

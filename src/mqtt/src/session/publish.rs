@@ -4,6 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use monitor_api::Symptom;
 use protocol::Word;
 use server_core::{Admission, Batch, ClientSession, LogLine, Message};
 
@@ -92,6 +93,7 @@ pub(super) fn admit<'a>(
     if is_reserved(subject) || is_reserved(reply) {
         let subject = String::from_utf8_lossy(if is_reserved(subject) { subject } else { reply });
         client.log(LogLine::Error(format!("Publish Violation - Subject {subject:?}")));
+        client.connection().record(Symptom::PublishDenied, batch.now.mono, || "its topic is reserved".to_owned());
         return Err(Reason::NotAuthorized);
     }
     match client.admit(batch, subject, reply) {
@@ -156,6 +158,7 @@ impl Attached {
             }
             // The packet has the announced size; only the encoding of its properties has made the message longer.
             bodies.truncate(start);
+            client.connection().record(Symptom::MaxPayload, batch.now.mono, || text.clone());
             client.log(LogLine::Error(text));
             self.publications.respond(receipt(qos, id, Reason::QuotaExceeded));
             return Ok(());
@@ -197,6 +200,8 @@ impl Attached {
                 "Publish Violation - Subject {:?} is denied on the leafnode connection to JetStream",
                 &*subject
             )));
+            let detail = || "its subject is denied on the leafnode connection to JetStream".to_owned();
+            client.connection().record(Symptom::PublishDenied, batch.now.mono, detail);
             self.publications.respond(receipt(Reason::NotAuthorized));
             if message.qos == Qos::AtMostOnce {
                 client.publish_admitted(batch, &Message::new(&subject, live.reply, live.header_length, live.body));

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use monitor_api::{Symptom, without_quoted};
 use protocol::ServerError;
 use server_core::{Batch, ClientSession, LogLine};
 
@@ -47,9 +48,10 @@ fn key_of(filter: &str) -> Result<(String, bool), Reason> {
 }
 
 /// Checks permissions and limits, for a subscription that brings the number of new NATS subscriptions to `added`.
-fn check(client: &mut ClientSession, key: &str, added: usize) -> Result<(), Reason> {
+fn check(batch: &Batch, client: &mut ClientSession, key: &str, added: usize) -> Result<(), Reason> {
     targets(key).try_for_each(|target| client.check_subscription(target.subject, target.group, added)).map_err(
         |error| {
+            client.record_error(batch, &error);
             if error == ServerError::MaximumSubscriptionsExceeded {
                 Reason::QuotaExceeded
             } else {
@@ -87,7 +89,7 @@ impl Attached {
             results.push(found.and_then(|(key, is_shared)| {
                 let is_new = self.stored.record.subscription(&key).is_none();
                 let count = if is_new { targets(&key).count() } else { 0 };
-                let outcome = match check(client, &key, added + count) {
+                let outcome = match check(batch, client, &key, added + count) {
                     Ok(()) => self.stored.subscribe(&key, options, &mut batch.rng),
                     Err(Reason::QuotaExceeded) => Err("the client has reached max_subscriptions".to_owned()),
                     Err(reason) => return Err(reason),
@@ -114,7 +116,10 @@ impl Attached {
     /// Logs why subscriptions were refused, and notes them for monitoring. Many clients ignore the codes in SUBACK.
     pub(super) fn report_refusals(&self, batch: &mut Batch, client: &mut ClientSession, reasons: Vec<String>) {
         refusals::note(batch, &self.stored.requests, &self.hello.client_id, &reasons);
-        reasons.into_iter().for_each(|reason| client.log(LogLine::Error(reason)));
+        for reason in reasons {
+            client.connection().record(Symptom::MqttSubscriptionRefused, batch.now.mono, || without_quoted(&reason));
+            client.log(LogLine::Error(reason));
+        }
     }
 
     /// Takes back the subscriptions whose consumers are missing; if there are none, starts the others and sends SUBACK.
@@ -220,7 +225,7 @@ impl Attached {
     pub(super) fn restore_subscriptions(&mut self, batch: &mut Batch, client: &mut ClientSession) {
         self.listen_for_releases(batch, client);
         for key in self.stored.record.keys().map(str::to_owned).collect::<Vec<_>>() {
-            if check(client, &key, targets(&key).count()).is_ok() {
+            if check(batch, client, &key, targets(&key).count()).is_ok() {
                 self.listen(batch, client, &key, false);
             }
         }

@@ -7,6 +7,7 @@ use account::{
     ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, PeerIdentity, ProxyEvidence, ReplyPermits,
 };
 use clock::Now;
+use monitor_api::Symptom;
 use protocol::{ClosedReason, ConnectOptions, ServerError};
 
 use super::{ClientSession, LogLine, Phase, SessionOutput};
@@ -29,11 +30,18 @@ impl ClientSession {
         let Some(first) = next.first() else { return false };
         if let Some(hint) = other_protocol(next) {
             self.log(LogLine::Error(hint.to_owned()));
+            let is_probe = next.starts_with(b"GET ") && !asks_for_websocket(next);
+            let symptom = if is_probe { Symptom::Probe } else { Symptom::WrongProtocol };
+            self.connection.record_end(symptom, batch.now.mono, || hint.to_owned());
         }
         if self.identity.account.is_some() || first.eq_ignore_ascii_case(&b'C') {
             return false;
         }
-        match self.view.authenticator.authenticate(&Evidence::nothing(self.connection.connection_type)) {
+        let decision = self.view.authenticator.authenticate(&Evidence::nothing(self.connection.connection_type));
+        if !matches!(decision, Decision::Allowed(_)) {
+            self.connection.record_end(Symptom::Probe, batch.now.mono, || "it did not begin with CONNECT".to_owned());
+        }
+        match decision {
             Decision::Allowed(grant) => {
                 self.connect_received(batch);
                 self.accept(batch, grant);
@@ -139,6 +147,7 @@ impl ClientSession {
     }
 
     pub(super) fn deny(&mut self, batch: &mut Batch, reason: DenyReason) {
+        self.record_denied(batch, &reason);
         let closed = super::closed_reason_of(reason);
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.
@@ -162,6 +171,7 @@ impl ClientSession {
         };
         let state = Arc::clone(&entry.state);
         if self.published.is_drained() && self.phase != Phase::Active && !self.view.is_system_account(&state) {
+            self.connection.record_end(Symptom::Drained, batch.now.mono, || "it has to use another server".to_owned());
             // Clients know this error, and try another server.
             return self.fail(
                 batch,
@@ -291,6 +301,12 @@ fn claimed_user(options: &ConnectOptions) -> String {
 /// The key that the client names; a seed, which somebody took for it, never shows.
 fn claimed_key(options: &ConnectOptions) -> String {
     if options.nkey.starts_with('S') { REDACTED.to_owned() } else { options.nkey.clone() }
+}
+
+/// Whether the start of an HTTP request is that of a WebSocket client, and not that of a health check.
+pub fn asks_for_websocket(request: &[u8]) -> bool {
+    const HEADER: &[u8] = b"\nSec-WebSocket-Key:";
+    request.windows(HEADER.len()).any(|bytes| bytes.eq_ignore_ascii_case(HEADER))
 }
 
 /// Names the remedy if the first bytes of a client belong to another protocol. No operation of NATS begins like these.

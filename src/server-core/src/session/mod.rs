@@ -8,6 +8,7 @@ mod commands;
 mod connect;
 
 mod publish;
+mod refusals;
 mod subscribe;
 mod subscription_table;
 mod timers;
@@ -21,6 +22,7 @@ use std::sync::Arc;
 use account::{AccountView, DenyReason, Grant, PasswordCheck, PeerIdentity, Permissions};
 use clock::{Moment, Now};
 use hashbrown::HashMap;
+use monitor_api::Symptom;
 use protocol::{ClientOp, ClosedReason, ConnectOptions, Decoded, DecoderLimits, Error, ServerError, decode_client};
 
 use crate::account_state::AccountState;
@@ -33,6 +35,7 @@ use crate::match_cache::MatchCache;
 use subscription_table::SubscriptionTable;
 use timers::Timers;
 
+pub use authenticate::asks_for_websocket;
 pub use commands::{closed_reason_of, expiry_error};
 pub use connect::{CookieCredentials, Greeting};
 pub use translated::Admission;
@@ -364,13 +367,16 @@ impl ClientSession {
 
     fn handle_decode_error(&mut self, batch: &mut Batch, error: &Error) {
         self.log(LogLine::Error(error.to_string()));
+        if matches!(error, Error::PayloadTooLarge { .. }) {
+            self.connection.record_end(Symptom::MaxPayload, batch.now.mono, || error.to_string());
+        }
         self.fail(batch, error.told_to_client(), error.closed_reason());
     }
 
     /// Tells the client what is wrong, if anything is to be told, and closes.
     fn fail(&mut self, batch: &mut Batch, told: Option<ServerError>, reason: ClosedReason) {
         if let Some(error) = told {
-            self.send_error(batch, &error);
+            self.write_error(batch, &error);
         }
         self.close(reason);
     }
@@ -398,7 +404,13 @@ impl ClientSession {
         self.outputs.push_back(SessionOutput::Log(line));
     }
 
+    /// Sends an error after which the connection stays open.
     fn send_error(&mut self, batch: &mut Batch, error: &ServerError) {
+        self.record_error(batch, error);
+        self.write_error(batch, error);
+    }
+
+    fn write_error(&mut self, batch: &mut Batch, error: &ServerError) {
         if self.is_translated {
             return;
         }

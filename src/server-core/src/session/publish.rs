@@ -107,7 +107,7 @@ impl ClientSession {
                     trace.mapped(batch.now.wall, subject);
                 }
             }
-            Mapped::Dropped => return,
+            Mapped::Dropped => return self.record_mapping_dropped(batch),
         }
         let publish = &publish;
         if self.publish_reserved(batch, publish, account, trace) {
@@ -115,8 +115,11 @@ impl ClientSession {
         }
         let message = Message::new(publish.subject, publish.reply, publish.header_length, publish.body);
         let delivered = self.publish_message(batch, account, &message, trace);
-        if delivered == Some(false) && !publish.reply.is_empty() && self.options.no_responders {
-            self.send_no_responders(batch, account, publish);
+        if delivered == Some(false) && !publish.reply.is_empty() {
+            self.record_no_responders(batch, publish.subject);
+            if self.options.no_responders {
+                self.send_no_responders(batch, account, publish);
+            }
         }
     }
 

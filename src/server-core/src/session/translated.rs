@@ -100,7 +100,10 @@ impl ClientSession {
         let subject = if let Mapped::To(subject) = &mapped { Word::new(subject).unwrap_or_default() } else { subject };
         let publish = as_publish(&Message::new(subject, reply, None, b""));
         let admission = match mapped {
-            Mapped::Dropped => Admission::Dropped,
+            Mapped::Dropped => {
+                self.record_mapping_dropped(batch);
+                Admission::Dropped
+            }
             _ if subject.is_empty() => Admission::Dropped,
             _ if self.publish_reserved(batch, &publish, &account, None) => Admission::Denied,
             _ if !self.may_publish_uncached(subject) && !self.spend_reply_permit(batch, subject) => {

@@ -528,6 +528,7 @@ impl Leafnode {
         } else if !interest.set(batch, key, weight, keys_max) {
             let error = ServerError::MaximumSubscriptionsExceeded.to_string();
             wire.send_error(batch, &error);
+            wire.connection.record(monitor_api::Symptom::MaxSubscriptions, batch.now.mono, || "a leafnode".to_owned());
             wire.log(LogLine::Error(format!(
                 "{error}; the leafnode misses messages until max_subscriptions is raised"
             )));

@@ -223,9 +223,9 @@ impl PeerSession {
         };
         exchange.publishers.finish(batch, &context);
         if let Some(subject) = denied_trace {
-            wire.log(LogLine::Error(format!(
+            wire.report(batch, format!(
                 "Publish Violation - Subject {subject:?}; a traced message is dropped, because the permissions of the cluster do not import the destination of its trace"
-            )));
+            ));
         }
         next
     }
@@ -278,7 +278,7 @@ impl PeerSession {
                 if wire.kind != PortKind::Leafnode || !wire.is_confirmed || retry_delay.is_some() {
                     return Err(Failure { retry_delay, ..Failure::logged(ClosedReason::ParseError, logged) });
                 }
-                wire.log(LogLine::Error(logged));
+                wire.report(batch, logged);
             }
             PeerOp::Interest(interest) => {
                 self.handle_interest(batch, &interest, first_letter.eq_ignore_ascii_case(&b'L'))?

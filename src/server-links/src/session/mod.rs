@@ -1,5 +1,6 @@
 //! The life of one connection to another server: login, timers, commands and its end.
 
+mod ending;
 mod input;
 mod login;
 
@@ -137,6 +138,7 @@ impl PeerSession {
             delayed_failure: None,
             exchange: None,
             is_confirmed: false,
+            established: None,
             is_paused: false,
             outputs: VecDeque::new(),
         };
@@ -525,6 +527,7 @@ impl PeerSession {
 
     /// Ends the session and returns a line for the log. The shell calls this once, then [`PeerSession::remove_interest`].
     pub fn handle_closed(&mut self, batch: &mut Batch, reason: ClosedReason) -> LogLine {
+        self.record_end(reason, batch.now.mono);
         let wire = &mut self.wire;
         wire.is_paused = true;
         wire.peering.set_record(wire.connection.id, None);

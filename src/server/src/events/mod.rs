@@ -97,6 +97,16 @@ impl Events {
         self.queue.pending()
     }
 
+    /// Counts the requests that were dropped since the last call.
+    pub(crate) fn record_dropped(&self, symptoms: &server_core::Symptoms, now: clock::Moment) {
+        let count = self.queue.take_dropped();
+        if count > 0 {
+            symptoms.record_many(monitor_api::Symptom::SystemRequestDropped, "", count, now, || {
+                format!("{count} requests")
+            });
+        }
+    }
+
     /// Takes over options and accounts: the server block, and the system account that the services stand in.
     pub(crate) fn configure(&self, view: &ServerView, options: &Options) {
         let info = &view.info;

@@ -50,6 +50,7 @@ pub(super) struct RequestQueue {
     of_peers: mpsc::Sender<Request>,
     shares: Arc<Shares>,
     dropped: AtomicU64,
+    dropped_taken: AtomicU64,
 }
 
 impl RequestQueue {
@@ -57,7 +58,13 @@ impl RequestQueue {
         let (sender, requests) = mpsc::channel(2 * REQUESTS_MAX);
         let (of_peers, events) = mpsc::channel(PEER_EVENTS_MAX);
         (
-            Self { sender, of_peers, shares: Shares::new(REQUESTS_MAX), dropped: AtomicU64::new(0) },
+            Self {
+                sender,
+                of_peers,
+                shares: Shares::new(REQUESTS_MAX),
+                dropped: AtomicU64::new(0),
+                dropped_taken: AtomicU64::new(0),
+            },
             Requests { of_clients: requests, of_peers: events },
         )
     }
@@ -65,6 +72,12 @@ impl RequestQueue {
     /// Requests that wait.
     pub(super) fn pending(&self) -> u64 {
         (self.sender.max_capacity() - self.sender.capacity()) as u64
+    }
+
+    /// Returns how many were dropped since the last call. Only the hub calls it.
+    pub(super) fn take_dropped(&self) -> u64 {
+        let total = self.dropped.load(Ordering::Relaxed);
+        total - self.dropped_taken.swap(total, Ordering::Relaxed)
     }
 
     fn push(&self, service: Service, message: &InternalDelivery<'_>) {

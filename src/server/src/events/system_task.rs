@@ -159,7 +159,9 @@ impl SystemTask {
                 self.send(message, &ServerId { name, host, id });
             }
             ServerRequest::Statsz => self.answer_statsz(message),
-            ServerRequest::Varz => self.report(message, |reports, _: NoOptions| Ok(Some(reports.varz()))),
+            ServerRequest::Varz => {
+                self.report(message, |reports, options| Ok(Some(reports.varz_with_examples(options))))
+            }
             ServerRequest::Subsz => {
                 self.report(message, |reports, options: SubszOptions| reports.subsz(&options).map(Some))
             }

@@ -76,7 +76,7 @@ fn answer_endpoint(reports: &Reports, base_path: &str, endpoint: Endpoint, query
         Endpoint::Index => {
             Answer::ok(BodyKind::Html, index_page(reports.server_name(), EMULATED_VERSION, base_path).into_bytes())
         }
-        Endpoint::Varz => pretty(&reports.varz()),
+        Endpoint::Varz => pretty(&reports.varz_without_examples(monitor_api::VarzOptions::from_query(query)?)),
         Endpoint::Connz => pretty(&reports.connz(&ConnzOptions::from_query(query)?)?),
         Endpoint::Subsz => pretty(&reports.subsz(&SubszOptions::from_query(query)?)?),
         Endpoint::Accountz => pretty(&reports.accountz(&AccountzOptions::from_query(query))?),

@@ -68,6 +68,7 @@ impl Reports {
         let help = "Whether an operation on a file of JetStream has been under way for more than 2s";
         metrics.add("natsrs_disk_hangs", help, MetricKind::Gauge, &labels, f64::from(disk::hangs()));
         self.add_newcomers(&mut metrics, &labels);
+        self.add_symptoms(&mut metrics, &varz.identity.server_id);
         #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
         let withheld = self.shared.published.counters.withheld_messages.load(Ordering::Relaxed) as f64;
         let help = "Messages that were not sent to another server, because it could execute them as requests";

@@ -15,6 +15,7 @@ mod peer_ports;
 mod peers;
 mod statsz;
 mod subsz;
+mod symptoms;
 mod varz;
 
 use std::collections::BTreeMap;

@@ -50,6 +50,7 @@ impl Reports {
                 implementation: IMPLEMENTATION.to_owned(),
                 implementation_version: IMPLEMENTATION_VERSION.to_owned(),
             },
+            symptoms: None,
         }
     }
 

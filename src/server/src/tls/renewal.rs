@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use monitor_api::Symptom;
+
 use super::watch::FileWatch;
 use crate::network::Shared;
 use crate::report::Reports;
@@ -47,9 +49,11 @@ pub(crate) async fn renew_certificates(shared: Arc<Shared>, reports: Arc<Reports
         }
         for paths in renewed {
             tracing::info!("Loaded changed TLS files: {paths}");
+            shared.published.symptoms.resolve(Symptom::TlsFilesRejected);
         }
         for error in errors {
             tracing::error!("Changed TLS files cannot be used, the previous ones stay in use: {error}");
+            shared.published.symptoms.record(Symptom::TlsFilesRejected, "", shared.clock.mono(), || error);
         }
     }
 }

@@ -5,6 +5,7 @@
 
 use std::io::ErrorKind;
 
+use monitor_api::Symptom;
 use protocol::ClosedReason;
 use server_core::{LogLine, Stall};
 use websocket::{Close, Event, FrameError, FrameReader, Framing, MessageLimits, Status};
@@ -159,6 +160,10 @@ impl Driver {
                 Event::Failed(error) => {
                     self.log(&LogLine::Error(format!("read error: {error}")));
                     let is_too_large = matches!(error, FrameError::TooLarge(_));
+                    self.record_end(
+                        if is_too_large { Symptom::MaxPayload } else { Symptom::ProtocolViolation },
+                        error,
+                    );
                     (
                         if is_too_large { ClosedReason::MaxPayloadExceeded } else { ClosedReason::ReadError },
                         Some(error.close()),

@@ -4,8 +4,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use clock::{Moment, Rng};
+use monitor_api::Symptom;
 use protocol::ClosedReason;
-use server_core::{CookieCredentials, Greeting, LogLine};
+use server_core::{CookieCredentials, Greeting, LogLine, asks_for_websocket};
 use server_links::PeerSession;
 use websocket::{Cookies, FrameWriter, Framing, Rejection, Solicitation, Upgrade};
 
@@ -42,12 +43,13 @@ impl Driver {
         let mut ahead = Vec::new();
         if !self.read_more(&mut ahead, self.now() + tls.checks.timeout).await? {
             self.log(&LogLine::Error("TLS handshake timeout".to_owned()));
+            self.record_end(Symptom::TlsTimeout, "TLS handshake timeout");
             return Err(ClosedReason::TlsHandshakeError);
         }
         if ahead.first().is_some_and(u8::is_ascii_alphabetic) {
             let rejection = Rejection::Malformed("the client does not use TLS; connect with a wss:// URL");
             self.log(&LogLine::Error(format!("TLS handshake error: {rejection}")));
-            self.send_head(&rejection.response());
+            self.reject(&ahead, &rejection);
             return Err(ClosedReason::TlsHandshakeError);
         }
         self.record_newcomer(ahead.len());
@@ -69,8 +71,14 @@ impl Driver {
             self.record_newcomer(input.len() + self.link.bytes_kept());
         };
         self.log(&LogLine::Error(format!("websocket handshake error: {rejection}")));
-        self.send_head(&rejection.response());
+        self.reject(input, &rejection);
         Err(ClosedReason::ProtocolViolation)
+    }
+
+    fn reject(&mut self, request: &[u8], rejection: &Rejection) {
+        let symptom = if asks_for_websocket(request) { Symptom::WebsocketRefused } else { Symptom::Probe };
+        self.record_end(symptom, rejection);
+        self.send_head(&rejection.response());
     }
 
     /// The new connection has the number of the old one, and what the TLS handshake has found out.
@@ -125,6 +133,7 @@ impl Driver {
              port, and that the URL begins with wss:// exactly if that port has TLS",
             dial.url.authority()
         )));
+        self.record_end(Symptom::LinkRefused, monitor_api::without_quoted(&cause));
         // The session reports other reasons as the fault of the hub.
         self.connection.send(server_core::ConnectionCommand::Close(ClosedReason::ProtocolViolation));
         self.take_mail().await.and(Err(ClosedReason::ProtocolViolation))

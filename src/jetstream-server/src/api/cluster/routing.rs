@@ -152,7 +152,7 @@ pub(in crate::api) fn route_again(
 ) {
     let message = message.as_delivery();
     if route(context, account, batch, &message) {
-        context.requests.push(account, &message);
+        context.enqueue(account, &message);
     }
 }
 
@@ -187,7 +187,7 @@ fn give_up(
     if let Some(account) = account {
         pulls::remember(context, account, message, None);
     }
-    context.requests.push(account, &envelope.around(message).as_delivery());
+    context.enqueue(account, &envelope.around(message).as_delivery());
 }
 
 /// Whether a request was relayed, and its response would reach nobody yet.
@@ -228,8 +228,9 @@ fn look_for_interest<F>(
 ) where
     F: FnOnce(&Arc<Api>, &mut Batch, &InternalMessage) + Send + 'static,
 {
-    let (account, dropped) = (request.account.name.clone(), &context.requests.dropped_relayed);
-    let Some(pause) = pause_for_interest(waited) else { return dropped.record(DropCause::NoInterest, &account, now) };
+    let account = request.account.name.clone();
+    let record = |cause| context.requests.dropped_relayed.record(cause, &account, now, &context.published.symptoms);
+    let Some(pause) = pause_for_interest(waited) else { return record(DropCause::NoInterest) };
     let is_held = context.requests.hold(Held::Interest, &account, (pause, bytes), move |api, batch| {
         if lacks_interest(&api.context(), &request.as_delivery()) {
             look_for_interest(&api.context(), request, bytes, (waited + pause, batch.now.mono), then);
@@ -238,7 +239,7 @@ fn look_for_interest<F>(
         }
     });
     if !is_held {
-        dropped.record(DropCause::TooMany, &account, now);
+        record(DropCause::TooMany);
     }
 }
 

@@ -279,7 +279,7 @@ impl Stream {
             *has_unsaved_identity |=
                 checks_origin && Positions::new(&self.config, self.store.as_mut()).keep_origin(upstream);
             is_in_doubt = upstream.origin.is_in_doubt();
-            upstream.log_problems(self.asker());
+            upstream.log_problems(self.asker(), context);
         }
         if is_in_doubt {
             sourcing.answer_for(None);
@@ -370,7 +370,7 @@ impl Stream {
             }
             upstream.ask(&self.ask_for(upstream), &mut sourcing.subscription_changes, context);
         }
-        sourcing.sourcing.iter_mut().for_each(|upstream| upstream.log_problems(self.asker()));
+        sourcing.sourcing.iter_mut().for_each(|upstream| upstream.log_problems(self.asker(), context));
         self.sourcing = sourcing;
     }
 

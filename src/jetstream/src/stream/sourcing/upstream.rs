@@ -636,9 +636,10 @@ impl Upstream {
     }
 
     /// Logs a new error, and that the position has gone back.
-    pub(super) fn log_problems(&mut self, Asker { account, stream, .. }: Asker<'_>) {
+    pub(super) fn log_problems(&mut self, Asker { account, stream, .. }: Asker<'_>, context: &StreamContext<'_>) {
         let origin = &self.config.name;
         if std::mem::take(&mut self.progress.has_gone_back) {
+            context.environment.record(crate::Occurrence::WentBack { origin });
             tracing::warn!(
                 "JetStream stream '{account} > {stream}' goes back in '{origin}', which was created again or has lost messages"
             );

@@ -1,0 +1,301 @@
+//! The rule about what servers have recently refused, dropped, cut off or repeated.
+//!
+//! A server sends the description, the advice and the thresholds of each reason, so this rule knows none of them. For a server
+//! that has no such counts, it makes them from its closed connections.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use monitor_api::{
+    ConnectionInfo, ConnectionState, Connz, ConnzOptions, NextReport, RecentCount, SortKey, Symptom, SymptomCount,
+    SymptomHistory, SymptomReport, Varz,
+};
+use protocol::ClosedReason;
+
+use super::{Finding, Observation, Rule, ServerReports, Severity};
+use crate::quantity::{counted, listed, one_line, span};
+use crate::shell::Command;
+
+/// One reason in one account, on all servers.
+#[derive(Default)]
+struct Joined<'a> {
+    recent: RecentCount,
+    servers: Vec<&'a str>,
+    latest: Option<Latest<'a>>,
+}
+
+#[derive(Clone, Copy)]
+struct Latest<'a> {
+    age: Duration,
+    server: &'a str,
+    example: &'a str,
+}
+
+/// Returns the request for [`ServerReports::closed`].
+pub(super) fn closed_options() -> ConnzOptions {
+    let sort = SortKey::Stop.name().to_owned();
+    ConnzOptions { state: ConnectionState::Closed, sort, auth: true, ..ConnzOptions::default() }
+}
+
+pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let reports: Vec<_> = now.servers.iter().map(|server| reports_of(server, earlier)).collect();
+    // In the order of the first server that has them.
+    let mut reasons: Vec<(&SymptomReport, BTreeMap<&str, Joined<'_>>)> = Vec::new();
+    for (server, reports) in now.servers.iter().zip(&reports) {
+        let Some(varz) = &server.varz else { continue };
+        for report in reports {
+            let place = reasons.iter().position(|(known, _)| known.reason == report.reason).unwrap_or(reasons.len());
+            if place == reasons.len() {
+                reasons.push((report, BTreeMap::new()));
+            }
+            for count in report.accounts.iter().filter(|count| count.recent.count > 0) {
+                let joined = reasons[place].1.entry(&count.account).or_default();
+                joined.add(&server.info.name, count, varz.process.now.since(count.last));
+            }
+        }
+    }
+    found.extend(reasons.iter().filter_map(|(report, accounts)| judge(now, report, accounts)));
+}
+
+impl<'a> Joined<'a> {
+    fn add(&mut self, server: &'a str, count: &'a SymptomCount, age: Duration) {
+        self.recent.count = self.recent.count.saturating_add(count.recent.count);
+        // One event may reach all servers, and their peaks need not be in the same second.
+        self.recent.seconds = self.recent.seconds.max(count.recent.seconds);
+        self.recent.peak = self.recent.peak.max(count.recent.peak);
+        self.servers.push(server);
+        if self.latest.is_none_or(|latest| age < latest.age) {
+            self.latest = Some(Latest { age, server, example: &count.example });
+        }
+    }
+}
+
+/// Returns one finding for all accounts that reach a threshold.
+fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Joined<'_>>) -> Option<Finding> {
+    let levels = [(Severity::Warning, report.warning), (Severity::Notice, report.notice)];
+    let mut affected = Vec::new();
+    for (account, joined) in accounts {
+        let Some(latest) = joined.latest else { continue };
+        let reached = levels.iter().find(|(_, level)| level.is_some_and(|it| it.is_reached(joined.recent, latest.age)));
+        if let Some((severity, _)) = reached {
+            affected.push((*severity, *account, joined, latest));
+        }
+    }
+    affected.sort_by_key(|(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
+    let (severity, first_account, ..) = *affected.first()?;
+    let (mut evidence, mut names) = (Vec::new(), Vec::new());
+    for (_, account, joined, latest) in affected {
+        let name = now.account_name(account);
+        let place = if name.is_empty() { String::new() } else { format!(" in account {name}") };
+        let (times, servers) = (counted(joined.recent.count, "time"), listed(&joined.servers));
+        let within = clock::plain_duration(SymptomHistory::SPAN);
+        evidence.push(format!("{times} within {within}{place}, on {servers}; the last {} ago", span(latest.age)));
+        if !latest.example.is_empty() {
+            evidence.push(format!("the last on {}: {}", latest.server, latest.example));
+        }
+        if !name.is_empty() {
+            names.push(name);
+        }
+    }
+    let summary = match names.len() {
+        0 => report.summary.clone(),
+        1 => format!("{} (account {})", report.summary, names[0]),
+        _ => format!("{} (accounts {})", report.summary, listed(names)),
+    };
+    let finding = Finding::new(severity, Rule::Symptom, one_line(&summary))
+        .because(evidence.iter().map(|fact| one_line(fact)))
+        .advise(one_line(&report.advice));
+    Some(match command(now, report.next, first_account) {
+        Some(command) => finding.run(command),
+        None => finding,
+    })
+}
+
+fn command(now: &Observation, next: NextReport, account: &str) -> Option<Command> {
+    let account = if account == SymptomCount::OTHER_ACCOUNTS { "" } else { account };
+    // As for streams: a server whose clients use the global account seldom has a system user.
+    let other_account = if now.scope == super::Scope::OneServer && account == "$G" { "" } else { account };
+    let report = |name| Command::new(["server", "report", name]);
+    Some(match next {
+        NextReport::Connections => report("connections").option("--account", account),
+        NextReport::ClosedConnections => report("connections").option("--state", "closed").option("--account", account),
+        NextReport::Account if account.is_empty() => report("accounts"),
+        NextReport::Account => Command::new(["server", "account", "info"]).name(account),
+        NextReport::Servers => Command::new(["server", "ls"]),
+        NextReport::Routes => report("routes"),
+        NextReport::Gateways => report("gateways"),
+        NextReport::Leafnodes => report("leafnodes"),
+        NextReport::JetStream => report("jetstream"),
+        NextReport::Storage => report("storage"),
+        NextReport::Latency => report("latency"),
+        NextReport::Streams | NextReport::Consumers => {
+            Command::new(["stream", "report"]).option("--account", other_account)
+        }
+        NextReport::Log => return None,
+    })
+}
+
+fn reports_of(server: &ServerReports, earlier: Option<&Observation>) -> Vec<SymptomReport> {
+    let Some(varz) = &server.varz else { return Vec::new() };
+    if let Some(reports) = &varz.symptoms {
+        return reports.clone();
+    }
+    let mut reports = server.closed.as_ref().map(|closed| of_closed(varz, closed)).unwrap_or_default();
+    let before = earlier.and_then(|earlier| earlier.server(&server.info.name)?.varz.as_ref());
+    reports.extend(before.and_then(|before| of_slow_links(varz, before)));
+    reports
+}
+
+/// `/varz` has only totals, so they are recent if they have grown between two reports.
+fn of_slow_links(varz: &Varz, before: &Varz) -> Option<SymptomReport> {
+    let total = |varz: &Varz| {
+        let counts = varz.statistics.slow_consumer_stats.as_ref()?;
+        Some(counts.routes.saturating_add(counts.gateways).saturating_add(counts.leafs))
+    };
+    let count = total(varz)?.checked_sub(total(before)?)?;
+    let recent = RecentCount { count, seconds: 1, peak: count };
+    Some(Symptom::SlowLink.report(vec![SymptomCount { recent, last: varz.process.now, ..SymptomCount::default() }]))
+}
+
+fn of_closed(varz: &Varz, closed: &Connz) -> Vec<SymptomReport> {
+    let mut groups: BTreeMap<Symptom, BTreeMap<&str, Vec<&ConnectionInfo>>> = BTreeMap::new();
+    for connection in closed.connections.iter().flatten() {
+        if let Some(symptom) = symptom_of(varz, connection) {
+            groups.entry(symptom).or_default().entry(&connection.access.account).or_default().push(connection);
+        }
+    }
+    let report = |(symptom, accounts): (Symptom, BTreeMap<_, Vec<_>>)| {
+        symptom.report(accounts.into_iter().filter_map(|(account, all)| count_closed(varz, account, &all)).collect())
+    };
+    groups.into_iter().map(report).collect()
+}
+
+/// A closed connection says less than the counts of a server. What may have been a probe or a drained server is left out.
+fn symptom_of(varz: &Varz, connection: &ConnectionInfo) -> Option<Symptom> {
+    let ConnectionInfo { identity, activity, client, access } = connection;
+    let reason = ClosedReason::from_text(&identity.reason).filter(|_| identity.kind != "Leafnode")?;
+    let names = [&client.name, &client.lang, &access.authorized_user, &access.mqtt_client];
+    let has_introduced = activity.in_msgs > 0 || names.iter().any(|name| !name.is_empty());
+    let has_logged_in = has_introduced && reason != ClosedReason::AuthenticationFailure;
+    let lifetime = identity.stop?.since(identity.start);
+    let symptom = Symptom::of_closed(reason, lifetime, has_logged_in, activity.in_msgs)?;
+    let limit = u64::try_from(varz.limits.max_connections).unwrap_or(0);
+    let is_doubtful = (symptom == Symptom::LoginFailed && !has_introduced)
+        || (symptom == Symptom::MaxConnections && varz.traffic.connections.connections < limit / 2)
+        || symptom == Symptom::TlsFailed;
+    (!is_doubtful).then_some(symptom)
+}
+
+fn count_closed(varz: &Varz, account: &str, connections: &[&ConnectionInfo]) -> Option<SymptomCount> {
+    let second = |time: clock::Timestamp| time.since(clock::Timestamp::EPOCH).as_secs();
+    let mut seconds: BTreeMap<u64, u64> = BTreeMap::new();
+    for stop in connections.iter().filter_map(|connection| connection.identity.stop) {
+        *seconds.entry(second(stop)).or_default() += 1;
+    }
+    let mut history = SymptomHistory::default();
+    for (second, count) in seconds {
+        history.add(second, count);
+    }
+    let ConnectionInfo { identity, client, .. } =
+        connections.iter().max_by_key(|connection| connection.identity.stop)?;
+    // Not its user: nats-server may report a token there.
+    let name = if client.name.is_empty() { String::new() } else { format!(" {:?}", client.name) };
+    Some(SymptomCount {
+        account: account.to_owned(),
+        total: connections.len() as u64,
+        recent: history.recent(second(varz.process.now)),
+        last: identity.stop?,
+        example: format!("client{name} at {}:{}: {}", identity.ip, identity.port, identity.reason),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use clock::Timestamp;
+    use serde_json::json;
+
+    use super::super::Scope;
+    use super::*;
+
+    const NOW: &str = "2026-01-01T01:00:00Z";
+
+    fn ago(seconds: i64) -> Timestamp {
+        Timestamp::from_nanos(Timestamp::parse(NOW).unwrap().nanos() - seconds * 1_000_000_000)
+    }
+
+    fn server(name: &str, symptoms: Option<Vec<SymptomReport>>) -> ServerReports {
+        let mut server = ServerReports::default();
+        server.info.name = name.to_owned();
+        let varz = server.varz.insert(Varz { symptoms, ..Varz::default() });
+        varz.process.now = ago(0);
+        varz.limits.max_connections = 65_536;
+        server
+    }
+
+    fn counted(account: &str, count: u64, seconds: u64, age: i64) -> SymptomCount {
+        let recent = RecentCount { count, seconds, peak: count / seconds };
+        SymptomCount {
+            account: account.to_owned(),
+            total: count,
+            recent,
+            last: ago(age),
+            example: format!("at {age}\n"),
+        }
+    }
+
+    fn findings(servers: Vec<ServerReports>) -> Vec<Finding> {
+        let mut found = Vec::new();
+        find(&Observation::new(Scope::AllServers, servers, Vec::new()), None, &mut found);
+        found
+    }
+
+    #[test]
+    fn a_reason_that_this_version_does_not_know_is_one_finding_for_all_servers_and_accounts() {
+        let report = |accounts| SymptomReport {
+            reason: "new".to_owned(),
+            summary: "something new".to_owned(),
+            ..Symptom::LoginFailed.report(accounts)
+        };
+        let a =
+            server("a", Some(vec![report(vec![counted("A", 3, 1, 9), counted("B", 9, 1, 0), counted("C", 1, 1, 0)])]));
+        let b = server("b", Some(vec![report(vec![counted("A", 3, 1, 2)])]));
+        let [finding] = &findings(vec![a, b])[..] else { panic!("one finding") };
+        assert_eq!((finding.severity, finding.summary.as_str()), (Severity::Warning, "something new (accounts B, A)"));
+        assert_eq!(finding.evidence[2], "6 times within 10m in account A, on a, b; the last 2.00s ago");
+        assert_eq!(finding.evidence[3], "the last on b: at 2\\n");
+        assert_eq!(finding.command, "nats-rs server report connections --state closed --account B");
+    }
+
+    #[test]
+    fn what_is_rare_brief_or_over_is_no_finding() {
+        let judged =
+            |symptom: Symptom, count| findings(vec![server("a", Some(vec![symptom.report(vec![count])]))]).len();
+        assert_eq!(judged(Symptom::LoginFailed, counted("", 2, 2, 0)), 0);
+        assert_eq!(judged(Symptom::SlowConsumer, counted("A", 8, 8, 400)), 0);
+        assert_eq!(judged(Symptom::Probe, counted("", 6000, 600, 0)), 0);
+        assert_eq!(judged(Symptom::ReconnectStorm, counted("A", 6000, 600, 0)), 0);
+        assert_eq!(judged(Symptom::ReconnectStorm, counted("A", 600, 3, 0)), 1);
+        assert_eq!(judged(Symptom::NoResponders, counted("A", 5000, 2, 0)), 0);
+        assert_eq!(judged(Symptom::NoResponders, counted("A", 5000, 50, 20)), 0);
+        assert_eq!(judged(Symptom::NoResponders, counted("A", 5000, 50, 0)), 1);
+    }
+
+    #[test]
+    fn closed_connections_stand_in_for_the_counts() {
+        let closed = |reason: &str, user: &str, age| {
+            let (start, stop) = (ago(age + 1).to_text(), ago(age).to_text());
+            json!({"reason": reason, "authorized_user": user, "start": start.as_str(), "stop": stop.as_str()})
+        };
+        let mut all = vec![closed("Slow Consumer (Pending Bytes)", "token", 1)];
+        for _ in 0..9 {
+            all.push(closed("Authentication Failure", "", 1));
+            all.push(closed("Maximum Connections Exceeded", "", 1));
+            all.push(closed("Maximum Account Connections Exceeded", "app", 3600));
+        }
+        let closed = serde_json::from_value(json!({ "connections": all })).unwrap();
+        let [finding] = &findings(vec![ServerReports { closed, ..server("a", None) }])[..] else {
+            panic!("one finding")
+        };
+        assert!(finding.summary.starts_with("slow consumers") && !format!("{finding:?}").contains("token"));
+    }
+}

@@ -1,0 +1,57 @@
+//! Counts the requests that the API rejects or drops.
+
+use std::sync::Arc;
+
+use clock::Moment;
+use jetstream_api::{ApiError, ErrorCode};
+use monitor_api::{Symptom, shown_subject};
+use server_core::{InternalDelivery, InternalMessage};
+
+use super::answer::{Answer, Noted};
+use super::call::Api;
+use super::context::ApiContext;
+use crate::account::JsAccount;
+use crate::symptoms::explained;
+
+#[derive(serde::Deserialize)]
+struct Refusal {
+    error: ApiError,
+}
+
+impl Api {
+    /// Counts an answer that is an error, or says that no stream or consumer responds.
+    pub(super) fn record_answer(&self, request: &InternalMessage, answer: &Answer, now: Moment) {
+        let record = |symptom, outcome: &dyn Fn() -> String| {
+            let example = || {
+                let subject = shown_subject(request.subject.as_bytes());
+                format!("{subject} from {}: {}", self.requester(request), outcome())
+            };
+            self.context().published.symptoms.record(symptom, request.account.name.as_str(), now, example);
+        };
+        if answer.headers.starts_with(b"NATS/1.0 503") {
+            record(Symptom::NoResponders, &|| "no such stream or consumer responds".to_owned());
+        } else if answer.noted == Noted::Refused
+            && let Ok(Refusal { error }) = serde_json::from_slice(&answer.payload)
+        {
+            // Libraries and tools ask this to learn whether the account has JetStream.
+            let is_probe = error.is(ErrorCode::NotEnabledForAccount) && request.subject.ends_with("API.INFO");
+            record(if is_probe { Symptom::ApiExpected } else { Symptom::of_api_error(&error) }, &|| explained(&error));
+        }
+    }
+}
+
+impl ApiContext {
+    /// Queues a request for the API threads, and counts those that are dropped for it.
+    pub(crate) fn enqueue(&self, account: Option<&Arc<JsAccount>>, message: &InternalDelivery<'_>) {
+        if let Some((account, count)) = self.requests.push(account, message) {
+            let example = || format!("{count} requests at once");
+            self.published.symptoms.record_many(
+                Symptom::ApiOverloaded,
+                account.as_str(),
+                count,
+                self.clock.mono(),
+                example,
+            );
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! Counts what streams and the API reject, drop or repeat.
+
+use clock::Moment;
+use jetstream::Occurrence;
+use jetstream_api::{ApiError, ErrorCode};
+use monitor_api::{Symptom, without_quoted};
+use server_core::Symptoms;
+
+pub(crate) fn record_of_stream(
+    symptoms: &Symptoms,
+    (account, stream): (&str, &str),
+    now: Moment,
+    occurrence: Occurrence<'_>,
+) {
+    let record = |symptom, detail: &dyn Fn() -> String| {
+        symptoms.record(symptom, account, now, || format!("stream {stream}: {}", detail()));
+    };
+    match occurrence {
+        // Its text has a header of a message.
+        Occurrence::Rejected(error) if error.is(ErrorCode::StreamWrongLastMsgId) => {
+            record(Symptom::of_rejected_publish(error), &|| "wrong last msg ID".to_owned());
+        }
+        Occurrence::Rejected(error) => {
+            record(Symptom::of_rejected_publish(error), &|| without_quoted(&explained(error)))
+        }
+        Occurrence::Duplicate { seq } => record(Symptom::Duplicate, &|| format!("a duplicate of message {seq}")),
+        Occurrence::WentBack { origin } => record(Symptom::SourceWentBack, &|| format!("its origin {origin}")),
+        Occurrence::Redelivered { consumer, seq } => {
+            record(Symptom::Redelivered, &|| format!("consumer {consumer}, message {seq}"));
+        }
+        Occurrence::Exhausted { consumer, seq } => {
+            record(Symptom::DeliveriesExhausted, &|| format!("consumer {consumer}, message {seq}"));
+        }
+    }
+}
+
+/// Returns an error with the advice of its row in the catalogue.
+pub(crate) fn explained(error: &ApiError) -> String {
+    match error.error_code().and_then(ErrorCode::help) {
+        Some(help) => format!("{error}. {help}"),
+        None => error.to_string(),
+    }
+}

@@ -1,0 +1,78 @@
+//! Counts what a client is refused.
+
+use account::DenyReason;
+use monitor_api::{Symptom, shown_subject};
+use protocol::ServerError;
+
+use super::ClientSession;
+use crate::batch::Batch;
+use crate::symptoms::labelled;
+
+impl ClientSession {
+    /// Counts an error after which the connection stays open. The shell counts the others by the reason of its end.
+    pub fn record_error(&self, batch: &Batch, error: &ServerError) {
+        let record = |symptom, action: &str, subject: &str| {
+            let detail = || format!("{action} {}", shown_subject(subject.as_bytes()));
+            self.connection.record(symptom, batch.now.mono, detail);
+        };
+        match error {
+            ServerError::PublishViolation(subject) => {
+                record(Symptom::of_denied_publish(subject.as_bytes()), "may not publish to", subject);
+            }
+            ServerError::ReplyViolation(subject) => {
+                record(Symptom::PublishDenied, "may not ask for a reply on", subject)
+            }
+            ServerError::SubscriptionViolation { subject, .. } | ServerError::SubscriptionWithdrawn { subject, .. } => {
+                record(Symptom::SubscribeDenied, "may not subscribe to", subject);
+            }
+            ServerError::TooManyTokens(subject) => record(Symptom::InvalidSubject, "too many tokens in", subject),
+            ServerError::InvalidPublishSubject | ServerError::InvalidSubject => {
+                self.connection.record(Symptom::InvalidSubject, batch.now.mono, || error.to_string());
+            }
+            ServerError::MaximumSubscriptionsExceeded => {
+                let detail = || format!("it has {} subscriptions", self.subscription_count());
+                self.connection.record(Symptom::MaxSubscriptions, batch.now.mono, detail);
+            }
+            ServerError::AuthorizationViolation
+            | ServerError::AuthenticationTimeout
+            | ServerError::UserAuthenticationExpired
+            | ServerError::AccountAuthenticationExpired
+            | ServerError::UserAuthenticationRevoked
+            | ServerError::MaximumConnectionsExceeded
+            | ServerError::MaximumAccountConnectionsExceeded
+            | ServerError::MaximumPayloadViolation
+            | ServerError::MaximumControlLineExceeded
+            | ServerError::UnknownProtocolOperation
+            | ServerError::StaleConnection
+            | ServerError::TlsRequired
+            | ServerError::InvalidClientProtocol
+            | ServerError::NoRespondersRequiresHeaders
+            | ServerError::ConnectionThrottling
+            | ServerError::WrongPort(_) => {}
+        }
+    }
+
+    /// Counts a login that is denied. The example has the text of the reason.
+    pub(super) fn record_denied(&self, batch: &Batch, reason: &DenyReason) {
+        let options = &self.options;
+        let is_known = self.identity.grant.is_some();
+        let symptom = if is_known { Symptom::CredentialsEnded } else { Symptom::LoginFailed };
+        // A name without a password may be a token in the wrong field, and a key that begins otherwise may be a seed.
+        let user = match (options.nkey.as_str(), options.pass.as_str()) {
+            (nkey, _) if nkey.starts_with('U') => nkey,
+            (_, "") => "",
+            _ => options.user.as_str(),
+        };
+        self.connection.record_end(symptom, batch.now.mono, || format!("{reason}{}", labelled(", as user", user)));
+    }
+
+    pub(super) fn record_mapping_dropped(&self, batch: &Batch) {
+        self.connection
+            .record(Symptom::MappingDropped, batch.now.mono, || "a message that it has published".to_owned());
+    }
+
+    pub(super) fn record_no_responders(&self, batch: &Batch, subject: &[u8]) {
+        let symptom = if subject.starts_with(b"$SYS.") { Symptom::SystemRequestRefused } else { Symptom::NoResponders };
+        self.connection.record(symptom, batch.now.mono, || format!("a request to {}", shown_subject(subject)));
+    }
+}

@@ -1,0 +1,257 @@
+//! [`Symptoms`]: counts what a server refuses, drops, cuts off or repeats, by reason and account.
+//!
+//! Code with a client or a peer calls [`Connection::record`] or [`Connection::record_end`], other code
+//! [`Symptoms::record`]. Examples go to the system account, so they must have no password, token, payload or subject of a
+//! message: see `shown_subject` and `without_quoted` in `monitor_api`.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use clock::{Moment, Now, Timestamp};
+use hashbrown::HashMap;
+use monitor_api::{Symptom, SymptomCount, SymptomHistory, SymptomReport};
+use parking_lot::{Mutex, RwLock};
+
+use crate::connection::Connection;
+
+/// The accounts that one reason has counts for. Further ones share [`SymptomCount::OTHER_ACCOUNTS`].
+const ACCOUNTS_MAX: usize = 128;
+/// The occurrences in one second that replace the example. The others of a flood only increment a number.
+const EXAMPLES_PER_SECOND: u64 = 16;
+const EXAMPLE_BYTES_MAX: usize = 500;
+/// Characters of a name that a client has chosen, so that it cannot displace the rest of an example.
+const NAME_LENGTH_MAX: usize = 64;
+
+/// The counts of one server. The lock of a reason precedes that of an account, and no other is taken under them.
+#[derive(Debug)]
+pub struct Symptoms {
+    /// In the order of [`Symptom::ALL`].
+    reasons: Box<[RwLock<Tallies>]>,
+}
+
+/// By account.
+type Tallies = HashMap<Box<str>, Arc<Tally>>;
+
+#[derive(Debug, Default)]
+struct Tally {
+    total: AtomicU64,
+    /// The latest second with an occurrence, and the total before it. Both change only under the lock.
+    second: AtomicU64,
+    total_before: AtomicU64,
+    details: Mutex<Details>,
+}
+
+#[derive(Debug, Default)]
+struct Details {
+    /// Without the latest second.
+    history: SymptomHistory,
+    last: Moment,
+    example: String,
+}
+
+impl Default for Symptoms {
+    fn default() -> Self {
+        Self { reasons: Symptom::ALL.iter().map(|_| RwLock::default()).collect() }
+    }
+}
+
+impl Symptoms {
+    /// Counts one occurrence. `account` is empty if there is none. In a flood, `example` is rarely called.
+    pub fn record(&self, symptom: Symptom, account: &str, now: Moment, example: impl FnOnce() -> String) {
+        self.record_many(symptom, account, 1, now, example);
+    }
+
+    #[cold]
+    pub fn record_many(
+        &self,
+        symptom: Symptom,
+        account: &str,
+        count: u64,
+        now: Moment,
+        example: impl FnOnce() -> String,
+    ) {
+        let (tally, second) = (self.tally(symptom, account), second_of(now));
+        if second > tally.second.load(Ordering::Acquire) {
+            tally.begin_second(second);
+        }
+        let before = tally.total.fetch_add(count, Ordering::Relaxed);
+        if before.saturating_sub(tally.total_before.load(Ordering::Relaxed)) >= EXAMPLES_PER_SECOND {
+            return;
+        }
+        let example = example();
+        let example = example[..example.floor_char_boundary(EXAMPLE_BYTES_MAX)].to_owned();
+        let mut details = tally.details.lock();
+        details.last = details.last.max(now);
+        details.example = example;
+    }
+
+    fn tally(&self, symptom: Symptom, account: &str) -> Arc<Tally> {
+        let key_in = |tallies: &Tallies| {
+            let has_room = tallies.len() < ACCOUNTS_MAX || tallies.contains_key(account);
+            if has_room { account } else { SymptomCount::OTHER_ACCOUNTS }
+        };
+        let reason = &self.reasons[symptom as usize];
+        let tallies = reason.read();
+        if let Some(tally) = tallies.get(key_in(&tallies)) {
+            return Arc::clone(tally);
+        }
+        drop(tallies);
+        let mut tallies = reason.write();
+        let key = key_in(&tallies);
+        Arc::clone(tallies.entry(key.into()).or_default())
+    }
+
+    /// Forgets the recent occurrences of a reason, because their cause is known to be over. The totals stay.
+    pub fn resolve(&self, symptom: Symptom) {
+        for tally in self.reasons[symptom as usize].read().values() {
+            let mut details = tally.details.lock();
+            details.history = SymptomHistory::default();
+            tally.total_before.store(tally.total.load(Ordering::Relaxed), Ordering::Relaxed);
+        }
+    }
+
+    /// Makes room for other accounts where a reason has none left, by forgetting those without recent occurrences.
+    pub fn make_room(&self, now: Moment) {
+        let oldest = second_of(now).saturating_sub(SymptomHistory::SPAN.as_secs());
+        for reason in self.reasons.iter().filter(|reason| reason.read().len() >= ACCOUNTS_MAX) {
+            let mut tallies = reason.write();
+            let quiet = tallies.extract_if(|_, tally| tally.second.load(Ordering::Relaxed) < oldest);
+            let total: u64 = quiet.map(|(_, tally)| tally.total.load(Ordering::Relaxed)).sum();
+            // The sum of a reason must not go back, and these are not recent.
+            let others = tallies.entry(SymptomCount::OTHER_ACCOUNTS.into()).or_default();
+            let _details = others.details.lock();
+            others.total.fetch_add(total, Ordering::Relaxed);
+            others.total_before.fetch_add(total, Ordering::Relaxed);
+        }
+    }
+
+    /// Returns every reason, each with its accounts in the order of their names.
+    pub fn report(&self, now: Now) -> Vec<SymptomReport> {
+        let report = |(symptom, reason): (&Symptom, &RwLock<Tallies>)| {
+            let mut counts: Vec<_> = reason.read().iter().map(|(account, tally)| tally.count(account, now)).collect();
+            counts.sort_by(|a, b| a.account.cmp(&b.account));
+            symptom.report(counts)
+        };
+        Symptom::ALL.iter().zip(&self.reasons).map(report).collect()
+    }
+}
+
+impl Tally {
+    fn begin_second(&self, second: u64) {
+        let mut details = self.details.lock();
+        let latest = self.second.load(Ordering::Relaxed);
+        if second > latest {
+            let total = self.total.load(Ordering::Relaxed);
+            details.history.add(latest, total - self.total_before.swap(total, Ordering::Relaxed));
+            self.second.store(second, Ordering::Release);
+        }
+    }
+
+    fn count(&self, account: &str, now: Now) -> SymptomCount {
+        let details = self.details.lock();
+        let (total, mut history) = (self.total.load(Ordering::Relaxed), details.history.clone());
+        history.add(self.second.load(Ordering::Relaxed), total - self.total_before.load(Ordering::Relaxed));
+        let age = i64::try_from(now.mono.since(details.last).as_nanos()).unwrap_or(i64::MAX);
+        SymptomCount {
+            account: account.to_owned(),
+            total,
+            recent: history.recent(second_of(now.mono)),
+            last: Timestamp::from_nanos(now.wall.nanos().saturating_sub(age)),
+            example: details.example.clone(),
+        }
+    }
+}
+
+fn second_of(now: Moment) -> u64 {
+    Duration::from_nanos(now.nanos()).as_secs()
+}
+
+impl Connection {
+    /// Counts an occurrence in the account of this connection. The example names the connection, and then has `detail`.
+    #[cold]
+    pub fn record(&self, symptom: Symptom, now: Moment, detail: impl FnOnce() -> String) {
+        let Some(symptoms) = &self.symptoms else { return };
+        let account = self.account();
+        let account = account.as_ref().map_or("", |account| account.name.as_str());
+        symptoms.record(symptom, account, now, || format!("{}: {}", self.description(), detail()));
+    }
+
+    /// The same for the cause of its end. Only the first call counts, so code that knows the cause precedes the shell, which
+    /// only knows the [`protocol::ClosedReason`].
+    pub fn record_end(&self, symptom: Symptom, now: Moment, detail: impl FnOnce() -> String) {
+        if !self.is_end_recorded.swap(true, Ordering::Relaxed) {
+            self.record(symptom, now, detail);
+        }
+    }
+
+    /// Names the user only after its login: until then, the name may be a secret in the wrong field.
+    fn description(&self) -> String {
+        let details = self.details();
+        let kind = if self.kind.peer_index().is_some() { "server" } else { "client" };
+        let name = if details.mqtt_client.is_empty() { &details.name } else { &details.mqtt_client };
+        let user = if details.account.is_some() { details.user.as_str() } else { "" };
+        format!("{kind}{}{} at {}", labelled("", name), labelled(" of user", user), self.remote)
+    }
+}
+
+/// Returns a name that a client has chosen after a label; nothing for an empty name.
+pub(crate) fn labelled(label: &str, name: &str) -> String {
+    let name: String = name.chars().take(NAME_LENGTH_MAX).collect();
+    if name.is_empty() { name } else { format!("{label} {name:?}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use monitor_api::RecentCount;
+
+    use super::*;
+
+    fn at(second: u64) -> Now {
+        let mono = Moment::default() + Duration::from_secs(second);
+        Now { wall: Timestamp::EPOCH + Duration::from_secs(second), mono }
+    }
+
+    fn counts(symptoms: &Symptoms, second: u64) -> Vec<SymptomCount> {
+        symptoms.report(at(second)).swap_remove(Symptom::LoginFailed as usize).accounts
+    }
+
+    #[test]
+    fn a_flood_from_many_threads_is_counted_exactly_and_makes_few_examples() {
+        let (symptoms, examples) = (Symptoms::default(), AtomicU64::new(0));
+        let flood = || {
+            for _ in 0..1000 {
+                symptoms.record(Symptom::LoginFailed, "A", at(3).mono, || {
+                    examples.fetch_add(1, Ordering::Relaxed);
+                    "ä".repeat(EXAMPLE_BYTES_MAX)
+                });
+            }
+        };
+        std::thread::scope(|scope| (0..4).for_each(|_| drop(scope.spawn(flood))));
+        assert_eq!(examples.into_inner(), EXAMPLES_PER_SECOND);
+        assert_eq!(counts(&symptoms, 3)[0].example.len(), EXAMPLE_BYTES_MAX);
+        symptoms.record(Symptom::LoginFailed, "A", at(70).mono, || "latest".to_owned());
+        let recent = RecentCount { count: 4001, seconds: 2, peak: 4000 };
+        let (account, example) = ("A".to_owned(), "latest".to_owned());
+        assert_eq!(counts(&symptoms, 80), [SymptomCount { account, total: 4001, recent, last: at(70).wall, example }]);
+        assert_eq!(counts(&symptoms, 600)[0].recent.count, 1);
+        symptoms.resolve(Symptom::LoginFailed);
+        assert_eq!((counts(&symptoms, 80)[0].total, counts(&symptoms, 80)[0].recent.count), (4001, 0));
+    }
+
+    #[test]
+    fn accounts_above_the_limit_share_a_count_until_others_are_quiet() {
+        let symptoms = Symptoms::default();
+        for number in 0..ACCOUNTS_MAX + 5 {
+            symptoms.record(Symptom::LoginFailed, &format!("A{number}"), at(1).mono, String::new);
+        }
+        symptoms.make_room(at(2).mono);
+        let all = counts(&symptoms, 2);
+        assert_eq!((all.len(), all[0].account.as_str(), all[0].total), (ACCOUNTS_MAX + 1, "*", 5));
+        symptoms.make_room(at(700).mono);
+        symptoms.record(Symptom::LoginFailed, "B", at(700).mono, String::new);
+        let all: Vec<_> =
+            counts(&symptoms, 700).into_iter().map(|it| (it.account, it.total, it.recent.count)).collect();
+        assert_eq!(all, [("*".to_owned(), ACCOUNTS_MAX as u64 + 5, 0), ("B".to_owned(), 1, 1)]);
+    }
+}
