@@ -28,6 +28,7 @@ mod session;
 mod shares;
 mod subscription;
 mod symptoms;
+mod throttle;
 mod trace;
 mod translator;
 mod view;
@@ -71,6 +72,7 @@ pub use session::{
 pub use shares::{Share, Shares};
 pub use subscription::{Receiver, Subscription, SubscriptionRef};
 pub use symptoms::Symptoms;
+pub use throttle::{AccountThrottle, Allowance, RateWait, Throttle, TooManyConnections};
 pub use trace::{StreamVerdict, Trace};
 pub use translator::{Offer, Recipient, Translator};
 pub use view::{AccountEntry, Published, ServerCounters, ServerView, Settings, WebsocketSettings};
