@@ -78,6 +78,8 @@ impl Driver {
     /// Logs that a connection ends with messages that have not been published.
     pub(crate) fn report_held_input(&mut self, reason: ClosedReason) {
         if let Some(wait) = self.session.rate_wait().copied() {
+            let detail = || format!("{reason}, while it waited for {wait}");
+            self.connection.record(monitor_api::Symptom::ThrottledInputDropped, self.now(), detail);
             self.log(&LogLine::Warning(format!(
                 "Closed while it waited for {wait}: {reason}; the messages that still waited are not published"
             )));

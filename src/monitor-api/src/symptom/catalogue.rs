@@ -89,6 +89,9 @@ catalogue! {
     AccountMaxConnections = "account_max_connections", NEVER, times(1), Connections,
         "clients are refused: their account is at its limit of connections",
         "Raise max_connections in the limits of the account, or find the clients that leak connections.";
+    UserMaxConnections = "user_max_connections", NEVER, times(1), Connections,
+        "clients are refused: their user is at its limit of connections",
+        "Raise max_connections in the limits of the user, or find the clients that leak connections.";
     CrowdedOut = "crowded_out", NEVER, times(10), ClosedConnections,
         "connections are closed before their login, to make room for others",
         "Find what opens connections without logging in, or raise max_connections.";
@@ -142,6 +145,9 @@ catalogue! {
     ProtocolViolation = "protocol_violation", NEVER, times(5), ClosedConnections,
         "clients are cut off: they violate the protocol",
         "Check their library, and their subjects for spaces. The log has the details.";
+    ThrottledInputDropped = "throttled_input_dropped", times(1), NEVER, ClosedConnections,
+        "connections end while they wait for a rate limit, and their waiting messages are dropped",
+        "Let these clients flush before they exit, or raise the rate in the limits of the user or account.";
     CredentialsEnded = "credentials_ended", NEVER, NEVER, ClosedConnections,
         "clients are cut off: their credentials have expired, were revoked or have changed", "";
     Kicked = "kicked", NEVER, NEVER, ClosedConnections,

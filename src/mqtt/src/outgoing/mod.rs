@@ -16,6 +16,7 @@ use clock::{Moment, Timestamp};
 use hashbrown::{HashMap, HashSet};
 use jetstream_api::StoredMessage;
 use jetstream_api::api_subjects::{ACK_PREFIX, AckSubject};
+use monitor_api::Symptom;
 use parking_lot::{Mutex, MutexGuard};
 use protocol::HeaderBlock;
 use server_core::{Batch, Connection, Message, Offer, Recipient, Translator};
@@ -354,9 +355,7 @@ impl Deliveries {
             self.mailbox.post(batch, Mail::Held);
         }
         if self.is_full(packets.connection) {
-            packets
-                .connection
-                .record(monitor_api::Symptom::MqttBacklog, batch.now.mono, || "too many wait for it".to_owned());
+            packets.connection.record(Symptom::MqttBacklog, batch.now.mono, || "too many wait for it".to_owned());
             self.gap = self.gap.or((!key.is_shared).then_some(Gap::NoRoom));
             return false;
         }

@@ -186,6 +186,7 @@ impl ClientSession {
                 user.clone_into(&mut details.user);
             });
             self.log(LogLine::Error(format!("{refusal} - User {user:?}")));
+            self.connection.record_end(Symptom::UserMaxConnections, batch.now.mono, || refusal.to_string());
             // Clients know this error, and try another server.
             let told = Some(ServerError::MaximumAccountConnectionsExceeded);
             return self.fail(batch, told, ClosedReason::MaxAccountConnectionsExceeded);

@@ -28,6 +28,7 @@ impl PeerSession {
             _ if INTENDED.contains(&reason) => return,
             // It ends together with a route, which is counted.
             _ if matches!(self.role, Role::ReplicationLink(_)) && logged.is_none() => return,
+            _ if reason == ClosedReason::MaxAccountConnectionsExceeded => Symptom::AccountMaxConnections,
             Some(link) => {
                 let symptom = wire.peering.losses.lock().judge(link, now);
                 let detail = || format!("the {} connection to {:?}: {}", wire.kind.name(), link.name, cause());

@@ -164,10 +164,8 @@ impl Driver {
                 Event::Failed(error) => {
                     self.log(&LogLine::Error(format!("read error: {error}")));
                     let is_too_large = matches!(error, FrameError::TooLarge(_));
-                    self.record_end(
-                        if is_too_large { Symptom::MaxPayload } else { Symptom::ProtocolViolation },
-                        error,
-                    );
+                    let symptom = if is_too_large { Symptom::MaxPayload } else { Symptom::ProtocolViolation };
+                    self.record_end(symptom, error);
                     (
                         if is_too_large { ClosedReason::MaxPayloadExceeded } else { ClosedReason::ReadError },
                         Some(error.close()),
