@@ -8,6 +8,7 @@ mod commands;
 mod connect;
 
 mod publish;
+mod refusals;
 mod subscribe;
 mod subscription_table;
 mod timers;
@@ -21,6 +22,7 @@ use std::sync::Arc;
 use account::{AccountView, DenyReason, Grant, PasswordCheck, PeerIdentity, Permissions};
 use clock::{Moment, Now};
 use hashbrown::HashMap;
+use monitor_api::Symptom;
 use protocol::{ClientOp, ClosedReason, ConnectOptions, Decoded, DecoderLimits, Error, ServerError, decode_client};
 
 use crate::account_state::AccountState;
@@ -34,6 +36,7 @@ use crate::match_cache::MatchCache;
 use subscription_table::SubscriptionTable;
 use timers::Timers;
 
+pub use authenticate::asks_for_websocket;
 pub use commands::{closed_reason_of, expiry_error};
 pub use connect::{CookieCredentials, Greeting};
 pub use translated::Admission;
@@ -383,17 +386,20 @@ impl ClientSession {
             let remedy =
                 format!("CONNECT with this token needs more than {limit} bytes; raise max_control_line on the server");
             self.log(LogLine::Error(format!("{error}: {remedy}")));
-            self.send_error_text(batch, &format!("{}: {remedy}", ServerError::MaximumControlLineExceeded));
+            self.write_error_text(batch, &format!("{}: {remedy}", ServerError::MaximumControlLineExceeded));
             return self.close(error.closed_reason());
         }
         self.log(LogLine::Error(error.to_string()));
+        if matches!(error, Error::PayloadTooLarge { .. }) {
+            self.connection.record_end(Symptom::MaxPayload, batch.now.mono, || error.to_string());
+        }
         self.fail(batch, error.told_to_client(), error.closed_reason());
     }
 
     /// Tells the client what is wrong, if anything is to be told, and closes.
     fn fail(&mut self, batch: &mut Batch, told: Option<ServerError>, reason: ClosedReason) {
         if let Some(error) = told {
-            self.send_error(batch, &error);
+            self.write_error(batch, &error);
         }
         self.close(reason);
     }
@@ -421,11 +427,17 @@ impl ClientSession {
         self.outputs.push_back(SessionOutput::Log(line));
     }
 
+    /// Sends an error after which the connection stays open.
     fn send_error(&mut self, batch: &mut Batch, error: &ServerError) {
-        self.send_error_text(batch, &error.to_string());
+        self.record_error(batch, error);
+        self.write_error(batch, error);
     }
 
-    fn send_error_text(&mut self, batch: &mut Batch, text: &str) {
+    fn write_error(&mut self, batch: &mut Batch, error: &ServerError) {
+        self.write_error_text(batch, &error.to_string());
+    }
+
+    fn write_error_text(&mut self, batch: &mut Batch, text: &str) {
         if self.is_translated {
             return;
         }

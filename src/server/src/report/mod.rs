@@ -16,6 +16,7 @@ mod peers;
 mod rate_waits;
 mod statsz;
 mod subsz;
+mod symptoms;
 mod varz;
 
 use std::collections::BTreeMap;
