@@ -110,7 +110,8 @@ def a_cluster_follows_the_keys_of_a_provider(workspace):
     second.reload(config=configs[1])
     wait_until("the fetch has failed", lambda: issuer_keys(second).get("error"))
     assert response(second, auth_token=new) == "PONG"
-    assert "server S2 has old keys" in doctor(second)
+    findings = doctor(second)
+    assert "server S2 has old keys" in findings and "OIDC: the issuer has no key" in findings, findings
     publisher.publish("team.red.later")
     assert subscriber.receive().subject == "team.red.later"
 

@@ -149,7 +149,10 @@ impl ClientSession {
     }
 
     pub(super) fn deny(&mut self, batch: &mut Batch, reason: DenyReason) {
-        self.record_denied(batch, &reason);
+        let token =
+            self.view.authenticator.describe_refused_token(&self.options.auth_token, &self.options.pass, reason);
+        let cause = format!("{reason}{token}");
+        self.record_denied(batch, &cause);
         let closed = super::closed_reason_of(reason);
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.
@@ -157,9 +160,7 @@ impl ClientSession {
             (_, "") => String::new(),
             (_, user) => format!(" - User {:?}", shown_user(user)),
         };
-        let token =
-            self.view.authenticator.describe_refused_token(&self.options.auth_token, &self.options.pass, reason);
-        self.log(LogLine::Error(format!("authentication error{user}: {reason}{token}")));
+        self.log(LogLine::Error(format!("authentication error{user}: {cause}")));
         if self.view.authenticator.may_show_jwt(&self.options.jwt) {
             self.connection.update_details(|details| details.rejected_jwt = Some(self.options.jwt.as_str().into()));
         }
@@ -317,7 +318,7 @@ fn claimed_user(options: &ConnectOptions) -> String {
     claims.into_iter().find(|claim| !claim.is_empty()).unwrap_or_default()
 }
 
-fn shown_user(user: &str) -> &str {
+pub(super) fn shown_user(user: &str) -> &str {
     if account::looks_like_token(user) { REDACTED } else { user }
 }
 

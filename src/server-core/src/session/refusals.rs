@@ -1,6 +1,5 @@
 //! Counts what a client is refused.
 
-use account::DenyReason;
 use monitor_api::{Symptom, shown_subject};
 use protocol::ServerError;
 
@@ -52,8 +51,8 @@ impl ClientSession {
         }
     }
 
-    /// Counts a login that is denied. The example has the text of the reason.
-    pub(super) fn record_denied(&self, batch: &Batch, reason: &DenyReason) {
+    /// Counts a login that is denied. The example has `cause`, which is the reason and its details.
+    pub(super) fn record_denied(&self, batch: &Batch, cause: &str) {
         let options = &self.options;
         let is_known = self.identity.grant.is_some();
         let symptom = if is_known { Symptom::CredentialsEnded } else { Symptom::LoginFailed };
@@ -61,9 +60,9 @@ impl ClientSession {
         let user = match (options.nkey.as_str(), options.pass.as_str()) {
             (nkey, _) if nkey.starts_with('U') => nkey,
             (_, "") => "",
-            _ => options.user.as_str(),
+            _ => super::authenticate::shown_user(&options.user),
         };
-        self.connection.record_end(symptom, batch.now.mono, || format!("{reason}{}", labelled(", as user", user)));
+        self.connection.record_end(symptom, batch.now.mono, || format!("{cause}{}", labelled(", as user", user)));
     }
 
     pub(super) fn record_mapping_dropped(&self, batch: &Batch) {
