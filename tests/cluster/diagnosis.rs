@@ -78,3 +78,35 @@ fn faults_of_nats_server_are_named() {
 fn faults_of_our_servers_are_named() {
     names_the_causes(Implementation::NatsRs);
 }
+
+#[test]
+fn losses_delays_and_different_users_are_named() {
+    let extra = "authorization { users: [{ user: extra, password: hidden }] }";
+    let extra = if support::operator_mode::is_on() { "" } else { extra };
+    let cluster = Cluster::launch(Implementation::NatsRs, 3).config_of(2, extra).start().unwrap();
+    cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "max_msgs": 3})).unwrap();
+    let config = json!({"durable_name": "c", "ack_policy": "explicit", "max_ack_pending": 1});
+    cluster.api("CONSUMER.CREATE.S.c", &json!({"stream_name": "S", "config": config})).unwrap();
+    let mut client = cluster.client(cluster.other_than(cluster.stream_leader("S").unwrap())).unwrap();
+    for _ in 0..5 {
+        client.ask("s", b"x").unwrap();
+    }
+    // This message is no loss.
+    cluster.api("STREAM.MSG.DELETE.S", &json!({"seq": 4})).unwrap();
+    client.ask("s", b"x").unwrap();
+    let message = client.pull("S", "c", &json!({"batch": 1})).unwrap();
+    client.ask(&message.reply, br#"-NAK {"delay": 3600000000000}"#).unwrap();
+    for user in ["sys", "app"] {
+        until(&cluster, user, "doctor --interval 1ms", 4, |report| {
+            has_finding(report, "consumer", "max_msgs of 3 has removed 2 messages")
+                && has_finding(report, "consumer", "delayed NAKs")
+        });
+    }
+    until(&cluster, "app", "consumer why S c --interval 1ms", 4, |why| why["reasons"][0]["cause"] == "delayed_naks");
+    assert!(cluster.api("CONSUMER.INFO.S.c", &Value::Null).unwrap().get("nats_rs_history").is_none());
+    if !support::operator_mode::is_on() {
+        until(&cluster, "sys", "doctor --interval 0s", 4, |report| {
+            has_finding(report, "configuration", "user extra") && !report.to_string().contains("hidden")
+        });
+    }
+}

@@ -94,7 +94,8 @@ fn add_recorded(metrics: &mut Metrics) {
     let reports =
         [(recorded("varz_cluster"), "jsz_all_1"), (optional_numbers(), "jsz_all_2"), (Varz::default(), "jsz_all_3")];
     for (varz, jsz) in reports {
-        let jsz = recorded(jsz);
+        let mut jsz = recorded(jsz);
+        add_history(&mut jsz);
         let source = MetricsSource {
             gatewayz: Some(&gatewayz),
             leafz: Some(&leafz),
@@ -103,6 +104,18 @@ fn add_recorded(metrics: &mut Metrics) {
             ..MetricsSource::new(&varz)
         };
         add(metrics, &exposition(&source, DEFAULT_ASSET_SERIES_MAX).into_text());
+    }
+}
+
+/// Gives each consumer one event of each kind.
+fn add_history(jsz: &mut monitor_api::Jsz) {
+    let streams = jsz.account_details.iter_mut().flat_map(|account| &mut account.streams);
+    for consumer in streams.flat_map(|stream| &mut stream.consumer_detail) {
+        let mut value = serde_json::to_value(&*consumer).unwrap();
+        for kind in ["removed_unread", "timeouts", "late_acks", "given_up", "dead_letters"] {
+            value["nats_rs_history"][kind] = serde_json::json!({"count": 1, "last": value["ts"]});
+        }
+        *consumer = serde_json::from_str(&value.to_string()).unwrap();
     }
 }
 

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
-use client::diagnosis::{Diagnosis, Examiner, Observation, Scope, ServerReports, diagnose, observe_account};
-use monitor_api::{Healthz, Jsz, Leafz, ServerInfo, Varz};
+use client::diagnosis::{
+    Diagnosis, Examiner, Observation, Scope, ServerReports, diagnose, largest_subscriber, observe_account,
+    subjects_options, subscribers_options,
+};
+use monitor_api::{ConnectionInfo, Healthz, Jsz, Leafz, ServerInfo, Varz};
 use tokio::sync::mpsc;
 
 use crate::conn::{AssetDepth, Source, Update};
@@ -76,11 +79,12 @@ impl Diagnoser {
 /// `/varz` cannot be read. Any other report that is missing becomes a finding.
 pub async fn observe_port(source: &HttpSource) -> Result<Observation, Error> {
     let varz: Varz = source.get("/varz").await?;
-    let path = format!("{}&disk=1", jsz_path(&AssetDepth::Consumers.options().unwrap_or_default()));
+    let path = format!("{}&disk=1&history=1", jsz_path(&AssetDepth::Consumers.options().unwrap_or_default()));
     let jsz = source.get::<Jsz>(&path).await;
     let health = source.get_whatever_status::<Healthz>("/healthz?details=1").await;
     let leafz = source.get::<Leafz>("/leafz").await;
-    let errors = [jsz.as_ref().err(), health.as_ref().err(), leafz.as_ref().err()];
+    let subscriber = subscriber(source).await;
+    let errors = [jsz.as_ref().err(), health.as_ref().err(), leafz.as_ref().err(), subscriber.as_ref().err()];
     let reports = ServerReports {
         info: ServerInfo { name: varz.identity.server_name.clone(), ..ServerInfo::default() },
         unread: errors.into_iter().flatten().map(ToString::to_string).collect(),
@@ -88,9 +92,20 @@ pub async fn observe_port(source: &HttpSource) -> Result<Observation, Error> {
         health: health.ok(),
         leafz: leafz.ok(),
         jsz: jsz.ok(),
+        largest_subscriber: subscriber.ok().flatten(),
         ..ServerReports::default()
     };
     Ok(Observation::new(Scope::OneServer, vec![reports], Vec::new()))
+}
+
+async fn subscriber(source: &HttpSource) -> Result<Option<ConnectionInfo>, Error> {
+    let largest = async |query: String| source.get(&format!("/connz?auth=1&{query}")).await.map(largest_subscriber);
+    let options = subscribers_options();
+    let client = largest(format!("sort={}&limit={}", options.sort, options.limit)).await?;
+    match client.as_ref().and_then(subjects_options) {
+        Some(options) => largest(format!("cid={}&subs=1", options.cid)).await,
+        None => Ok(client),
+    }
 }
 
 /// Diagnoses until the receiver is gone.

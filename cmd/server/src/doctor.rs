@@ -115,14 +115,7 @@ async fn port_of_open_server(connection: &Connection) -> Option<HttpSource> {
 }
 
 fn port_error(error: tui::Error) -> CommandError {
-    let kind = if matches!(error, tui::Error::Unreachable { .. }) {
-        CommandErrorKind::Unreachable
-    } else if matches!(error, tui::Error::TimedOut { .. }) {
-        CommandErrorKind::Timeout
-    } else {
-        CommandErrorKind::Failed
-    };
-    CommandError::new(kind, error)
+    crate::monitoring_error(error)
         .hint("--http takes the monitoring port, which `http: 8222` in the configuration opens")
 }
 

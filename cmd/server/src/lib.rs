@@ -6,5 +6,8 @@
 pub mod audit;
 pub mod doctor;
 pub mod meta;
+mod monitoring;
 pub mod raft;
 pub mod server;
+
+pub use monitoring::monitoring_error;

@@ -10,7 +10,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use client::TlsFiles;
 use cmd_base::argument;
-use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::error::CommandError;
 use cmd_base::interrupt::Signal;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{self, OutputFormat};
@@ -402,24 +402,8 @@ fn host_of(server: &str) -> Result<String, CommandError> {
 }
 
 fn top_error(error: tui::Error) -> CommandError {
-    use tui::Error;
     let hint = error.hint();
-    let kind = match error {
-        Error::TlsFiles { source } => return CommandError::from(source),
-        Error::Request { source } => return CommandError::from(source).hint(hint.unwrap_or_default()),
-        Error::Unreachable { .. } => CommandErrorKind::Unreachable,
-        Error::TimedOut { .. } => CommandErrorKind::Timeout,
-        Error::BadAddress { .. } | Error::Filter { .. } => CommandErrorKind::Usage,
-        Error::UnknownServer { .. } => CommandErrorKind::NotFound,
-        Error::Refused { .. }
-        | Error::Http { .. }
-        | Error::TooLarge { .. }
-        | Error::Malformed { .. }
-        | Error::Tls { .. }
-        | Error::Declined { .. }
-        | Error::Terminal { .. } => CommandErrorKind::Failed,
-    };
-    let made = CommandError::new(kind, error);
+    let made = cmd_server::monitoring_error(error);
     match hint {
         Some(hint) => made.hint(hint),
         None => made,

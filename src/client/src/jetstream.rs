@@ -28,6 +28,8 @@ pub struct JetStream {
     pub(crate) domain: String,
     /// The account that the system account acts for.
     pub(crate) account: Option<String>,
+    /// Whether consumers are requested with their history.
+    wants_history: bool,
     /// The API level of the server, once it was needed; `None` if the server does not tell it.
     pub(crate) api_level: Arc<OnceCell<Option<u64>>>,
 }
@@ -70,7 +72,12 @@ impl JetStream {
             (prefix, _) => prefix.to_owned(),
         };
         let domain = if settings.api_prefix.is_empty() { settings.domain.clone() } else { String::new() };
-        Self { connection, prefix, domain, account: None, api_level: Arc::default() }
+        Self { connection, prefix, domain, account: None, wants_history: false, api_level: Arc::default() }
+    }
+
+    /// Returns the same JetStream, which requests [`ConsumerInfo::history`](jetstream_api::ConsumerInfo::history) too.
+    pub fn with_history(&self) -> Self {
+        Self { wants_history: true, ..self.clone() }
     }
 
     pub fn connection(&self) -> &Connection {
@@ -173,7 +180,12 @@ impl JetStream {
 
     /// Returns the body of the response.
     pub(crate) async fn request(&self, path: &str, body: Vec<u8>) -> Result<Bytes, Error> {
-        match self.connection.request(&self.subject(path), None, Bytes::from(body)).await {
+        let headers = (self.wants_history && self.is_nats_rs()).then(|| {
+            let mut headers = async_nats::HeaderMap::new();
+            headers.insert(jetstream_api::history::HISTORY_HEADER, "1");
+            headers
+        });
+        match self.connection.request(&self.subject(path), headers, Bytes::from(body)).await {
             Ok(answer) => Ok(answer.payload),
             Err(Error::NoResponders { .. }) => Err(self.unavailable()),
             Err(error) => Err(error),

@@ -21,6 +21,7 @@ mod error_code;
 mod first_created;
 pub mod for_account;
 pub mod headers;
+pub mod history;
 pub mod json;
 pub mod key_value;
 pub mod leftovers;

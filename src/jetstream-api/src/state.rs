@@ -271,6 +271,9 @@ pub struct ConsumerInfo {
     /// The state of its switches, if any is in force.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub nats_rs: Option<Box<crate::switches::SwitchesInfo>>,
+    /// Its recent past, if that was requested.
+    #[serde(rename = "nats_rs_history", skip_serializing_if = "Option::is_none")]
+    pub history: Option<Box<crate::history::ConsumerHistory>>,
 }
 
 /// The state of a priority group.

@@ -14,6 +14,11 @@ pub(crate) fn described(stream: &mut Stream, name: &str, turn: &mut StreamContex
     Some(info)
 }
 
+/// Adds the recent past to the description of a consumer.
+pub(crate) fn add_history(info: &mut ConsumerInfo, stream: &mut Stream, turn: &mut StreamContext<'_>) {
+    info.history = stream.with_consumer(&info.name, turn, |consumer, _, turn| Box::new(consumer.history(turn)));
+}
+
 /// Reports the messages up to `skipped_to` as delivered, if the consumer [does so](jetstream_api::ConsumerConfig::counts_skipped).
 pub(crate) fn count_skipped(info: &mut ConsumerInfo, skipped_to: u64, stream: &StreamConfig) {
     if stream.num_replicas > 1 && info.config.as_ref().is_some_and(|config| config.counts_skipped(stream.retention)) {
@@ -32,7 +37,12 @@ pub(crate) fn hide_subjects(info: &mut ConsumerInfo) {
 ///
 /// A description may have to count the consumer's pending messages, which takes long among many subjects. So the stream first
 /// starts to count for all of them together, and runs between any two descriptions.
-pub(crate) fn describe_each(owner: &StreamOwner, names: &[String], batch: &mut Batch) -> Option<Vec<ConsumerInfo>> {
+pub(crate) fn describe_each(
+    owner: &StreamOwner,
+    names: &[String],
+    with_history: bool,
+    batch: &mut Batch,
+) -> Option<Vec<ConsumerInfo>> {
     for some in names.chunks(jetstream_api::response::INFOS_MAX) {
         owner.with_stream(batch, |stream, turn| {
             for name in some {
@@ -42,7 +52,13 @@ pub(crate) fn describe_each(owner: &StreamOwner, names: &[String], batch: &mut B
     }
     let mut infos = Vec::with_capacity(names.len());
     for name in names {
-        infos.extend(owner.with_stream(batch, |stream, turn| described(stream, name, turn))?);
+        infos.extend(owner.with_stream(batch, |stream, turn| {
+            let mut info = described(stream, name, turn)?;
+            if with_history {
+                add_history(&mut info, stream, turn);
+            }
+            Some(info)
+        })?);
     }
     Some(infos)
 }

@@ -19,6 +19,8 @@ pub struct ExpvarzOptions {
     pub metrics: bool,
     /// Adds [`Expvarz::config`].
     pub config: bool,
+    /// Adds [`Expvarz::inventory`].
+    pub inventory: bool,
 }
 
 impl ExpvarzOptions {
@@ -39,6 +41,8 @@ pub struct Expvarz {
     /// The settings of the configuration file as it was last loaded, one per line, without secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inventory: Option<crate::Inventory>,
 }
 
 impl Expvarz {

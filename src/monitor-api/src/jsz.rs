@@ -67,6 +67,9 @@ pub struct StoreDisk {
     pub total_bytes: u64,
     /// What the server may still write to it.
     pub free_bytes: u64,
+    /// 0 if the file system has no limit of files.
+    pub total_inodes: u64,
+    pub free_inodes: u64,
     /// The size of the Raft log; 0 without a cluster.
     pub raft_log_bytes: u64,
     /// The duration of the last sync of the Raft log.
@@ -308,6 +311,10 @@ pub struct AccountDetail {
     /// Its limit of streams, if it has one without tiers and the disk was requested. Not in nats-server's responses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_streams: Option<i64>,
+    /// Its limits and their use as `$JS.API.INFO` has them, if it has any and the disk was requested. Not in nats-server's
+    /// responses.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub usage: Option<OrderedJson>,
     #[serde(rename = "stream_detail", skip_serializing_if = "Vec::is_empty")]
     pub streams: Vec<StreamDetail>,
 }
@@ -417,6 +424,9 @@ pub struct JszOptions {
     /// Whether latencies and the lag of replicas are reported. nats-server ignores this.
     #[serde(skip_serializing_if = "is_empty")]
     pub latency: bool,
+    /// Whether the recent past of consumers is reported. nats-server ignores this.
+    #[serde(skip_serializing_if = "is_empty")]
+    pub history: bool,
 }
 
 impl JszOptions {
@@ -440,6 +450,7 @@ impl JszOptions {
             assignments: query.boolean("assignments")?,
             disk: query.boolean("disk")?,
             latency: query.boolean("latency")?,
+            history: query.boolean("history")?,
         })
     }
 

@@ -23,6 +23,7 @@ mod go_quote;
 mod go_time;
 mod healthz;
 mod index_page;
+mod inventory;
 mod ipqueuesz;
 mod jsz;
 mod latency;
@@ -66,6 +67,7 @@ pub use healthz::{
     HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions, HealthzSource, JetStreamHealth, healthz,
 };
 pub use index_page::index_page;
+pub use inventory::{CertificateEnd, Inventory, LimitUse, UserJwt};
 pub use ipqueuesz::{Ipqueuesz, IpqueueszOptions, QueueStatus, ipqueuesz};
 pub use jsz::{
     AccountDetail, FormatLevels, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats,

@@ -29,6 +29,6 @@ mod servers;
 mod spare_file;
 mod workers;
 
-pub use node::{LogStatus, Node, NodeError, NodeListener, disk_space};
+pub use node::{LogStatus, Node, NodeError, NodeListener, disk_space, free_inodes};
 pub use owners::{GroupOwner, LogKind, Registration};
 pub use servers::ServerState;

@@ -482,7 +482,7 @@ pub fn disk_space(path: &Path) -> DiskSpace {
 }
 
 /// Returns how many more files the file system of a directory can have; `None` without such a limit.
-fn free_inodes(directory: &Path) -> Option<u64> {
+pub fn free_inodes(directory: &Path) -> Option<u64> {
     let stat = disk::wait_for(|| rustix::fs::statvfs(directory)).ok().filter(|stat| stat.f_files > 0)?;
     // Some network file systems always report none, so only an attempt shows it.
     if stat.f_favail == 0 {

@@ -54,7 +54,7 @@ enum State {
 
 /// Prints why a consumer does not advance.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let jetstream = invocation.jetstream().await?;
+    let jetstream = invocation.jetstream().await?.with_history();
     let earlier = query(args, &jetstream).await?;
     tokio::time::sleep(args.interval).await;
     let (reasons, info) = match query(args, &jetstream).await? {
@@ -71,11 +71,16 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
     };
     let stuck = reasons.iter().any(|reason| reason.cause.is_obstacle());
-    let is_partly = reasons.iter().any(|reason| reason.cause == Cause::Advancing);
+    let has = |cause| reasons.iter().any(|reason| reason.cause == cause);
+    let text = if has(Cause::LosesMessages) {
+        "the consumer loses messages"
+    } else if has(Cause::Advancing) {
+        "a part of the consumer's messages is stuck"
+    } else {
+        "the consumer does not advance"
+    };
     invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info })?;
     if stuck {
-        let text =
-            if is_partly { "a part of the consumer's messages is stuck" } else { "the consumer does not advance" };
         return Err(CommandError::message(CommandErrorKind::Findings, text).of_ours());
     }
     Ok(())

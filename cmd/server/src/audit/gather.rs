@@ -278,7 +278,11 @@ impl Gathering<'_> {
     }
 
     async fn metrics_and_config(&mut self, server: &ServerInfo) -> Result<(), CommandError> {
-        let options = ExpvarzOptions { metrics: !self.args.no_server_endpoints, config: !self.args.no_server_config };
+        let options = ExpvarzOptions {
+            metrics: !self.args.no_server_endpoints,
+            config: !self.args.no_server_config,
+            ..ExpvarzOptions::default()
+        };
         let Some((_, report)) = self.ask::<Expvarz>(server, ServerRequest::Expvarz, &options).await else {
             return Ok(());
         };

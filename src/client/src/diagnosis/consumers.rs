@@ -3,14 +3,16 @@
 use std::time::Duration;
 
 use clock::{Timestamp, plain_duration};
-use jetstream_api::switches::DEAD_LETTER_KEY;
+use jetstream_api::history::Tally;
+use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
 use jetstream_api::{ConsumerConfig, ConsumerInfo, PriorityPolicy, ReplayPolicy, StreamInfo};
 use serde::Serialize;
 
-use super::{Finding, Observation, Rule, Severity};
+use super::history::{DEAD_LETTER_ADVICE, by_age, troubles};
+use super::{Finding, Observation, Rule, Severity, leaks};
 use crate::quantity::{count, counted, date, listed, one_line, span};
 use crate::shell::Command;
-use crate::survey::{LedConsumer, LedStream};
+use crate::survey::LedStream;
 use crate::switches;
 
 /// A consumer that was active within this time is between two batches.
@@ -34,6 +36,8 @@ pub enum Cause {
     StuckKey,
     /// It has reached `max_ack_pending`.
     MaxAckPending,
+    /// It has reached `max_ack_pending`, mostly with messages that wait for the delay of a NAK.
+    DelayedNaks,
     /// No client has a pull request open.
     NoPullRequests,
     /// No client subscribes to its deliver subject.
@@ -52,12 +56,31 @@ pub enum Cause {
     CaughtUp,
     /// Its server ignores its order by key or dead letters.
     SwitchIgnored,
+    /// The limits of its stream remove messages before it has delivered them.
+    LosesMessages,
+    /// Its clients acknowledge messages after `ack_wait`.
+    LateAcks,
+    /// It delivers many messages more than once.
+    Repeats,
+    /// Messages have exceeded `max_deliver`, without dead letters.
+    GaveUp,
+    /// Messages have become dead letters.
+    StoredDeadLetters,
 }
 
 impl Cause {
-    /// Whether the consumer needs something to change before it advances.
+    /// Whether the consumer needs something to change before it advances, or delivers all its messages.
     pub const fn is_obstacle(self) -> bool {
-        !matches!(self, Self::Advancing | Self::CaughtUp | Self::SwitchIgnored)
+        !matches!(
+            self,
+            Self::Advancing
+                | Self::CaughtUp
+                | Self::SwitchIgnored
+                | Self::LateAcks
+                | Self::Repeats
+                | Self::GaveUp
+                | Self::StoredDeadLetters
+        )
     }
 }
 
@@ -73,7 +96,7 @@ pub struct Reason {
 }
 
 impl Reason {
-    const fn new(cause: Cause, text: String, advice: &'static str) -> Self {
+    pub(super) const fn new(cause: Cause, text: String, advice: &'static str) -> Self {
         Self { cause, text, advice }
     }
 
@@ -99,6 +122,21 @@ pub fn is_at_ack_limit(info: &ConsumerInfo) -> bool {
 
 /// Returns why a consumer is where it is, the main reason first. `info` must be its leader's report.
 pub fn reasons(
+    stream: &StreamInfo,
+    info: &ConsumerInfo,
+    earlier: Option<&ConsumerInfo>,
+    now: Timestamp,
+) -> Vec<Reason> {
+    let mut reasons = present_reasons(stream, info, earlier, now);
+    let troubles = troubles(stream, info, earlier, now).into_iter();
+    for (_, reason) in troubles.filter(|(severity, it)| *severity == Severity::Warning || !it.cause.is_obstacle()) {
+        let at = reasons.iter().position(|it| reason.cause.is_obstacle() && !it.cause.is_obstacle());
+        reasons.insert(at.unwrap_or(reasons.len()), reason);
+    }
+    reasons
+}
+
+fn present_reasons(
     stream: &StreamInfo,
     info: &ConsumerInfo,
     earlier: Option<&ConsumerInfo>,
@@ -191,11 +229,23 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
         }
         return reasons;
     }
+    if let Some(history) = info.history.as_ref().filter(|it| it.delayed > info.num_ack_pending / 2) {
+        let (delayed, due) = (count(history.delayed), span(history.delayed_for.to_duration()));
+        let all = counted(info.num_ack_pending, "unacknowledged message");
+        let text = format!(
+            "is stalled by delayed NAKs: {delayed} of its {all} wait for their delay, the first for another {due} (max ack \
+             pending reached)"
+        );
+        let advice = "Delayed messages count as unacknowledged, so new ones wait too. Raise --max-pending with 'nats-rs \
+                      consumer edit', or use shorter delays.";
+        reasons.push(Reason::new(Cause::DelayedNaks, text, advice));
+        return reasons;
+    }
     if is_at_ack_limit(info) {
         let unacknowledged = counted(info.num_ack_pending, "unacknowledged message");
         let text = format!("is stalled: {unacknowledged} (max ack pending reached)");
-        let advice =
-            "Check that its clients acknowledge messages, or raise --max-pending with 'nats-rs consumer edit'.";
+        let advice = "Check that its clients acknowledge messages, or raise --max-pending with 'nats-rs consumer edit'. A \
+                      message also counts during the delay of a NAK.";
         reasons.push(Reason::new(Cause::MaxAckPending, text, advice));
     }
     // Dead letters count as unacknowledged, but no client receives them again.
@@ -247,11 +297,8 @@ fn has_advanced(info: &ConsumerInfo, earlier: &ConsumerInfo) -> bool {
 
 fn without_messages(stream: &StreamInfo, config: &ConsumerConfig, now: Timestamp) -> Option<Reason> {
     let source = &stream.config;
-    let stores_own_subjects =
-        source.mirror.is_none() && source.sources.is_empty() && source.subject_transform.is_none();
-    let overlaps = |filter: &String| source.subjects.iter().any(|it| subject::overlap::filters_overlap(it, filter));
-    let filters = config.filters();
-    if stores_own_subjects && !source.subjects.is_empty() && !filters.is_empty() && !filters.iter().any(overlaps) {
+    let overlaps = |filter: &String| super::flows::may_store(source, filter);
+    if !config.filters().is_empty() && !config.filters().iter().any(overlaps) {
         return Some(Reason::no_match(config, &source.subjects));
     }
     let last = stream.state.last_seq;
@@ -285,22 +332,97 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     // The consumers of MQTT sessions wait for as long as their devices are offline.
     for stream in now.streams.iter().filter(|stream| !stream.info.config.name.starts_with("$MQTT_")) {
         let before = earlier.and_then(|earlier| earlier.stream(stream));
-        for consumer in stream.consumers.iter().filter(|consumer| consumer.is_led) {
-            let before = before.and_then(|before| before.consumer(&consumer.info.name));
-            let findings =
-                stuck(now, stream, consumer, before).into_iter().chain(unfit_target(now, stream, &consumer.info));
-            found.extend(findings.map(|it| it.in_domain(now, now.domain_of(stream))));
+        let (mut findings, mut unused) = (Vec::new(), leaks::UnusedConsumers::default());
+        for info in stream.consumers.iter().filter(|consumer| consumer.is_led).map(|consumer| &consumer.info) {
+            let before = before.and_then(|before| before.consumer(&info.name)).map(|before| &before.info);
+            let own = stuck(now, stream, info, before).into_iter().chain(unfit_target(now, stream, info));
+            let own = own.chain(past_troubles(now, stream, info, before));
+            if is_unused(info, stream.now) {
+                unused.add(&info.name, own);
+            } else {
+                findings.extend(own);
+            }
         }
+        findings.extend(unused.findings(now, stream));
+        findings.extend(new_dead_letters(now, stream));
+        found.extend(findings.into_iter().map(|it| it.in_domain(now, now.domain_of(stream))));
     }
+}
+
+/// Whether no client waits or works for a consumer, and its server will not delete it soon.
+fn is_unused(info: &ConsumerInfo, now: Timestamp) -> bool {
+    let Some(config) = &info.config else { return false };
+    let stays = config.inactive_threshold.positive().map_or(config.is_durable(), |threshold| threshold > IDLE_MAX);
+    let last_pull = info.history.as_ref().and_then(|history| history.last_pull);
+    let used = [info.created, info.delivered.last_active, info.ack_floor.last_active, last_pull].into_iter().flatten();
+    let is_quiet = used.max().is_none_or(|used| now.since(used) > PAUSE_MAX);
+    stays && is_quiet && !info.paused && !config.sourcing && info.num_waiting == 0 && !info.push_bound
+}
+
+fn past_troubles(
+    now: &Observation,
+    stream: &LedStream,
+    info: &ConsumerInfo,
+    before: Option<&ConsumerInfo>,
+) -> Vec<Finding> {
+    let finding = |(severity, reason): (Severity, Reason)| {
+        let summary = format!("consumer {} > {} {}", stream.title(), info.name, reason.text);
+        let finding = Finding::new(severity, Rule::Consumer, summary).advise(reason.advice);
+        let target = (reason.cause == Cause::StoredDeadLetters).then(|| target_of(now, stream, info)).flatten();
+        match target {
+            // They were sent again, or deleted.
+            Some(target) if target.info.state.messages == 0 => None,
+            Some(target) => {
+                let (name, messages) = (&target.info.config.name, counted(target.info.state.messages, "message"));
+                let next = Command::new(["stream", "info"]).name(name).option("--account", now.account_to_name(stream));
+                Some(finding.because([format!("they are in the stream {name}, which has {messages}")]).run(next))
+            }
+            None => Some(finding.run(why(now, stream, info))),
+        }
+    };
+    troubles(&stream.info, info, before, stream.now).into_iter().filter_map(finding).collect()
+}
+
+/// Finds dead letters that no consumer reports, because it was restarted, has another leader, or is elsewhere.
+fn new_dead_letters(now: &Observation, target: &LedStream) -> Option<Finding> {
+    let (config, state) = (&target.info.config, &target.info.state);
+    let is_target = config.subjects.iter().all(|subject| subject.starts_with(dead_letter::SUBJECT_PREFIX));
+    let age = target.now.since(state.last_ts?);
+    if config.subjects.is_empty() || !is_target || state.messages == 0 || age >= Tally::PAUSE {
+        return None;
+    }
+    let has_reported = |stream: &LedStream, info: &ConsumerInfo| {
+        info.history.as_ref().is_some_and(|history| history.dead_letters.age(stream.now).is_some())
+            && switches::find_target(&switches::dead_letter_filter(&stream.info.config.name, &info.name), [config])
+                .is_some()
+    };
+    let mut streams = now.streams_beside(target).iter();
+    if streams.any(|stream| stream.consumers.iter().any(|consumer| has_reported(stream, &consumer.info))) {
+        return None;
+    }
+    let letters = counted(state.messages, "dead letter");
+    let summary = format!("stream {} has {letters}, the last one from {} ago", target.title(), span(age));
+    let next = Command::new(["stream", "info"]).name(&config.name).option("--account", now.account_to_name(target));
+    Some(Finding::new(by_age(age), Rule::Consumer, summary).advise(DEAD_LETTER_ADVICE).run(next))
+}
+
+fn target_of<'a>(now: &'a Observation, stream: &LedStream, info: &ConsumerInfo) -> Option<&'a LedStream> {
+    let filter = switches::dead_letter_filter(&stream.info.config.name, &info.name);
+    let mut streams = now.streams.iter().filter(|it| it.account == stream.account);
+    streams.find(|it| switches::find_target(&filter, [&it.info.config]).is_some())
+}
+
+fn why(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> Command {
+    let command = Command::new(["consumer", "why"]).name(&stream.info.config.name).name(&info.name);
+    command.option("--account", now.account_to_name(stream))
 }
 
 /// Finds a target that is missing or can lose dead letters, before the first one waits for it.
 fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> Option<Finding> {
     info.config.as_ref().filter(|config| config.metadata.contains_key(DEAD_LETTER_KEY) && info.nats_rs.is_some())?;
     let filter = switches::dead_letter_filter(&stream.info.config.name, &info.name);
-    let streams = now.streams.iter().filter(|it| it.account == stream.account).map(|it| &it.info.config);
     let title = format!("consumer {} > {}", stream.title(), info.name);
-    let (summary, advice, facts, next) = match switches::find_target(&filter, streams) {
+    let (summary, advice, facts, next) = match target_of(now, stream, info).map(|target| &target.info.config) {
         Some(target) => {
             let faults = switches::target_faults(target).into_iter().map(|fault| format!("it {fault}"));
             let facts = Some(faults.collect::<Vec<_>>()).filter(|facts| !facts.is_empty())?;
@@ -329,21 +451,48 @@ fn unfit_target(now: &Observation, stream: &LedStream, info: &ConsumerInfo) -> O
     Some(Finding::new(Severity::Notice, Rule::Consumer, summary).because(facts).advise(advice).run(next))
 }
 
-fn stuck(
-    now: &Observation,
-    stream: &LedStream,
-    consumer: &LedConsumer,
-    before: Option<&LedConsumer>,
-) -> Option<Finding> {
-    let (info, config) = (&consumer.info, consumer.info.config.as_ref().filter(|config| !config.sourcing)?);
-    let reasons = reasons(&stream.info, info, before.map(|before| &before.info), stream.now);
+/// Returns for how long the messages of a consumer have waited at most, if that is known.
+fn backlog_age(stream: &LedStream, info: &ConsumerInfo) -> Option<Duration> {
+    let state = &stream.info.state;
+    let is_unfiltered = info.config.as_ref()?.filters().is_empty();
+    let by_stream = match info.num_pending {
+        all if all == state.messages => state.first_ts,
+        1 if is_unfiltered => state.last_ts,
+        _ => None,
+    };
+    let since = by_stream.or(info.history.as_ref().and_then(|history| history.backlog_since));
+    since.filter(|_| info.num_pending > 0 && info.num_ack_pending == 0).map(|since| stream.now.since(since))
+}
+
+/// Returns how bad it is that no client pulls or subscribes at this moment, after `idle` without progress.
+fn without_clients(stream: &LedStream, info: &ConsumerInfo, idle: Duration) -> Option<Severity> {
+    let waited = backlog_age(stream, info).map_or(idle, |age| age.min(idle));
+    let last_pull = info.history.as_ref().and_then(|it| Some((it.last_pull?, it.pull_interval.to_duration())));
+    match last_pull.map(|(at, interval)| (stream.now.since(at), interval)) {
+        Some((since, interval)) if since <= interval.saturating_mul(2) => None,
+        // A worker that has just stopped looks like one between two polls.
+        Some((since, _)) if since <= IDLE_MAX => by_idle_time(waited.min(since)),
+        Some(_) | None => by_idle_time(waited),
+    }
+}
+
+fn by_idle_time(idle: Duration) -> Option<Severity> {
+    (idle > PAUSE_MAX).then_some(if idle > IDLE_MAX { Severity::Warning } else { Severity::Notice })
+}
+
+fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Option<&ConsumerInfo>) -> Option<Finding> {
+    let config = info.config.as_ref().filter(|config| !config.sourcing)?;
+    let reasons = present_reasons(&stream.info, info, before, stream.now);
     let delivered = info.delivered.last_active.filter(|_| info.num_redelivered == 0);
     let active = [info.created, info.ack_floor.last_active, delivered].into_iter().flatten().max();
     let idle = active.map_or(Duration::MAX, |active| stream.now.since(active));
-    let by_idle_time = (idle > PAUSE_MAX).then_some(if idle > IDLE_MAX { Severity::Warning } else { Severity::Notice });
-    let has_failed = info.ack_floor.consumer_seq == 0 || info.num_redelivered > 0;
+    // The first message of a worker may take long. Several without any acknowledgement are a client that sends none.
+    let has_failed = (info.ack_floor.consumer_seq == 0 && info.num_ack_pending > 1) || info.num_redelivered > 0;
     // A client may work on what it has received for as long as the consumer waits for the acknowledgement.
-    let may_be_working = info.num_ack_pending > 0 && idle <= config.ack_wait.to_duration();
+    let ack_wait = config.ack_wait.to_duration();
+    let last_progress = info.history.as_ref().and_then(|history| history.last_progress);
+    let is_in_progress = last_progress.is_some_and(|at| stream.now.since(at) <= ack_wait);
+    let may_be_working = info.num_ack_pending > 0 && (idle <= ack_wait || is_in_progress);
     let severity = |reason: &Reason| match reason.cause {
         Cause::NoQuorum | Cause::FilterMatchesNothing | Cause::SwitchIgnored => Some(Severity::Warning),
         Cause::DeadLettersWait => switches::dead_letter_error(info).map(|_| Severity::Warning),
@@ -352,23 +501,27 @@ fn stuck(
         }
         Cause::Paused if info.num_pending > 0 => Some(Severity::Warning),
         Cause::Paused => Some(Severity::Notice),
+        Cause::DelayedNaks if info.num_pending > 0 => Some(Severity::Warning),
+        Cause::DelayedNaks => Some(Severity::Notice),
+        Cause::MaxAckPending | Cause::Backoff | Cause::Redelivering if is_in_progress => None,
         Cause::MaxAckPending if info.num_pending == 0 && may_be_working => None,
-        Cause::MaxAckPending if has_failed => by_idle_time.map(|_| Severity::Warning),
+        Cause::MaxAckPending if has_failed => by_idle_time(idle).map(|_| Severity::Warning),
+        Cause::MaxAckPending if may_be_working => by_idle_time(idle).map(|_| Severity::Notice),
         // An ephemeral consumer without clients is deleted soon.
         Cause::NoPullRequests | Cause::NoSubscriber if may_be_working || !config.is_durable() => None,
+        Cause::NoPullRequests | Cause::NoSubscriber => without_clients(stream, info, idle),
         Cause::Backoff if info.num_redelivered == 0 && may_be_working => None,
-        Cause::MaxAckPending | Cause::NoPullRequests | Cause::NoSubscriber | Cause::Backoff | Cause::Redelivering => {
-            by_idle_time
-        }
+        Cause::MaxAckPending | Cause::Backoff | Cause::Redelivering => by_idle_time(idle),
         // A backlog that has just arrived cannot be told from one that is held back.
         Cause::HeldBack | Cause::StartsLater | Cause::AwaitingAcks | Cause::Advancing | Cause::CaughtUp => None,
+        // These are findings of their own.
+        Cause::LosesMessages | Cause::LateAcks | Cause::Repeats | Cause::GaveUp | Cause::StoredDeadLetters => None,
     };
     let (severity, main) = reasons.iter().filter_map(|it| Some((severity(it)?, it))).min_by_key(|(it, _)| *it)?;
     let summary = format!("consumer {} > {} {}", stream.title(), info.name, main.text);
     let others = reasons.iter().filter(|reason| reason.cause != main.cause).map(|reason| format!("it {}", reason.text));
-    let next = Command::new(["consumer", "why"]).name(&stream.info.config.name).name(&info.name);
     let finding = Finding::new(severity, Rule::Consumer, summary)
         .because(others)
         .because(active.filter(|_| idle > PAUSE_MAX).map(|_| format!("it has not advanced for {}", span(idle))));
-    Some(finding.advise(main.advice).run(next.option("--account", now.account_to_name(stream))))
+    Some(finding.advise(main.advice).run(why(now, stream, info)))
 }

@@ -13,12 +13,14 @@ use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{
-    AccountInfo, Accountz, AccountzOptions, HealthzOptions, Jsz, JszOptions, NoOptions, OrderedJson, ServerInfo,
-    ServerStats, StreamDetail,
+    AccountInfo, Accountz, AccountzOptions, ConnectionInfo, Expvarz, ExpvarzOptions, HealthzOptions, Inventory, Jsz,
+    JszOptions, NoOptions, OrderedJson, ServerInfo, ServerStats, StreamDetail,
 };
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::leaks::{largest_subscriber, subjects_options, subscribers_options};
+use super::limits::AccountUsage;
 use super::{Diagnosis, Observation, Scope, ServerReports, diagnose};
 use crate::connection::Connection;
 use crate::error::Error;
@@ -243,7 +245,10 @@ pub(crate) async fn report<T: DeserializeOwned>(
 
 async fn query(connection: &Connection, server: &mut ServerReports, detail: Detail) {
     let (info, details) = (server.info.clone(), HealthzOptions { details: true, ..HealthzOptions::default() });
-    let (varz, health, leafz, ()) = tokio::join!(
+    let is_nats_rs = server.topology.as_ref().is_some_and(|topology| !topology.implementation.is_empty());
+    let (inventory, subscriber, varz, health, leafz, ()) = tokio::join!(
+        inventory(connection, &info, is_nats_rs && detail == Detail::All),
+        subscriber(connection, &info, detail),
         report(connection, &info, ServerRequest::Varz, &NoOptions {}),
         report(connection, &info, ServerRequest::Healthz, &details),
         report(connection, &info, ServerRequest::Leafz, &NoOptions {}),
@@ -252,6 +257,30 @@ async fn query(connection: &Connection, server: &mut ServerReports, detail: Deta
     server.varz = varz.map_err(|reason| server.unread.push(reason)).ok();
     server.health = health.map_err(|reason| server.unread.push(reason)).ok();
     server.leafz = leafz.map_err(|reason| server.unread.push(reason)).ok();
+    server.inventory = inventory.map_err(|reason| server.unread.push(reason)).ok().flatten();
+    server.largest_subscriber = subscriber.map_err(|reason| server.unread.push(reason)).ok().flatten();
+}
+
+async fn inventory(connection: &Connection, server: &ServerInfo, is_wanted: bool) -> Result<Option<Inventory>, String> {
+    if !is_wanted {
+        return Ok(None);
+    }
+    let options = ExpvarzOptions { inventory: true, ..ExpvarzOptions::default() };
+    Ok(report::<Expvarz>(connection, server, ServerRequest::Expvarz, &options).await?.inventory)
+}
+
+async fn subscriber(
+    connection: &Connection,
+    server: &ServerInfo,
+    detail: Detail,
+) -> Result<Option<ConnectionInfo>, String> {
+    let largest =
+        async |options| report(connection, server, ServerRequest::Connz, &options).await.map(largest_subscriber);
+    let client = largest(subscribers_options()).await?;
+    match client.as_ref().and_then(subjects_options).filter(|_| detail == Detail::All) {
+        Some(options) => largest(options).await,
+        None => Ok(client),
+    }
 }
 
 async fn survey(connection: &Connection, server: &mut ServerReports, detail: Detail) {
@@ -269,7 +298,8 @@ async fn jetstream(connection: &Connection, server: &ServerReports, detail: Deta
         !topology.implementation.is_empty() && counts.is_some_and(|jetstream| jetstream.meta.is_some())
     });
     let (has_consumers, config) = (detail != Detail::Streams, detail != Detail::States || !has_shared_leaders);
-    let options = JszOptions { consumer: has_consumers && !has_shared_leaders, config, ..report_options() };
+    let (consumer, history) = (has_consumers && !has_shared_leaders, detail == Detail::All);
+    let options = JszOptions { consumer, config, history, ..report_options() };
     let mut jsz: Jsz = report(connection, &server.info, ServerRequest::Jsz, &options).await?;
     if !has_consumers || options.consumer || jsz.assets.consumers == 0 {
         return Ok(jsz);
@@ -335,6 +365,7 @@ async fn account(connection: &Connection, server: &ServerInfo, account: String) 
 /// The streams cannot be listed.
 pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error> {
     let list = jetstream.streams("").await?;
+    let with_history = jetstream.with_history();
     let mut unread = Vec::new();
     let mut note_absent = |prefix: &str, missing: Vec<String>, offline: BTreeMap<String, String>| {
         unread.extend(offline.iter().map(|(name, reason)| format!("{prefix}{name}, which is offline: {reason}")));
@@ -346,7 +377,7 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
     for info in list.items {
         let (name, mut consumers) = (&info.config.name, Vec::new());
         if info.state.consumer_count > 0 {
-            match jetstream.consumers(name).await {
+            match with_history.consumers(name).await {
                 Ok(list) => {
                     note_absent(&format!("the consumer {name} > "), list.missing, list.offline);
                     consumers.extend(list.items.into_iter().map(|info| LedConsumer { is_led: true, info }));
@@ -370,7 +401,10 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
     unread.extend(failures);
     let refusals = super::mqtt::load_refusals(jetstream, &streams).await;
     let mqtt_refusals = refusals.map_err(|reason| unread.push(reason)).ok().flatten();
+    let limits =
+        jetstream.account_info().await.map_err(|error| unread.push(format!("the limits of the account: {error}")));
     let mut observation = Observation::of_account(streams, unread);
+    observation.usage.extend(limits.map(|info| (Default::default(), AccountUsage { info, ..AccountUsage::default() })));
     observation.mqtt_refusals = mqtt_refusals;
     Ok(observation)
 }

@@ -8,8 +8,13 @@
 
 mod consumers;
 mod examiner;
+mod expiries;
+mod flows;
 mod groups;
+mod history;
 mod latency;
+mod leaks;
+mod limits;
 mod links;
 mod mqtt;
 mod observation;
@@ -17,6 +22,8 @@ mod servers;
 mod stopping;
 mod storage;
 mod streams;
+#[cfg(test)]
+mod symptom_tests;
 #[cfg(test)]
 mod tests;
 
@@ -28,6 +35,7 @@ pub use self::consumers::{Cause, Reason, is_at_ack_limit, reasons};
 pub(crate) use self::examiner::report;
 pub use self::examiner::{Examiner, RollCall, observe_account, report_options};
 pub use self::groups::{MemberTrouble, member_trouble};
+pub use self::leaks::{largest_subscriber, subjects_options, subscribers_options};
 pub use self::observation::{Observation, Scope, ServerReports};
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
@@ -87,6 +95,8 @@ pub enum Rule {
     MetaLeader,
     /// A stream or consumer has no leader.
     NoLeader,
+    /// Streams republish their messages to each other without end.
+    Loop,
     /// A disk is nearly full, or will be soon.
     Disk,
     /// A server is near its limit of storage or memory.
@@ -103,7 +113,7 @@ pub enum Rule {
     Clock,
     /// A TLS certificate expires.
     Certificate,
-    /// The JWT of an operator or account expires.
+    /// The JWT of an operator, account, user or import expires.
     Jwt,
     /// A replica lags, recovers or moves, or is missing.
     Replica,
@@ -113,6 +123,8 @@ pub enum Rule {
     LostMessages,
     /// A stream on a disk is unknown to the meta group.
     Orphan,
+    /// An application leaves consumers or subscriptions behind.
+    Leak,
     /// An account, a stream or the connections of a server are near their limit, or MQTT subscriptions were refused.
     Limit,
     /// A mirror or source does not receive messages.
@@ -218,6 +230,9 @@ impl Diagnosis {
 /// Applies all rules.
 pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     let mut findings = Vec::new();
+    for rules in [expiries::find, flows::find, leaks::find, limits::find] {
+        rules(now, earlier, &mut findings);
+    }
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {
         rules(now, earlier, &mut findings);
     }

@@ -5,11 +5,13 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use monitor_api::{
-    AccountInfo, HealthFindingKind, Healthz, Jsz, Leafz, MqttRefusals, ServerInfo, ServerTopology, Varz,
+    AccountInfo, ConnectionInfo, HealthFindingKind, Healthz, Inventory, Jsz, Leafz, MqttRefusals, ServerInfo,
+    ServerTopology, Varz,
 };
 
+use super::limits::AccountUsage;
 use crate::quantity::counted;
-use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams};
+use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams, typed};
 use crate::system::ServerAnswer;
 
 /// Whose reports an observation can have.
@@ -34,6 +36,10 @@ pub struct ServerReports {
     pub varz: Option<Varz>,
     pub health: Option<Healthz>,
     pub leafz: Option<Leafz>,
+    /// nats-server has none, and the monitoring port does not offer it.
+    pub inventory: Option<Inventory>,
+    /// The client with the most subscriptions, if those are many.
+    pub largest_subscriber: Option<ConnectionInfo>,
     /// Its JetStream. [`Observation::new`] takes it out.
     pub jsz: Option<Jsz>,
     /// By how many nanoseconds its clock is ahead of this machine's; the round trip leaves a range.
@@ -72,6 +78,10 @@ pub struct Observation {
     pub(super) unread: Vec<String>,
     /// What an account has stored of refused subscriptions. Servers report them in their `varz`.
     pub(super) mqtt_refusals: Option<(MqttRefusals, clock::Timestamp)>,
+    /// The accounts with JetStream limits, by the place and the account of their streams.
+    pub(super) usage: BTreeMap<(String, String), AccountUsage>,
+    /// The leafnodes that are apart from their hubs are surveyed as domains of their own. This has their true domains.
+    apart: BTreeMap<String, String>,
     /// The readable names of accounts, by ID.
     account_names: BTreeMap<String, String>,
 }
@@ -81,11 +91,13 @@ impl Observation {
     pub fn new(scope: Scope, mut servers: Vec<ServerReports>, accounts: Vec<AccountInfo>) -> Self {
         servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
         let (mut answers, mut unsurveyed) = (Vec::new(), BTreeSet::new());
+        let mut apart = BTreeMap::new();
         for server in &mut servers {
             match server.jsz.take() {
                 Some(mut jsz) => {
                     if server.is_apart_from_hub() {
-                        jsz.config.domain = format!("{} (leafnode {})", jsz.config.domain, server.info.cluster);
+                        let title = format!("{} (leafnode {})", jsz.config.domain, server.info.cluster);
+                        apart.insert(title.clone(), std::mem::replace(&mut jsz.config.domain, title));
                     }
                     if jsz.assets.streams > 0 && jsz.account_details.iter().all(|it| it.streams.is_empty()) {
                         server.unread.push("its streams: its report does not list them".to_owned());
@@ -118,6 +130,8 @@ impl Observation {
             unsurveyed,
             unread: unread.into_iter().collect(),
             mqtt_refusals: None,
+            usage: account_usage(&survey),
+            apart,
             account_names: details
                 .filter(|it| !it.name.is_empty())
                 .map(|it| (it.id.clone(), it.name.clone()))
@@ -161,6 +175,13 @@ impl Observation {
         self.streams.get(self.streams.binary_search_by(|stream| key(stream).cmp(&key(other))).ok()?)
     }
 
+    /// Returns the streams in the same place and account as one.
+    pub(super) fn streams_beside(&self, stream: &LedStream) -> &[LedStream] {
+        let order = |it: &LedStream| (&it.place, &it.account).cmp(&(&stream.place, &stream.account));
+        let start = self.streams.partition_point(|it| order(it).is_lt());
+        &self.streams[start..self.streams.partition_point(|it| order(it).is_le())]
+    }
+
     pub(super) fn placed_stream(&self, other: &PlacedStream) -> Option<&PlacedStream> {
         fn key(stream: &PlacedStream) -> [&str; 3] {
             [&stream.domain, &stream.account, &stream.name]
@@ -178,8 +199,7 @@ impl Observation {
 
     /// Adds to a command what it needs to reach a domain from any server; nothing if all servers are in it.
     pub(super) fn directed(&self, command: &str, domain: &str) -> String {
-        // What follows the name marks a leafnode that is apart from its hub.
-        let domain = domain.split(' ').next().unwrap_or_default();
+        let domain = self.apart.get(domain).map_or(domain, String::as_str);
         let has_others = self.scope == Scope::AllServers && self.servers.iter().any(|it| it.info.domain != domain);
         crate::shell::with_global_option(command, "--js-domain", if has_others { domain } else { "" })
     }
@@ -211,4 +231,18 @@ impl Observation {
         }
         clusters
     }
+}
+
+fn account_usage(survey: &Survey) -> BTreeMap<(String, String), AccountUsage> {
+    let mut usage = BTreeMap::new();
+    for (server, jsz) in survey.servers() {
+        let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+        for account in &jsz.account_details {
+            let Some(Ok(info)) = account.usage.as_ref().map(typed) else { continue };
+            let name = if account.name.is_empty() { &account.id } else { &account.name }.clone();
+            let domain = jsz.config.domain.clone();
+            usage.insert((place.clone(), account.id.clone()), AccountUsage { name, domain, info });
+        }
+    }
+    usage
 }

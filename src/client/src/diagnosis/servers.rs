@@ -3,15 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use clock::{Timestamp, plain_duration};
-use monitor_api::{HealthFinding, OrderedJson, Varz};
+use clock::plain_duration;
+use monitor_api::{HealthFinding, Varz};
 
 use super::examiner::PROBE_PAUSE;
 use super::latency::Measured;
-use super::{
-    EXPIRY_CRITICAL, EXPIRY_WARNING, Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent,
-};
-use crate::quantity::{date, listed, span};
+use super::{Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent};
+use crate::quantity::{listed, one_line, span};
 use crate::shell::Command;
 use crate::survey::PlacedStream;
 
@@ -31,7 +29,7 @@ const CLOCK_CRITICAL: Duration = Duration::from_secs(10);
 const LATENCY_REPORT: [&str; 3] = ["server", "report", "latency"];
 
 /// Parts of the texts of health checks, with the rule that reports the same in more detail.
-const EXPLAINED: [(&str, Rule); 9] = [
+const EXPLAINED: [(&str, Rule); 10] = [
     ("is offline", Rule::ServerOffline),
     ("meta leader", Rule::MetaLeader),
     ("waits for", Rule::MetaLeader),
@@ -39,6 +37,7 @@ const EXPLAINED: [(&str, Rule); 9] = [
     ("leader", Rule::NoLeader),
     ("is an orphan", Rule::Orphan),
     ("MiB free", Rule::Disk),
+    ("no inodes", Rule::Disk),
     ("the clock differs", Rule::Clock),
     ("lost", Rule::LostMessages),
 ];
@@ -58,16 +57,15 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
         }
         if let Some(varz) = &server.varz {
             load(&server.info.name, varz, before.and_then(|before| before.varz.as_ref()), found);
-            certificates(&server.info.name, varz, found);
         }
         slowness(now, earlier, server, found);
     }
     commits(now, earlier, found);
     clocks(now, found);
-    jwts(now, found);
     builds(now, found);
     for (cluster, servers) in now.clusters() {
         settings(cluster, &servers, found);
+        access(cluster, &servers, found);
     }
     for server in &now.servers {
         health(now, server, earlier.and_then(|earlier| earlier.server(&server.info.name)), found);
@@ -93,50 +91,6 @@ fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>
             "report",
             "connections",
         ]));
-    }
-}
-
-/// Returns how bad an expiry is, and the words for it.
-fn expiry(end: Timestamp, now: Timestamp) -> Option<(Severity, String)> {
-    match end.since(now) {
-        Duration::ZERO => Some((Severity::Critical, format!("has expired ({})", date(Some(end))))),
-        left if left > EXPIRY_WARNING => None,
-        left => {
-            let severity = if left <= EXPIRY_CRITICAL { Severity::Critical } else { Severity::Warning };
-            Some((severity, format!("expires in {} ({})", span(left), date(Some(end)))))
-        }
-    }
-}
-
-fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {
-    for (listener, end) in varz.certificate_ends() {
-        if let Some((severity, what)) = expiry(end, varz.process.now) {
-            let port = if listener == "server" { "client" } else { listener };
-            let finding = Finding::new(severity, Rule::Certificate, format!("the {port} certificate of {name} {what}"));
-            found.push(finding.advise("Replace its files, then reload.").run(["server", "config", "reload", "--all"]));
-        }
-    }
-}
-
-fn jwts(now: &Observation, found: &mut Vec<Finding>) {
-    let reports = || now.servers.iter().filter_map(|server| server.varz.as_ref());
-    let Some(time) = reports().map(|varz| varz.process.now).max() else { return };
-    let operators = reports().flat_map(|varz| &varz.configuration.trusted_operators_claim).map(|it| ("operator", it));
-    let accounts = now.accounts.iter().filter_map(|account| Some(("account", account.claims.decoded_jwt.as_ref()?)));
-    let mut ends = BTreeSet::new();
-    for (kind, claims) in operators.chain(accounts) {
-        let name = ["name", "sub"].into_iter().find_map(|key| claims.get(key).and_then(OrderedJson::as_str));
-        let seconds = i64::try_from(crate::survey::number(claims, "exp")).unwrap_or(i64::MAX);
-        if seconds > 0 {
-            ends.insert((Timestamp::from_nanos(seconds.saturating_mul(1_000_000_000)), kind, name.unwrap_or_default()));
-        }
-    }
-    for (end, kind, name) in ends {
-        if let Some((severity, what)) = expiry(end, time) {
-            let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the {kind} {name} {what}"));
-            let advice = "Issue it again with a later expiry, and give it to the servers.";
-            found.push(finding.advise(advice).run(["auth", kind, "edit", "--help"]));
-        }
     }
 }
 
@@ -287,6 +241,29 @@ fn settings(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>)
             let advice = "Give all servers the same value, then reload or restart them.";
             found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
         }
+    }
+}
+
+/// Compares users, their permissions, and what accounts share. Servers report nothing about passwords.
+fn access(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
+    let reported: Vec<_> =
+        servers.iter().filter_map(|it| Some((&it.inventory.as_ref()?.access, it.info.name.as_str()))).collect();
+    let items: BTreeSet<&String> = reported.iter().flat_map(|(access, _)| access.keys()).collect();
+    let (mut differing, mut facts) = (Vec::new(), Vec::new());
+    for item in items {
+        let value = |access: &BTreeMap<String, String>| access.get(item).map_or("missing", String::as_str).to_owned();
+        let lines = differences(reported.iter().map(|(access, server)| (value(access), *server)));
+        if !lines.is_empty() {
+            differing.push(one_line(item));
+            facts.extend(lines.iter().map(|line| one_line(&format!("{item}: {line}"))));
+        }
+    }
+    if !differing.is_empty() {
+        let summary = format!("the users or permissions in cluster {cluster} differ: {}", listed(differing));
+        let advice =
+            "What a client may do depends on the server that it reaches. Give all servers the same users, then reload.";
+        let finding = Finding::new(Severity::Warning, Rule::Configuration, summary).because(facts);
+        found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
     }
 }
 

@@ -7,7 +7,7 @@ use monitor_api::{Jsz, OrderedJson, StoreDisk, StreamDetail};
 use serde::Serialize;
 
 use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
-use crate::quantity::{bytes, span};
+use crate::quantity::{bytes, count, span};
 use crate::shell::Command;
 use crate::survey::{Survey, number};
 
@@ -16,6 +16,10 @@ const MIB: u64 = 1 << 20;
 const SOON: Duration = Duration::from_secs(600);
 /// The same for a server that is half full already.
 const SOON_IF_HALF_FULL: Duration = Duration::from_secs(6 * 3600);
+/// More free inodes are enough, however many the disk has.
+const INODES_ENOUGH: u64 = 100_000;
+/// With fewer, the next stream or block may fail.
+const INODES_MIN: u64 = 20;
 /// Streams that a finding names.
 const EXAMPLES_MAX: usize = 3;
 
@@ -283,12 +287,24 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             }
         }
     }
+    found.extend(storage.servers.iter().filter_map(inodes));
     account_limits(now, found);
     stream_counts(now, found);
 }
 
+fn inodes(server: &ServerStorage) -> Option<Finding> {
+    let disk = server.disk.filter(|disk| disk.free_inodes < (disk.total_inodes / 10).min(INODES_ENOUGH))?;
+    let (severity, what) =
+        if disk.free_inodes < INODES_MIN { (Severity::Critical, "has run") } else { (Severity::Warning, "is running") };
+    let (free, total) = (count(disk.free_inodes), count(disk.total_inodes));
+    let summary = format!("the disk of {} {what} out of inodes: {free} of {total} are free", server.server);
+    let advice = "Each stream, consumer and block needs files. Delete unused ones or other files on that disk; 'df -i' there \
+                  shows the result.";
+    Some(Finding::new(severity, Rule::Disk, summary).advise(advice).run(["server", "report", "storage"]))
+}
+
 /// Returns how bad the use of a limit is, and the words for it. The last message that fits leaves a little room.
-fn nearly_full(used: u64, limit: i64) -> Option<(Severity, String)> {
+pub(super) fn nearly_full(used: u64, limit: i64) -> Option<(Severity, String)> {
     let percent = percent(used, limit).filter(|percent| *percent >= LIMIT_PERCENT)?;
     let severity = if percent >= 99 { Severity::Critical } else { Severity::Warning };
     Some((severity, format!("{percent}% ({} of {})", bytes(used), bytes(limit.unsigned_abs()))))

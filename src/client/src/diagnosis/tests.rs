@@ -12,7 +12,7 @@ use super::{
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
 const START: &str = "2026-01-01T00:00:00Z";
-const NOW: &str = "2026-01-01T01:00:00Z";
+pub(super) const NOW: &str = "2026-01-01T01:00:00Z";
 const STREAM: &str = "/jsz/account_details/0/stream_detail/0";
 
 /// The reports of one of three servers. `a` leads the meta group, the stream `S` and its consumer `c`, which is caught up.
@@ -43,9 +43,9 @@ fn reports(name: &str) -> Value {
 }
 
 /// Sets members of the object at a path in the reports of some servers. `$` is the stream, `$c` its consumer.
-type Change = (&'static str, &'static str, Value);
+pub(super) type Change = (&'static str, &'static str, Value);
 
-fn servers(online: &str, changes: &[Change]) -> Vec<ServerReports> {
+pub(super) fn servers(online: &str, changes: &[Change]) -> Vec<ServerReports> {
     fn typed<T: serde::de::DeserializeOwned>(value: &Value) -> Option<T> {
         serde_json::from_str(&value.to_string()).expect("a report")
     }
@@ -74,19 +74,19 @@ fn servers(online: &str, changes: &[Change]) -> Vec<ServerReports> {
     NAMES.into_iter().filter(|name| online.contains(name)).map(server).collect()
 }
 
-fn joined(servers: Vec<ServerReports>) -> Observation {
+pub(super) fn joined(servers: Vec<ServerReports>) -> Observation {
     Observation::new(Scope::AllServers, servers, Vec::new())
 }
 
-fn observed(online: &str, changes: &[Change]) -> Observation {
+pub(super) fn observed(online: &str, changes: &[Change]) -> Observation {
     joined(servers(online, changes))
 }
 
-fn found(now: &Observation, earlier: &Observation) -> Vec<(Rule, String)> {
+pub(super) fn found(now: &Observation, earlier: &Observation) -> Vec<(Rule, String)> {
     diagnose(now, Some(earlier)).findings.into_iter().map(|finding| (finding.rule, finding.summary)).collect()
 }
 
-fn assert_only(now: &Observation, earlier: &Observation, rule: Rule, text: &str) {
+pub(super) fn assert_only(now: &Observation, earlier: &Observation, rule: Rule, text: &str) {
     let found = found(now, earlier);
     assert!(matches!(&found[..], [(it, summary)] if *it == rule && summary.contains(text)), "{text}: {found:?}");
 }

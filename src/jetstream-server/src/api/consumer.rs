@@ -1,6 +1,7 @@
 //! Requests about consumers that are there.
 
 use jetstream::{Stream, StreamContext};
+use jetstream_api::history::HISTORY_HEADER;
 use jetstream_api::json::Strictness;
 use jetstream_api::pending::{PendingPage, PendingRequest};
 use jetstream_api::request::{
@@ -22,7 +23,7 @@ use super::answer::{Answer, Done, Noted, Outcome, header_line};
 use super::call::Call;
 use super::cluster::info::of_consumer;
 use super::stream::find;
-use crate::consumer_infos::{describe_each, described, hide_subjects};
+use crate::consumer_infos::{add_history, describe_each, described, hide_subjects};
 use crate::stream_owner::StreamOwner;
 use protocol::EMULATED_VERSION;
 
@@ -87,7 +88,8 @@ pub(super) fn list(call: &mut Call<'_>, stream: &str) -> Outcome<ConsumerList> {
     let names = call.read_stream(&owner, public_names)?;
     let (range, Page { total, offset, limit }) = Page::cut(names.len(), request.offset, INFOS_MAX);
     let shown = names.get(range).unwrap_or_default();
-    let consumers = describe_each(&owner, shown, call.batch).ok_or_else(|| call.ended())?;
+    let with_history = call.header(HISTORY_HEADER).is_some();
+    let consumers = describe_each(&owner, shown, with_history, call.batch).ok_or_else(|| call.ended())?;
     let total = total + offline.len() as u64;
     let mut list =
         ConsumerList { total, offset, limit, consumers, missing: offline.keys().cloned().collect(), offline };
@@ -106,7 +108,14 @@ pub(super) fn info(call: &mut Call<'_>, (stream, name): Names<'_>) -> Outcome<Co
     if let Some(reason) = owner.offline_consumers(call.batch).remove(name) {
         return Err(ErrorCode::ConsumerOfflineReason.because(reason));
     }
-    let mut info = call.run(&owner, |stream, turn| described_fully(stream, name, turn))?;
+    let with_history = call.header(HISTORY_HEADER).is_some();
+    let mut info = call.run(&owner, |stream, turn| {
+        let mut info = described_fully(stream, name, turn)?;
+        if with_history {
+            add_history(&mut info, stream, turn);
+        }
+        Some(info)
+    })?;
     locate(call, &owner, &mut info);
     let mut info = info.ok_or_else(not_found)?;
     if !call.may_see_subjects() {

@@ -15,6 +15,8 @@ use super::files::LeftoverFiles;
 /// How many deletions a report names, and for how long.
 const RECENT_MAX: usize = 16;
 const RECENT_AGE_MAX: Duration = Duration::from_hours(1);
+/// A creation that fails has done so within this time.
+const CREATION_TIME_MAX: Duration = Duration::from_mins(1);
 
 /// The streams by their directories. [`jetstream_node::Eviction`] bounds them. The lock is never held across disk work.
 #[derive(Debug, Default)]
@@ -63,7 +65,8 @@ impl DeletedStreams {
     /// Returns account and name of the latest ones whose name `is_free`.
     pub(crate) fn recent(&self, now: Timestamp, is_free: impl Fn(&str, &str) -> bool) -> Vec<(String, String)> {
         let all = self.all();
-        let recent = all.iter().rev().map(|it| &it.kept).take_while(|it| now.since(it.deletion.time) < RECENT_AGE_MAX);
+        let used = all.iter().rev().filter(|it| was_used(&it.summary));
+        let recent = used.map(|it| &it.kept).take_while(|it| now.since(it.deletion.time) < RECENT_AGE_MAX);
         let free = recent.filter(|it| is_free(&it.account, &it.name)).take(RECENT_MAX);
         free.map(|it| (it.account.clone(), it.name.clone())).collect()
     }
@@ -119,6 +122,15 @@ impl DeletedStream {
     pub(crate) fn describe(&self, keep_for: Duration) -> Leftover {
         Leftover { expires: Some(self.kept.deletion.time + keep_for), ..self.summary.clone() }
     }
+}
+
+/// A cluster undoes a failed creation by a deletion, and its metadata does not tell the two apart. But such a stream is young,
+/// and has neither messages nor consumers.
+fn was_used(stream: &Leftover) -> bool {
+    let lifetime = stream.deleted.zip(stream.created).map(|(deleted, created)| deleted.since(created));
+    stream.consumers > 0
+        || stream.state.as_ref().is_some_and(|it| it.messages > 0)
+        || lifetime > Some(CREATION_TIME_MAX)
 }
 
 fn files_of(kept: &KeptStream) -> LeftoverFiles {

@@ -9,7 +9,7 @@ mod replica;
 use std::sync::atomic::Ordering;
 
 use clock::Timestamp;
-use jetstream_api::{API_LEVEL, ClusterInfo, ConsumerInfo, StorageType, StreamInfo, json};
+use jetstream_api::{API_LEVEL, AccountLimits, ClusterInfo, ConsumerInfo, StorageType, StreamInfo, json};
 use monitor_api::{
     AccountDetail, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats, JetStreamVarz,
     Jsz, JszOptions, OrderedJson, RaftGroupDetail, StoreDisk, StreamDetail,
@@ -65,6 +65,7 @@ impl Looking<'_> {
     fn account(&mut self, account: &JsAccount) -> AccountDetail {
         let (usage, counters, limits) = (account.info(0), account.api_counters(), account.limits());
         let streams = if self.options.streams { account.streams() } else { Vec::new() };
+        let is_limited = !usage.tiers.is_empty() || usage.limits != AccountLimits::UNLIMITED;
         AccountDetail {
             name: account.context().published.view().name_tag(account.name()).to_owned(),
             id: account.name().to_owned(),
@@ -82,6 +83,7 @@ impl Looking<'_> {
             },
             max_streams: Some(limits.max_streams).filter(|max| self.options.disk && *max > 0 && usage.tiers.is_empty()),
             streams: streams.iter().filter_map(|owner| self.stream(owner)).collect(),
+            usage: (self.options.disk && is_limited).then(|| passed_on(&usage)),
         }
     }
 
@@ -146,7 +148,7 @@ impl Looking<'_> {
             (stream.info(false, turn.now), names)
         });
         let served = served.and_then(|(info, names)| {
-            let consumers = crate::consumer_infos::describe_each(owner, &names, self.batch);
+            let consumers = crate::consumer_infos::describe_each(owner, &names, options.history, self.batch);
             Some((Some(info), consumers?))
         });
         let followed = || {
@@ -277,7 +279,10 @@ impl JetStream {
         let stat = disk::wait_for(|| rustix::fs::statvfs(&self.context().settings().store_dir));
         let stat = stat.ok().filter(|stat| stat.f_blocks > 0)?;
         let log = self.cluster().map(|cluster| cluster.node().log_status()).unwrap_or_default();
+        let free_inodes = raft_node::free_inodes(&self.context().settings().store_dir);
         Some(StoreDisk {
+            total_inodes: free_inodes.map_or(0, |_| stat.f_files),
+            free_inodes: free_inodes.unwrap_or(0),
             total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
             free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
             raft_log_bytes: log.used_bytes,

@@ -64,6 +64,9 @@ impl Consumer {
             }
             return;
         }
+        if matches!(kind, Some(AckKind::Ack | AckKind::Next(_))) {
+            self.record_ack_time(ack, now);
+        }
         match kind {
             Some(AckKind::Ack | AckKind::Term(_)) if self.store.state().is_dying(ack.stream_seq) => {
                 self.answer_when_durable(Some(self.store.assigned()), reply, upstream);
@@ -287,6 +290,7 @@ impl Consumer {
         self.redelivery.remove(stream_seq);
         let at = self.clock.to_wall(now) - self.settings.wait_after(redelivered) + delay;
         self.record_delivery_time(stream_seq, pending.consumer_seq, at);
+        self.record_delay(stream_seq, now + delay);
         self.redelivery.check_by(now + delay + CHECK_DELAY);
     }
 
@@ -294,6 +298,7 @@ impl Consumer {
     fn record_progress(&mut self, stream_seq: u64, now: Moment) {
         if let Some(pending) = self.store.state().pending.get(&stream_seq).copied() {
             self.record_delivery_time(stream_seq, pending.consumer_seq, self.clock.to_wall(now));
+            self.history.counted().last_progress = Some(self.clock.to_wall(now));
         }
     }
 

@@ -197,6 +197,7 @@ impl Consumer {
             None => return,
             Some(Verdict::Stored) => {
                 self.activity.record_ack(now);
+                self.history.counted().dead_letters.add(context.now.wall);
                 let ended = self.end_message(seq, upstream);
                 ended.is_none().then(|| "the copy is stored, but the consumer cannot note that".to_owned())
             }

@@ -82,6 +82,7 @@ impl Consumer {
             ts: Some(context.now.wall),
             priority_groups: self.group_states(),
             nats_rs: self.switches_info(upstream.store),
+            history: None,
         }
     }
 }

@@ -14,6 +14,7 @@ mod consumer_clock;
 mod dead_letters;
 mod delivery;
 mod dying;
+mod history;
 mod info;
 mod key;
 mod key_order;
@@ -46,6 +47,7 @@ use ack_replies::AckReplies;
 use activity::Activity;
 use consumer_clock::ConsumerClock;
 use dead_letters::DeadLetters;
+use history::History;
 use key_order::KeyOrder;
 use pending::Cursor;
 use priority_group::Pin;
@@ -152,6 +154,7 @@ pub struct Consumer {
     push: Push,
     replies: AckReplies,
     activity: Activity,
+    history: History,
     clock: ConsumerClock,
     scratch: Scratch,
     failure: Option<store::Error>,
@@ -203,6 +206,7 @@ impl Consumer {
         let mut consumer = Self {
             push: Push::new(&config, now, upstream),
             activity: Activity::new(&settings, now, context.rng),
+            history: History::new(upstream.store.state().last_seq),
             scratch: Scratch::new(&upstream.address(&config.name, context)),
             config,
             settings,

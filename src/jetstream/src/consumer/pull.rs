@@ -37,6 +37,7 @@ impl Consumer {
         if reply.is_empty() {
             return;
         }
+        self.history.record_pull(now);
         if let Err(status) = self.take_pull(reply, body, now, context)
             && !status.is_empty()
         {

@@ -142,6 +142,7 @@ impl Consumer {
             self.redelivery.check_by((next + CHECK_DELAY).max(now + CHECK_PAUSE_PER_MESSAGE * out));
         }
         for seq in overdue {
+            self.history.record_overdue(seq, context.now.wall);
             if !self.give_up_if_exceeded(seq, upstream, context) {
                 self.redelivery.push(seq);
             }
@@ -163,7 +164,11 @@ impl Consumer {
             return false;
         }
         if let Some(pending) = self.store.state().pending.get(&seq).copied() {
-            match (self.begin_dying(seq, Cause::MaxDeliver), &mut self.keys) {
+            let dying = self.begin_dying(seq, Cause::MaxDeliver);
+            if dying.is_none() {
+                self.history.counted().given_up.add(context.now.wall);
+            }
+            match (dying, &mut self.keys) {
                 (Some(Some(_)), _) => {}
                 // The store has failed. The message stays, and the next check tries again.
                 (Some(None), _) => {

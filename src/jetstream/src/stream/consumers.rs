@@ -1,5 +1,7 @@
 //! The consumers of a stream: which ones are notified of durable messages, and which messages they retain.
 
+use std::collections::BTreeSet;
+
 use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::{AckSubject, parse_flow_control};
 use jetstream_api::headers::{self, is_api_level_met};
@@ -17,6 +19,9 @@ use crate::input::{Input, InputKind};
 
 /// How many messages are checked in one step of a consumer's deletion. Each KiB counts as another message.
 const RELEASE_STEP: u64 = 2048;
+
+/// The deletions that are remembered until they take effect. Beyond that, consumers count the oldest as losses.
+const DELETING_MAX: usize = 4096;
 
 /// Tells who asks that nobody is there to answer, as a server does for subjects without subscriptions.
 pub(super) fn send_no_responders(input: &Input<'_>, context: &mut StreamContext<'_>) {
@@ -54,6 +59,8 @@ pub(super) struct Consumers {
     /// Exists while consumers wait for the count of their pending messages.
     counts: Option<Box<PendingCounts>>,
     pub(super) copy_inbox: Option<Box<CopyInbox>>,
+    /// Messages that requests have deleted, until consumers are notified of that.
+    deleting: BTreeSet<u64>,
 }
 
 impl Consumers {
@@ -72,6 +79,13 @@ impl Consumers {
     /// Tells a message that became durable.
     pub(super) fn handle_stored(&mut self, seq: u64, subject: &[u8]) {
         self.set.handle_stored(seq, subject);
+    }
+
+    /// Notes that a message leaves on request, so that no consumer counts it as lost.
+    pub(super) fn record_deleting(&mut self, seq: u64) {
+        if self.len() > 0 && self.deleting.insert(seq) && self.deleting.len() > DELETING_MAX {
+            self.deleting.pop_first();
+        }
     }
 
     /// Lets a schedule that has ended go like any other message. [`Stream::handle_released`] is due afterwards.
@@ -512,8 +526,12 @@ impl Stream {
         if let Some(counts) = &mut self.consumers.counts {
             counts.handle_removed(&mut self.consumers.set, removed);
         }
+        let is_requested = self.consumers.deleting.remove(&removed.seq);
         self.lend(context, |set, upstream, context| {
             set.for_each_concerned(&removed.subject, |consumer| {
+                if !is_requested {
+                    consumer.record_removed(removed.seq, &removed.subject, context.now.wall);
+                }
                 consumer.handle_removed(removed.seq, &removed.subject, upstream, context)
             });
         });

@@ -111,6 +111,9 @@ impl Stream {
         self.read_ids_if_used(context.now.wall);
         let how = if request.no_erase { Removal::Tombstone } else { Removal::Erase };
         let removed = self.store.remove(request.seq, how);
+        if matches!(removed, Ok(Some(_))) {
+            self.consumers.record_deleting(request.seq);
+        }
         self.handle_removed(context);
         self.left_ids.keep(self.store.as_mut(), self.created, context.now.wall, true);
         let removed = removed.map_err(|error| {

@@ -39,11 +39,13 @@ pub(super) fn add(metrics: &mut Exposition, varz: &Varz, jsz: &Jsz) {
     }
     if let Some(disk) = jsz.disk {
         let labels = [("server_id", varz.identity.server_id.as_str())];
-        for (name, help, bytes) in [
+        for (name, help, value) in [
             ("natsrs_disk_free_bytes", "Free space on the disk of the store directory", disk.free_bytes),
             ("natsrs_disk_total_bytes", "Size of the disk of the store directory", disk.total_bytes),
+            ("natsrs_disk_free_inodes", "Free inodes on the disk of the store directory", disk.free_inodes),
+            ("natsrs_disk_total_inodes", "Inodes of the disk of the store directory; 0 without a limit", disk.total_inodes),
         ] {
-            metrics.add(name, help, MetricKind::Gauge, &labels, float(bytes));
+            metrics.add(name, help, MetricKind::Gauge, &labels, float(value));
         }
     }
     // Consumers come last, so that the cap drops them before any account or stream.
@@ -223,6 +225,26 @@ fn add_consumer(metrics: &mut Exposition, server_name: &str, labels: &OwnedLabel
     }
     add_all(metrics, &labels, "consumer", &figures);
     add_switches(metrics, &labels, &[consumer]);
+    add_history(metrics, &labels, consumer);
+}
+
+/// Adds what has happened to the messages of a consumer. Most consumers have none of these series.
+fn add_history(metrics: &mut Exposition, labels: &OwnedLabels, consumer: &OrderedJson) {
+    const TALLIES: [(&str, &str); 5] = [
+        ("removed_unread", "Messages that left the stream before their delivery, not by a request"),
+        ("timeouts", "Deliveries that were not acknowledged in time"),
+        ("late_acks", "Acknowledgements that came after the timeout of their delivery"),
+        ("given_up", "Messages that exceeded max_deliver without becoming dead letters"),
+        ("dead_letters", "Dead letters that were stored"),
+    ];
+    let is_recent = |name: &str| {
+        let seconds = seconds_since(consumer, &["nats_rs_history", name, "last"]);
+        seconds.is_some_and(|seconds| seconds < jetstream_api::history::Tally::PAUSE.as_secs_f64())
+    };
+    for (name, help) in TALLIES.into_iter().filter(|(name, _)| is_recent(name)) {
+        let count = number(consumer, &["nats_rs_history", name, "count"]);
+        metrics.add_whole_asset("natsrs_consumer_recent_", &borrowed(labels), &[(name, help, count)]);
+    }
 }
 
 /// Adds the state of order by key and dead letters, for the consumers that share these labels. Keys are no labels, because

@@ -284,6 +284,9 @@ pub struct VarzStatistics {
     /// When the certificate for clients expires.
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub tls_cert_not_after: Option<Timestamp>,
+    /// The certificates in all chains and files of authorities that expire within 60 days. Not in nats-server's responses.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub expiring_certificates: Vec<crate::CertificateEnd>,
 }
 
 /// The cache of OCSP answers.

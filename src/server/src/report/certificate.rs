@@ -1,11 +1,26 @@
 //! When the certificate of a listener expires.
 
-use clock::Timestamp;
-use options::TlsOptions;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use clock::{Clock, Timestamp};
+use monitor_api::CertificateEnd;
+use options::{Options, TlsOptions};
 use rustls_pki_types::CertificateDer;
 use rustls_pki_types::pem::PemObject;
 
-use crate::tls::{ListenerTls, validity};
+use crate::tls::{ListenerTls, PublishedTls, SolicitingTls, validity};
+
+/// `/varz` lists the certificates that expire within this time.
+pub(super) const EXPIRING_WITHIN: Duration = Duration::from_hours(60 * 24);
+
+/// Returns the ends of all certificates in use. Those for the resolver are read from their files.
+pub(super) fn all_ends(tls: &PublishedTls, options: &Options) -> BTreeSet<CertificateEnd> {
+    let resolver = options.operator.resolver_tls.iter();
+    let resolver = resolver.filter_map(|block| SolicitingTls::build(block, &Arc::default(), &Clock::real()).ok());
+    tls.certificate_ends().into_iter().chain(resolver.flat_map(|tls| tls.ends)).collect()
+}
 
 /// The end of the certificate that a port presents, whatever its file contains now. A port that is off has only the file.
 pub(super) fn port_expiry(listener: Option<&ListenerTls>, block: Option<&TlsOptions>) -> Option<Timestamp> {

@@ -38,6 +38,7 @@ impl Reports {
                 raft_groups: true,
                 disk: true,
                 latency: true,
+                history: true,
                 limit: -1,
                 ..JszOptions::default()
             })

@@ -3,11 +3,13 @@
 //! Owns nothing but counts of requests and the last look at the process. Monitoring over HTTP and the services of the
 //! system account call the same functions, so that both tell the same.
 
+mod access;
 mod accountz;
 mod certificate;
 mod claims;
 mod connection_record;
 mod connz;
+mod inventory;
 mod lanes;
 mod mappings;
 mod metrics;
@@ -70,6 +72,7 @@ struct Configured {
     certificate_expiry: [Option<Timestamp>; ClientPort::ALL.len()],
     /// The same for the ports of other servers.
     peer_certificate_expiry: [Option<Timestamp>; 3],
+    certificate_ends: std::collections::BTreeSet<monitor_api::CertificateEnd>,
 }
 
 impl Configured {
@@ -78,7 +81,8 @@ impl Configured {
             ClientPort::ALL.map(|port| certificate::port_expiry(tls.of_clients(port).as_deref(), port.tls(&options)));
         let peer_certificate_expiry = server_links::PortKind::ALL
             .map(|kind| certificate::port_expiry(tls.of_port(kind).as_deref(), kind.tls(&options)));
-        Self { options, file, loaded_at, certificate_expiry, peer_certificate_expiry }
+        let certificate_ends = certificate::all_ends(tls, &options);
+        Self { options, file, loaded_at, certificate_expiry, peer_certificate_expiry, certificate_ends }
     }
 }
 
@@ -323,6 +327,7 @@ impl Reports {
         Expvarz {
             metrics: options.metrics.then(|| self.exposition(ExpvarzOptions::ASSET_SERIES_MAX).into_text()),
             config: options.config.then(|| self.configured.load().file.redacted.clone()),
+            inventory: options.inventory.then(|| self.inventory()),
             ..self.expvarz()
         }
     }

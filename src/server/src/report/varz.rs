@@ -141,7 +141,10 @@ impl Reports {
     }
 
     fn varz_statistics(&self, configured: &Configured) -> VarzStatistics {
+        let horizon = self.now() + super::certificate::EXPIRING_WITHIN;
+        let expiring = configured.certificate_ends.iter().take_while(|it| it.not_after < horizon);
         VarzStatistics {
+            expiring_certificates: expiring.cloned().collect(),
             slow_consumer_stats: Some(self.slow_consumers()),
             stale_connection_stats: Some(self.stale_connections()),
             disk_io_wait_stats: Some(DiskIoWaitStats::default()),

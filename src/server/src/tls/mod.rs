@@ -5,6 +5,7 @@
 
 mod certificates;
 mod direct;
+mod ends;
 mod ocsp;
 mod peer;
 mod pins;
@@ -148,6 +149,7 @@ pub(crate) struct ListenerTls {
     rate: Option<HandshakeRate>,
     staples: Vec<Arc<Staple>>,
     files: LoadedFiles,
+    ends: Vec<monitor_api::CertificateEnd>,
 }
 
 /// Checks the files of all `tls` blocks that a server would use, without starting anything.
@@ -193,7 +195,9 @@ impl ListenerTls {
             return Err(TlsError::OcspWithoutVerify);
         }
         let checks = PeerChecks::build(block, cache, &offer, clock)?;
+        let roots = authorities.as_ref().map_or(&[][..], |authorities| &authorities.roots);
         Ok(Some(Self {
+            ends: ends::certificate_ends(block, &certificates, roots, clock.wall()),
             config: Arc::new(config),
             certificates,
             offer,

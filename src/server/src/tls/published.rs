@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use arc_swap::{ArcSwap, ArcSwapOption};
 use clock::Clock;
-use monitor_api::OcspCacheVarz;
+use monitor_api::{CertificateEnd, OcspCacheVarz};
 use options::{ClientTlsOptions, HandshakeFirst, Options, TlsOptions};
 use rustls::ServerConfig;
 use server_links::PortKind;
@@ -201,6 +201,13 @@ impl PublishedTls {
 
     fn listeners(&self) -> Vec<Arc<ListenerTls>> {
         self.peers.load().listeners.iter().chain(self.clients.load().iter()).flatten().cloned().collect()
+    }
+
+    /// Returns the ends of the certificates of all listeners and remotes.
+    pub(crate) fn certificate_ends(&self) -> Vec<CertificateEnd> {
+        let mut ends: Vec<_> = self.listeners().iter().flat_map(|tls| tls.ends.clone()).collect();
+        ends.extend(self.peers.load().soliciting.iter().flat_map(|tls| tls.ends.clone()));
+        ends
     }
 
     /// The settings for the monitoring port, which follow every reload.

@@ -11,6 +11,7 @@ use rustls::{ClientConfig, Error};
 use server_links::{Dial, PortKind};
 
 use super::certificates::Certificates;
+use super::ends::certificate_ends;
 use super::ocsp::{AnswerCache, Staple, StapleCheck};
 use super::provider::{self, Offer};
 use super::watch::LoadedFiles;
@@ -23,6 +24,7 @@ pub(crate) struct SolicitingTls {
     offer: Offer,
     pub(super) certificates: Arc<Certificates>,
     pub(super) files: LoadedFiles,
+    pub(crate) ends: Vec<monitor_api::CertificateEnd>,
     /// `None` with `insecure`.
     trust: Option<Arc<ServerTrust>>,
     /// Set if routes and gateways must present an OCSP staple.
@@ -34,21 +36,18 @@ impl SolicitingTls {
     pub(crate) fn build(block: &TlsOptions, cache: &Arc<AnswerCache>, clock: &Clock) -> Result<Self, TlsError> {
         let files = LoadedFiles::before_reading(block);
         let offer = provider::offer(&block.protocol)?;
-        let trust = if block.verification.is_insecure {
-            None
-        } else {
-            Some(Arc::new(ServerTrust::new(
-                verifier::read_roots(block.verification.ca_file.as_deref())?,
-                &offer.provider,
-            )?))
-        };
+        let is_verifying = !block.verification.is_insecure;
+        let roots = is_verifying.then(|| verifier::read_roots(block.verification.ca_file.as_deref())).transpose()?;
         let certificates = Arc::new(Certificates::load(&block.certificates, &offer.provider)?);
+        let ends = certificate_ends(block, &certificates, roots.as_deref().unwrap_or_default(), clock.wall());
+        let trust = roots.map(|roots| ServerTrust::new(roots, &offer.provider)).transpose()?.map(Arc::new);
         Ok(Self {
             block: block.clone(),
             checks: PeerChecks::build(block, cache, &offer, clock)?,
             offer,
             certificates,
             files,
+            ends,
             trust,
             staples: None,
         })

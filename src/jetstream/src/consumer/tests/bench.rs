@@ -328,6 +328,10 @@ impl Bench {
     }
 
     /// Opens the consumer from what a crash leaves on the disk.
+    pub(super) fn history(&mut self) -> jetstream_api::history::ConsumerHistory {
+        call!(self, |consumer, _upstream, context| consumer.history(context))
+    }
+
     pub(super) fn crash(&mut self, outcome: CrashOutcome) {
         self.disk = self.disk.after_crash(outcome);
         // Monotonic time begins anew.

@@ -1,0 +1,129 @@
+//! Rules about certificates and JWTs that expire.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use clock::Timestamp;
+use monitor_api::{AccountInfo, OrderedJson, UserJwt, Varz};
+
+use super::{EXPIRY_CRITICAL, EXPIRY_WARNING, Finding, Observation, Rule, Severity};
+use crate::quantity::{date, listed, one_line, span};
+
+pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    let reports = || now.servers.iter().filter_map(|it| Some((it.info.name.as_str(), it.varz.as_ref()?)));
+    let Some(time) = reports().map(|(_, varz)| varz.process.now).max() else { return };
+    for (name, varz) in reports() {
+        certificates(name, varz, found);
+    }
+    chains(reports(), time, found);
+    jwts(now, time, found);
+    user_jwts(now, time, found);
+    for account in &now.accounts {
+        activations(account, time, found);
+    }
+}
+
+/// Returns how bad an expiry is, and the words for it.
+fn expiry(end: Timestamp, now: Timestamp) -> Option<(Severity, String)> {
+    match end.since(now) {
+        Duration::ZERO => Some((Severity::Critical, format!("has expired ({})", date(Some(end))))),
+        left if left > EXPIRY_WARNING => None,
+        left => {
+            let severity = if left <= EXPIRY_CRITICAL { Severity::Critical } else { Severity::Warning };
+            Some((severity, format!("expires in {} ({})", span(left), date(Some(end)))))
+        }
+    }
+}
+
+fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {
+    for (listener, end) in varz.certificate_ends() {
+        if let Some((severity, what)) = expiry(end, varz.process.now) {
+            let port = if listener == "server" { "client" } else { listener };
+            let finding = Finding::new(severity, Rule::Certificate, format!("the {port} certificate of {name} {what}"));
+            found.push(finding.advise("Replace its files, then reload.").run(["server", "config", "reload", "--all"]));
+        }
+    }
+}
+
+/// Covers authorities, further certificates of a listener, and those of remotes. Servers share most of them.
+fn chains<'a>(reports: impl Iterator<Item = (&'a str, &'a Varz)>, time: Timestamp, found: &mut Vec<Finding>) {
+    let mut ends: BTreeMap<_, BTreeMap<&str, Vec<&str>>> = BTreeMap::new();
+    for (server, varz) in reports {
+        let of_listeners = varz.certificate_ends();
+        for it in &varz.statistics.expiring_certificates {
+            if of_listeners.iter().all(|(_, end)| *end != it.not_after) {
+                let files = ends.entry((it.not_after, &it.subject, it.is_authority)).or_default();
+                files.entry(&it.file).or_default().push(server);
+            }
+        }
+    }
+    for ((end, subject, is_authority), files) in ends {
+        let Some((severity, what)) = expiry(end, time) else { continue };
+        let kind = if is_authority { "certificate of the authority" } else { "certificate" };
+        let finding = Finding::new(severity, Rule::Certificate, format!("the {kind} {} {what}", one_line(subject)))
+            .because(files.iter().map(|(file, servers)| format!("{file} on {}", listed(servers))));
+        let advice = "New connections that depend on it fail from then on. Replace it in these files, then reload.";
+        found.push(finding.advise(advice).run(["server", "config", "reload", "--all"]));
+    }
+}
+
+fn jwts(now: &Observation, time: Timestamp, found: &mut Vec<Finding>) {
+    let reports = || now.servers.iter().filter_map(|server| server.varz.as_ref());
+    let operators = reports().flat_map(|varz| &varz.configuration.trusted_operators_claim).map(|it| ("operator", it));
+    let accounts = now.accounts.iter().filter_map(|account| Some(("account", account.claims.decoded_jwt.as_ref()?)));
+    let mut ends = BTreeSet::new();
+    for (kind, claims) in operators.chain(accounts) {
+        let name = ["name", "sub"].into_iter().find_map(|key| claims.get(key).and_then(OrderedJson::as_str));
+        let seconds = i64::try_from(crate::survey::number(claims, "exp")).unwrap_or(i64::MAX);
+        if seconds > 0 {
+            ends.insert((Timestamp::from_nanos(seconds.saturating_mul(1_000_000_000)), kind, name.unwrap_or_default()));
+        }
+    }
+    for (end, kind, name) in ends {
+        if let Some((severity, what)) = expiry(end, time) {
+            let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the {kind} {name} {what}"));
+            let advice = "Issue it again with a later expiry, and give it to the servers.";
+            found.push(finding.advise(advice).run(["auth", kind, "edit", "--help"]));
+        }
+    }
+}
+
+fn user_jwts(now: &Observation, time: Timestamp, found: &mut Vec<Finding>) {
+    let mut ends: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    for server in &now.servers {
+        for UserJwt { user, account, file, expires } in server.inventory.iter().flat_map(|it| &it.user_jwts) {
+            ends.entry((*expires, user, account, file)).or_default().push(&server.info.name);
+        }
+    }
+    for ((end, user, account, file), servers) in ends {
+        let Some((severity, what)) = expiry(end, time) else { continue };
+        let fact = if file.is_empty() {
+            format!("it is connected to {} in account {account}, where other users may follow", listed(servers))
+        } else {
+            format!("a leafnode connection of {} logs in with it, from {file}", listed(servers))
+        };
+        let finding = Finding::new(severity, Rule::Jwt, format!("the JWT of the user {} {what}", one_line(user)));
+        let advice =
+            "Its connections are closed then. Issue it again with a later expiry, and replace its credentials.";
+        found.push(finding.because([fact]).advise(advice).run(["auth", "user", "edit", "--help"]));
+    }
+}
+
+/// An import of a private export ends with its activation token.
+fn activations(account: &AccountInfo, time: Timestamp, found: &mut Vec<Finding>) {
+    let imports = account.claims.decoded_jwt.as_ref().and_then(|claims| claims.get("nats")?.get("imports"));
+    let Some(OrderedJson::Array(imports)) = imports else { return };
+    for import in imports {
+        let text = |key| import.get(key).and_then(OrderedJson::as_str).unwrap_or_default();
+        let seconds = jwt::decode_token(text("token")).ok().and_then(|claims| claims["exp"].as_i64());
+        let end = seconds.filter(|it| *it > 0).map(|it| Timestamp::from_nanos(it.saturating_mul(1_000_000_000)));
+        if let Some((severity, what)) = end.and_then(|end| expiry(end, time)) {
+            let (name, subject) = (&account.claims.name_tag, text("subject"));
+            let summary = one_line(&format!("the activation of the import {subject} in account {name} {what}"));
+            let advice = "The import ends then. Get a new token from the exporting account, and add the import again.";
+            found.push(
+                Finding::new(severity, Rule::Jwt, summary).advise(advice).run(["auth", "account", "imports", "--help"]),
+            );
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! Rules about what has happened to the messages of a consumer, which may well be advancing.
+//!
+//! nats-rs reports a [`ConsumerHistory`]. Without one, the sequences of a consumer still show some losses and repetitions.
+
+use std::time::Duration;
+
+use clock::{Timestamp, plain_duration};
+use jetstream_api::history::{ConsumerHistory, Tally};
+use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamInfo};
+
+use super::consumers::{Cause, Reason};
+use super::{LIMIT_PERCENT, Severity, full_percent};
+use crate::quantity::{bytes, count, counted, span};
+
+/// An event is a warning for this long, and then a notice.
+const WARNING_AGE_MAX: Duration = Duration::from_mins(5);
+/// One late acknowledgement is an accident.
+const LATE_ACKS_MIN: u64 = 2;
+/// Fewer deliveries say nothing about a consumer.
+const DELIVERIES_MIN: u64 = 10;
+/// The time that the clients of a new consumer get to start.
+const START_TIME: Duration = Duration::from_secs(10);
+
+/// Returns what has gone wrong with the messages of a consumer.
+pub(super) fn troubles(
+    stream: &StreamInfo,
+    info: &ConsumerInfo,
+    earlier: Option<&ConsumerInfo>,
+    now: Timestamp,
+) -> Vec<(Severity, Reason)> {
+    let Some(config) = &info.config else { return Vec::new() };
+    let none = ConsumerHistory::default();
+    let history = info.history.as_deref().unwrap_or(&none);
+    let mut troubles = Vec::new();
+    // An ephemeral consumer without acknowledgements is a reader that takes what the stream has.
+    if config.is_durable() || config.ack_policy != AckPolicy::None {
+        troubles.extend(losses(stream, info, earlier, now));
+    }
+    troubles.extend(late_acks(config, history, now).or_else(|| repetitions(info, config)));
+    if let Some((severity, when)) = recent(history.given_up, now) {
+        let (messages, attempts) = (counted(history.given_up.count, "message"), config.max_deliver);
+        let text = format!("has given up on {messages} at its max_deliver of {attempts}, {when}");
+        let advice =
+            "Find out why its clients fail. 'nats-rs consumer edit --dead-letter max_deliver' keeps such messages.";
+        troubles.push((severity, Reason::new(Cause::GaveUp, text, advice)));
+    }
+    if let Some((severity, when)) = recent(history.dead_letters, now) {
+        let text = format!("has stored {}, {when}", counted(history.dead_letters.count, "dead letter"));
+        troubles.push((severity, Reason::new(Cause::StoredDeadLetters, text, DEAD_LETTER_ADVICE)));
+    }
+    troubles
+}
+
+pub(super) const DEAD_LETTER_ADVICE: &str = "Their header Nats-Dead-Reason has the cause. Repair the clients, then send them again with 'nats-rs stream redrive'.";
+
+/// Returns how bad an event of this age is.
+pub(super) fn by_age(age: Duration) -> Severity {
+    if age <= WARNING_AGE_MAX { Severity::Warning } else { Severity::Notice }
+}
+
+fn recent(tally: Tally, now: Timestamp) -> Option<(Severity, String)> {
+    tally.age(now).map(|age| (by_age(age), format!("the last one {} ago", span(age))))
+}
+
+fn losses(
+    stream: &StreamInfo,
+    info: &ConsumerInfo,
+    earlier: Option<&ConsumerInfo>,
+    now: Timestamp,
+) -> Option<(Severity, Reason)> {
+    let (limit, is_reached) = removing_limit(stream, now)?;
+    let counted_loss = info.history.as_ref().and_then(|history| {
+        let (severity, when) = recent(history.removed_unread, now)?;
+        Some((severity, format!("{} before their delivery, {when}", counted(history.removed_unread.count, "message"))))
+    });
+    let (severity, what) = counted_loss.or_else(|| {
+        let skipped = skipped(stream, info, earlier, now).filter(|_| is_reached)?;
+        Some((Severity::Warning, format!("at least {} before their delivery", counted(skipped, "message"))))
+    })?;
+    let text = format!("loses messages to the limits of its stream: {limit} has removed {what}");
+    let advice = "Add workers or make them faster, or raise the limit with 'nats-rs stream edit'. With interest or work \
+                  retention and --discard new, a full stream rejects publishers instead.";
+    Some((severity, Reason::new(Cause::LosesMessages, text, advice)))
+}
+
+/// Returns the limit by which a stream removes messages, and whether the stream is at that limit now. Returns `None` for a
+/// stream that keeps the latest values, whose consumers are meant to miss older ones.
+fn removing_limit(stream: &StreamInfo, now: Timestamp) -> Option<(String, bool)> {
+    let (config, state) = (&stream.config, &stream.state);
+    if config.msgs_per_subject_max() == Some(1) || config.name.starts_with("KV_") || config.name.starts_with("OBJ_") {
+        return None;
+    }
+    let by_messages = config.msgs_max().map(|max| format!("max_msgs of {}", count(max)));
+    let by_bytes = config.bytes_max().map(|max| format!("max_bytes of {}", bytes(max)));
+    let by_age = config.max_age.positive().map(|age| format!("max_age of {}", plain_duration(age)));
+    let discards = config.discard == DiscardPolicy::Old;
+    if discards && full_percent(config, state) >= Some(LIMIT_PERCENT) {
+        let has_most_messages = super::percent(state.messages, config.max_msgs) == full_percent(config, state);
+        return Some((if has_most_messages { by_messages } else { by_bytes }?, true));
+    }
+    // Messages also leave such a stream because their publishers want that.
+    if config.allow_rollup_hdrs || config.allow_msg_ttl {
+        return None;
+    }
+    let oldest = state.first_ts.map_or(Duration::MAX, |first| now.since(first));
+    if let Some(limit) = by_age.clone().filter(|_| oldest >= config.max_age.to_duration() / 2) {
+        return Some((limit, true));
+    }
+    let by_subject = config.msgs_per_subject_max().map(|max| format!("max_msgs_per_subject of {}", count(max)));
+    let by_size = by_messages.or(by_bytes).filter(|_| discards);
+    Some((by_subject.or(by_age).or(by_size)?, false))
+}
+
+/// Returns the messages that an unfiltered consumer has passed without a delivery, or is about to.
+fn skipped(stream: &StreamInfo, info: &ConsumerInfo, earlier: Option<&ConsumerInfo>, now: Timestamp) -> Option<u64> {
+    let is_whole = info.config.as_ref()?.filters().is_empty() && stream.state.num_deleted == 0;
+    // Other streams remove what was consumed, and a mirror keeps the gaps of its origin.
+    let has_no_gaps = stream.config.retention == RetentionPolicy::Limits && stream.config.mirror.is_none();
+    let was_running = |info: &ConsumerInfo| info.delivered.consumer_seq > 0;
+    let has_started = was_running(info) || info.created.is_some_and(|it| now.since(it) > START_TIME);
+    if !is_whole || !has_no_gaps || !has_started || crate::switches::is_ordered(info) {
+        return None;
+    }
+    let ahead = stream.state.first_seq.saturating_sub(info.delivered.stream_seq.saturating_add(1));
+    let passed = earlier.filter(|it| it.created == info.created && was_running(it)).map_or(0, |earlier| {
+        let deliveries = info.delivered.consumer_seq.saturating_sub(earlier.delivered.consumer_seq);
+        info.delivered.stream_seq.saturating_sub(earlier.delivered.stream_seq).saturating_sub(deliveries)
+    });
+    // The stream and the consumer are not read at the same moment, but a consumer that loses messages has most still to come.
+    Some(ahead.saturating_add(passed)).filter(|skipped| *skipped > 0 && info.num_pending > stream.state.messages / 2)
+}
+
+fn late_acks(config: &ConsumerConfig, history: &ConsumerHistory, now: Timestamp) -> Option<(Severity, Reason)> {
+    let (late, ack_wait) = (history.late_acks.count, config.ack_wait.to_duration());
+    let (severity, when) = recent(history.late_acks, now)?;
+    let slowest = history.slowest_ack.to_duration();
+    // The last condition ends the finding when the setting has been raised.
+    if late < LATE_ACKS_MIN || !history.has_many_late_acks() || slowest < ack_wait {
+        return None;
+    }
+    let text = format!(
+        "has an ack_wait of {}, which is shorter than its work of {} or more: {} of {} came too late, {when}",
+        plain_duration(ack_wait),
+        span(slowest),
+        count(late),
+        counted(history.acks, "acknowledgement"),
+    );
+    let advice = "Overdue messages are delivered again, so work is done twice. Raise the time with 'nats-rs consumer edit \
+                  --wait', fetch smaller batches, or let the clients report that they are in progress.";
+    Some((severity, Reason::new(Cause::LateAcks, text, advice)))
+}
+
+/// NAKs and timeouts look the same here, and some applications retry by NAK on purpose.
+fn repetitions(info: &ConsumerInfo, config: &ConsumerConfig) -> Option<(Severity, Reason)> {
+    let (deliveries, messages) = (info.delivered.consumer_seq, info.delivered.stream_seq);
+    let is_frequent = deliveries >= DELIVERIES_MIN && deliveries.saturating_sub(messages) >= messages / 2;
+    // Without acknowledgements, the consumer is stuck, which is another reason.
+    if !is_frequent || info.num_redelivered == 0 || info.ack_floor.consumer_seq == 0 {
+        return None;
+    }
+    let (messages, ack_wait) = (counted(messages, "message"), plain_duration(config.ack_wait.to_duration()));
+    let text = format!("has needed {} deliveries for {messages}, with an ack_wait of {ack_wait}", count(deliveries));
+    let advice = "Its clients reject messages, do not acknowledge them, or work for longer than that time, which 'nats-rs \
+                  consumer edit --wait' raises.";
+    Some((Severity::Notice, Reason::new(Cause::Repeats, text, advice)))
+}

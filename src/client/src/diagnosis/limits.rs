@@ -1,0 +1,148 @@
+//! Rules about the limits of accounts, other than those on all their storage and streams that every server reports.
+
+use std::collections::BTreeMap;
+
+use jetstream_api::{AccountInfo, TierUsage};
+use monitor_api::LimitUse;
+
+use super::storage::nearly_full;
+use super::{Finding, LIMIT_PERCENT, Observation, Rule, Scope, Severity, percent};
+use crate::quantity::count;
+use crate::shell::Command;
+use crate::survey::LedStream;
+
+/// A smaller limit on leafnodes or on the consumers of a stream is usually meant to be reached.
+const PLANNED_MAX: u64 = 10;
+
+/// The JetStream limits of an account in one cluster, or on one server outside any.
+#[derive(Clone, Debug, Default)]
+pub(super) struct AccountUsage {
+    /// The readable name; empty for the user's own account.
+    pub(super) name: String,
+    pub(super) domain: String,
+    pub(super) info: AccountInfo,
+}
+
+fn is_near(used: u64, limit: i64) -> bool {
+    percent(used, limit) >= Some(LIMIT_PERCENT)
+}
+
+pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
+    connections(now, found);
+    for usage in now.usage.values() {
+        let AccountInfo { memory, storage, reserved_memory, reserved_storage, streams, consumers, limits, .. } =
+            usage.info;
+        let whole = TierUsage { memory, storage, reserved_memory, reserved_storage, streams, consumers, limits };
+        let tiers = usage.info.tiers.iter().map(|(name, tier)| (name.as_str(), tier));
+        for (name, tier) in tiers.chain(usage.info.tiers.is_empty().then_some(("", &whole))) {
+            let next = Command::new(["stream", "report"]).option("--account", &usage.name);
+            let findings = of_tier(now, &usage.name, name, tier).into_iter();
+            found.extend(findings.map(|finding| finding.run(next.clone()).in_domain(now, &usage.domain)));
+        }
+    }
+    for (server, jsz) in now.survey.servers() {
+        let (used, limit) = (jsz.stats.ha_assets, jsz.limits.as_ref().map_or(0, |limits| limits.max_ha_assets));
+        if is_near(used, limit) {
+            let summary = format!("server {} has {used} of {limit} allowed replicated assets", server.name);
+            let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
+            found.push(finding.advise("Raise max_ha_assets, or add servers.").run(["server", "report", "jetstream"]));
+        }
+    }
+}
+
+fn of_tier(now: &Observation, account: &str, name: &str, tier: &TierUsage) -> Vec<Finding> {
+    let account = if account.is_empty() { "the account".to_owned() } else { format!("account {account}") };
+    let place = if name.is_empty() { String::new() } else { format!(" in tier {name}") };
+    // The limit of a tier applies to each replica.
+    let replicas = name.strip_prefix('R').and_then(|count| count.parse().ok()).unwrap_or(1_u64).max(1);
+    let is_judged_elsewhere = name.is_empty() && now.scope != Scope::OneAccount;
+    let mut found = Vec::new();
+    for (what, used, reserved, limit) in [
+        ("file storage", tier.storage, tier.reserved_storage, tier.limits.max_storage),
+        ("memory", tier.memory, tier.reserved_memory, tier.limits.max_memory),
+    ] {
+        match (nearly_full(used / replicas, limit), nearly_full(reserved, limit)) {
+            (Some((severity, share)), _) if !is_judged_elsewhere => {
+                let finding =
+                    Finding::new(severity, Rule::Limit, format!("{account} uses {share} of its {what}{place}"));
+                found.push(finding.advise("Purge its streams or give them limits, or raise the limit of the account."));
+            }
+            (None, Some((_, share))) => {
+                let summary = format!("the streams of {account} reserve {share} of its {what}{place}");
+                let advice =
+                    "A further stream needs a lower max_bytes on the others, or a higher limit of the account.";
+                found.push(Finding::new(Severity::Notice, Rule::Limit, summary).advise(advice));
+            }
+            _ => {}
+        }
+    }
+    if !is_judged_elsewhere && is_near(tier.streams, tier.limits.max_streams) {
+        let summary = format!("{account} has {} of {} allowed streams{place}", tier.streams, tier.limits.max_streams);
+        let advice = "Delete streams or buckets, or raise max_streams of the account.";
+        found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice));
+    }
+    found
+}
+
+/// Finds a stream that can have few more consumers.
+pub(super) fn consumers(now: &Observation, stream: &LedStream) -> Option<Finding> {
+    let (config, used) = (&stream.info.config, stream.info.state.consumer_count);
+    if used == 0 {
+        return None;
+    }
+    let of_account = now.usage.get(&(stream.place.clone(), stream.account.clone())).map_or(0, |usage| {
+        let tier = usage.info.tiers.get(&format!("R{}", config.num_replicas));
+        tier.map_or(usage.info.limits, |tier| tier.limits).max_consumers
+    });
+    let server = now.jsz(if stream.is_clustered { &stream.leader } else { &stream.place });
+    let by_default = server.and_then(|jsz| jsz.limits.as_ref()).map_or(0, |limits| limits.default_max_consumers);
+    let limits = [
+        ("max_consumers of the account", of_account),
+        ("max_consumers of the stream", if used < PLANNED_MAX { 0 } else { config.max_consumers }),
+        (
+            "default_max_consumers of the servers",
+            if of_account > 0 || config.max_consumers > 0 { 0 } else { by_default },
+        ),
+    ];
+    let (setting, limit) = limits.into_iter().find(|(_, limit)| is_near(used, *limit))?;
+    let summary = format!("stream {} has {used} of {limit} allowed consumers", stream.title());
+    Some(
+        Finding::new(Severity::Warning, Rule::Limit, summary)
+            .advise(format!("Delete unused ones, or raise {setting}.")),
+    )
+}
+
+fn connections(now: &Observation, found: &mut Vec<Finding>) {
+    // Each server counts the connections of the others, too. nats-server reports its limits only in JWTs.
+    let reported = now.servers.iter().flat_map(|server| &server.inventory).flat_map(|it| it.limits.iter().cloned());
+    let in_jwts = now.accounts.iter().filter_map(|account| {
+        let limits = account.claims.decoded_jwt.as_ref()?.get("nats")?.get("limits")?;
+        Some(LimitUse {
+            account: account.status.account_name.clone(),
+            account_name: account.claims.name_tag.clone(),
+            setting: "max_connections".to_owned(),
+            used: account.status.client_connections,
+            limit: crate::survey::number(limits, "conn"),
+        })
+    });
+    let mut fullest: BTreeMap<(String, String), LimitUse> = BTreeMap::new();
+    for limit in reported.chain(in_jwts).filter(|it| is_near(it.used, it.limit.cast_signed())) {
+        let known = fullest.entry((limit.account.clone(), limit.setting.clone())).or_default();
+        if limit.used > known.used {
+            *known = limit;
+        }
+    }
+    for LimitUse { account, account_name, setting, used, limit } in fullest.into_values() {
+        let (name, share) = (if account_name.is_empty() { &account } else { &account_name }, count(used));
+        let share = format!("{share} of {} allowed {}", count(limit), setting.trim_start_matches("max_"));
+        let mut next = Command::new(["server", "report", "connections"]).option("--account", &account);
+        let mut summary = format!("account {name} has {share}");
+        if setting == "max_subscriptions" {
+            summary = format!("a client of {summary}");
+            next = next.option("--sort", "subs");
+        }
+        let is_planned = setting == "max_leafnodes" && limit < PLANNED_MAX;
+        let finding = Finding::new(if is_planned { Severity::Notice } else { Severity::Warning }, Rule::Limit, summary);
+        found.push(finding.advise(format!("Close those that are not needed, or raise {setting}.")).run(next));
+    }
+}

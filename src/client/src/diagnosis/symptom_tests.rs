@@ -1,0 +1,183 @@
+//! The rules about what happens to messages, what leaks, and what runs out, on the made-up cluster of the other tests.
+
+use monitor_api::Inventory;
+use serde_json::{Value, json};
+
+use super::tests::{Change, NOW, assert_only, found, joined, observed, servers};
+use super::{Observation, Rule, ServerReports, Severity, diagnose};
+
+const SECOND: u64 = 1_000_000_000;
+const JUST_NOW: &str = "2026-01-01T00:59:59Z";
+const SOON: &str = "2026-01-03T00:00:00Z";
+
+fn history(history: &Value) -> Change {
+    ("a", "$c", json!({"nats_rs_history": history}))
+}
+
+fn lately(count: u64) -> Value {
+    json!({"count": count, "last": JUST_NOW})
+}
+
+fn config(members: Value) -> Change {
+    ("a", "$/config", members)
+}
+
+/// Streams with one replica, beside which `S` does not exist.
+fn streams(configs: &[Value]) -> Observation {
+    let stream = |config: &Value| {
+        let state = json!({"messages": 1, "last_ts": JUST_NOW});
+        json!({"name": config["name"], "config": config, "state": state, "cluster": {"leader": "a"}})
+    };
+    let account = "/jsz/account_details/0";
+    let details: Vec<Value> = configs.iter().map(stream).collect();
+    observed("abc", &[("bc", account, json!({"stream_detail": []})), ("a", account, json!({"stream_detail": details}))])
+}
+
+fn with_reports(change: impl Fn(&mut ServerReports)) -> Observation {
+    let mut all = servers("abc", &[]);
+    all.iter_mut().for_each(change);
+    joined(all)
+}
+
+#[test]
+fn each_symptom_gives_one_finding() {
+    let late = json!({"late_acks": lately(3), "acks": 6, "slowest_ack": 40 * SECOND});
+    let behind = json!({"num_pending": 10, "num_waiting": 1, "delivered": {"consumer_seq": 2, "stream_seq": 2}});
+    let repeating = json!({"num_redelivered": 1, "delivered": {"consumer_seq": 30, "stream_seq": 10}, "ack_floor": {"consumer_seq": 9}});
+    let authority = json!([{"not_after": SOON, "subject": "CN=ca", "is_authority": true, "file": "ca.pem"}]);
+    let usage = |usage: Value| ("abc", "/jsz/account_details/0", json!({"usage": usage}));
+    let cases: Vec<(Vec<Change>, Rule, &str)> = vec![
+        (
+            vec![config(json!({"max_msgs": 10})), history(&json!({"removed_unread": lately(7)}))],
+            Rule::Consumer,
+            "max_msgs of 10 has removed 7",
+        ),
+        (
+            vec![config(json!({"max_msgs": 10})), ("abc", "$/state", json!({"first_seq": 9})), ("a", "$c", behind)],
+            Rule::Consumer,
+            "at least 6 messages",
+        ),
+        (vec![history(&late)], Rule::Consumer, "ack_wait of 30s, which is shorter"),
+        (vec![("a", "$c", repeating)], Rule::Consumer, "30 deliveries for 10"),
+        (vec![history(&json!({"given_up": lately(2)}))], Rule::Consumer, "given up on 2"),
+        (vec![history(&json!({"dead_letters": lately(2)}))], Rule::Consumer, "stored 2 dead letters"),
+        (
+            vec![("a", "$c", json!({"num_pending": 1, "num_ack_pending": 5})), history(&json!({"delayed": 5}))],
+            Rule::Consumer,
+            "delayed NAKs",
+        ),
+        (
+            vec![("b", "/jsz/disk", json!({"total_inodes": 1000, "free_inodes": 50}))],
+            Rule::Disk,
+            "running out of inodes",
+        ),
+        (vec![("abc", "/varz", json!({"expiring_certificates": authority}))], Rule::Certificate, "authority CN=ca"),
+        (vec![usage(json!({"tiers": {"R3": {"storage": 285, "limits": {"max_storage": 100}}}}))], Rule::Limit, "95%"),
+        (vec![usage(json!({"tiers": {"R3": {"streams": 1, "limits": {"max_streams": 1}}}}))], Rule::Limit, "tier R3"),
+        (
+            vec![usage(json!({"limits": {"max_consumers": 1}})), ("a", "$/state", json!({"consumer_count": 1}))],
+            Rule::Limit,
+            "1 of 1 allowed consumers",
+        ),
+    ];
+    for (changes, rule, text) in cases {
+        let faulty = observed("abc", &changes);
+        assert_only(&faulty, &faulty, rule, text);
+    }
+}
+
+#[test]
+fn healthy_workers_and_intended_removals_are_no_findings() {
+    let lost = || history(&json!({"removed_unread": lately(7)}));
+    let state = |pending: u64, out: u64| ("a", "$c", json!({"num_pending": pending, "num_ack_pending": out}));
+    let minutes_ago = "2026-01-01T00:56:00Z";
+    for changes in [
+        vec![config(json!({"max_msgs": 10, "max_msgs_per_subject": 1})), lost()],
+        vec![config(json!({"max_age": 60 * SECOND, "allow_rollup_hdrs": true})), lost()],
+        vec![history(&json!({"late_acks": lately(3), "acks": 6000, "slowest_ack": 40 * SECOND}))],
+        vec![history(&json!({"late_acks": lately(3), "acks": 6, "slowest_ack": 4 * SECOND}))],
+        vec![state(1, 0), ("a", "$/state", json!({"last_ts": JUST_NOW}))],
+        vec![state(3, 0), history(&json!({"backlog_since": JUST_NOW}))],
+        vec![state(3, 0), history(&json!({"last_pull": minutes_ago, "pull_interval": 300 * SECOND}))],
+        vec![state(3, 1), history(&json!({"last_progress": JUST_NOW}))],
+        vec![state(3, 5), history(&json!({"last_progress": JUST_NOW}))],
+        vec![("b", "/jsz/disk", json!({"total_inodes": 100_000_000, "free_inodes": 5_000_000}))],
+    ] {
+        let healthy = observed("abc", &changes);
+        assert_eq!(found(&healthy, &healthy), [], "{changes:?}");
+    }
+    let stopped =
+        observed("abc", &[state(3, 0), history(&json!({"last_pull": minutes_ago, "backlog_since": minutes_ago}))]);
+    assert_eq!(diagnose(&stopped, None).count(Severity::Warning), 1);
+}
+
+#[test]
+fn a_filter_must_match_what_the_origin_stores() {
+    let with = |filter: &str, dest: &str| {
+        let origin = json!({"name": "O", "subjects": ["o.*"], "subject_transform": {"src": "o.*", "dest": dest}});
+        streams(&[json!({"name": "C", "sources": [{"name": "O", "filter_subject": filter}]}), origin])
+    };
+    for (filter, dest) in [("o.a", ""), ("t.a", "t.{{wildcard(1)}}"), ("t.a.b", "t.{{split(1,-)}}")] {
+        assert_eq!(found(&with(filter, dest), &with(filter, dest)), [], "{filter}");
+    }
+    for (filter, dest) in [("p.a", ""), ("o.a", "t.$1")] {
+        assert_only(&with(filter, dest), &with(filter, dest), Rule::Upstream, "no subject of its source O");
+    }
+}
+
+#[test]
+fn a_loop_is_a_way_on_which_a_message_returns() {
+    let stream = |name: &str, src: &str, dest: &str| json!({"name": name, "subjects": [format!("{name}.>")], "republish": {"src": src, "dest": dest}});
+    let sourcing = json!({"name": "b", "sources": [{"name": "a"}], "republish": {"src": "a.>", "dest": "a.>"}});
+    for configs in [
+        vec![stream("a", "a.>", "b.>"), stream("b", "b.>", "a.>")],
+        vec![stream("a", "a.>", "b.>"), stream("b", "b.y.*", "c.$1"), stream("c", "c.*", "a.y.$1")],
+        vec![json!({"name": "a", "subjects": ["a.>"]}), sourcing],
+    ] {
+        assert_only(&streams(&configs), &streams(&configs), Rule::Loop, "in a loop");
+    }
+    let ending = streams(&[stream("a", "a.in.>", "b.>"), stream("b", "b.>", "a.out.>")]);
+    assert_eq!(found(&ending, &ending), []);
+}
+
+#[test]
+fn a_stream_shows_dead_letters_that_no_consumer_remembers() {
+    let target = streams(&[json!({"name": "D", "subjects": ["$DLQ.>"]})]);
+    assert_only(&target, &target, Rule::Consumer, "D has 1 dead letter");
+}
+
+#[test]
+fn a_leak_is_one_finding() {
+    let consumer = |number: u32| {
+        let name = format!("c{number}");
+        json!({"name": name, "num_pending": 10, "config": {"durable_name": name}, "cluster": {"leader": "a"}})
+    };
+    let leaked = observed("abc", &[("a", "$", json!({"consumer_detail": (0..900).map(consumer).collect::<Vec<_>>()}))]);
+    assert_only(&leaked, &leaked, Rule::Leak, "900 consumers");
+
+    let subscribed = |prefix: &str| {
+        let subjects: Vec<String> = (0..2000).map(|number| format!("{prefix}.{number}")).collect();
+        let client = json!({"cid": 7, "subscriptions": 2000, "subscriptions_list": subjects, "start": NOW}).to_string();
+        with_reports(|it| it.largest_subscriber = (it.info.name == "b").then(|| serde_json::from_str(&client).unwrap()))
+    };
+    assert_only(&subscribed("_INBOX"), &subscribed("_INBOX"), Rule::Leak, "client 7 of b");
+    assert_eq!(found(&subscribed("prices"), &subscribed("prices")), []);
+}
+
+#[test]
+fn the_inventories_of_servers_give_one_finding_together() {
+    let with = |of_b: Value, of_others: Value| {
+        with_reports(|server| {
+            let inventory = if server.info.name == "b" { &of_b } else { &of_others };
+            server.inventory = Some(serde_json::from_str::<Inventory>(&inventory.to_string()).unwrap());
+        })
+    };
+    let limits = json!({"limits": [{"account": "A", "setting": "max_connections", "used": 9, "limit": 10}]});
+    let jwts = json!({"user_jwts": [{"user": "u", "account": "A", "expires": SOON}]});
+    for (inventory, rule, text) in [(limits, Rule::Limit, "9 of 10 allowed connections"), (jwts, Rule::Jwt, "user u")] {
+        let now = with(inventory.clone(), inventory);
+        assert_only(&now, &now, rule, text);
+    }
+    let findings = diagnose(&with(json!({}), json!({"access": {"user u": "account A"}})), None).findings;
+    assert_eq!(findings[0].evidence, ["user u: account A on a, c", "user u: missing on b"]);
+}
