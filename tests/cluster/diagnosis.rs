@@ -82,7 +82,7 @@ fn faults_of_our_servers_are_named() {
 #[test]
 fn losses_delays_and_different_users_are_named() {
     let extra = "authorization { users: [{ user: extra, password: hidden }] }";
-    let extra = if support::operator_mode::is_on() { "" } else { extra };
+    let extra = if support::is_operator_mode() { "" } else { extra };
     let cluster = Cluster::launch(Implementation::NatsRs, 3).config_of(2, extra).start().unwrap();
     cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "max_msgs": 3})).unwrap();
     let config = json!({"durable_name": "c", "ack_policy": "explicit", "max_ack_pending": 1});
@@ -104,7 +104,7 @@ fn losses_delays_and_different_users_are_named() {
     }
     until(&cluster, "app", "consumer why S c --interval 1ms", 4, |why| why["reasons"][0]["cause"] == "delayed_naks");
     assert!(cluster.api("CONSUMER.INFO.S.c", &Value::Null).unwrap().get("nats_rs_history").is_none());
-    if !support::operator_mode::is_on() {
+    if !support::is_operator_mode() {
         until(&cluster, "sys", "doctor --interval 0s", 4, |report| {
             has_finding(report, "configuration", "user extra") && !report.to_string().contains("hidden")
         });

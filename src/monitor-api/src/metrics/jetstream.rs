@@ -43,7 +43,11 @@ pub(super) fn add(metrics: &mut Exposition, varz: &Varz, jsz: &Jsz) {
             ("natsrs_disk_free_bytes", "Free space on the disk of the store directory", disk.free_bytes),
             ("natsrs_disk_total_bytes", "Size of the disk of the store directory", disk.total_bytes),
             ("natsrs_disk_free_inodes", "Free inodes on the disk of the store directory", disk.free_inodes),
-            ("natsrs_disk_total_inodes", "Inodes of the disk of the store directory; 0 without a limit", disk.total_inodes),
+            (
+                "natsrs_disk_total_inodes",
+                "Inodes of the disk of the store directory; 0 without a limit",
+                disk.total_inodes,
+            ),
         ] {
             metrics.add(name, help, MetricKind::Gauge, &labels, float(value));
         }
