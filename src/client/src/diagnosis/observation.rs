@@ -36,6 +36,8 @@ pub struct ServerReports {
     pub varz: Option<Varz>,
     pub health: Option<Healthz>,
     pub leafz: Option<Leafz>,
+    /// Its latest closed connections, if `varz` has no symptoms.
+    pub closed: Option<monitor_api::Connz>,
     /// nats-server has none, and the monitoring port does not offer it.
     pub inventory: Option<Inventory>,
     /// The client with the most subscriptions, if those are many.
@@ -220,7 +222,11 @@ impl Observation {
 
     /// Returns the name of a stream with the readable name of its account.
     pub(super) fn title(&self, account: &str, stream: &str) -> String {
-        format!("{} > {stream}", self.account_names.get(account).map_or(account, String::as_str))
+        format!("{} > {stream}", self.account_name(account))
+    }
+
+    pub(super) fn account_name<'a>(&'a self, account: &'a str) -> &'a str {
+        self.account_names.get(account).map_or(account, String::as_str)
     }
 
     /// Returns the servers by the name of their cluster, without those that have none.

@@ -1,5 +1,6 @@
 //! The life of one connection to another server: login, timers, commands and its end.
 
+mod ending;
 mod input;
 mod login;
 
@@ -141,6 +142,7 @@ impl PeerSession {
             delayed_failure: None,
             exchange: None,
             is_confirmed: false,
+            established: None,
             is_paused: false,
             outputs: VecDeque::new(),
         };
@@ -561,6 +563,7 @@ impl PeerSession {
 
     /// Ends the session and returns a line for the log. The shell calls this once, then [`PeerSession::remove_interest`].
     pub fn handle_closed(&mut self, batch: &mut Batch, reason: ClosedReason) -> LogLine {
+        self.record_end(reason, batch.now.mono);
         let wire = &mut self.wire;
         wire.is_paused = true;
         self.throttle = Throttle::default();
