@@ -197,7 +197,7 @@ fn pauses_and_resumes(terminal: &mut Terminal, cluster: &Cluster) {
 
 #[test]
 fn the_system_user_steers_and_only_the_accounts_user_reads_messages() {
-    let cluster = cluster_with_consumer(Implementation::NatsRs);
+    let mut cluster = cluster_with_consumer(Implementation::NatsRs);
     let mut system = dashboard_as("sys", &cluster, &[]);
     system.press("i");
     system.wait_for(&["LATENCY", "stored/s", "replica lag", "write latency"]);
@@ -214,6 +214,17 @@ fn the_system_user_steers_and_only_the_accounts_user_reads_messages() {
     let mut own = dashboard_as("app", &cluster, &["--read-only"]);
     own.press("mL");
     own.wait_for(&["only the account APP", "apple", "berry", "started with --read-only"]);
+
+    let host = (0..100).find_map(|number| {
+        let name = format!("ALONE{number}");
+        cluster.create_stream(&json!({"name": name})).ok().filter(|host| *host != 0).map(|host| (name, host))
+    });
+    let (name, host) = host.expect("streams are spread");
+    cluster.kill(host).expect("it runs");
+    for terminal in [&mut system, &mut own] {
+        terminal.press(&format!("33/{name}\r"));
+        terminal.wait_for(&["STATE", "  offline"]);
+    }
 }
 
 #[test]

@@ -1,13 +1,12 @@
 //! Asking the JetStream API, as a user of one account.
 
 use client::JetStream;
-use client::diagnosis::observe_account;
-use client::survey::LedStream;
+use client::survey::{LedConsumer, LedStream};
 use clock::Clock;
 
 use crate::conn::{AssetDepth, Sample};
 use crate::error::Error;
-use crate::state::assets::{Assets, Totals};
+use crate::state::assets::{Assets, Stream, StreamId, Totals};
 use crate::state::connection::Connections;
 use crate::state::server::{Identity, Server};
 
@@ -41,17 +40,19 @@ impl AccountSource {
 
     pub(crate) async fn sample(&self, depth: AssetDepth, clock: &Clock) -> Result<Sample, Error> {
         let account = self.jetstream.account_info().await?;
-        let streams = if depth == AssetDepth::Consumers {
-            observe_account(&self.jetstream).await?.streams().to_vec()
-        } else {
-            self.jetstream
-                .streams("")
-                .await?
-                .items
-                .into_iter()
-                .map(|info| LedStream { info, ..LedStream::default() })
-                .collect()
-        };
+        let (listed, has_consumers) = (self.jetstream.streams("").await?, depth == AssetDepth::Consumers);
+        let mut streams = Vec::new();
+        for info in listed.items {
+            let mut consumers = Vec::new();
+            // The diagnosis reports consumers that cannot be listed.
+            if has_consumers
+                && info.state.consumer_count > 0
+                && let Ok(listed) = self.jetstream.consumers(&info.config.name).await
+            {
+                consumers.extend(listed.items.into_iter().map(|info| LedConsumer { is_led: true, info }));
+            }
+            streams.push(LedStream { info, consumers, ..LedStream::default() });
+        }
         let states = || streams.iter().map(|stream| &stream.info.state);
         let totals = Totals {
             streams: account.streams,
@@ -64,12 +65,20 @@ impl AccountSource {
             api_errors: account.api.errors,
         };
         let now = streams.iter().filter_map(|stream| stream.info.ts).max().or_else(|| Some(clock.wall()));
-        let mut assets = Assets { totals, ..Assets::default() };
+        let mut assets = Assets { totals, consumers: has_consumers.then(Vec::new), ..Assets::default() };
         for stream in streams {
             let cluster = stream.info.cluster.clone().unwrap_or_default();
             let (account, account_name) = (self.id.clone().unwrap_or_default(), self.name.clone());
             let is_clustered = !cluster.name.is_empty();
             assets.add(LedStream { account, account_name, is_clustered, leader: cluster.leader, ..stream }, None);
+        }
+        let mut offline = listed.offline;
+        for name in listed.missing {
+            offline.entry(name).or_insert_with(|| "no leader responded".to_owned());
+        }
+        for (name, reason) in offline {
+            let id = StreamId { account: self.name.clone(), name, account_id: self.id.clone().unwrap_or_default() };
+            assets.streams.push(Stream::offline(id, reason));
         }
         let identity = Identity { name: self.name.clone(), now, has_jetstream: true, ..Identity::default() };
         let server = Server { identity, ..Server::default() };

@@ -61,6 +61,8 @@ const STREAM_BEHIND: Kind<StreamRow, StreamKey> = number("BEHIND", 1, None, |_, 
 });
 const STREAM_LOST: Kind<StreamRow, StreamKey> =
     number("LOST", 1, None, |shown, row| count(row.stream.lost(), shown.is_raw));
+const STREAM_STATE: Kind<StreamRow, StreamKey> =
+    text("STATE", 0, None, |_, row| if row.stream.offline.is_some() { "offline" } else { "" }.to_owned());
 
 /// The columns that every list of streams has.
 const STREAMS: [Kind<StreamRow, StreamKey>; 12] = [
@@ -107,7 +109,7 @@ const CONSUMERS: [Kind<ConsumerRow, ConsumerKey>; 11] = [
     number("ACKED/S", 4, Some(ConsumerKey::Acked), |shown, row| rate(row.rates.map(|rates| rates.acked), shown)),
     number("CATCH_UP", 6, None, |_, row| row.catch_up().map_or_else(String::new, span)),
     number("IDLE", 6, Some(ConsumerKey::Idle), |shown, row| age(shown.now, row.consumer.info.delivered.last_active)),
-    text("STATE", 1, None, |_, row| row.consumer.state().to_owned()),
+    text("STATE", 0, None, |_, row| row.consumer.state().to_owned()),
 ];
 
 /// Characters that are shown of the ID of a server without a name.
@@ -196,7 +198,15 @@ pub(crate) fn stream_columns(app: &App, rows: &[&StreamRow]) -> Vec<Column> {
     kinds.extend(all.iter().any(|row| row.stream.lost() > 0).then_some(&STREAM_LOST));
     kinds.extend(all.iter().any(|row| row.stream.writes.latency.is_some()).then_some(&STREAM_LATENCY));
     kinds.extend(all.iter().any(|row| row.stream.writes.lag.is_some()).then_some(&STREAM_BEHIND));
-    fill(app, &kinds, rows, |key| key == app.lists().stream_sort)
+    kinds.extend(all.iter().any(|row| row.stream.offline.is_some()).then_some(&STREAM_STATE));
+    let mut columns = fill(app, &kinds, rows, |key| key == app.lists().stream_sort);
+    let known_offline = [STREAM_ACCOUNT.title, STREAMS[0].title, STREAM_STATE.title];
+    for column in columns.iter_mut().filter(|column| !known_offline.contains(&column.title)) {
+        for (text, _) in column.texts.iter_mut().zip(rows).filter(|(_, row)| row.stream.offline.is_some()) {
+            *text = "-".to_owned();
+        }
+    }
+    columns
 }
 
 /// The columns of `rows`, which belong to the list of consumers; account and stream where they differ.

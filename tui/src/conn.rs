@@ -26,8 +26,12 @@ use crate::system::SystemSource;
 /// Samples are never taken more often than this, nor less often.
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
 const INTERVAL_MAX: Duration = Duration::from_secs(24 * 3_600);
-/// Time between two samples of all servers for the overview, which warns of those that stop responding.
-const SERVERS_INTERVAL: Duration = Duration::from_secs(10);
+/// The shortest time between two samples of the lists that are not shown.
+const HIDDEN_INTERVAL_MIN: Duration = Duration::from_secs(5);
+/// Long lists are sampled this much less often while they are not shown.
+const HIDDEN_SLOWDOWN: u32 = 5;
+/// How long Raft groups that are not shown are left out after their request has failed.
+const GROUPS_RETRY: Duration = Duration::from_secs(60);
 /// Streams of so many accounts are shown, by name.
 const ACCOUNTS_MAX: i64 = 65_536;
 
@@ -70,8 +74,6 @@ pub struct Query {
     pub server: Option<String>,
     /// Whether the list of all servers is wanted instead of one server.
     pub is_for_all_servers: bool,
-    /// Whether that list is wanted now and then, in addition to one server.
-    pub watches_servers: bool,
     /// Whether their Raft groups are wanted, too.
     pub has_groups: bool,
     /// The most connections in the answer.
@@ -93,7 +95,6 @@ impl Query {
         Self {
             server: None,
             is_for_all_servers: false,
-            watches_servers: false,
             has_groups: false,
             limit: options.limit,
             sort: options.sort,
@@ -123,6 +124,9 @@ pub enum Update {
     /// A sample of one server, and the name of its source.
     Server(Box<Sample>, String),
     Servers(ServersSample),
+    /// Samples for the lists that are not shown; their graphs continue with these.
+    HiddenServer(Box<Sample>),
+    HiddenServers(ServersSample),
     /// A diagnosis.
     Findings(Findings),
 }
@@ -140,12 +144,16 @@ pub(crate) struct JetStreamReports {
     /// The name of that server.
     pub(crate) own: String,
     pub(crate) servers: Vec<(ServerInfo, Jsz)>,
+    /// Whether all servers of a cluster were asked.
+    pub(crate) is_whole_cluster: bool,
+    pub(crate) has_consumers: bool,
 }
 
 impl JetStreamReports {
-    pub(crate) fn alone(varz: &Varz, jsz: Jsz) -> Self {
+    pub(crate) fn alone(varz: &Varz, options: &JszOptions, jsz: Jsz) -> Self {
         let own = varz.identity.server_name.clone();
-        Self { servers: vec![(ServerInfo { name: own.clone(), ..ServerInfo::default() }, jsz)], own }
+        let servers = vec![(ServerInfo { name: own.clone(), ..ServerInfo::default() }, jsz)];
+        Self { own, servers, is_whole_cluster: false, has_consumers: options.consumer }
     }
 }
 
@@ -239,7 +247,6 @@ pub async fn collect(
 ) {
     let interval = interval.clamp(INTERVAL_MIN, INTERVAL_MAX);
     let mut due = Instant::now() + interval;
-    let mut watched_at: Option<Instant> = None;
     loop {
         let wait = due.saturating_duration_since(Instant::now());
         // Running into the timeout is the normal case: nobody changed the query.
@@ -248,15 +255,11 @@ pub async fn collect(
         }
         due = Instant::now() + interval;
         let query = queries.borrow_and_update().clone();
-        let is_watch_due = query.watches_servers && watched_at.is_none_or(|at| at.elapsed() >= SERVERS_INTERVAL);
-        if is_watch_due {
-            watched_at = Some(Instant::now());
-        }
         let update = source.update(query, &clock).await;
         if let Ok(Update::Server(sample, _)) = &update
             && let Some(assets) = &sample.assets
         {
-            due = due.max(Instant::now() + sampling_interval_min(assets.streams.len() + assets.consumers.len()));
+            due = due.max(Instant::now() + sampling_interval_min(assets.count()));
         }
         if let Ok(Update::Servers(ServersSample { groups: Some(groups), .. })) = &update {
             due = due.max(Instant::now() + sampling_interval_min(groups.len()));
@@ -264,12 +267,48 @@ pub async fn collect(
         if results.send(update).await.is_err() {
             return;
         }
-        if is_watch_due
-            && matches!(source, Source::System(_))
-            && let Ok(servers) = source.sample_servers(false, &clock).await
-            && results.send(Ok(Update::Servers(servers))).await.is_err()
-        {
-            return;
+    }
+}
+
+/// Returns the time between two samples of a list of this length while it is not shown.
+pub(crate) fn hidden_interval(interval: Duration, rows: usize) -> Duration {
+    interval.clamp(HIDDEN_INTERVAL_MIN, INTERVAL_MAX).max(sampling_interval_min(rows) * HIDDEN_SLOWDOWN)
+}
+
+/// Samples what the query leaves out, until the receiver is gone. So graphs have a history when their view opens, and every view
+/// warns of servers that stop responding.
+///
+/// A failure leaves a gap in the graphs. The view that needs the sample shows the reason.
+pub(crate) async fn collect_hidden(
+    source: Source,
+    clock: Clock,
+    interval: Duration,
+    queries: watch::Receiver<Query>,
+    results: mpsc::Sender<Result<Update, Error>>,
+) {
+    let (mut assets_due, mut groups_due) = (Instant::now(), Instant::now());
+    while !results.is_closed() {
+        let (query, start) = (queries.borrow().clone(), Instant::now());
+        if query.assets != AssetDepth::Consumers && start >= assets_due {
+            let all = Query { assets: AssetDepth::Consumers, ..query.clone() };
+            if let Ok(sample) = source.sample(all, &clock).await {
+                assets_due = start + hidden_interval(interval, sample.assets.as_ref().map_or(0, Assets::count));
+                results.send(Ok(Update::HiddenServer(Box::new(sample)))).await.ok();
+            }
         }
+        let has_groups = !query.has_groups && start >= groups_due;
+        if !matches!(source, Source::Account(_)) && (has_groups || !query.is_for_all_servers) {
+            match source.sample_servers(has_groups, &clock).await {
+                Ok(sample) => {
+                    if let Some(groups) = &sample.groups {
+                        groups_due = start + hidden_interval(interval, groups.len());
+                    }
+                    results.send(Ok(Update::HiddenServers(sample))).await.ok();
+                }
+                Err(_) if has_groups => groups_due = start + GROUPS_RETRY,
+                Err(_) => {}
+            }
+        }
+        tokio::time::sleep(hidden_interval(interval, 0)).await;
     }
 }

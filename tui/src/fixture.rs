@@ -148,6 +148,7 @@ pub(crate) fn assets(second: u64) -> Assets {
         created: None,
         writes: crate::Writes::default(),
         leader: None,
+        offline: None,
         id,
     };
     let orders = id("A", "ORDERS");
@@ -186,14 +187,18 @@ pub(crate) fn assets(second: u64) -> Assets {
             stream(id("A", "LOG"), 10, 0, -1),
             stream(id("B", "EVENTS"), 5, 0, 0),
         ],
-        consumers: vec![consumer("worker", 100, 12, 1_000 - second * 10), consumer("audit", 20, 1_000, second * 80)],
+        consumers: Some(vec![
+            consumer("worker", 100, 12, 1_000 - second * 10),
+            consumer("audit", 20, 1_000, second * 80),
+        ]),
+        responding: None,
     }
 }
 
 /// A dashboard that has seen seconds 60 and 62.
 pub(crate) fn app(options: &Options) -> App {
     let mut app = App::new(options, "http://127.0.0.1:8222".to_owned()).expect("the filter of a test is valid");
-    app.handle_resize(24);
+    app.handle_resize(80, 24);
     app.handle_sample(sample(60));
     app.handle_sample(sample(62));
     app.handle_findings(findings());

@@ -5,6 +5,8 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use ratatui::text::Span;
+
 const KIBIBYTE: f64 = 1024.0;
 const THOUSAND: f64 = 1000.0;
 
@@ -68,6 +70,49 @@ pub(crate) fn clean(text: &str) -> Cow<'_, str> {
     }
 }
 
+/// The columns that a text takes on a terminal.
+pub(crate) fn width(text: &str) -> usize {
+    Span::raw(text).width()
+}
+
+/// Returns as many of these characters as fit into `columns`.
+fn fitting(letters: impl Iterator<Item = char>, columns: usize) -> Vec<char> {
+    let mut used = 0;
+    let fits = |letter: &char| {
+        used += width(letter.encode_utf8(&mut [0; 4]));
+        used <= columns
+    };
+    letters.take_while(fits).collect()
+}
+
+/// Leaves out the middle of a text that is too wide. Similar names differ at their start or at their end.
+pub(crate) fn shortened(text: String, columns: usize) -> String {
+    if width(&text) <= columns {
+        return text;
+    }
+    let (start, end) = (fitting(text.chars(), columns / 2), fitting(text.chars().rev(), columns.saturating_sub(1) / 2));
+    start.into_iter().chain(['…']).chain(end.into_iter().rev()).collect()
+}
+
+/// Breaks a text into rows between words, and within a word that is wider than a row.
+pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
+    let mut rows = Vec::new();
+    let mut rest = text;
+    loop {
+        let fitting: usize = fitting(rest.chars(), columns).into_iter().map(char::len_utf8).sum();
+        let end = rest.ceil_char_boundary(fitting.max(1));
+        let (row, after) = rest.split_at(end);
+        if after.is_empty() {
+            rows.push(row.to_owned());
+            return rows;
+        }
+        let space = row.rfind(' ').filter(|at| *at > 0 && !after.starts_with(' '));
+        let (row, after) = rest.split_at(space.unwrap_or(end));
+        rows.push(row.to_owned());
+        rest = after.trim_start_matches(' ');
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -96,6 +141,17 @@ mod tests {
     fn names_cannot_steer_the_terminal() {
         assert_eq!(clean("plain ünïcode"), "plain ünïcode");
         assert_eq!(clean("\u{1b}[2Jgone\u{202e}"), "\u{fffd}[2Jgone\u{fffd}");
+    }
+
+    #[test]
+    fn texts_are_fitted_by_their_columns() {
+        assert_eq!(
+            wrap("one two three abcdefghi 日本語です", 7),
+            ["one two", "three", "abcdefg", "hi", "日本語", "です"]
+        );
+        assert_eq!(wrap("日本", 0), ["日", "本"]);
+        assert_eq!(shortened("ORDERS_EU_WEST".to_owned(), 10), "ORDER…WEST");
+        assert_eq!(shortened("日本語です".to_owned(), 6), "日…す");
     }
 
     #[test]

@@ -78,7 +78,7 @@ impl HttpSource {
         let varz: Varz = self.get("/varz").await?;
         let connz: Connz = self.get(&connz_path(query)).await?;
         let jsz = match query.assets.options() {
-            Some(options) => Some(JetStreamReports::alone(&varz, self.get(&jsz_path(&options)).await?)),
+            Some(options) => Some(JetStreamReports::alone(&varz, &options, self.get(&jsz_path(&options)).await?)),
             None => None,
         };
         Ok(Readings { varz, connz, jsz })

@@ -54,6 +54,8 @@ pub enum Action {
     Enter,
     /// Show everything about the selected row.
     Detail,
+    /// Show or hide all problems.
+    Problems,
     /// Show or hide the advisories.
     Advisories,
     /// Show or hide messages of the selected stream or consumer.
@@ -86,14 +88,15 @@ pub enum Motion {
 }
 
 /// All keys with what they do, in the order of the help screen.
-pub(crate) const BINDINGS: [(&str, &str); 20] = [
+pub(crate) const BINDINGS: [(&str, &str); 21] = [
     ("q, Ctrl-C", "quit"),
-    ("?, h", "this help; any key closes it"),
+    ("?, h", "this help"),
     ("1-6, Tab", "overview, conns, streams, consumers, servers, Raft; next"),
     ("Up, Down, k, j", "move the selection; also PgUp, PgDn, Home, End, g, G"),
     ("Enter", "open a stream's consumers or a server; elsewhere like i"),
     ("i", "details and graphs of the selected row"),
     ("m", "messages of the selected stream or consumer"),
+    ("!", "all problems, with their causes and next steps"),
     ("a", "recent advisories"),
     ("Esc", "close a panel, clear the filter, return to the streams"),
     ("P, R", "pause or resume the selected consumer, after a question"),
@@ -131,6 +134,7 @@ fn letter_action(letter: char) -> Option<Action> {
         '5' => Action::Servers,
         '6' => Action::Raft,
         'i' => Action::Detail,
+        '!' => Action::Problems,
         'a' => Action::Advisories,
         'm' => Action::Messages,
         'P' => Action::PauseConsumer,

@@ -1,10 +1,11 @@
 //! From the shapes of the monitoring API to what the screens show.
 
+use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
 use client::survey::{LedStream, led_streams};
 use clock::{Timestamp, parse_duration};
-use monitor_api::{ConnectionInfo, Connz, Jsz, ServerStats, Varz};
+use monitor_api::{ConnectionInfo, Connz, Jsz, ServerInfo, ServerStats, Varz};
 
 use crate::conn::JetStreamReports;
 use crate::state::assets::{Assets, Consumer, ConsumerId, Stream, StreamId, Totals, Writes};
@@ -128,27 +129,55 @@ impl TryFrom<&JetStreamReports> for Assets {
     fn try_from(reports: &JetStreamReports) -> Result<Self, serde_json::Error> {
         let own = reports.servers.iter().find(|(server, _)| server.name == reports.own).map(|(_, jsz)| jsz);
         let is_disabled = own.is_some_and(|jsz| jsz.disabled);
-        let mut assets = Self { is_disabled, totals: own.map(totals).unwrap_or_default(), ..Self::default() };
+        let (totals, consumers) = (own.map(totals).unwrap_or_default(), reports.has_consumers.then(Vec::new));
+        let mut assets = Self { is_disabled, totals, consumers, ..Self::default() };
         for stream in led_streams(&reports.servers) {
             let stream = stream?;
             let leader = reports.servers.iter().find(|(server, _)| server.name == stream.leader).map(|(_, jsz)| jsz);
             let leader = if stream.is_clustered { leader } else { own };
             assets.add(stream, leader);
         }
+        if reports.is_whole_cluster {
+            assets.add_offline(&reports.servers);
+        }
         Ok(assets)
     }
 }
 
 impl Assets {
+    /// Adds the streams that the cluster has assigned, and none of these servers reports.
+    fn add_offline(&mut self, servers: &[(ServerInfo, Jsz)]) {
+        let leads = |(server, jsz): &&(ServerInfo, Jsz)| {
+            jsz.meta_cluster.as_ref().is_some_and(|meta| meta.leader == server.name)
+        };
+        let best = servers.iter().filter(|(_, jsz)| jsz.assignments.is_some()).max_by_key(leads);
+        let Some(assignments) = best.and_then(|(_, jsz)| jsz.assignments.as_ref()) else {
+            self.responding = Some(servers.iter().map(|(server, _)| server.name.clone()).collect());
+            return;
+        };
+        let listed: HashSet<_> = self.streams.iter().map(|stream| (&stream.id.account_id, &stream.id.name)).collect();
+        let accounts = servers.iter().flat_map(|(_, jsz)| &jsz.account_details).filter(|it| !it.name.is_empty());
+        let names: HashMap<_, _> = accounts.map(|account| (&account.id, &account.name)).collect();
+        let offline = assignments.iter().filter(|it| !listed.contains(&(&it.account, &it.name))).map(|assignment| {
+            let account = names.get(&assignment.account).copied().unwrap_or(&assignment.account).clone();
+            let id = StreamId { account, name: assignment.name.clone(), account_id: assignment.account.clone() };
+            Stream::offline(id, format!("no report of it from {}", assignment.servers.join(", ")))
+        });
+        let offline: Vec<Stream> = offline.collect();
+        self.streams.extend(offline);
+    }
+
     /// Adds a stream with its consumers; `leader` is the report of the server that leads it.
     pub(crate) fn add(&mut self, stream: LedStream, leader: Option<&Jsz>) {
         let (writes, info) = (writes(&stream, leader), stream.info);
         let id = StreamId { account: stream.account_name, name: info.config.name.clone(), account_id: stream.account };
-        self.consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {
-            id: ConsumerId { stream: id.clone(), name: consumer.info.name.clone() },
-            is_follower: !consumer.is_led,
-            info: consumer.info,
-        }));
+        if let Some(consumers) = &mut self.consumers {
+            consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {
+                id: ConsumerId { stream: id.clone(), name: consumer.info.name.clone() },
+                is_follower: !consumer.is_led,
+                info: consumer.info,
+            }));
+        }
         self.streams.push(Stream {
             id,
             lag: info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).max(),
@@ -158,6 +187,7 @@ impl Assets {
             config: info.config,
             state: info.state,
             writes,
+            offline: None,
         });
     }
 }

@@ -150,10 +150,11 @@ impl SystemSource {
                     && jetstream.config.as_ref().map_or(server.cluster == varz.cluster.name, is_near)
             });
             if !servers.is_empty() {
-                return Ok(JetStreamReports { own: varz.identity.server_name.clone(), servers });
+                let own = varz.identity.server_name.clone();
+                return Ok(JetStreamReports { own, servers, is_whole_cluster: true, has_consumers: options.consumer });
             }
         }
-        Ok(JetStreamReports::alone(varz, self.report(target, ServerRequest::Jsz, options).await?))
+        Ok(JetStreamReports::alone(varz, options, self.report(target, ServerRequest::Jsz, options).await?))
     }
 
     async fn report<T: DeserializeOwned>(

@@ -12,7 +12,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
-use crate::conn::{Query, Source, Update, collect};
+use crate::conn::{Query, Source, Update, collect, collect_hidden};
 use crate::dns;
 use crate::error::Error;
 use crate::logins::Logins;
@@ -123,7 +123,8 @@ async fn show(
     let mut tick = interval(TICK);
     tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
     while !app.is_finished() {
-        app.handle_resize(terminal.size()?.height);
+        let size = terminal.size()?;
+        app.handle_resize(size.width, size.height);
         app.handle_tick(clock.mono());
         terminal.draw(|frame| view::draw(frame, app, theme))?;
         tokio::select! {
@@ -190,6 +191,7 @@ fn start(
     tasks.spawn(crate::advisories::watch(logins.clone(), advisory_sender));
     tasks.spawn(crate::requests::serve(logins, request_receiver, response_sender));
     tasks.spawn(crate::findings::watch(source.clone(), result_sender.clone()));
+    tasks.spawn(collect_hidden(source.clone(), clock.clone(), interval, queries.subscribe(), result_sender.clone()));
     tasks.spawn(collect(source, clock, interval, query_receiver, result_sender));
     tasks.spawn(dns::resolve(lookup_receiver, host_sender));
     Ok((

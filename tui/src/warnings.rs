@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use client::diagnosis::Finding;
 pub use client::diagnosis::Severity;
 use clock::Moment;
 
@@ -9,8 +10,6 @@ use crate::format::{bytes, clean, span};
 use crate::state::app::Link;
 use crate::state::board::Board;
 
-/// Warnings beyond this number are left out; the worst come first.
-const WARNINGS_MAX: usize = 50;
 /// A sample this many intervals old is stale.
 const STALE_INTERVALS: u32 = 3;
 /// Samples are never called stale before this age.
@@ -31,14 +30,27 @@ pub struct Warning {
     pub severity: Severity,
     /// One line for people.
     pub text: String,
+    /// The evidence, the advice and the next command of a finding of `doctor`.
+    pub details: Vec<String>,
 }
 
 fn critical(text: String) -> Warning {
-    Warning { severity: Severity::Critical, text }
+    Warning { severity: Severity::Critical, text, details: Vec::new() }
 }
 
 fn warning(text: String) -> Warning {
-    Warning { severity: Severity::Warning, text }
+    Warning { severity: Severity::Warning, text, details: Vec::new() }
+}
+
+fn notice(text: String) -> Warning {
+    Warning { severity: Severity::Notice, text, details: Vec::new() }
+}
+
+fn diagnosed(finding: &Finding) -> Warning {
+    let next = (!finding.command.is_empty()).then(|| format!("Next: {}", finding.command));
+    let details = finding.evidence.iter().chain([&finding.advice]).chain(&next).filter(|detail| !detail.is_empty());
+    let details = details.map(|detail| clean(detail).into_owned()).collect();
+    Warning { severity: finding.severity, text: clean(&finding.summary).into_owned(), details }
 }
 
 /// Looks at everything that is known at `now`; `interval` is the time between samples.
@@ -62,21 +74,21 @@ pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, n
     find_diagnosed(board, &mut found);
     find_silent(board, &mut found);
     // The list of groups is newer than the diagnosis.
-    if !found.iter().any(|warning| warning.text.contains("no leader")) {
+    let is_new = board.servers.groups_taken >= board.servers.taken;
+    if is_new && !found.iter().any(|warning| warning.text.contains("no leader")) {
         for group in board.servers.groups.iter().flatten().filter(|group| group.leader.is_empty()) {
             found.push(critical(format!("the Raft group of {} has no leader", clean(&group.asset()))));
         }
     }
     if board.servers.is_local {
         let text = "to list all servers, use -s nats://HOST with a system account user".to_owned();
-        found.push(Warning { severity: Severity::Notice, text });
+        found.push(notice(text));
     }
     worst_first(found)
 }
 
 fn worst_first(mut found: Vec<Warning>) -> Vec<Warning> {
     found.sort_by_key(|warning| warning.severity);
-    found.truncate(WARNINGS_MAX);
     found
 }
 
@@ -96,10 +108,7 @@ fn find_link(link: &Link, interval: Duration, now: Moment, found: &mut Vec<Warni
 
 fn find_diagnosed(board: &Board, found: &mut Vec<Warning>) {
     match board.findings.as_ref().map(|findings| &findings.diagnosis) {
-        Some(Ok(diagnosis)) => {
-            let worst = diagnosis.findings.iter().take(WARNINGS_MAX);
-            found.extend(worst.map(|it| Warning { severity: it.severity, text: clean(&it.summary).into_owned() }));
-        }
+        Some(Ok(diagnosis)) => found.extend(diagnosis.findings.iter().map(diagnosed)),
         Some(Err(reason)) => found.push(warning(format!("not checked for problems: {}", clean(reason)))),
         None => {}
     }
@@ -164,11 +173,11 @@ fn named(name: &str) -> String {
 fn find_notices(board: &Board, now: Moment, found: &mut Vec<Warning>) {
     if board.findings.as_ref().is_some_and(|findings| findings.is_partial) {
         let text = "this is one server of a cluster; the system account shows all (-s nats://HOST)".to_owned();
-        found.push(Warning { severity: Severity::Notice, text });
+        found.push(notice(text));
     }
     if let Some(restarted) = board.restarted.filter(|restarted| now.since(*restarted) < RESTART_SHOWN) {
         let text = format!("the server restarted {} ago; its counters started at zero", span(now.since(restarted)));
-        found.push(Warning { severity: Severity::Notice, text });
+        found.push(notice(text));
     }
 }
 

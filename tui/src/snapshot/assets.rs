@@ -12,6 +12,9 @@ pub struct AssetSnapshot {
     totals: TotalsSnapshot,
     #[serde(skip_serializing_if = "Option::is_none")]
     streams: Option<Vec<StreamSnapshot>>,
+    /// They have no figures, so they are not among the others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    offline_streams: Vec<OfflineSnapshot>,
     #[serde(skip_serializing_if = "Option::is_none")]
     consumers: Option<Vec<ConsumerSnapshot>>,
 }
@@ -57,6 +60,13 @@ struct StreamSnapshot {
 }
 
 #[derive(Debug, Serialize)]
+struct OfflineSnapshot {
+    account: String,
+    name: String,
+    reason: String,
+}
+
+#[derive(Debug, Serialize)]
 struct StreamRatesSnapshot {
     stored: f64,
     removed: f64,
@@ -93,12 +103,17 @@ impl AssetSnapshot {
     /// What a screen of JetStream shows; none on the other screens and before the first answer.
     pub fn of(app: &App) -> Option<Self> {
         let assets = app.board().assets.as_ref()?;
-        let (streams, consumers) = match app.screen() {
+        let (mut streams, mut offline_streams, mut consumers) = (None, Vec::new(), None);
+        match app.screen() {
             Screen::Overview | Screen::Connections | Screen::Servers | Screen::Raft => return None,
-            Screen::Streams => (Some(app.visible_streams().into_iter().map(stream).collect()), None),
-            Screen::Consumers => (None, Some(app.visible_consumers().into_iter().map(consumer).collect())),
-        };
-        Some(Self { disabled: assets.is_disabled, totals: totals(assets), streams, consumers })
+            Screen::Streams => {
+                let rows = app.visible_streams();
+                offline_streams.extend(rows.iter().filter_map(|row| offline(row)));
+                streams = Some(rows.into_iter().filter(|row| row.stream.offline.is_none()).map(stream).collect());
+            }
+            Screen::Consumers => consumers = Some(app.visible_consumers().into_iter().map(consumer).collect()),
+        }
+        Some(Self { disabled: assets.is_disabled, totals: totals(assets), streams, offline_streams, consumers })
     }
 }
 
@@ -115,6 +130,11 @@ fn totals(assets: &AssetBoard) -> TotalsSnapshot {
         api_errors: totals.api_errors,
         api_rate: assets.api_rate,
     }
+}
+
+fn offline(row: &StreamRow) -> Option<OfflineSnapshot> {
+    let (id, reason) = (&row.stream.id, row.stream.offline.clone()?);
+    Some(OfflineSnapshot { account: id.account.clone(), name: id.name.clone(), reason })
 }
 
 fn stream(row: &StreamRow) -> StreamSnapshot {

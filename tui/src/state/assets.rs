@@ -1,10 +1,11 @@
 //! One reading of JetStream: streams and consumers, and the rates between two readings.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
 use client::diagnosis::{full_percent, is_at_ack_limit};
 use client::switches;
+use clock::Moment;
 use jetstream_api::{ConsumerInfo, StorageType, StreamConfig, StreamState};
 
 use super::list::Keyed;
@@ -23,8 +24,17 @@ pub struct Assets {
     /// The server as a whole.
     pub totals: Totals,
     pub streams: Vec<Stream>,
-    /// Their consumers; empty unless they were asked for.
-    pub consumers: Vec<Consumer>,
+    /// Their consumers, if they were asked for.
+    pub consumers: Option<Vec<Consumer>>,
+    /// The servers that responded, in a cluster that does not list the streams of the others. That is one of nats-server.
+    pub responding: Option<BTreeSet<String>>,
+}
+
+impl Assets {
+    /// The number of streams and consumers.
+    pub(crate) fn count(&self) -> usize {
+        self.streams.len() + self.consumers.as_ref().map_or(0, Vec::len)
+    }
 }
 
 /// What all streams and consumers of a server come to.
@@ -75,6 +85,8 @@ pub struct Stream {
     pub created: Option<clock::Timestamp>,
     /// How its writes are doing; nats-server does not report that.
     pub writes: Writes,
+    /// Why it is offline. Only its name is known then.
+    pub offline: Option<String>,
 }
 
 /// How long a stream takes to make a write durable, and how far its replicas are behind.
@@ -91,6 +103,10 @@ pub struct Writes {
 }
 
 impl Stream {
+    pub(crate) fn offline(id: StreamId, reason: String) -> Self {
+        Self { id, offline: Some(reason), ..Self::default() }
+    }
+
     /// Where its messages lie.
     pub fn storage(&self) -> &'static str {
         match self.config.storage {
@@ -251,45 +267,61 @@ pub(crate) struct AssetBoard {
     pub(crate) consumers: Vec<ConsumerRow>,
     pub(crate) stream_trends: Trends<StreamId>,
     pub(crate) consumer_trends: Trends<ConsumerId>,
+    streams_taken: Option<Moment>,
+    /// Consumers are read less often than streams while only those are shown.
+    pub(crate) consumers_taken: Option<Moment>,
 }
 
 impl AssetBoard {
-    /// What follows from `assets` and the reading `before`, taken `passed` earlier; without it there are no rates.
-    pub(crate) fn new(assets: Assets, before: Option<(Self, Duration)>) -> Self {
-        let before = before.filter(|(_, passed)| !passed.is_zero());
-        let passed = before.as_ref().map_or(Duration::ZERO, |(_, passed)| *passed);
-        let before = before.map(|(board, _)| board).unwrap_or_default();
-        let api_rate =
-            (!passed.is_zero()).then(|| rate(assets.totals.api_requests, before.totals.api_requests, passed)).flatten();
-        let earlier: HashMap<&StreamId, &Stream> =
-            before.streams.iter().map(|row| (&row.stream.id, &row.stream)).collect();
+    /// Takes in a newer reading.
+    pub(crate) fn apply(&mut self, mut assets: Assets, at: Moment) {
+        let passed = self.streams_taken.replace(at).map(|before| at.since(before)).filter(|it| !it.is_zero());
+        self.api_rate = passed.and_then(|passed| rate(assets.totals.api_requests, self.totals.api_requests, passed));
+        self.is_disabled = assets.is_disabled;
+        self.totals = assets.totals;
+        let vanished = self.vanished_with_leader(&assets);
+        assets.streams.extend(vanished);
+        let earlier = self.streams.iter().map(|row| &row.stream).filter(|stream| stream.offline.is_none());
+        let earlier: HashMap<&StreamId, &Stream> = earlier.map(|stream| (&stream.id, stream)).collect();
         let streams = assets.streams.into_iter().map(|stream| {
-            let rates = earlier.get(&stream.id).and_then(|earlier| stream_rates(&stream, earlier, passed));
-            let is_idle = earlier.get(&stream.id).is_some_and(|earlier| earlier.writes.count == stream.writes.count);
+            let earlier = earlier.get(&stream.id).filter(|_| stream.offline.is_none());
+            let rates = earlier.and_then(|earlier| stream_rates(&stream, earlier, passed?));
+            let is_idle = earlier.is_some_and(|earlier| earlier.writes.count == stream.writes.count);
             StreamRow { latency: stream.writes.latency.filter(|_| !is_idle), stream, rates }
         });
-        let streams: Vec<StreamRow> = streams.collect();
-        let latencies: HashMap<_, _> = streams.iter().filter_map(|row| Some((&row.stream.id, row.latency?))).collect();
+        self.streams = streams.collect();
+        self.stream_trends.add(&self.streams, at);
+        if let Some(consumers) = assets.consumers {
+            self.apply_consumers(consumers, at);
+        }
+    }
+
+    /// Returns the streams that a reading lacks because their server does not respond.
+    fn vanished_with_leader(&self, assets: &Assets) -> Vec<Stream> {
+        let Some(responding) = &assets.responding else { return Vec::new() };
+        let listed: HashSet<&StreamId> = assets.streams.iter().map(|stream| &stream.id).collect();
+        let vanished = self.streams.iter().map(|row| &row.stream).filter(|stream| !listed.contains(&stream.id));
+        let offline = |stream: &Stream| {
+            let leader = stream.leader.clone().filter(|leader| !leader.is_empty() && !responding.contains(leader))?;
+            let reason = format!("its server {leader} does not respond");
+            Some(Stream { leader: Some(leader), ..Stream::offline(stream.id.clone(), reason) })
+        };
+        vanished.filter_map(offline).collect()
+    }
+
+    pub(crate) fn apply_consumers(&mut self, consumers: Vec<Consumer>, at: Moment) {
+        let passed = self.consumers_taken.replace(at).map(|before| at.since(before)).filter(|it| !it.is_zero());
+        let latencies: HashMap<_, _> =
+            self.streams.iter().filter_map(|row| Some((&row.stream.id, row.latency?))).collect();
         let earlier: HashMap<&ConsumerId, &Consumer> =
-            before.consumers.iter().map(|row| (&row.consumer.id, &row.consumer)).collect();
-        let consumers = assets.consumers.into_iter().map(|consumer| {
+            self.consumers.iter().map(|row| (&row.consumer.id, &row.consumer)).collect();
+        let consumers = consumers.into_iter().map(|consumer| {
             let rates = earlier.get(&consumer.id).filter(|earlier| earlier.is_follower == consumer.is_follower);
-            let rates = rates.and_then(|earlier| consumer_rates(&consumer.info, &earlier.info, passed));
+            let rates = rates.and_then(|earlier| consumer_rates(&consumer.info, &earlier.info, passed?));
             ConsumerRow { latency: latencies.get(&consumer.id.stream).copied(), consumer, rates }
         });
-        let consumers: Vec<ConsumerRow> = consumers.collect();
-        let Self { mut stream_trends, mut consumer_trends, .. } = before;
-        stream_trends.add(&streams, Some(passed));
-        consumer_trends.add(&consumers, Some(passed));
-        Self {
-            is_disabled: assets.is_disabled,
-            totals: assets.totals,
-            api_rate,
-            streams,
-            consumers,
-            stream_trends,
-            consumer_trends,
-        }
+        self.consumers = consumers.collect();
+        self.consumer_trends.add(&self.consumers, at);
     }
 }
 
@@ -325,14 +357,35 @@ fn change(now: u64, before: u64, passed: Duration) -> f64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::fixture::assets;
-
-    const STEP: Duration = Duration::from_secs(2);
+    use crate::fixture::{assets, moment};
 
     fn boards(first: u64, second: u64) -> AssetBoard {
-        let before = AssetBoard::new(assets(first), None);
-        assert!(before.streams.iter().all(|row| row.rates.is_none()));
-        AssetBoard::new(assets(second), Some((before, STEP)))
+        let mut board = AssetBoard::default();
+        board.apply(assets(first), moment(0));
+        assert!(board.streams.iter().all(|row| row.rates.is_none()));
+        board.apply(assets(second), moment(2));
+        board
+    }
+
+    #[test]
+    fn a_stream_that_vanishes_with_its_server_is_offline_until_that_returns() {
+        let reading = |streams: usize, responding: &[&str]| {
+            let mut assets = assets(60);
+            assets.streams.truncate(streams);
+            for (stream, leader) in assets.streams.iter_mut().zip(["a", "a", "b"]) {
+                stream.leader = Some(leader.to_owned());
+            }
+            Assets { responding: Some(responding.iter().map(|name| (*name).to_owned()).collect()), ..assets }
+        };
+        let mut board = AssetBoard::default();
+        let mut states = |assets, second| {
+            board.apply(assets, moment(second));
+            board.streams.iter().map(|row| (row.stream.offline.is_some(), row.rates.is_some())).collect::<Vec<_>>()
+        };
+        states(reading(3, &["a", "b"]), 1);
+        assert_eq!(states(reading(1, &["a"]), 2), [(false, true), (true, false)], "the second one was deleted");
+        assert_eq!(states(reading(1, &["a"]), 3), [(false, true), (true, false)]);
+        assert_eq!(states(reading(1, &["a", "b"]), 4), [(false, true)]);
     }
 
     #[test]
@@ -350,7 +403,8 @@ mod tests {
     #[test]
     fn what_was_made_anew_has_no_rates() {
         assert!(boards(62, 60).streams.iter().all(|row| row.rates.is_none()));
-        let same_time = AssetBoard::new(assets(62), Some((AssetBoard::new(assets(60), None), Duration::ZERO)));
+        let mut same_time = boards(58, 60);
+        same_time.apply(assets(62), moment(2));
         assert!(same_time.streams.iter().all(|row| row.rates.is_none()));
     }
 

@@ -8,7 +8,6 @@ use clock::Moment;
 use super::advisories::Advisories;
 use super::assets::AssetBoard;
 use super::connection::Connection;
-use super::history::History;
 use super::list::Keyed;
 use super::server::Server;
 use super::servers::ServerBoard;
@@ -16,7 +15,6 @@ use super::traffic::{Rates, Traffic};
 use super::trends::Trends;
 use crate::conn::Sample;
 use crate::findings::Findings;
-use crate::format::whole;
 
 /// One connection with its rates, once it has been seen twice.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -53,15 +51,6 @@ pub(crate) struct Growth {
     pub(crate) stalled_clients: u64,
 }
 
-/// The recent rates of the server.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct RateHistory {
-    pub(crate) in_msgs: History,
-    pub(crate) out_msgs: History,
-    pub(crate) in_bytes: History,
-    pub(crate) out_bytes: History,
-}
-
 /// The newest sample and what was derived from it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Board {
@@ -71,9 +60,9 @@ pub(crate) struct Board {
     pub(crate) rows: Vec<Row>,
     pub(crate) trends: Trends<u64>,
     pub(crate) rates: Option<Rates>,
-    pub(crate) history: RateHistory,
+    pub(crate) traffic_trend: Trends<()>,
     pub(crate) growth: Growth,
-    /// Streams and consumers; none when the newest sample has none.
+    /// Streams and consumers; none until a sample has them.
     pub(crate) assets: Option<AssetBoard>,
     /// All servers; they are sampled separately.
     pub(crate) servers: ServerBoard,
@@ -105,11 +94,12 @@ impl Board {
         let comparable = passed.filter(|_| is_same_run);
         self.rates = comparable.and_then(|span| server.traffic.rates_since(&self.server.traffic, span));
         self.growth = if is_same_run { growth(&self.server, &server) } else { Growth::default() };
-        self.remember_rates();
+        self.traffic_trend.add(&[self.rates], at);
         self.rows = rows(connections.list, comparable, &std::mem::take(&mut self.rows));
-        self.trends.add(&self.rows, comparable);
-        let before = self.assets.take().zip(comparable);
-        self.assets = assets.map(|assets| AssetBoard::new(assets, before));
+        self.trends.add(&self.rows, at);
+        if let Some(assets) = assets {
+            self.assets.get_or_insert_default().apply(assets, at);
+        }
         self.total = connections.total;
         self.server = server;
         self.taken = Some(at);
@@ -124,14 +114,6 @@ impl Board {
             advisories: std::mem::take(&mut self.advisories),
             ..Self::default()
         };
-    }
-
-    fn remember_rates(&mut self) {
-        let Some(rates) = self.rates else { return };
-        self.history.in_msgs.push(whole(rates.in_msgs));
-        self.history.out_msgs.push(whole(rates.out_msgs));
-        self.history.in_bytes.push(whole(rates.in_bytes));
-        self.history.out_bytes.push(whole(rates.out_bytes));
     }
 }
 
@@ -184,7 +166,7 @@ mod tests {
         board.apply(sample("A", 3, 120));
         assert_eq!(board.rates.map(|rates| rates.in_msgs), Some(10.0));
         assert_eq!(board.rows[0].msg_rate(), 10.0);
-        assert_eq!(board.history.in_msgs.newest(9), vec![10]);
+        assert_eq!(board.traffic_trend.of(&board.rates)[0].values[1].1, Some(10.0));
     }
 
     #[test]

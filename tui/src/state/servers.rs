@@ -105,8 +105,9 @@ impl Keyed for ServerRow {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ServerBoard {
     pub(crate) rows: Vec<ServerRow>,
-    /// The Raft groups, if the newest sample has them.
+    /// The Raft groups, from the newest sample that has them.
     pub(crate) groups: Option<Vec<RaftGroup>>,
+    pub(crate) groups_taken: Option<Moment>,
     pub(crate) trends: Trends<String>,
     pub(crate) group_trends: Trends<[String; 3]>,
     pub(crate) is_local: bool,
@@ -137,12 +138,18 @@ impl ServerBoard {
         let missed = before.into_values().filter(is_missed);
         self.rows.extend(missed.map(|row| ServerRow { rates: None, is_silent: true, ..row }));
         self.rows.sort_by(|a, b| ServerKey::Cluster.compare(a, b));
-        self.groups = sample.groups;
-        let passed = self.taken.map(|taken| sample.at.since(taken));
-        self.trends.add(&self.rows, passed);
-        self.group_trends.add(self.groups.as_deref().unwrap_or_default(), passed);
+        self.trends.add(&self.rows, sample.at);
+        if let Some(groups) = sample.groups {
+            self.apply_groups(groups, sample.at);
+        }
         self.is_local = sample.is_local;
         self.taken = Some(sample.at);
+    }
+
+    pub(crate) fn apply_groups(&mut self, groups: Vec<RaftGroup>, at: Moment) {
+        self.group_trends.add(&groups, at);
+        self.groups = Some(groups);
+        self.groups_taken = Some(at);
     }
 
     pub(crate) fn responding(&self) -> impl Iterator<Item = &ServerRow> {

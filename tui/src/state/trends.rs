@@ -5,11 +5,13 @@ use std::hash::Hash;
 use std::time::Duration;
 
 use client::survey::RaftGroup;
+use clock::Moment;
 
 use super::assets::{ConsumerRow, StreamRow};
 use super::board::Row;
 use super::list::Keyed;
 use super::servers::ServerRow;
+use super::traffic::Rates;
 
 /// The samples that a row keeps. Long lists keep fewer, so that all rows together keep at most `LIST_POINTS_MAX`.
 const ROW_POINTS_MAX: usize = 256;
@@ -46,13 +48,22 @@ struct Trend {
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Trends<K: Eq + Hash>(HashMap<K, Trend>);
+pub(crate) struct Trends<K: Eq + Hash> {
+    rows: HashMap<K, Trend>,
+    /// The times of the samples, oldest first. The points of each row belong to the last ones.
+    times: VecDeque<Moment>,
+}
 
 impl<K: Eq + Hash> Trends<K> {
-    /// Adds a sample that came `passed` after the one before, and forgets the rows that it lacks.
-    pub(crate) fn add<R: Graphed<Key = K>>(&mut self, rows: &[R], passed: Option<Duration>) {
+    /// Adds a sample, and forgets the rows that it lacks.
+    pub(crate) fn add<R: Graphed<Key = K>>(&mut self, rows: &[R], at: Moment) {
+        let passed = self.times.back().map(|before| at.since(*before));
+        if self.times.len() == ROW_POINTS_MAX {
+            self.times.pop_front();
+        }
+        self.times.push_back(at);
         let points_max = (LIST_POINTS_MAX / rows.len().max(1)).clamp(1, ROW_POINTS_MAX);
-        let mut before = std::mem::replace(&mut self.0, HashMap::with_capacity(rows.len()));
+        let mut before = std::mem::replace(&mut self.rows, HashMap::with_capacity(rows.len()));
         for row in rows {
             let (key, mut figures) = (row.key(), row.figures());
             let Trend { mut points, counter } = before.remove(&key).unwrap_or_default();
@@ -62,19 +73,20 @@ impl<K: Eq + Hash> Trends<K> {
             }
             points.drain(..(points.len() + 1).saturating_sub(points_max));
             points.push_back(figures.map(|figure| figure.map(|value| value as f32)));
-            self.0.insert(key, Trend { points, counter: row.counter() });
+            self.rows.insert(key, Trend { points, counter: row.counter() });
         }
     }
 
     /// Returns the series of a row that have any value.
     pub(crate) fn of<R: Graphed<Key = K>>(&self, row: &R) -> Vec<Series> {
-        let Some(trend) = self.0.get(&row.key()) else { return Vec::new() };
+        let Some(trend) = self.rows.get(&row.key()) else { return Vec::new() };
+        let times = || self.times.iter().skip(self.times.len().saturating_sub(trend.points.len())).copied();
         let series = R::SERIES.into_iter().enumerate().map(|(index, (name, unit))| Series {
             name,
             unit,
-            values: trend.points.iter().map(|point| point[index]).collect(),
+            values: times().zip(trend.points.iter().map(|point| point[index])).collect(),
         });
-        series.filter(|series| series.values.iter().any(Option::is_some)).collect()
+        series.filter(|series| series.values.iter().any(|(_, value)| value.is_some())).collect()
     }
 }
 
@@ -82,7 +94,54 @@ impl<K: Eq + Hash> Trends<K> {
 pub(crate) struct Series {
     pub(crate) name: &'static str,
     pub(crate) unit: Unit,
-    pub(crate) values: Vec<Option<f32>>,
+    pub(crate) values: Vec<(Moment, Option<f32>)>,
+}
+
+impl Series {
+    /// The time from its first sample to its last.
+    pub(crate) fn length(&self) -> Duration {
+        self.values.first().zip(self.values.last()).map_or(Duration::ZERO, |((first, _), (last, _))| last.since(*first))
+    }
+
+    /// Returns the highest value in each of the last `count` steps of time, newest first.
+    ///
+    /// A value stands for the time since the sample before it, unless that is more than `gap_max`.
+    pub(crate) fn columns(&self, count: usize, step: Duration, gap_max: Duration) -> Vec<Option<f32>> {
+        // Steps start at fixed times, so that a bar keeps its height while it moves.
+        let number = |at: Moment| at.since(Moment::default()).as_millis() / step.as_millis().max(1);
+        let newest = self.values.last().map_or(0, |(at, _)| number(*at));
+        let place = |at: Moment| usize::try_from(newest.saturating_sub(number(at))).unwrap_or(usize::MAX);
+        let mut columns = vec![None::<f32>; count];
+        let mut previous: Option<Moment> = None;
+        for &(at, value) in &self.values {
+            let since = previous.replace(at).filter(|before| at.since(*before) <= gap_max);
+            let covered = since.map_or(1, |before| place(before).saturating_sub(place(at)).max(1));
+            for column in columns.iter_mut().skip(place(at)).take(covered) {
+                *column = column.iter().copied().chain(value).reduce(f32::max);
+            }
+        }
+        columns
+    }
+}
+
+/// The traffic of the monitored server, as the only row of its list.
+impl Keyed for Option<Rates> {
+    type Key = ();
+
+    fn key(&self) {}
+}
+
+impl Graphed for Option<Rates> {
+    const SERIES: [(&'static str, Unit); 4] = [
+        ("in  msgs/s", Unit::Count),
+        ("in  bytes/s", Unit::Bytes),
+        ("out msgs/s", Unit::Count),
+        ("out bytes/s", Unit::Bytes),
+    ];
+
+    fn figures(&self) -> [Option<f64>; 4] {
+        self.map_or([None; 4], |rates| [rates.in_msgs, rates.in_bytes, rates.out_msgs, rates.out_bytes].map(Some))
+    }
 }
 
 fn seconds(span: Option<Duration>) -> Option<f64> {
@@ -174,15 +233,28 @@ impl Graphed for RaftGroup {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixture::moment;
 
     #[test]
     fn a_trend_is_bounded_and_ends_with_its_row() {
         let (mut trends, group) = (Trends::default(), |committed| RaftGroup { committed, ..RaftGroup::default() });
-        for committed in (0..3000).step_by(10).chain([0]) {
-            trends.add(&[group(committed)], Some(Duration::from_secs(2)));
+        for (committed, second) in (0..3000).step_by(10).chain([0]).zip((0..).step_by(2)) {
+            trends.add(&[group(committed)], moment(second));
         }
-        assert_eq!(trends.of(&group(0))[0].values[ROW_POINTS_MAX - 2..], [Some(5.0), None]);
-        trends.add::<RaftGroup>(&[], None);
+        let last = [(moment(598), Some(5.0)), (moment(600), None)];
+        assert_eq!(trends.of(&group(0))[0].values[ROW_POINTS_MAX - 2..], last);
+        trends.add::<RaftGroup>(&[], moment(602));
         assert!(trends.of(&group(0)).is_empty());
+    }
+
+    #[test]
+    fn columns_are_equal_steps_of_time() {
+        let values =
+            [(0, 1.0), (12, 2.0), (16, 3.0), (18, 9.0), (19, 4.0)].map(|(at, value)| (moment(at), Some(value)));
+        let series = Series { name: "", unit: Unit::Count, values: values.into() };
+        let columns = series.columns(11, Duration::from_secs(2), Duration::from_secs(10));
+        let shown: String =
+            columns.iter().rev().map(|value| value.map_or(" ".to_owned(), |it| it.to_string())).collect();
+        assert_eq!(shown, " 1     2339");
     }
 }

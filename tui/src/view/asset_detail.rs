@@ -14,6 +14,9 @@ use crate::style::Theme;
 
 pub(super) fn stream_lines(app: &App, row: &StreamRow, theme: Theme) -> Vec<Line<'static>> {
     let (stream, is_raw) = (&row.stream, app.settings().is_raw);
+    if let Some(reason) = &stream.offline {
+        return vec![labelled(theme, &[("account ", text(&stream.id.account)), ("offline: ", text(reason))])];
+    }
     let (config, state) = (&stream.config, &stream.state);
     let limits = [
         ("msgs ", limit(config.max_msgs, |value| count(value, is_raw))),

@@ -103,6 +103,10 @@ pub(super) fn list_line(app: &App, theme: Theme, (label, total, shown): (&'stati
 
 /// Why the list is empty.
 fn empty_note(app: &App, what: &str) -> &'static str {
+    let is_offline = |assets: &AssetBoard| {
+        let mut streams = assets.streams.iter().map(|row| &row.stream);
+        streams.any(|stream| stream.offline.is_some() && Some(&stream.id) == app.lists().scope.as_ref())
+    };
     match &app.board().assets {
         None => "waiting for a response",
         Some(assets) if assets.is_disabled => {
@@ -110,6 +114,8 @@ fn empty_note(app: &App, what: &str) -> &'static str {
         }
         Some(_) if !app.filter_text().is_empty() => "no matches for the filter",
         Some(_) if what == "streams" => "no streams; create one with `nats-rs stream add`",
+        Some(assets) if assets.consumers_taken.is_none() => "waiting for a response",
+        Some(assets) if is_offline(assets) => "the stream is offline, so its consumers are unknown",
         Some(_) => "no consumers; create one with `nats-rs consumer add`",
     }
 }

@@ -35,7 +35,7 @@ pub(super) fn draw_if_open(frame: &mut Frame<'_>, area: Rect, app: &App, theme: 
         Layout::vertical([Constraint::Min(0), Constraint::Length(graph_rows)]).areas(block.inner(panel));
     frame.render_widget(block, panel);
     frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: false }), facts);
-    super::graphs::draw(frame, charts, &graphs, theme);
+    super::graphs::draw(frame, charts, app, &graphs, theme);
     rest
 }
 

@@ -131,7 +131,7 @@ pub(super) fn labelled(theme: Theme, pairs: &[(&'static str, String)]) -> Line<'
 pub(super) fn age(app: &App) -> String {
     match app.age() {
         None => "no data yet".to_owned(),
-        Some(age) if age < Duration::from_secs(1) => "now".to_owned(),
-        Some(age) => format!("{} ago", span(age)),
+        Some(age) if age < Duration::from_secs(1) => "updated now".to_owned(),
+        Some(age) => format!("updated {} ago", span(age)),
     }
 }

@@ -14,8 +14,8 @@ mod footer;
 mod graphs;
 mod groups;
 mod header;
-mod help;
 mod overview;
+mod page;
 mod preview;
 mod servers;
 mod table;
@@ -25,6 +25,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use ratatui::widgets::Paragraph;
 
+use crate::format::wrap;
 use crate::state::app::{App, Overlay, Screen};
 use crate::style::Theme;
 use crate::warnings::Warning;
@@ -43,12 +44,14 @@ pub fn draw(frame: &mut Frame<'_>, app: &App, theme: Theme) {
         frame.render_widget(Paragraph::new("terminal too small"), area);
         return;
     }
-    if app.overlay() == Overlay::Help {
-        help::draw(frame, area, theme);
+    if let Overlay::Page { page, first } = app.overlay() {
+        page::draw(frame, area, app, theme, page, first);
         return;
     }
+    let footer = footer::lines(app, area.width, theme);
+    let footer_rows = u16::try_from(footer.len()).unwrap_or(u16::MAX).min(area.height - 2);
     let [top, body, bottom] =
-        Layout::vertical([Constraint::Length(1), Constraint::Min(1), Constraint::Length(1)]).areas(area);
+        Layout::vertical([Constraint::Length(1), Constraint::Min(1), Constraint::Length(footer_rows)]).areas(area);
     header::draw_title(frame, top, app, theme);
     let body = dialog::draw_if_open(frame, body, app, theme);
     let body = preview::draw_if_open(frame, body, app, theme);
@@ -62,7 +65,18 @@ pub fn draw(frame: &mut Frame<'_>, app: &App, theme: Theme) {
         Screen::Raft => groups::draw(frame, body, app, theme),
         Screen::Servers => servers::draw(frame, body, app, theme),
     }
-    footer::draw(frame, bottom, app, theme);
+    // If the rows do not suffice, the text that is being typed stays.
+    let hidden = footer.len() - usize::from(footer_rows);
+    frame.render_widget(Paragraph::new(footer[hidden..].to_vec()), bottom);
+}
+
+/// Why no problem is listed.
+fn problems_note(app: &App) -> &'static str {
+    match (app.link().last_sample, &app.board().findings) {
+        (None, _) => "waiting for the first response",
+        (Some(_), None) => "checking",
+        (Some(_), Some(_)) => "none found",
+    }
 }
 
 /// Draws the warnings in full if all fit. Otherwise it draws their first lines, and says how many are left out.
@@ -80,7 +94,7 @@ fn draw_warnings(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
         lines.extend(rows.into_iter().map(|row| Line::styled(row, theme.severity(warning.severity))));
     }
     if shown < warnings.len() {
-        lines.push(Line::from(format!("… and {} more", warnings.len() - shown)));
+        lines.push(Line::from(format!("… and {} more; press ! to list all", warnings.len() - shown)));
     }
     frame.render_widget(Paragraph::new(lines), area);
 }
@@ -92,16 +106,9 @@ fn warning_rows(app: &App, columns: u16, rows_max: usize) -> usize {
 
 /// Breaks a warning between words, and leaves the last column for an ellipsis.
 fn wrapped(warning: &Warning, columns: u16) -> Vec<String> {
-    let (mut rows, mut row) = (Vec::new(), warning.severity.symbol().to_owned());
-    for (index, word) in warning.text.split(' ').enumerate() {
-        if index > 0 && Line::raw(row.as_str()).width() + 1 + Line::raw(word).width() >= usize::from(columns) {
-            rows.push(std::mem::replace(&mut row, "  ".to_owned()));
-        }
-        row.push(' ');
-        row.push_str(word);
-    }
-    rows.push(row);
-    rows
+    let leads = std::iter::once(warning.severity.symbol()).chain(std::iter::repeat("  "));
+    let rows = wrap(&warning.text, columns.saturating_sub(4).into());
+    leads.zip(rows).map(|(lead, row)| format!("{lead} {row}")).collect()
 }
 
 #[cfg(test)]

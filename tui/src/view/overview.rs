@@ -4,14 +4,13 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::Style;
 use ratatui::text::Line;
-use ratatui::widgets::{Block, Paragraph, Sparkline};
+use ratatui::widgets::{Block, Paragraph};
 
 use super::header::labelled;
-use super::{connections, draw_warnings, header, warning_rows};
-use crate::format::{bytes, clean, count, whole};
+use super::{connections, draw_warnings, header, problems_note, warning_rows};
+use crate::format::{bytes, clean};
 use crate::state::app::App;
 use crate::state::board::Board;
-use crate::state::history::History;
 use crate::style::Theme;
 
 const FACT_ROWS: u16 = 6;
@@ -20,8 +19,6 @@ const TRAFFIC_ROWS: u16 = 6;
 const PROBLEM_ROWS_MAX: usize = 5;
 const ADVISORY_ROWS_MAX: usize = 5;
 const TABLE_ROWS_MIN: u16 = 4;
-/// Columns for the name and values in front of a sparkline.
-const TRAFFIC_LABEL_COLUMNS: u16 = 40;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let found = warning_rows(app, area.width.saturating_sub(2), PROBLEM_ROWS_MAX).max(1) as u16 + 2;
@@ -114,12 +111,7 @@ fn draw_problems(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let inside = block.inner(area);
     frame.render_widget(block, area);
     if app.warnings().is_empty() {
-        let note = match (app.link().last_sample, &app.board().findings) {
-            (None, _) => "waiting for the first response",
-            (Some(_), None) => "checking",
-            (Some(_), Some(_)) => "none found",
-        };
-        frame.render_widget(Paragraph::new(note), inside);
+        frame.render_widget(Paragraph::new(problems_note(app)), inside);
     } else {
         draw_warnings(frame, inside, app, theme);
     }
@@ -132,47 +124,8 @@ fn draw_traffic(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let block = Block::bordered().title(" Traffic ").title_style(theme.title());
     let inside = block.inner(area);
     frame.render_widget(block, area);
-    let (board, is_raw) = (app.board(), app.settings().is_raw);
-    let (rates, history) = (board.rates.unwrap_or_default(), &board.history);
-    let of_msgs = |value: u64| count(value, is_raw);
-    let of_bytes = |value: u64| bytes(value, is_raw);
-    let lines: [(&str, String, String, &History, Style); 4] = [
-        (
-            "in  msgs/s ",
-            of_msgs(whole(rates.in_msgs)),
-            of_msgs(history.in_msgs.peak()),
-            &history.in_msgs,
-            theme.incoming(),
-        ),
-        (
-            "in  bytes/s",
-            of_bytes(whole(rates.in_bytes)),
-            of_bytes(history.in_bytes.peak()),
-            &history.in_bytes,
-            theme.incoming(),
-        ),
-        (
-            "out msgs/s ",
-            of_msgs(whole(rates.out_msgs)),
-            of_msgs(history.out_msgs.peak()),
-            &history.out_msgs,
-            theme.outgoing(),
-        ),
-        (
-            "out bytes/s",
-            of_bytes(whole(rates.out_bytes)),
-            of_bytes(history.out_bytes.peak()),
-            &history.out_bytes,
-            theme.outgoing(),
-        ),
-    ];
-    for (row, (name, now, peak, history, style)) in inside.rows().zip(lines) {
-        let [label, chart] =
-            Layout::horizontal([Constraint::Length(TRAFFIC_LABEL_COLUMNS), Constraint::Min(0)]).areas(row);
-        frame.render_widget(Paragraph::new(format!("{name} {now:>10}  peak {peak:>9}")), label);
-        let values = history.newest(usize::from(chart.width));
-        frame.render_widget(Sparkline::default().data(&values).max(history.peak().max(1)).style(style), chart);
-    }
+    let board = app.board();
+    super::graphs::draw(frame, inside, app, &board.traffic_trend.of(&board.rates), theme);
 }
 
 fn draw_connections(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {

@@ -4,10 +4,9 @@ use ratatui::Frame;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
-use ratatui::text::Span;
 use ratatui::widgets::Paragraph;
 
-use crate::format::clean;
+use crate::format::{self, clean, shortened};
 use crate::state::app::App;
 use crate::style::Theme;
 
@@ -15,6 +14,8 @@ use crate::style::Theme;
 const GAP: u16 = 2;
 /// The widest text of a column that doesn't reach to the edge.
 const WIDTH_MAX: u16 = 40;
+/// Names are shortened to this width before a column of weight 1 is dropped.
+const NAME_WIDTH_MIN: u16 = 16;
 /// What a column that reaches to the edge needs at least.
 const EDGE_WIDTH_MIN: u16 = 13;
 
@@ -39,7 +40,7 @@ pub(super) struct Table {
 }
 
 impl Table {
-    /// Drops columns until the rest is at most `width` wide; what is left then is cut at the right edge.
+    /// Drops columns and shortens names until the rest is at most `width` wide; what is left then is cut at the right edge.
     pub(super) fn fit(columns: Vec<Column>, is_reversed: bool, width: u16) -> Self {
         let mut columns: Vec<(Column, u16)> = columns
             .into_iter()
@@ -51,13 +52,21 @@ impl Table {
             })
             .collect();
         while total_width(&columns) > width {
+            let spare = columns.iter().map(spare_width).fold(0, u16::saturating_add);
+            let weight_kept = u8::from(total_width(&columns) - width <= spare);
             let heaviest = columns.iter().enumerate().max_by_key(|(_, (column, _))| column.weight);
             match heaviest.map(|(index, (column, _))| (index, column.weight, column.reaches_edge)) {
-                Some((index, weight, false)) if weight > 0 => {
+                Some((index, weight, false)) if weight > weight_kept => {
                     columns.remove(index);
                 }
                 _ => break,
             }
+        }
+        while total_width(&columns) > width
+            && let Some((_, widest)) =
+                columns.iter_mut().filter(|it| spare_width(it) > 0).max_by_key(|(_, width)| *width)
+        {
+            *widest -= 1;
         }
         Self { columns, is_reversed }
     }
@@ -87,7 +96,7 @@ impl Table {
             if room == 0 {
                 return;
             }
-            let text = text(column);
+            let text = if column.reaches_edge { text(column) } else { shortened(text(column), (*width).into()) };
             let shown = if column.reaches_edge { room } else { (*width).min(room) };
             let indent = if column.is_number { shown.saturating_sub(display_width(&text)) } else { 0 };
             buffer.set_stringn(x.saturating_add(indent), y, text, usize::from(shown - indent), style);
@@ -126,11 +135,16 @@ fn titled(column: &Column, is_reversed: bool) -> String {
     format!("{}{mark}", column.title)
 }
 
+/// By how much a column can be shortened.
+fn spare_width((column, width): &(Column, u16)) -> u16 {
+    if column.is_number || column.reaches_edge { 0 } else { width.saturating_sub(NAME_WIDTH_MIN) }
+}
+
 fn total_width(columns: &[(Column, u16)]) -> u16 {
     let widths = columns.iter().map(|(column, width)| if column.reaches_edge { EDGE_WIDTH_MIN } else { *width });
     widths.fold(0u16, |sum, width| sum.saturating_add(width).saturating_add(GAP)).saturating_sub(GAP)
 }
 
 fn display_width(text: &str) -> u16 {
-    u16::try_from(Span::raw(text).width()).unwrap_or(u16::MAX)
+    u16::try_from(format::width(text)).unwrap_or(u16::MAX)
 }

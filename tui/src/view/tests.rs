@@ -120,10 +120,8 @@ fn a_server_without_jetstream_says_so() {
     off.assets = Some(crate::Assets { is_disabled: true, ..crate::Assets::default() });
     app.handle_sample(off);
     assert!(text(&app, 100, 16).contains("JetStream is disabled"));
-    let mut unasked = sample(66);
-    unasked.assets = None;
-    app.handle_sample(unasked);
-    assert!(text(&app, 100, 16).contains("waiting for a response"));
+    let unasked = App::new(&streams(), String::new()).expect("no filter");
+    assert!(text(&unasked, 100, 16).contains("waiting for a response"));
 }
 
 #[test]
@@ -218,6 +216,74 @@ fn the_help_screen() {
     insta::assert_snapshot!("help", text(&app, 90, 34));
     press(&mut app, "o");
     assert!(text(&app, 90, 34).contains("Overview"), "any key closes the help");
+    press(&mut app, "?");
+    assert!(!text(&app, 80, 24).contains("  raft "));
+    press(&mut app, "Gjjj");
+    assert!(text(&app, 80, 24).contains("  raft "));
+    press(&mut app, "k");
+    assert!(!text(&app, 80, 24).contains("  raft "), "it scrolls no further than its end");
+}
+
+#[test]
+fn all_problems_are_listed_with_their_next_steps() {
+    use client::diagnosis::{Diagnosis, Finding, Rule, Severity};
+    let finding = |number| Finding {
+        severity: Severity::Warning,
+        rule: Rule::Consumer,
+        summary: format!("consumer c{number} is stalled"),
+        evidence: vec!["a fact ".repeat(15)],
+        advice: "Start a worker.".to_owned(),
+        command: format!("nats-rs consumer why S c{number}"),
+    };
+    let mut app = app(&Options::default());
+    let diagnosis = Diagnosis { findings: (0..70).map(finding).collect(), ..Diagnosis::default() };
+    app.handle_findings(crate::Findings { diagnosis: Ok(diagnosis), is_partial: false });
+    assert!(text(&app, 80, 24).contains("and 67 more; press ! to list all"));
+    press(&mut app, "!G");
+    let end = text(&app, 80, 24);
+    assert!(end.starts_with("Problems: 71") && end.contains("Next: nats-rs consumer why S c69"), "{end}");
+}
+
+#[test]
+fn long_names_give_way_to_states() {
+    let (mut app, mut next) = (app(&streams()), sample(64));
+    let assets = next.assets.as_mut().unwrap();
+    for consumer in assets.consumers.iter_mut().flatten() {
+        consumer.id.stream.name = "PAYMENT_EVENTS_EU_WEST".repeat(3);
+        consumer.id.name.insert_str(0, "invoice-generator-production-");
+        consumer.info.paused = true;
+    }
+    let id = crate::state::assets::StreamId { name: "ARCHIVE_".repeat(9), ..assets.streams[0].id.clone() };
+    assets.streams.push(crate::state::assets::Stream::offline(id, "no report of it from n3".to_owned()));
+    app.handle_sample(next);
+    press(&mut app, "i");
+    insta::assert_snapshot!("streams_offline", text(&app, 80, 24));
+    press(&mut app, "i4");
+    insta::assert_snapshot!("consumers_long_names", text(&app, 80, 10));
+}
+
+#[test]
+fn the_error_of_a_prompt_is_shown_in_full() {
+    let mut app = app(&Options::default());
+    press(&mut app, "/colour>1\n");
+    let error = app.prompt().and_then(|prompt| prompt.error.clone()).expect("no such field");
+    let screen = text(&app, 80, 24);
+    assert!(error.len() > 80 && screen.replace('\n', " ").contains(&error), "{screen}");
+    assert!(screen.ends_with("filter: colour>1_"), "{screen}");
+}
+
+#[test]
+fn graphs_continue_while_their_view_is_hidden() {
+    let mut app = app(&Options::default());
+    for (keys, seconds) in [("1", [65, 70]), ("5", [75, 80]), ("3", [85, 90])] {
+        press(&mut app, keys);
+        for second in seconds {
+            app.handle_sample(crate::conn::Sample { assets: None, ..sample(second - 1) });
+            app.handle_update(Update::HiddenServer(Box::new(sample(second))));
+        }
+    }
+    press(&mut app, "4i");
+    insta::assert_snapshot!("consumer_history", text(&app, 80, 24));
 }
 
 #[test]
@@ -276,12 +342,12 @@ fn messages_and_advisories_cannot_steer_the_terminal() {
 proptest! {
     #[test]
     fn no_size_and_no_key_breaks_a_frame(
-        columns in 0u16..250, rows in 0u16..80, keys in "[qo?hsn/dbxSpf12345iamPRLy \\n\u{1b}\u{8}jkgGa>=1-9]{0,24}",
+        columns in 0u16..250, rows in 0u16..80, keys in "[qo?!hsn/dbxSpf12345iamPRLy \\n\u{1b}\u{8}jkgGa>=1-9]{0,24}",
     ) {
         let mut app = app(&Options::default());
 app.handle_servers(servers(63));
         press(&mut app, &keys);
-        app.handle_resize(rows);
+        app.handle_resize(columns, rows);
         let _ = drawn(&app, columns, rows, true);
     }
 }

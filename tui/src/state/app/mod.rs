@@ -8,14 +8,16 @@ use std::time::Duration;
 
 use clock::Moment;
 
-use crate::conn::{AssetDepth, Query, Sample, Update};
+use crate::conn::{AssetDepth, Query, Sample, Update, hidden_interval};
 use crate::findings::Findings;
-use crate::input::{self, Action, Key};
+use crate::input::{self, Action, Key, Motion};
 use crate::options::{LIMIT_MAX, Options};
 use crate::state::advisories::Advisory;
 use crate::state::assets::sampling_interval_min;
 use crate::state::board::{Board, Row};
 use crate::state::connection::ConnectionState;
+use crate::state::list::moved;
+use crate::state::page::{self, Page, PageRow};
 use crate::state::prompt::{Prompt, PromptEvent, PromptKind};
 use crate::state::servers::ServersSample;
 use crate::state::sort::SortKey;
@@ -72,7 +74,11 @@ impl Screen {
 pub(crate) enum Overlay {
     #[default]
     None,
-    Help,
+    /// `first` is the index of the row at the top.
+    Page {
+        page: Page,
+        first: usize,
+    },
     Detail,
     Messages,
     /// `first` is the index of the one at the top.
@@ -130,6 +136,7 @@ pub struct App {
     steering: Steering,
     hosts: HashMap<String, Host>,
     refreshes_max: Option<u32>,
+    columns_visible: u16,
     rows_visible: u16,
     now: Moment,
     is_finished: bool,
@@ -150,7 +157,6 @@ impl App {
             query: Query {
                 assets: screen.depth(),
                 is_for_all_servers: screen.is_for_all_servers(),
-                watches_servers: screen == Screen::Overview,
                 has_groups: screen == Screen::Raft,
                 ..Query::from_options(options)
             },
@@ -167,6 +173,7 @@ impl App {
             steering: Steering::new(options.is_read_only),
             hosts: HashMap::new(),
             refreshes_max: options.refreshes_max,
+            columns_visible: 0,
             rows_visible: 0,
             now: Moment::default(),
             is_finished: false,
@@ -179,12 +186,37 @@ impl App {
         match update {
             Update::Findings(findings) => self.handle_findings(findings),
             Update::Servers(sample) => self.handle_servers(sample),
+            Update::HiddenServers(sample) => self.handle_hidden_servers(sample),
+            Update::Server(sample, _) | Update::HiddenServer(sample)
+                if self.query.server.as_ref().is_some_and(|name| *name != sample.server.identity.name) => {}
             Update::Server(sample, source) => {
-                if self.query.server.as_ref().is_none_or(|name| *name == sample.server.identity.name) {
-                    self.link.source = source;
-                    self.handle_sample(*sample);
-                }
+                self.link.source = source;
+                self.handle_sample(*sample);
             }
+            Update::HiddenServer(sample) => self.handle_hidden_sample(*sample),
+        }
+    }
+
+    /// Takes only what the screen does not sample itself. Two samples in quick succession would give erratic rates.
+    fn handle_hidden_sample(&mut self, sample: Sample) {
+        if self.screen.is_for_all_servers() {
+            return self.live.apply(sample);
+        }
+        let Some(assets) = sample.assets else { return };
+        let board = self.live.assets.get_or_insert_default();
+        match self.screen.depth() {
+            AssetDepth::None => board.apply(assets, sample.at),
+            AssetDepth::Streams => board.apply_consumers(assets.consumers.unwrap_or_default(), sample.at),
+            AssetDepth::Consumers => {}
+        }
+    }
+
+    /// As [`Self::handle_hidden_sample`].
+    fn handle_hidden_servers(&mut self, sample: ServersSample) {
+        if !self.screen.is_for_all_servers() {
+            self.live.servers.apply(sample);
+        } else if let Some(groups) = sample.groups.filter(|_| self.screen != Screen::Raft) {
+            self.live.servers.apply_groups(groups, sample.at);
         }
     }
 
@@ -244,8 +276,9 @@ impl App {
         self.now = self.now.max(now);
     }
 
-    /// Notes the height of the terminal, on which the length of a page depends.
-    pub fn handle_resize(&mut self, rows: u16) {
+    /// Notes the size of the terminal, on which the length of a page depends.
+    pub fn handle_resize(&mut self, columns: u16, rows: u16) {
+        self.columns_visible = columns;
         self.rows_visible = rows;
     }
 
@@ -266,12 +299,31 @@ impl App {
             self.continue_prompt(prompt, event);
             return self.update_preview();
         }
-        let action = input::action_for(key);
-        if self.overlay == Overlay::Help && !matches!(action, Some(Action::Quit | Action::Interrupt)) {
-            self.overlay = Overlay::None;
-        } else if let Some(action) = action {
-            self.perform(action);
-            self.update_preview();
+        match (self.overlay, input::action_for(key)) {
+            (Overlay::Page { page, first }, Some(Action::Move(motion))) => self.scroll(page, first, motion),
+            (Overlay::Page { page: Page::Help, .. }, Some(Action::Problems)) => self.perform(Action::Problems),
+            (Overlay::Page { .. }, action) if !matches!(action, Some(Action::Quit | Action::Interrupt)) => {
+                self.overlay = Overlay::None;
+            }
+            (_, Some(action)) => {
+                self.perform(action);
+                self.update_preview();
+            }
+            (_, None) => {}
+        }
+    }
+
+    fn scroll(&mut self, page: Page, first: usize, motion: Motion) {
+        // The title and the keys take a row each.
+        let height = usize::from(self.rows_visible.saturating_sub(2).max(1));
+        let last = self.page_rows(page, self.columns_visible).len().saturating_sub(height);
+        self.overlay = Overlay::Page { page, first: moved(motion, first.min(last), last + 1, height) };
+    }
+
+    pub(crate) fn page_rows(&self, page: Page, columns: u16) -> Vec<PageRow> {
+        match page {
+            Page::Help => page::help_rows(columns),
+            Page::Problems => page::problem_rows(&self.warnings(), columns),
         }
     }
 
@@ -322,11 +374,29 @@ impl App {
         warnings::is_stale(&self.link, self.interval(), self.now)
     }
 
-    /// The time between two samples.
-    fn interval(&self) -> Duration {
-        let assets = self.live.assets.as_ref().map_or(0, |assets| assets.streams.len() + assets.consumers.len());
-        let groups = self.live.servers.groups.as_ref().map_or(0, Vec::len);
-        self.settings.interval.max(sampling_interval_min(assets.max(groups)))
+    /// The time between two samples of the screen.
+    pub(crate) fn interval(&self) -> Duration {
+        let (streams, consumers, groups) = self.list_lengths();
+        let rows = match self.screen {
+            Screen::Overview | Screen::Connections | Screen::Servers => 0,
+            Screen::Streams => streams,
+            Screen::Consumers => streams + consumers,
+            Screen::Raft => groups,
+        };
+        self.settings.interval.max(sampling_interval_min(rows))
+    }
+
+    /// Between samples that are further apart than this, one has failed.
+    pub(crate) fn sample_gap_max(&self) -> Duration {
+        let (streams, consumers, groups) = self.list_lengths();
+        hidden_interval(self.settings.interval, groups.max(streams + consumers)) * 2
+    }
+
+    /// The numbers of streams, consumers and Raft groups.
+    fn list_lengths(&self) -> (usize, usize, usize) {
+        let (streams, consumers) =
+            self.live.assets.as_ref().map_or((0, 0), |it| (it.streams.len(), it.consumers.len()));
+        (streams, consumers, self.live.servers.groups.as_ref().map_or(0, Vec::len))
     }
 
     /// Age of the newest sample.
@@ -381,7 +451,8 @@ impl App {
         match action {
             Action::Quit => self.is_finished = true,
             Action::Interrupt => (self.is_finished, self.is_interrupted) = (true, true),
-            Action::Help => self.overlay = Overlay::Help,
+            Action::Help => self.overlay = Overlay::Page { page: Page::Help, first: 0 },
+            Action::Problems => self.overlay = Overlay::Page { page: Page::Problems, first: 0 },
             Action::NextScreen if self.link.is_one_account && self.screen == Screen::Consumers => {
                 self.leave_for(Screen::Streams)
             }
@@ -459,7 +530,6 @@ impl App {
         self.screen = screen;
         self.query.assets = screen.depth();
         self.query.is_for_all_servers = screen.is_for_all_servers();
-        self.query.watches_servers = screen == Screen::Overview;
         self.query.has_groups = screen == Screen::Raft;
     }
 

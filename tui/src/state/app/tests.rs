@@ -190,7 +190,7 @@ fn a_change_concerns_the_row_that_the_question_names_and_is_requested_once() {
     let mut app = app(&Options::default());
     press(&mut app, "4P10m\n");
     let (asked, mut next) = (app.selected_consumer().unwrap().consumer.id.clone(), sample(64));
-    next.assets.as_mut().unwrap().consumers.retain(|consumer| consumer.id != asked);
+    next.assets.as_mut().unwrap().consumers.as_mut().unwrap().retain(|consumer| consumer.id != asked);
     app.handle_sample(next);
     press(&mut app, "yRy");
     let Some(Request::Change(target, change)) = app.poll_request() else { panic!("no change is requested") };
