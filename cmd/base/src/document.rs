@@ -7,6 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::error::{CommandError, CommandErrorKind};
+use crate::yaml_slips;
 
 /// The longest file.
 const FILE_LEN_MAX: u64 = 64 * 1024 * 1024;
@@ -52,7 +53,7 @@ pub fn wrong_file(path: &Path, problem: impl std::fmt::Display) -> CommandError 
 /// Reads a document in JSON or YAML.
 ///
 /// # Errors
-/// A sentence with the place of the mistake; an empty document is one, too.
+/// A sentence with the place of the mistake; an empty document is one, too, and so is one that would lose a part.
 pub fn parse(text: &str) -> Result<Value, String> {
     let json = serde_json::from_str(text);
     let read = match json {
@@ -63,7 +64,7 @@ pub fn parse(text: &str) -> Result<Value, String> {
     };
     match read {
         Ok(Value::Null) => Err("the file is empty".to_owned()),
-        Ok(value) => Ok(value),
+        Ok(value) => yaml_slips::check(text).map(|()| value),
         Err(problem) => Err(with_cause(problem, text)),
     }
 }
@@ -95,7 +96,7 @@ fn has_bare_wildcard(line: &str) -> bool {
     })
 }
 
-fn yaml(text: &str) -> Result<Value, String> {
+pub(crate) fn yaml(text: &str) -> Result<Value, String> {
     let options = serde_saphyr::options! {
         strict_booleans: true,
         leading_zero_numbers_as_strings: true,

@@ -39,6 +39,7 @@ pub mod translate;
 pub mod wait;
 pub mod waiting;
 pub mod words;
+mod yaml_slips;
 
 pub use client::{quantity, shell};
 

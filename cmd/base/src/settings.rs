@@ -161,14 +161,39 @@ const SETTINGS: &[(Form, &[&str])] = &[
 
 /// The setting of a name, whose case, `_` and `-` do not count: `maxAge` is `max_age`.
 fn setting(name: &str) -> Option<(&'static str, &'static Form)> {
-    let plain = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
-    let wanted = plain(name);
-    SETTINGS.iter().find_map(|(form, names)| Some((*names.iter().find(|name| plain(name) == wanted)?, form)))
+    fn plain(name: &str) -> impl Iterator<Item = u8> {
+        name.bytes().filter(|byte| !matches!(byte, b'_' | b'-')).map(|byte| byte.to_ascii_lowercase())
+    }
+    SETTINGS.iter().find_map(|(form, names)| Some((*names.iter().find(|known| plain(known).eq(plain(name)))?, form)))
 }
 
 /// Whether files can have this setting.
 pub fn is_known(name: &str) -> bool {
     setting(name).is_some_and(|(known, _)| known == name)
+}
+
+/// What a setting holds, as far as its spelling in YAML matters.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Holds {
+    /// Free text.
+    Text,
+    /// A name or a subject, or a list of them.
+    Names,
+    /// A quantity, a flag, or one of some words.
+    Value,
+    /// Further settings, or nothing known.
+    Other,
+}
+
+pub(crate) fn holds(name: &str) -> Holds {
+    match setting(name).map(|(_, form)| form) {
+        Some(Form::Text) => Holds::Text,
+        Some(Form::Name | Form::List) => Holds::Names,
+        Some(Form::Span | Form::Size | Form::Count | Form::Percent | Form::Time | Form::Word(_) | Form::Flag) => {
+            Holds::Value
+        }
+        Some(Form::Notes | Form::Block) | None => Holds::Other,
+    }
 }
 
 /// Brings every setting in a document into the form of the API.
@@ -182,7 +207,9 @@ pub fn to_api_form(value: &mut Value) -> Result<(), String> {
             for (name, mut value) in std::mem::take(fields) {
                 let (known, form) = setting(&name).ok_or_else(|| unknown(&name))?;
                 convert(form, &mut value).map_err(|problem| format!("{name}: {problem}"))?;
-                fields.insert(known.to_owned(), value);
+                if fields.insert(known.to_owned(), value).is_some() {
+                    return Err(format!("{known} is given twice, in different spellings"));
+                }
             }
             Ok(())
         }
@@ -299,6 +326,9 @@ fn each(value: &mut Value, convert: impl FnMut(&mut Value) -> Result<(), String>
 fn notes(value: &mut Value) -> Result<(), String> {
     let fields = value.as_object_mut().into_iter().flat_map(Map::iter_mut);
     for (name, value) in fields {
+        if value.is_null() {
+            return Err(format!("{name}: put null in quotes, or remove the entry"));
+        }
         text(value).map_err(|problem| format!("{name}: {problem}"))?;
     }
     Ok(())
@@ -390,6 +420,8 @@ mod tests {
             (json!({"max_msgs": 250.0}), "max_msgs: 250.0 is not a whole number; write it without a point"),
             (json!({"max_mgs": 1}), "unknown setting \"max_mgs\" (did you mean \"max_msgs\"?)"),
             (json!({"name": "“S”"}), "name: “S”: the typographic quotes are part of this text; write \" instead"),
+            (json!({"max_msgs": 1, "maxMsgs": 2}), "max_msgs is given twice, in different spellings"),
+            (json!({"metadata": {"a": null}}), "metadata: a: put null in quotes, or remove the entry"),
             (json!({"no_ack": "maybe"}), "no_ack: \"maybe\" is neither true nor false"),
         ] {
             assert_eq!(to_api_form(&mut value), Err(wanted.to_owned()));
