@@ -123,6 +123,7 @@ pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<
         numbers::matches(&mut help::by_topic(self::command()), arguments).err().unwrap_or(error)
     })?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
+    cli.global.is_destructive = crate::blank_values::check(&command, &matches)?;
     cli.global.record_typed(&matches);
     cli.global.personality = personality(arguments);
     Ok(cli)

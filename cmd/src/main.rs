@@ -5,6 +5,7 @@
 
 #[cfg(all(feature = "jemalloc", unix))]
 mod allocator;
+mod blank_values;
 mod cli;
 mod commands;
 mod completion;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command};
+use client::{Context, ContextLogin};
 
 use crate::argument;
 use crate::output::{ColorChoice, OutputFormat};
@@ -33,6 +34,9 @@ pub struct GlobalArgs {
     /// The tool that this run behaves as.
     #[arg(skip)]
     pub personality: Personality,
+    /// Whether the command deletes or replaces something.
+    #[arg(skip)]
+    pub is_destructive: bool,
 }
 
 impl GlobalArgs {
@@ -42,6 +46,39 @@ impl GlobalArgs {
         let ids = known.get_arguments().map(|argument| argument.get_id().as_str());
         let is_typed = |id: &&str| matches.value_source(id) == Some(ValueSource::CommandLine);
         self.typed = ids.filter(is_typed).map(str::to_owned).collect();
+    }
+
+    /// Returns a flag or variable that is blank, so that the command would reach another server, account or domain than it names.
+    /// `context` is the saved one in use.
+    ///
+    /// Scripts clear a variable to switch it off, and pass blank logins to servers that need none. So those count only if
+    /// something that the command does not name would apply instead.
+    pub(crate) fn blank_target(&self, context: &Context) -> Option<&'static str> {
+        let Self { server, login, jetstream, .. } = self;
+        let is_blank = |value: &Option<String>| value.as_ref().is_some_and(|value| value.trim().is_empty());
+        let is_given = |value: &Option<String>| value.is_some() && !is_blank(value);
+        let is_typed = |id: &str| self.typed.iter().any(|typed| typed == id);
+        let has_place = is_given(&server.server) || is_given(&server.context);
+        let places = [
+            ("server", "--server", "NATS_URL", &server.server),
+            ("context", "--context", "NATS_CONTEXT", &server.context),
+            ("js_domain", "--js-domain", "", &jetstream.js_domain),
+            ("js_api_prefix", "--js-api-prefix", "", &jetstream.js_api_prefix),
+        ];
+        let logins = [
+            ("user", "--user", "NATS_USER", &login.user),
+            ("token", "--token", "NATS_TOKEN", &login.token),
+            ("creds", "--creds", "NATS_CREDS", &login.creds),
+            ("nkey", "--nkey", "NATS_NKEY", &login.nkey),
+            ("jwt", "--jwt", "NATS_JWT", &login.jwt),
+        ];
+        let has_saved_login = context.login != ContextLogin::default() || !context.user_jwt.is_empty();
+        let takes_saved_login = has_saved_login && !logins.iter().any(|(.., value)| is_given(value));
+        let place = places.into_iter().find(|(id, .., value)| is_blank(value) && (is_typed(id) || !has_place));
+        let login = logins.into_iter().find(|(id, .., value)| {
+            is_blank(value) && takes_saved_login && (is_typed(id) || !is_given(&server.context))
+        });
+        place.or(login).map(|(id, flag, variable, _)| if is_typed(id) { flag } else { variable })
     }
 
     /// Replaces everything that says how to connect by a saved context.

@@ -139,6 +139,12 @@ impl Invocation {
             None => Context::default(),
             Some(name) => self.load_context(&name)?,
         };
+        if self.global.is_destructive
+            && let Some(blank) = self.global.blank_target(&context)
+        {
+            return Err(CommandError::usage(format!("{blank} is empty, so nothing was changed"))
+                .hint("give it a value; to use the default, leave the flag out or unset the variable"));
+        }
         self.apply_flags(&mut context);
         Ok(context)
     }
@@ -169,7 +175,8 @@ impl Invocation {
     }
 
     fn apply(&self, context: &mut Context, is_meant: impl Fn(&str) -> bool) {
-        let GlobalArgs { server, login, tls, jetstream, output: _, typed: _, personality: _ } = &self.global;
+        let GlobalArgs { server, login, tls, jetstream, output: _, typed: _, personality: _, is_destructive: _ } =
+            &self.global;
         let set = |field: &mut String, flag: &str, value: &Option<String>| {
             if let Some(value) = value.as_ref().filter(|value| !value.is_empty() && is_meant(flag)) {
                 field.clone_from(value);

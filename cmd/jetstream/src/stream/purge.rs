@@ -14,10 +14,10 @@ pub struct Args {
     /// Name of the stream
     name: String,
     /// Only messages of these subjects
-    #[arg(long, value_name = "SUBJECT", default_value = "", value_parser = argument::one_subject)]
-    subject: String,
+    #[arg(long, value_name = "SUBJECT", value_parser = argument::one_subject)]
+    subject: Option<String>,
     /// Only messages before this sequence
-    #[arg(long, value_name = "SEQUENCE", conflicts_with = "keep")]
+    #[arg(long, value_name = "SEQUENCE", conflicts_with = "keep", value_parser = clap::value_parser!(u64).range(1..))]
     seq: Option<u64>,
     /// Keep this many of the newest messages
     #[arg(long, value_name = "COUNT")]
@@ -29,14 +29,15 @@ pub struct Args {
 /// Deletes messages.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
-    let request =
-        PurgeRequest { seq: args.seq.unwrap_or(0), filter: args.subject.clone(), keep: args.keep.unwrap_or(0) };
-    let filter = if args.subject.is_empty() { ">" } else { &args.subject };
+    let filter = args.subject.clone().unwrap_or_default();
+    let request = PurgeRequest { seq: args.seq.unwrap_or(0), filter, keep: args.keep.unwrap_or(0) };
+    let filter = args.subject.as_deref().unwrap_or(">");
     let state = jetstream.stream_with_subjects(&args.name, filter).await?.state;
     let most = most_affected(&state, &request);
     let what = format!("{} of the stream {}", counted(most, "message"), args.name);
     let is_done = args.guard.allows(invocation, &format!("Delete up to {what}?")).await?;
-    let purged = if is_done {
+    // No message is before sequence 1. nats-server 2.10 ignores that bound in memory, and purges the whole subject.
+    let purged = if is_done && request.seq != 1 {
         jetstream.purge_stream(&args.name, &request).await?
     } else {
         jetstream.dry_run_purge(&args.name, &request).await?;

@@ -1,0 +1,206 @@
+//! Rejects blank values in commands that delete or replace something.
+//!
+//! In a script, `--subject "$PREFIX"` is blank if the variable is not set. To the API, a blank filter is no filter, so the command
+//! would affect everything. The rule covers all arguments of these commands, unless they are listed here.
+
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command};
+
+use crate::cli;
+
+/// Commands that delete, replace or disconnect, and have neither `--force` nor `--dry-run`.
+const WITHOUT_GUARD: &[&str] = &[
+    "auth account edit",
+    "auth account exports edit",
+    "auth account imports edit",
+    "auth account keys edit",
+    "auth account mappings rm",
+    "auth account pull",
+    "auth account rename",
+    "auth account revocations add",
+    "auth account revocations rm",
+    "auth account sign",
+    "auth callout edit",
+    "auth operator edit",
+    "auth operator restore",
+    "auth user revoke",
+    "migrate cutover",
+    "migrate finish",
+    "migrate rollback",
+    "server request kick",
+    "signal",
+    "store repair apply",
+    "store repair undo",
+];
+
+/// Flags that select nothing, by the start of their commands.
+const MAY_BE_BLANK: &[(&str, &str)] =
+    &[("object put", "description"), ("backup restore", "cluster"), ("backup to-store", "key"), ("store", "key")];
+
+/// The other flags of `add` and `edit` are settings, which a blank value removes.
+const SELECTORS_OF_EDITS: &[&str] = &["operator", "source"];
+
+/// Checks the command that was called, and returns whether it deletes or replaces something.
+///
+/// The flags that all commands share are left to [`Invocation::context`](cmd_base::invocation::Invocation::context), which knows
+/// what would apply instead.
+pub(crate) fn check(root: &Command, matches: &ArgMatches) -> Result<bool, clap::Error> {
+    let (mut command, mut matches, mut words) = (root, matches, Vec::new());
+    while let Some((name, inner)) = matches.subcommand()
+        && let Some(subcommand) = command.find_subcommand(name)
+    {
+        words.push(name);
+        command = subcommand;
+        matches = inner;
+    }
+    let path = words.join(" ");
+    if !is_destructive(&path, command) {
+        return Ok(false);
+    }
+    let is_blank = |argument: &&Arg| {
+        let id = argument.get_id().as_str();
+        let mut values = matches.try_get_raw(id).ok().flatten().into_iter().flatten();
+        values.any(|value| value.to_string_lossy().trim().is_empty())
+            && matches.value_source(id) == Some(ValueSource::CommandLine)
+    };
+    let Some(blank) = command.get_arguments().filter(is_blank).find(|argument| is_selector(&path, argument)) else {
+        return Ok(true);
+    };
+    let text = format!(
+        "the value of '{blank}' is empty, so nothing was changed\n\n  tip: if it comes from a variable, check that the variable is set\n"
+    );
+    Err(clap::Error::raw(ErrorKind::ValueValidation, text))
+}
+
+fn is_destructive(path: &str, command: &Command) -> bool {
+    WITHOUT_GUARD.contains(&path)
+        || command.get_arguments().any(|flag| matches!(flag.get_long(), Some("force" | "dry-run")))
+}
+
+fn is_selector(path: &str, argument: &Arg) -> bool {
+    let Some(flag) = argument.get_long() else { return true };
+    if cli::shared_flags().iter().any(|id| argument.get_id() == id.as_str()) {
+        return false;
+    }
+    if path.ends_with(" add") || path.ends_with(" edit") {
+        return SELECTORS_OF_EDITS.contains(&flag) || path.contains("revocations");
+    }
+    !MAY_BE_BLANK.iter().any(|(start, listed)| path.starts_with(start) && flag == *listed)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::any::TypeId;
+    use std::ffi::OsString;
+
+    use super::*;
+
+    /// The first or last words of the commands that only read or add. A new command is destructive unless it is listed.
+    const HARMLESS: &str = "
+        bench, cheat, completions, doctor, errors, events, export-config, health, latency, man, pub, raft, reply, req, rtt, schema,
+        serve, service, sub, top, trace, traffic, wait, audit, config, counter, diff, context, server check, server report,
+        server request, server watch, auth nkey, account,
+        add, info, ls, get, find, report, graph, lag, next, pending, why, cat, check, clone, copy, export, gaps, search, state,
+        subjects, view, watch, history, verify, show, dump, hash, du, tree, snapshot, recovery-estimate, to-backup, plan, status,
+        start, assignments, peers, generate, mappings, ok-to-stop, passwd, ping, validate, compare, convert, create, query, backup,
+        diagram, expirations, select, activate, import, kv put, kv update";
+
+    /// Numbers for which 0 means what it says, names nothing that exists, or is documented.
+    const ZERO_IS_MEANT: &[&str] = &["stream purge keep"];
+
+    fn commands() -> Vec<(String, Command)> {
+        fn walk(path: &str, command: &Command, found: &mut Vec<(String, Command)>) {
+            for subcommand in command.get_subcommands() {
+                let path = format!("{path} {}", subcommand.get_name());
+                if subcommand.has_subcommands() {
+                    walk(&path, subcommand, found);
+                } else {
+                    found.push((path.trim().to_owned(), subcommand.clone()));
+                }
+            }
+        }
+        let mut found = Vec::new();
+        walk("", &cli::definition(), &mut found);
+        found
+    }
+
+    #[test]
+    fn each_command_is_destructive_or_known_to_be_harmless() {
+        let all = commands();
+        let is_harmless = |path: &str| {
+            let is_named = |words: &str| {
+                format!("{path} ").starts_with(&format!("{words} ")) || path.ends_with(&format!(" {words}"))
+            };
+            HARMLESS.split(',').map(str::trim).any(is_named)
+        };
+        let unknown = all.iter().filter(|(path, command)| !is_destructive(path, command) && !is_harmless(path));
+        assert_eq!(unknown.map(|(path, _)| path).collect::<Vec<_>>(), Vec::<&String>::new());
+        for listed in WITHOUT_GUARD {
+            assert!(all.iter().any(|(path, _)| path == listed), "{listed} does not exist");
+        }
+    }
+
+    #[test]
+    fn no_selector_of_a_destructive_command_can_be_blank() {
+        let (mut root, mut rejected) = (cli::definition().ignore_errors(true), 0);
+        for (path, command) in commands().iter().filter(|(path, command)| is_destructive(path, command)) {
+            let positionals: Vec<&Arg> = command.get_positionals().collect();
+            let takes_value = |argument: &&Arg| argument.get_action().takes_values() && is_selector(path, argument);
+            for argument in command.get_arguments().filter(takes_value) {
+                for blank in ["", " \t"] {
+                    let mut words: Vec<String> = format!("nats-rs {path}").split(' ').map(str::to_owned).collect();
+                    let before = positionals.iter().take_while(|other| other.get_id() != argument.get_id());
+                    match argument.get_long() {
+                        Some(flag) => words.push(format!("--{flag}={blank}")),
+                        None => words.extend(before.map(|it| sample(it).to_owned()).chain([blank.to_owned()])),
+                    }
+                    if accepts(argument, blank) {
+                        let matches = root.try_get_matches_from_mut(&words).expect("errors are ignored");
+                        assert!(check(&root, &matches).is_err(), "{words:?}");
+                        rejected += 1;
+                    }
+                }
+            }
+        }
+        assert!(rejected > 300, "{rejected}");
+    }
+
+    /// To the API, 0 often means that no number is given.
+    #[test]
+    fn no_number_of_a_destructive_command_can_be_zero_by_accident() {
+        let numbers =
+            [TypeId::of::<u64>(), TypeId::of::<i64>(), TypeId::of::<u32>(), TypeId::of::<u8>(), TypeId::of::<usize>()];
+        let mut found = Vec::new();
+        for (path, command) in commands().iter().filter(|(path, command)| is_destructive(path, command)) {
+            for argument in command.get_arguments().filter(|argument| argument.get_action().takes_values()) {
+                let is_number = numbers.iter().any(|number| argument.get_value_parser().type_id() == *number);
+                if is_number && is_selector(path, argument) && accepts(argument, "0") {
+                    found.push(format!("{path} {}", argument.get_id()));
+                }
+            }
+        }
+        found.sort();
+        assert_eq!(found, ZERO_IS_MEANT);
+    }
+
+    #[test]
+    fn blank_values_stay_possible_where_they_select_nothing_or_nothing_is_changed() {
+        let parse = |line: &str| cli::parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
+        assert!(parse("x stream purge S --subject=").is_err_and(|error| error.to_string().contains("--subject")));
+        for line in
+            ["x stream purge S", "x stream ls --subject=", "x stream edit S --tag= --description=", "x kv put B k "]
+        {
+            assert!(parse(line).is_ok(), "{line}");
+        }
+    }
+
+    fn accepts(argument: &Arg, value: &str) -> bool {
+        let alone = Command::new("x").arg(Arg::new("value").value_parser(argument.get_value_parser().clone()));
+        alone.try_get_matches_from(["x", value]).is_ok()
+    }
+
+    fn sample(argument: &Arg) -> &'static str {
+        ["1", "1s", "reload"].into_iter().find(|value| accepts(argument, value)).expect("one of these is valid")
+    }
+}
