@@ -14,6 +14,7 @@ mod releases;
 mod run;
 mod server;
 mod service;
+mod slips;
 mod streams;
 mod switches;
 mod terminal;

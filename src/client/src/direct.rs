@@ -6,7 +6,7 @@ use async_nats::{HeaderMap, Message, StatusCode};
 use bytes::Bytes;
 use clock::Timestamp;
 use futures_util::StreamExt;
-use jetstream_api::headers::{LAST_SEQUENCE, NUM_PENDING, SEQUENCE, STREAM, SUBJECT, TIME_STAMP, UP_TO_SEQUENCE};
+use jetstream_api::headers::{LAST_SEQUENCE, NUM_PENDING, SEQUENCE, STREAM, SUBJECT, TIME_STAMP};
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{StoredMessage, StreamConfig, json};
 use protocol::HeaderBlock;
@@ -37,13 +37,14 @@ impl JetStream {
             }
             Err(error) => return Err(error),
         };
+        let about = if request.batch > 0 { IN_BATCH } else { ALONE };
         match answer.status {
             Some(StatusCode::NOT_FOUND) => Ok(None),
             Some(status) => Err(Error::DirectRefused {
                 stream: name.to_owned(),
                 description: format!("{} {}", status.as_u16(), answer.description.unwrap_or_default()),
             }),
-            None => Ok(direct_message(answer)),
+            None => direct_message(name, answer, about).map(Some),
         }
     }
 
@@ -70,7 +71,7 @@ impl JetStream {
             };
             connection.show_answer(&answer);
             match answer.status.map(|status| status.as_u16()) {
-                None => messages.extend(direct_message(answer)),
+                None => messages.push(direct_message(stream, answer, IN_BATCH)?),
                 Some(END_OF_BATCH | NOTHING_FOUND) => return Ok(messages),
                 Some(_) if answer.status == Some(StatusCode::NO_RESPONDERS) => {
                     return Err(Error::NoResponders { subject });
@@ -89,28 +90,31 @@ const END_OF_BATCH: u16 = 204;
 /// The status of a batch without messages.
 const NOTHING_FOUND: u16 = 404;
 
-/// Takes off the headers that say where the message was stored.
-fn direct_message(answer: Message) -> Option<ReadMessage> {
-    let all = answer.headers?;
-    let value = |name: &str| all.get(name).map(|value| value.as_str().to_owned());
-    let mut read = ReadMessage {
-        subject: value(SUBJECT)?,
-        seq: value(SEQUENCE)?.parse().ok()?,
-        time: Timestamp::parse(&value(TIME_STAMP)?)?,
-        pending: value(NUM_PENDING).and_then(|count| count.parse().ok()).unwrap_or(0),
-        headers: HeaderMap::new(),
-        data: answer.payload,
+/// The headers that a server appends to a message, alone and in a batch.
+const ALONE: &[&str] = &[STREAM, SUBJECT, SEQUENCE, TIME_STAMP];
+const IN_BATCH: &[&str] = &[STREAM, SUBJECT, SEQUENCE, TIME_STAMP, NUM_PENDING, LAST_SEQUENCE];
+
+/// Takes off the `appended` headers, which say where the message is stored.
+///
+/// A message that another stream has republished has headers of these names already. They come first, and stay.
+fn direct_message(stream: &str, answer: Message, appended: &[&str]) -> Result<ReadMessage, Error> {
+    let all = answer.headers.unwrap_or_default();
+    let value = |name: &str| all.get_last(name).map(|value| value.as_str());
+    let seq = value(SEQUENCE).and_then(|seq| seq.parse().ok());
+    let (Some(subject), Some(seq), Some(time)) = (value(SUBJECT), seq, value(TIME_STAMP).and_then(Timestamp::parse))
+    else {
+        let description = "the response lacks the subject, sequence or time of the message".to_owned();
+        return Err(Error::DirectRefused { stream: stream.to_owned(), description });
     };
-    let about = [STREAM, SEQUENCE, TIME_STAMP, SUBJECT, NUM_PENDING, LAST_SEQUENCE, UP_TO_SEQUENCE];
+    let mut headers = HeaderMap::new();
     for (name, values) in all.iter() {
-        if about.contains(&name.as_ref()) {
-            continue;
-        }
-        for value in values {
-            read.headers.append(name.clone(), value.clone());
+        let stored = values.len().saturating_sub(usize::from(appended.contains(&name.as_ref())));
+        for value in values.iter().take(stored) {
+            headers.append(name.clone(), value.clone());
         }
     }
-    Some(read)
+    let pending = value(NUM_PENDING).and_then(|count| count.parse().ok()).unwrap_or(0);
+    Ok(ReadMessage { subject: subject.to_owned(), seq, time, pending, headers, data: answer.payload })
 }
 
 impl From<StoredMessage> for ReadMessage {

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use clock::Timestamp;
 use jetstream_api::headers::{EXPECTED_LAST_SUBJECT_SEQUENCE, MARKER_REASON, ROLLUP, TTL};
 use jetstream_api::key_value::{BucketName, OPERATION_HEADER, Operation, STREAM_PREFIX, is_valid_key};
-use jetstream_api::request::MsgGetRequest;
+use jetstream_api::request::{MsgGetRequest, PurgeRequest};
 use jetstream_api::{ErrorCode, StreamInfo};
 
 use crate::error::Error;
@@ -185,6 +185,19 @@ impl KeyValue {
     /// [`Error::Key`], and as of [`JetStream::publish`].
     pub async fn purge(&self, key: &str, ttl: Option<Duration>) -> Result<u64, Error> {
         self.write(existing_key(key)?, Some(operation_headers(Operation::Purge, ttl)), Bytes::new()).await
+    }
+
+    /// Removes the entries of a key before a revision, and returns their number. Values that were stored since then stay.
+    ///
+    /// # Errors
+    /// [`Error::Key`], and as of [`JetStream::purge_stream`].
+    pub async fn remove_before(&self, key: &str, revision: u64) -> Result<u64, Error> {
+        // To a server, 0 is no bound. nats-server 2.10 also ignores 1 in memory.
+        if revision <= 1 {
+            return Ok(0);
+        }
+        let filter = format!("{}{}", self.prefix, existing_key(key)?);
+        self.jetstream.purge_stream(&self.info.config.name, &PurgeRequest { filter, seq: revision, keep: 0 }).await
     }
 
     /// Stores an entry as it was in another bucket, by a put, a deletion or a purge; answers with its revision.

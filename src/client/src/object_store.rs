@@ -20,6 +20,7 @@ use jetstream_api::{ErrorCode, StreamInfo};
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use crate::ack_window::AckWindow;
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
@@ -37,6 +38,8 @@ pub struct ObjectStore {
     jetstream: JetStream,
     name: BucketName,
     info: StreamInfo,
+    /// The largest message that the connection may publish.
+    payload_max: usize,
 }
 
 /// What an object is to be.
@@ -47,7 +50,7 @@ pub struct NewObject {
     pub headers: BTreeMap<String, Vec<String>>,
     /// What is noted about it.
     pub metadata: BTreeMap<String, String>,
-    /// The length of its chunks; 0 is the usual one.
+    /// The greatest length of its chunks; 0 is the usual one.
     pub chunk_len: u32,
 }
 
@@ -81,7 +84,20 @@ impl ObjectStore {
             }
             Err(error) => return Err(error),
         };
-        Ok(Self { jetstream: jetstream.clone(), name, info })
+        let payload_max = jetstream.connection().client().server_info().max_payload;
+        Ok(Self { jetstream: jetstream.clone(), name, info, payload_max })
+    }
+
+    /// Notes a `max_payload` of the account or user; see [`RawDialer::payload_max`](crate::RawDialer::payload_max).
+    pub fn limit_payload(&mut self, payload_max: usize) {
+        self.payload_max = self.payload_max.min(payload_max);
+    }
+
+    /// Returns the length of the chunks of a new object: the wanted or usual one, unless the server or the store takes less.
+    pub fn chunk_len(&self, object: &NewObject) -> u32 {
+        let wanted = if object.chunk_len == 0 { CHUNK_LEN_DEFAULT } else { object.chunk_len };
+        let limits = [u32::try_from(self.payload_max).ok(), u32::try_from(self.info.config.max_msg_size).ok()];
+        limits.into_iter().flatten().filter(|limit| *limit > 0).fold(wanted, u32::min)
     }
 
     /// The stream that holds it, as it was when the store was opened.
@@ -120,7 +136,7 @@ impl ObjectStore {
         self.check_sole_receiver().await?;
         let before = self.object(&object.name).await?;
         let nuid = Rng::from_system().alphanumeric(ID_LEN);
-        let chunk_len = if object.chunk_len == 0 { CHUNK_LEN_DEFAULT } else { object.chunk_len };
+        let chunk_len = self.chunk_len(object);
         let mut info = ObjectInfo {
             name: object.name.clone(),
             description: object.description.clone(),
@@ -131,11 +147,14 @@ impl ObjectStore {
             nuid: nuid.clone(),
             ..ObjectInfo::default()
         };
-        let stored = match self.put_chunks(&mut info, from, &mut progress).await {
+        let mut window = self.jetstream.ack_window(CHUNKS_IN_FLIGHT).await?;
+        let stored = match self.put_chunks(&mut info, from, &mut window, &mut progress).await {
             Ok(()) => self.put_info(&info).await,
             Err(error) => Err(error),
         };
         if let Err(error) = stored {
+            // In a cluster, the purge could overtake chunks that are still on their way.
+            while let Ok(Some(_)) = window.take().await {}
             // What is left of a failed attempt is garbage that nobody refers to.
             self.purge_chunks(&nuid).await.ok();
             return Err(error);
@@ -156,12 +175,12 @@ impl ObjectStore {
         &self,
         info: &mut ObjectInfo,
         from: &mut (impl AsyncRead + Unpin),
+        window: &mut AckWindow,
         progress: &mut impl FnMut(u64),
     ) -> Result<(), Error> {
         let chunk_len = u64::from(info.options.as_ref().map_or(CHUNK_LEN_DEFAULT, |options| options.max_chunk_size));
         let subject = chunk_subject(&self.name, &info.nuid);
         let mut digest = Sha256::new();
-        let mut window = self.jetstream.ack_window(CHUNKS_IN_FLIGHT).await?;
         loop {
             let mut chunk = Vec::new();
             let read = (&mut *from).take(chunk_len).read_to_end(&mut chunk).await;
@@ -172,7 +191,9 @@ impl ObjectStore {
             digest.update(&chunk);
             info.size = info.size.saturating_add(len as u64);
             info.chunks = info.chunks.saturating_add(1);
-            window.publish(&subject, None, Bytes::from(chunk)).await?;
+            if let Some(earlier) = window.publish(&subject, None, Bytes::from(chunk)).await? {
+                earlier.ack?;
+            }
             progress(len as u64);
         }
         window.finish().await?;

@@ -10,7 +10,7 @@ use async_nats::ServerAddr;
 use data_encoding::BASE64URL_NOPAD;
 use rustls::pki_types::ServerName;
 use serde_json::{Value, json};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
@@ -93,6 +93,32 @@ impl RawDialer {
             }
         }
         Err(failure)
+    }
+
+    /// Connects, and returns the `max_payload` of this login if it differs from the server's.
+    ///
+    /// Servers announce the limit of an account or user in a second `INFO`, after the first `PONG`. The client library ignores it.
+    ///
+    /// # Errors
+    /// The connection fails, or the server does not respond in time.
+    pub async fn payload_max(&mut self) -> io::Result<Option<usize>> {
+        let mut stream = self.dial().await?;
+        let asked = async {
+            stream.write_all(b"PING\r\nPING\r\n").await?;
+            stream.flush().await?;
+            let mut lines = BufReader::new(stream.take(INFO_LEN_MAX as u64)).lines();
+            let (mut payload_max, mut pongs) = (None, 0);
+            while pongs < 2 {
+                let line = lines.next_line().await?.ok_or(io::ErrorKind::UnexpectedEof)?;
+                pongs += usize::from(line == "PONG");
+                if let Some(info) = line.strip_prefix("INFO").and_then(|json| serde_json::from_str::<Value>(json).ok())
+                {
+                    payload_max = info["max_payload"].as_u64().and_then(|max| usize::try_from(max).ok());
+                }
+            }
+            Ok(payload_max)
+        };
+        tokio::time::timeout(self.timeout, asked).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
     }
 
     async fn dial_one(&mut self, address: &ServerAddr, name: &str) -> io::Result<Box<dyn RawStream>> {

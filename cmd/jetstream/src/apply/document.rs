@@ -31,6 +31,8 @@ pub(super) struct WantedStream {
     pub(super) kind: &'static str,
     /// Its settings, by their names in the API.
     pub(super) settings: Map<String, Value>,
+    /// The settings that make a new stream a bucket. Unless they are named, an existing one keeps its own.
+    pub(super) defaults: Map<String, Value>,
     /// Its consumers; `None` if they are not the file's business.
     pub(super) consumers: Option<Vec<Map<String, Value>>>,
 }
@@ -61,6 +63,21 @@ struct Bucket {
     #[serde(default)]
     metadata: std::collections::BTreeMap<String, String>,
 }
+
+/// The settings of its stream that each setting of a bucket decides.
+const STREAM_SETTINGS: [(&str, &[&str]); 11] = [
+    ("bucket", &["name"]),
+    ("description", &["description"]),
+    ("history", &["max_msgs_per_subject"]),
+    ("ttl", &["max_age", "duplicate_window"]),
+    ("marker_ttl", &["subject_delete_marker_ttl"]),
+    ("max_bucket_size", &["max_bytes"]),
+    ("max_value_size", &["max_msg_size"]),
+    ("storage", &["storage"]),
+    ("replicas", &["num_replicas"]),
+    ("compress", &["compression"]),
+    ("metadata", &["metadata"]),
+];
 
 impl Document {
     /// Reads a file.
@@ -106,7 +123,7 @@ impl Document {
                     return Err(format!("a consumer of {name} has no name"));
                 }
             }
-            document.streams.push(WantedStream { kind: "stream", settings, consumers });
+            document.streams.push(WantedStream { kind: "stream", settings, defaults: Map::new(), consumers });
         }
         for bucket in kv.unwrap_or_default() {
             document.streams.push(key_value(bucket)?);
@@ -151,8 +168,8 @@ fn check_fields<T: serde::de::DeserializeOwned + Default>(
         .map_err(|problem| format!("{name}: {problem}"))
 }
 
-fn bucket_of(fields: Map<String, Value>) -> Result<(BucketName, Bucket), String> {
-    let bucket: Bucket = serde_json::from_value(Value::Object(fields)).map_err(|error| format!("bucket: {error}"))?;
+fn bucket_of(fields: &Map<String, Value>) -> Result<(BucketName, Bucket), String> {
+    let bucket = Bucket::deserialize(fields).map_err(|error| format!("bucket: {error}"))?;
     let name = BucketName::new(&bucket.bucket).map_err(|error| error.to_string())?;
     Ok((name, bucket))
 }
@@ -162,7 +179,7 @@ fn span(nanos: Option<i64>) -> Option<Duration> {
 }
 
 fn key_value(fields: Map<String, Value>) -> Result<WantedStream, String> {
-    let (name, bucket) = bucket_of(fields)?;
+    let (name, bucket) = bucket_of(&fields)?;
     let config = BucketConfig {
         description: bucket.description,
         history: bucket.history.unwrap_or(1),
@@ -176,11 +193,14 @@ fn key_value(fields: Map<String, Value>) -> Result<WantedStream, String> {
         metadata: bucket.metadata,
         ..BucketConfig::default()
     };
-    wanted("kv", &config.to_stream(&name).map_err(|error| error.to_string())?)
+    wanted("kv", &config.to_stream(&name).map_err(|error| error.to_string())?, &fields)
 }
 
 fn object_store(fields: Map<String, Value>) -> Result<WantedStream, String> {
-    let (name, bucket) = bucket_of(fields)?;
+    let (name, bucket) = bucket_of(&fields)?;
+    if let Some(other) = ["history", "marker_ttl", "max_value_size"].into_iter().find(|key| fields.contains_key(*key)) {
+        return Err(format!("{}: object stores have no setting {other:?}", bucket.bucket));
+    }
     let config = ObjectStoreConfig {
         description: bucket.description,
         ttl: span(bucket.ttl),
@@ -191,28 +211,22 @@ fn object_store(fields: Map<String, Value>) -> Result<WantedStream, String> {
         metadata: bucket.metadata,
         ..ObjectStoreConfig::default()
     };
-    wanted("object-store", &config.to_stream(&name))
+    wanted("object-store", &config.to_stream(&name), &fields)
 }
 
-fn wanted(kind: &'static str, config: &jetstream_api::StreamConfig) -> Result<WantedStream, String> {
-    match serde_json::to_value(config).map_err(|error| error.to_string())? {
-        Value::Object(mut settings) => {
-            // Zero means the server's own value here, which is another number once the stream is there.
-            settings.retain(|name, value| {
-                !(is_zero(value)
-                    && ["duplicate_window", "max_msgs", "max_consumers", "max_msg_size", "max_msgs_per_subject"]
-                        .contains(&name.as_str()))
-            });
-            Ok(WantedStream { kind, settings, consumers: None })
-        }
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => {
-            Err("a configuration must be a map".to_owned())
-        }
-    }
-}
-
-fn is_zero(value: &Value) -> bool {
-    value.as_i64() == Some(0)
+/// Takes the stream of a bucket, and the `fields` that the file has for it.
+fn wanted(
+    kind: &'static str,
+    config: &jetstream_api::StreamConfig,
+    fields: &Map<String, Value>,
+) -> Result<WantedStream, String> {
+    let Ok(Value::Object(defaults)) = serde_json::to_value(config) else {
+        return Err("a configuration must be a map".to_owned());
+    };
+    let named = STREAM_SETTINGS.iter().filter(|(field, _)| fields.contains_key(*field)).flat_map(|(_, names)| *names);
+    // Empty settings are not serialised, and null resets them.
+    let settings = named.map(|name| ((*name).to_owned(), defaults.get(*name).cloned().unwrap_or_default())).collect();
+    Ok(WantedStream { kind, settings, defaults, consumers: None })
 }
 
 #[cfg(test)]
@@ -240,6 +254,7 @@ mod tests {
             json!({"streams": [{"name": "S", "max_ages": 1}]}),
             json!({"streams": [{"name": "S", "consumers": [{"ack_policy": "none"}]}]}),
             json!({"kv": [{"bucket": "a b"}]}),
+            json!({"object_stores": [{"bucket": "O", "history": 5}]}),
             json!({"streams": [{"name": "S", "max_age": "soon"}]}),
         ] {
             assert!(Document::of(&mut wrong.clone()).is_err(), "{}", wrong.take());

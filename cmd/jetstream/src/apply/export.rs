@@ -1,6 +1,6 @@
 //! `nats-rs export-config`.
 
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
 use serde_json::{Map, Value, json};
@@ -34,7 +34,19 @@ impl View for Described {
 /// Describes what is there.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
-    let mut streams = jetstream.streams("").await?.items;
+    let listed = jetstream.streams("").await?;
+    // `apply --prune` would delete what the file lacks.
+    let is_wanted = |name: &&String| args.streams.is_empty() || args.streams.contains(name);
+    if let Some(name) = listed.missing.iter().chain(listed.offline.keys()).find(is_wanted) {
+        let text = format!("the stream {name} does not respond, so it cannot be exported");
+        return Err(CommandError::message(CommandErrorKind::Unavailable, text).hint("name the streams to export"));
+    }
+    let mut streams = listed.items;
+    for name in &args.streams {
+        if streams.iter().all(|info| info.config.name != *name) {
+            streams.push(jetstream.stream(name).await?);
+        }
+    }
     streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
     let mut described = Vec::new();
     for mut info in streams {

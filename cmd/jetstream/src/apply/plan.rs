@@ -16,6 +16,7 @@ use serde_json::{Map, Value};
 
 use super::document::{Document, WantedStream, consumer_name};
 use crate::consumer::dead_letter_stream::{has_dead_letters, warnings};
+use crate::kv::copied_ttls;
 
 /// What is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -145,7 +146,7 @@ pub(super) async fn plan(
             return Err(CommandError::usage(format!("{name} is defined twice")));
         }
         let old = there.items.iter().find(|info| info.config.name == name).map(|info| &info.config);
-        steps.push(stream_step(wanted, &name, old)?);
+        steps.push(stream_step(wanted, &name, old, jetstream).await?);
         if let Some(consumers) = &wanted.consumers {
             steps.extend(consumer_steps(jetstream, &name, consumers, old, is_pruning).await?);
         }
@@ -189,7 +190,12 @@ pub(super) fn kind_of(stream: &str) -> &'static str {
     }
 }
 
-fn stream_step(wanted: &WantedStream, name: &str, old: Option<&StreamConfig>) -> Result<Step, CommandError> {
+async fn stream_step(
+    wanted: &WantedStream,
+    name: &str,
+    old: Option<&StreamConfig>,
+    jetstream: &JetStream,
+) -> Result<Step, CommandError> {
     let unlimited = StreamConfig {
         num_replicas: 1,
         max_consumers: -1,
@@ -200,7 +206,11 @@ fn stream_step(wanted: &WantedStream, name: &str, old: Option<&StreamConfig>) ->
         allow_direct: true,
         ..StreamConfig::default()
     };
-    let mut config: StreamConfig = over(old.unwrap_or(&unlimited), &wanted.settings, "StreamConfig")?;
+    let new: StreamConfig = over(&unlimited, &wanted.defaults, "StreamConfig")?;
+    let mut config: StreamConfig = over(old.unwrap_or(&new), &wanted.settings, "StreamConfig")?;
+    if !wanted.settings.contains_key("allow_msg_ttl") {
+        config.allow_msg_ttl |= copied_ttls::are_missing(&config, jetstream).await;
+    }
     if let Some(old) = old {
         keep_own_notes(&old.metadata, &mut config.metadata);
     }

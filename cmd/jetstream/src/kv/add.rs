@@ -1,9 +1,11 @@
 //! `nats-rs kv add`.
 
-use client::bucket_name;
+use client::{Error, bucket_name};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use jetstream_api::{ErrorCode, StreamConfig};
 
+use super::copied_ttls;
 use super::info::BucketStatus;
 use super::settings::{OriginFlags, SettingFlags};
 
@@ -22,9 +24,25 @@ pub struct Args {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let name = bucket_name(&args.bucket)?;
     let config = args.settings.new_stream(&name, &args.origin)?;
-    let (info, is_new) = invocation.jetstream().await?.create_stream(&config).await?;
-    if !is_new {
-        invocation.remark(&format!("The bucket {} already exists with the same configuration", args.bucket));
-    }
+    args.settings.remark_unused(&config, invocation);
+    let jetstream = invocation.jetstream().await?;
+    let adds_ttls = copied_ttls::are_missing(&config, &jetstream).await;
+    let wanted = StreamConfig { allow_msg_ttl: config.allow_msg_ttl || adds_ttls, ..config.clone() };
+    let info = match jetstream.create_stream(&wanted).await {
+        // Another tool or an earlier release may have made the same bucket without TTLs. Then that creation succeeds again.
+        Err(Error::Api { error }) if adds_ttls && error.is(ErrorCode::StreamNameExist) => {
+            jetstream.create_stream(&config).await?;
+            let info = jetstream.update_stream(&wanted).await?;
+            invocation.remark(&format!("The bucket {} already exists, and now allows TTLs", args.bucket));
+            info
+        }
+        created => {
+            let (info, is_new) = created?;
+            if !is_new {
+                invocation.remark(&format!("The bucket {} already exists with the same configuration", args.bucket));
+            }
+            info
+        }
+    };
     Ok(invocation.output.show(&BucketStatus::of(&args.bucket, info))?)
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::{KeyValue, KeyValueScope, bucket_name};
+use client::{KeyValue, KeyValueScope};
 use cmd_base::argument;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::CommandError;
@@ -27,7 +27,6 @@ pub struct Args {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let bucket = KeyValue::open(&jetstream, &args.bucket).await?;
-    let name = bucket_name(&args.bucket)?;
     let mut gone = bucket.entries(&[], KeyValueScope::Last, true).await?;
     gone.retain(|entry| entry.operation != Operation::Put);
     let what = format!("{} of the bucket {}", counted(gone.len() as u64, "deleted key"), args.bucket);
@@ -36,9 +35,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let now = clock::Clock::real().wall();
         for entry in &gone {
             let is_young = !args.older_than.is_zero() && now.since(entry.created) < args.older_than;
-            let filter = name.subject(&entry.key);
-            let request = PurgeRequest { filter, keep: u64::from(is_young), ..PurgeRequest::default() };
-            removed += jetstream.purge_stream(&bucket.info().config.name, &request).await?;
+            let first_kept = if is_young { entry.revision } else { entry.revision.saturating_add(1) };
+            removed += bucket.remove_before(&entry.key, first_kept).await?;
         }
     } else {
         jetstream.dry_run_purge(&bucket.info().config.name, &PurgeRequest::default()).await?;

@@ -6,6 +6,7 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use jetstream_api::StreamConfig;
 
+use super::copied_ttls;
 use super::info::BucketStatus;
 use super::settings::SettingFlags;
 
@@ -29,11 +30,13 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let info = KeyValue::open(&jetstream, &args.bucket).await?.info().clone();
     let name = bucket_name(&args.bucket)?;
     let mut wanted = info.config.clone();
-    args.settings.apply(&name, &mut wanted)?;
     if args.no_mirror && wanted.mirror.take().is_some() {
         wanted.subjects = vec![name.subject(">")];
         wanted.mirror_direct = false;
     }
+    args.settings.apply(&name, &mut wanted)?;
+    args.settings.remark_unused(&wanted, invocation);
+    wanted.allow_msg_ttl |= copied_ttls::are_missing(&wanted, &jetstream).await;
     let edit = Edit {
         name: format!("the bucket {}", args.bucket),
         old: info.config.clone(),

@@ -38,6 +38,11 @@ pub(super) struct BucketStatus {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let info = KeyValue::open(&jetstream, &args.bucket).await?.info().clone();
+    if super::copied_ttls::are_missing(&info.config, &jetstream).await {
+        let edit = cmd_base::shell::Command::new(["kv", "edit"]).name(&args.bucket);
+        invocation
+            .remark(&format!("Copied markers and keys with a TTL never expire in this bucket; to change that: {edit}"));
+    }
     Ok(invocation.output.show(&BucketStatus::of(&args.bucket, info))?)
 }
 

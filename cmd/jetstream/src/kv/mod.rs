@@ -2,6 +2,7 @@
 
 mod add;
 mod compact;
+pub(crate) mod copied_ttls;
 mod create;
 mod del;
 mod diff;

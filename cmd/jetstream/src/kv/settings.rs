@@ -1,6 +1,7 @@
 //! The settings of a bucket as flags, under the names of the official tool.
 
 use cmd_base::error::CommandError;
+use cmd_base::invocation::Invocation;
 use jetstream_api::key_value::{BucketConfig, BucketName};
 use jetstream_api::{ExternalStream, Nanos, Republish, StreamConfig, StreamSource};
 
@@ -70,10 +71,28 @@ impl SettingFlags {
                 ..StreamSource::default()
             }),
             sources: self.sources(),
-            marker_ttl: self.marker_ttl.and_then(Nanos::positive),
+            marker_ttl: None,
             metadata: self.bucket.notes(),
         };
-        config.to_stream(name).map_err(CommandError::usage_of)
+        let mut config = config.to_stream(name).map_err(CommandError::usage_of)?;
+        self.set_marker_ttl(&mut config);
+        Ok(config)
+    }
+
+    /// A mirror cannot write markers. It gets those of its origin, with their TTLs.
+    fn set_marker_ttl(&self, config: &mut StreamConfig) {
+        let Some(ttl) = self.marker_ttl else { return };
+        config.allow_msg_ttl |= !ttl.is_zero();
+        if config.mirror.is_none() {
+            config.subject_delete_marker_ttl = ttl;
+        }
+    }
+
+    /// Prints a note if `--marker-ttl` does not decide how long this bucket keeps markers.
+    pub(super) fn remark_unused(&self, config: &StreamConfig, invocation: &Invocation) {
+        if self.marker_ttl.is_some() && config.mirror.is_some() {
+            invocation.remark("A mirror keeps markers as long as its origin does; set --marker-ttl there");
+        }
     }
 
     /// Puts what the flags say over the configuration of a bucket's stream.
@@ -81,10 +100,7 @@ impl SettingFlags {
         self.bucket.apply(config);
         set(&mut config.max_msgs_per_subject, self.history.map(i64::from));
         set(&mut config.max_msg_size, self.max_value_size);
-        if let Some(ttl) = self.marker_ttl {
-            config.subject_delete_marker_ttl = ttl;
-            config.allow_msg_ttl |= !ttl.is_zero();
-        }
+        self.set_marker_ttl(config);
         if let Some(republish) = self.republish() {
             config.republish = Some(republish);
         }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use client::{NewObject, ObjectStore};
+use client::NewObject;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
@@ -11,7 +11,7 @@ use cmd_base::quantity::counted;
 use jetstream_api::object_store::ObjectInfo;
 
 use super::export::{DATA, LIST};
-use super::put::put_file;
+use super::put::{open_to_put, put_file};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -32,7 +32,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let path = args.directory.join(LIST);
     let list = read_text(&path)?;
     let jetstream = invocation.jetstream().await?;
-    let store = ObjectStore::open(&jetstream, &args.bucket).await?;
+    let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
     let present = store.list().await?;
     let mut wanted = Vec::new();
     let (mut over, mut unchanged) = (0_u64, 0_u64);

@@ -2,7 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use client::{NewObject, ObjectStore};
+use client::secret::Environment;
+use client::{JetStream, NewObject, ObjectStore, RawDialer};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -59,7 +60,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let named = args.name.clone().or_else(|| args.file.as_ref().map(|path| path.to_string_lossy().into_owned()));
     let name = clean(&named.unwrap_or_default());
     let jetstream = invocation.jetstream().await?;
-    let store = ObjectStore::open(&jetstream, &args.bucket).await?;
+    let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
     let is_there = store.object(&name).await?.is_some_and(|info| !info.deleted);
     if is_there && !args.force {
         invocation.confirm(&format!("Overwrite the object {} > {name}?", args.bucket)).await?;
@@ -73,11 +74,31 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     for header in &args.headers {
         object.headers.entry(header.name.clone()).or_default().push(header.value.clone());
     }
+    let chunk_len = store.chunk_len(&object);
+    if chunk_len < object.chunk_len {
+        invocation.remark(&format!("Using chunks of {chunk_len} bytes, the most that max_payload and the store allow"));
+    }
     let info = match &args.file {
         Some(path) => put_file(&store, &object, path, args.progress.is_wanted(), invocation).await?,
         None => put_from(&store, &object, &mut tokio::io::stdin(), 0, false, invocation).await?,
     };
     Ok(invocation.output.show(&ObjectView(info))?)
+}
+
+/// Opens a store, and finds out how large the chunks of this user may be.
+pub(super) async fn open_to_put(
+    jetstream: &JetStream,
+    bucket: &str,
+    invocation: &Invocation,
+) -> Result<ObjectStore, CommandError> {
+    let mut store = ObjectStore::open(jetstream, bucket).await?;
+    // Where no second connection is possible, as over WebSocket, only the limit of the server is known.
+    if let Ok(mut dialer) = RawDialer::new(&invocation.connection_settings()?, None, &Environment).await
+        && let Ok(Some(payload_max)) = dialer.payload_max().await
+    {
+        store.limit_payload(payload_max);
+    }
+    Ok(store)
 }
 
 /// Stores a file with progress.

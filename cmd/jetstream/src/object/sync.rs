@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use client::{NewObject, ObjectStore};
+use client::NewObject;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use jetstream_api::object_store::{ObjectInfo, parse_digest};
 use store_inspect::digest::sha256_text;
 
-use super::put::put_file;
+use super::put::{open_to_put, put_file};
 
 /// How deep folders may lie in each other.
 const DEPTH_MAX: usize = 64;
@@ -43,7 +43,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let mut files = BTreeMap::new();
     collect(&args.directory, "", 0, &mut files)?;
     let jetstream = invocation.jetstream().await?;
-    let store = ObjectStore::open(&jetstream, &args.bucket).await?;
+    let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
     let plan = plan(&files, &store.list().await?, args.prune)?;
     let (added, changed, deleted) = (plan.added.len(), plan.changed.len(), plan.deleted.len());
     let what = format!("add {added}, replace {changed} and delete {deleted} objects of the store {}", args.bucket);

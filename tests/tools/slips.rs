@@ -1,0 +1,128 @@
+//! Mistakes and limits that must not lose or delete anything silently.
+
+use serde_json::json;
+use support::{Implementation, Launch};
+
+use crate::tools::run::jetstream::JetStream;
+use crate::tools::run::tool::Tool;
+use crate::tools::run::{finish, run_as};
+
+#[test]
+fn a_blank_selector_or_target_deletes_nothing() {
+    let js = JetStream::start();
+    js.json(&["stream", "add", "S", "--subjects", "s.*"]);
+    js.publish("s.a", "x", "3");
+    let tool = Tool::with_url(&format!("nats://a:a@{}", js.server.address()));
+    assert_eq!(tool.run("context add saved --user a --password a --select", &[]).status, 0);
+    for flag in ["--subject=", "--seq=0", "--server=", "--context=", "--js-domain=", "--creds="] {
+        let run = tool.run("stream purge S --force {}", &[flag]);
+        assert!(run.status == 2 && run.stderr.contains(flag.split('=').next().expect("a name")), "{run:?}");
+    }
+    let with_blank = |variable: &str, line: &str| {
+        let mut command = tool.command(line, &[]);
+        command.env(variable, "");
+        finish(command)
+    };
+    let run = with_blank("NATS_URL", "stream purge S --force");
+    assert!(run.status == 2 && run.stderr.contains("NATS_URL is empty"), "{run:?}");
+    assert_eq!(with_blank("NATS_CONTEXT", "stream purge S --force --seq 1").status, 0, "NATS_URL names the server");
+    assert_eq!(with_blank("NATS_CREDS", "stream info S").status, 0, "it changes nothing");
+    assert_eq!(js.json(&["stream", "info", "S"])["state"]["messages"], 3);
+    assert_eq!(js.run(&["export-config", "T"]).status, 3, "an empty file would prune everything");
+}
+
+#[test]
+fn a_bucket_keeps_the_settings_that_a_file_omits() {
+    let js = JetStream::start();
+    js.json(&["kv", "add", "B", "--history", "5", "--ttl", "1h", "--marker-ttl", "1h", "--description", "old"]);
+    let file = b"kv: [{bucket: B, description: '', ttl: 2h}, {bucket: NEW}]";
+    assert_eq!(js.run_with_input(&["apply", "-f", "-", "--yes"], file).status, 0);
+    assert_eq!(js.run_with_input(&["diff", "-f", "-"], file).status, 0);
+    let bucket = js.json(&["kv", "info", "B"]);
+    let hour = 3_600_000_000_000_i64;
+    assert_eq!([&bucket["history"], &bucket["ttl"], &bucket["marker_ttl"]], [5, 2 * hour, hour]);
+    assert_eq!(bucket["stream"]["config"]["description"], json!(null));
+    js.json(&["kv", "put", "NEW", "key", "value"]);
+}
+
+#[test]
+fn a_republished_key_has_the_revision_of_its_bucket() {
+    let js = JetStream::start();
+    js.json(&["kv", "add", "B"]);
+    js.json(&["kv", "put", "B", "other", "1"]);
+    js.json(&["stream", "add", "A", "--subjects=A.>", "--republish-source=A.>", "--republish-destination=$KV.B.>"]);
+    js.publish("A.key", "value", "1");
+    js.json(&["kv", "watch", "B", "key", "--count", "1"]);
+    let entry = js.json(&["kv", "get", "B", "key"]);
+    assert_eq!((&entry["value"], &entry["revision"]), (&json!("value"), &json!(2)));
+}
+
+#[test]
+fn markers_expire_in_new_and_old_copies_of_a_bucket() {
+    let servers = [JetStream::start(), JetStream::start_ours()];
+    let state = |js: &JetStream, bucket: &str| js.json(&["stream", "info", &format!("KV_{bucket}")])["state"].clone();
+    let wait_for = |js: &JetStream, bucket: &str, field: &str, wanted: u64| {
+        let is_reached = || (state(js, bucket)[field] == wanted).then_some(()).ok_or("not yet".into());
+        support::retry(&format!("{field} of {bucket}"), is_reached).expect("it is reached");
+    };
+    for js in &servers {
+        js.json(&["kv", "add", "B", "--marker-ttl", "2s"]);
+        js.json(&["kv", "add", "MIRROR", "--mirror", "B"]);
+        js.json(&["kv", "add", "SOURCING", "--source", "B"]);
+        // Mirrors as other tools make them.
+        let plain = js.json(&["kv", "info", "MIRROR"])["stream"]["config"].to_string();
+        for name in ["KV_EDITED", "KV_ADDED", "KV_APPLIED"] {
+            let config = plain.replace("KV_MIRROR", name);
+            let made = js.run_with_input(&["stream", "add", "--config", "-", "--no-allow-msg-ttl"], config.as_bytes());
+            assert_eq!(made.status, 0, "{made:?}");
+        }
+        js.json(&["kv", "create", "B", "key", "value", "--ttl", "1s"]);
+    }
+    for js in &servers {
+        wait_for(js, "EDITED", "last_seq", 2);
+        assert!(js.run(&["kv", "info", "EDITED"]).stderr.contains("kv edit EDITED"));
+        js.json(&["kv", "edit", "EDITED"]);
+        js.json(&["kv", "add", "ADDED", "--mirror", "B"]);
+        assert_eq!(js.run(&["kv", "add", "APPLIED", "--mirror", "B", "--history", "2"]).status, 1);
+        assert_eq!(js.run_with_input(&["apply", "-f", "-", "--yes"], b"kv: [{bucket: APPLIED}]").status, 0);
+    }
+    for js in &servers {
+        for bucket in ["MIRROR", "SOURCING", "EDITED", "ADDED", "APPLIED"] {
+            wait_for(js, bucket, "messages", 0);
+        }
+        js.json(&["kv", "del", "B", "key", "--yes"]);
+        wait_for(js, "MIRROR", "last_seq", 3);
+        assert_eq!(js.json(&["kv", "compact", "MIRROR", "--older-than", "0", "--yes"])["messages"], 1);
+    }
+}
+
+#[test]
+fn chunks_fit_the_limits_of_the_server_the_account_and_the_store() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let config = format!(
+        r#"max_payload: 64KB, jetstream {{ store_dir: {:?} }}
+accounts {{ A {{ jetstream: enabled, users: [{{user: a, password: a}}] }}
+           B {{ jetstream: enabled, users: [{{user: b, password: b}}], limits {{ max_payload: 8KB }} }} }}"#,
+        folder.path()
+    );
+    let server = Launch::new(Implementation::NatsServer).config(config).start().expect("the server starts");
+    let file = folder.path().join("file");
+    std::fs::write(&file, vec![7; 200_001]).expect("written");
+    let put = |user: &str, more: &[&str]| {
+        let words = ["object", "put", "O", file.to_str().expect("text"), "--force", "-o", "json"];
+        run_as(user, &server, &[&words, more].concat())
+    };
+    let succeed = |user: &str, line: &str| {
+        let run = run_as(user, &server, &line.split(' ').collect::<Vec<_>>());
+        assert_eq!(run.status, 0, "{run:?}");
+    };
+    for (user, chunks) in [("a", 4), ("b", 25)] {
+        succeed(user, "object add O");
+        assert_eq!(put(user, &[]).json()["chunks"], chunks);
+    }
+    succeed("a", "stream edit OBJ_O --max-msg-size 10KB --max-bytes 300KB --force");
+    let refused = put("a", &["--chunk-size", "1MB"]);
+    assert!(refused.status != 0 && refused.stderr.contains("chunks of 10240 bytes"), "{refused:?}");
+    succeed("a", "object verify O");
+    assert_eq!(run_as("a", &server, &["stream", "info", "OBJ_O", "-o", "json"]).json()["state"]["messages"], 5);
+}
