@@ -25,6 +25,7 @@ mod reading;
 mod released;
 mod requests;
 mod steering;
+mod symptoms;
 mod system_user;
 mod upgrade;
 mod workers;

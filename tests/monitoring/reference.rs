@@ -1,4 +1,5 @@
-//! Generates `docs/metrics.md` from the text of `/metrics`. `UPDATE_GOLDEN=1` rewrites the page.
+//! Generates `docs/metrics.md` from the text of `/metrics`, and the table of `docs/symptoms.md`. `UPDATE_GOLDEN=1` rewrites
+//! the pages.
 //!
 //! Many metrics appear only with a feature or while they are not 0. So recorded reports that have every field supply those
 //! that come from reports, and running servers supply the rest.
@@ -7,12 +8,13 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricsSource, exposition};
-use monitor_api::{Accountz, Varz};
+use monitor_api::{Accountz, Symptom, Threshold, Varz};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use support::{Client, Cluster, Implementation, Launch, Server, retry};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md");
+const SYMPTOMS_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/symptoms.md");
 
 /// The text before this line is written by hand.
 const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";
@@ -135,6 +137,7 @@ fn damaged_server() -> Server {
     block[at] ^= 1;
     fs::write(path, block).unwrap();
     server.restart().unwrap();
+    Client::connect_with(server.address(), "").unwrap().request("nobody", &[], b"").unwrap();
     server
 }
 
@@ -182,16 +185,40 @@ fn the_metrics_reference_is_current() {
     add_running(&mut metrics, &damaged_server(), "natsrs_stream_lost_messages");
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     add_running(&mut metrics, cluster.server(0), "natsrs_replica_lag_bytes");
+    check_page(PAGE, &sections(&metrics));
+}
 
-    let page = fs::read_to_string(PAGE).unwrap();
+fn check_page(path: &str, generated: &str) {
+    let page = fs::read_to_string(path).unwrap();
     let (head, _) = page.split_once(MARKER).expect("the page has the marker");
-    let current = format!("{head}{MARKER}{}", sections(&metrics));
+    let current = format!("{head}{MARKER}{generated}");
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        fs::write(PAGE, &current).unwrap();
+        fs::write(path, &current).unwrap();
     } else {
         let missing: Vec<_> = current.lines().filter(|line| !page.contains(line)).collect();
-        assert!(page == current, "the metrics reference is not current; it lacks {missing:#?}. {MARKER}");
+        assert!(page == current, "{path} is not current; it lacks {missing:#?}. {MARKER}");
     }
+}
+
+#[test]
+fn the_symptoms_reference_is_current() {
+    let cell = |threshold: Option<Threshold>| {
+        let Some(Threshold { count, seconds, peak, age_max }) = threshold else { return String::new() };
+        let seconds = if seconds > 0 { format!(" in {seconds} s") } else { String::new() };
+        let peak = if peak > 0 { format!(", {peak}/s") } else { String::new() };
+        format!("{count}{seconds}{peak}; {} s", age_max.as_secs())
+    };
+    let mut table = "\n| Reason | Notice | Warning | What happens |\n|---|---|---|---|\n".to_owned();
+    for report in Symptom::ALL.iter().map(|symptom| symptom.report(Vec::new())) {
+        table += &format!(
+            "| `{}` | {} | {} | {} |\n",
+            report.reason,
+            cell(report.notice),
+            cell(report.warning),
+            report.summary
+        );
+    }
+    check_page(SYMPTOMS_PAGE, &table);
 }
 
 #[test]

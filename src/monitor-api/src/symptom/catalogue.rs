@@ -15,6 +15,11 @@ const fn times(count: u64) -> Option<Threshold> {
     Some(Threshold { count, seconds: 0, peak: 0, age_max: Duration::from_mins(5) })
 }
 
+/// For what several servers count of one event: one of them has seen it in so many seconds.
+const fn occasions(seconds: u64) -> Option<Threshold> {
+    Some(Threshold { count: seconds, seconds, peak: 0, age_max: Duration::from_mins(5) })
+}
+
 /// For what a restart or an election also causes for a moment: it has occurred in so many seconds, and has not stopped.
 const fn lasting(count: u64, seconds: u64) -> Option<Threshold> {
     Some(Threshold { count, seconds, peak: 0, age_max: Duration::from_secs(10) })
@@ -212,16 +217,16 @@ catalogue! {
         "Compare the credentials, names and tls blocks of both servers. Their logs have the details.";
     LinkLost = "link_lost", NEVER, NEVER, Routes,
         "route, gateway or leafnode connections end, as in a restart", "";
-    RouteFlaps = "route_flaps", NEVER, times(2), Routes,
+    RouteFlaps = "route_flaps", NEVER, occasions(2), Routes,
         "a route flaps: it is lost again and again while both servers run",
         "Messages are lost each time. Check the network, proxies and firewalls between the servers, and their load.";
-    GatewayFlaps = "gateway_flaps", NEVER, times(2), Gateways,
+    GatewayFlaps = "gateway_flaps", NEVER, occasions(2), Gateways,
         "a gateway connection flaps: it is lost again and again while both servers run",
         "Messages are lost each time. Check the network, proxies and firewalls between the clusters, and their load.";
-    LeafnodeFlaps = "leafnode_flaps", NEVER, times(2), Leafnodes,
+    LeafnodeFlaps = "leafnode_flaps", NEVER, occasions(2), Leafnodes,
         "a leafnode connection flaps: it is lost again and again while both servers run",
         "Messages are lost each time. Check the network and the idle timeouts of proxies, and the logs of both servers.";
-    ServerRestarts = "server_restarts", times(3), NEVER, Servers,
+    ServerRestarts = "server_restarts", occasions(3), NEVER, Servers,
         "a server restarts again and again",
         "Unless that is intended, check its log, its memory limit and its liveness probe.";
     SlowLink = "slow_link", NEVER, times(1), Routes,
@@ -232,7 +237,7 @@ catalogue! {
         "Check the permissions and limits of the leafnode's user or of the cluster. The logs of both servers have the details.";
     Withheld = "withheld", NEVER, times(1), Log,
         "responses, deliveries or republished messages are withheld from servers that could execute them as requests",
-        "Use reply, deliver and republish subjects outside of $JS and $SYS. The log has the subject in a line with \"Withheld\".";
+        "If they are ordinary messages, change their subject or upgrade the other server. The log has the subject in a line with \"Withheld\".";
 
     // Publishes to streams.
     StorageExhausted = "storage_exhausted", NEVER, times(1), Storage,
@@ -259,12 +264,11 @@ catalogue! {
         "a mirror or source has gone back, because its origin was created again or has lost messages",
         "Check the origin. The copy may have messages that the origin no longer has, or some twice.";
 
-    // Consumers.
+    // Consumers. `doctor` judges each of them by its own history.
     Redelivered = "redelivered", NEVER, NEVER, Consumers,
         "messages are delivered again", "";
-    DeliveriesExhausted = "deliveries_exhausted", times(1), times(10), Consumers,
-        "consumers give up messages after max_deliver attempts",
-        "Find why the workers fail on them. Dead letters keep such messages.";
+    DeliveriesExhausted = "deliveries_exhausted", NEVER, NEVER, Consumers,
+        "messages have had max_deliver deliveries", "";
 
     // The JetStream API.
     ApiLimit = "api_limit", times(1), times(3), Account,
