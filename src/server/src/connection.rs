@@ -214,7 +214,7 @@ impl Driver {
             if let Some(reason) = self.handle_outputs().await {
                 return reason;
             }
-            let ended = if let Some(wait) = self.session.rate_wait().copied() {
+            let ended = if let Some(&wait) = self.session.rate_wait() {
                 Box::pin(self.wait_for_rate(wait)).await
             } else {
                 self.set_timer();
@@ -297,7 +297,7 @@ impl Driver {
 
     pub(crate) fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         let mut scratch = self.context.scratch.borrow_mut();
-        let mut buffer = ReadBuf::new(&mut scratch[READ_START..][..self.read_bytes]);
+        let mut buffer = ReadBuf::new(&mut scratch[READ_START..READ_START + self.read_bytes]);
         ready!(Pin::new(&mut self.reader).poll_read(context, &mut buffer))?;
         let count = buffer.filled().len();
         self.has_hung_up = count == 0;

@@ -47,7 +47,7 @@ impl Driver {
         let mut ended = (reason != ClosedReason::WriteError).then_some(reason);
         let mut until = Instant::now() + LINGER_MAX;
         loop {
-            if let Some(wait) = self.session.rate_wait().copied() {
+            if let Some(&wait) = self.session.rate_wait() {
                 let failed = self.wait_for_rate(wait).await.filter(|reason| *reason != ClosedReason::WriteError);
                 // After a failed write, nothing else looks at the commands.
                 self.with_batch(Session::handle_mail);
@@ -76,8 +76,8 @@ impl Driver {
     }
 
     /// Logs that a connection ends with messages that have not been published.
-    pub(crate) fn report_held_input(&mut self, reason: ClosedReason) {
-        if let Some(wait) = self.session.rate_wait().copied() {
+    pub(crate) fn report_held_input(&self, reason: ClosedReason) {
+        if let Some(&wait) = self.session.rate_wait() {
             let detail = || format!("{reason}, while it waited for {wait}");
             self.connection.record(monitor_api::Symptom::ThrottledInputDropped, self.now(), detail);
             self.log(&LogLine::Warning(format!(

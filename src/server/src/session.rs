@@ -9,7 +9,6 @@ use data_encoding::BASE64URL_NOPAD;
 use mqtt::MqttSession;
 use server_core::{
     Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, RateWait, SessionOutput,
-    Throttle,
 };
 use server_links::{Compressor, PeerSession, PeerSetup};
 
@@ -142,24 +141,24 @@ impl Session {
         }
     }
 
+    /// While there is one, the session is given no bytes.
     #[inline]
-    fn throttle(&mut self) -> Option<&mut Throttle> {
+    pub(crate) fn rate_wait(&self) -> Option<&RateWait> {
         match self {
-            Self::Client(client) => Some(&mut client.throttle),
-            Self::Mqtt(mqtt) => Some(mqtt.throttle()),
-            Self::Peer(peer) => Some(&mut peer.throttle),
+            Self::Client(client) => client.throttle.wait(),
+            Self::Mqtt(mqtt) => mqtt.rate_wait(),
+            Self::Peer(peer) => peer.throttle.wait(),
             Self::Upgrade(_) => None,
         }
     }
 
-    /// While there is one, the session is given no bytes.
-    #[inline]
-    pub(crate) fn rate_wait(&mut self) -> Option<&RateWait> {
-        self.throttle()?.wait()
-    }
-
     pub(crate) fn end_rate_wait(&mut self, now: Moment) -> bool {
-        self.throttle().is_some_and(|throttle| throttle.end_wait(now))
+        match self {
+            Self::Client(client) => client.throttle.end_wait(now),
+            Self::Mqtt(mqtt) => mqtt.end_rate_wait(now),
+            Self::Peer(peer) => peer.throttle.end_wait(now),
+            Self::Upgrade(_) => false,
+        }
     }
 
     #[inline]

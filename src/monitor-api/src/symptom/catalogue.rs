@@ -145,6 +145,9 @@ catalogue! {
     ProtocolViolation = "protocol_violation", NEVER, times(5), ClosedConnections,
         "clients are cut off: they violate the protocol",
         "Check their library, and their subjects for spaces. The log has the details.";
+    RateLimited = "rate_limited", times(1), NEVER, Connections,
+        "clients are slowed: they publish above a rate limit",
+        "If that is not intended, raise msgs_per_second or bytes_per_second in the limits of the user or account.";
     ThrottledInputDropped = "throttled_input_dropped", times(1), NEVER, ClosedConnections,
         "connections end while they wait for a rate limit, and their waiting messages are dropped",
         "Let these clients flush before they exit, or raise the rate in the limits of the user or account.";

@@ -14,7 +14,7 @@ use account::{Decision, PeerIdentity};
 use clock::{Moment, Now};
 use monitor_api::{Symptom, without_quoted};
 use protocol::ClosedReason;
-use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, Throttle, wire_trace};
+use server_core::{Batch, ClientSession, Connection, LogLine, RateWait, SessionOutput, SubscriptionRef, wire_trace};
 
 use crate::codec::{self, Packet, Reason, Version, encode};
 use crate::service::Mqtt;
@@ -124,10 +124,14 @@ impl MqttSession {
             }
     }
 
-    /// As [`ClientSession::throttle`].
+    /// The shell treats it like a wait of [`ClientSession::throttle`].
     #[inline]
-    pub fn throttle(&mut self) -> &mut Throttle {
-        &mut self.client.throttle
+    pub fn rate_wait(&self) -> Option<&RateWait> {
+        self.client.throttle.wait()
+    }
+
+    pub fn end_rate_wait(&mut self, now: Moment) -> bool {
+        self.client.throttle.end_wait(now)
     }
 
     /// Whether the client has no account yet.

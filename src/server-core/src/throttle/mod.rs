@@ -19,6 +19,7 @@ use std::time::Duration;
 
 use account::{LimitedUser, Rates};
 use clock::Moment;
+use monitor_api::Symptom;
 use parking_lot::Mutex;
 use protocol::{ClosedReason, ServerError};
 
@@ -72,6 +73,12 @@ pub struct RateWait {
     owner: &'static str,
     setting: &'static str,
     rate: NonZeroU64,
+}
+
+impl RateWait {
+    fn record(&self, connection: &Connection, now: Moment) {
+        connection.record(Symptom::RateLimited, now, || format!("it waits for {self}"));
+    }
 }
 
 impl fmt::Display for RateWait {
@@ -163,7 +170,10 @@ impl Throttle {
 
     #[inline]
     pub fn wait(&self) -> Option<&RateWait> {
-        self.0.as_ref()?.wait.as_ref()
+        match &self.0 {
+            Some(limited) => limited.wait.as_ref(),
+            None => None,
+        }
     }
 
     /// Counts the time that has been waited, and returns whether the wait has ended now.
@@ -175,6 +185,8 @@ impl Throttle {
         limited.account.throttle.waited_nanos.fetch_add(nanos, Ordering::Relaxed);
         wait.since = now;
         if now < wait.until {
+            // A long wait must not become old news.
+            wait.record(&limited.connection, now);
             return false;
         }
         limited.wait = None;
@@ -213,7 +225,9 @@ impl Limited {
             self.turn_left = left;
             return true;
         }
-        self.wait = Some(RateWait { until, since: now, owner, setting, rate });
+        let wait = RateWait { until, since: now, owner, setting, rate };
+        wait.record(&self.connection, now);
+        self.wait = Some(wait);
         self.reserved = Some(size);
         self.turn_left = TURN.saturating_sub(cost);
         self.connection.counters.is_rate_limited.store(true, Ordering::Relaxed);
@@ -243,6 +257,7 @@ impl Limited {
         let excess = users.take_excess(&new.id, new.limits.connections_max.unwrap_or(u64::MAX));
         drop(users);
         for connection in excess.iter().filter_map(|place| place.connection.upgrade()) {
+            connection.record_end(Symptom::UserMaxConnections, now, || "its limit has been lowered".to_owned());
             connection.send(ConnectionCommand::Refuse(
                 ServerError::MaximumAccountConnectionsExceeded,
                 ClosedReason::MaxAccountConnectionsExceeded,

@@ -350,12 +350,14 @@ impl PeerSession {
                 // First, so that a leafnode at its limit still replaces its own stale connection, for its next attempt.
                 leafnode.handle_connect(wire, batch, connect, grant)?;
                 let Some(allowance) = self.login.allowance(wire) else { return Ok(()) };
-                self.throttle.log_in(&wire.connection, allowance, batch.now.mono).map_err(|refusal| Failure {
-                    logged: refusal.to_string(),
-                    ..Failure::sent(
-                        ClosedReason::MaxAccountConnectionsExceeded,
-                        ServerError::MaximumAccountConnectionsExceeded,
-                    )
+                self.throttle.log_in(&wire.connection, allowance, batch.now.mono).map_err(|refusal| {
+                    let symptom = monitor_api::Symptom::UserMaxConnections;
+                    wire.connection.record_end(symptom, batch.now.mono, || refusal.to_string());
+                    let error = ServerError::MaximumAccountConnectionsExceeded;
+                    Failure {
+                        logged: refusal.to_string(),
+                        ..Failure::sent(ClosedReason::MaxAccountConnectionsExceeded, error)
+                    }
                 })
             }
             Role::ReplicationLink(_) => Ok(()),
