@@ -144,7 +144,10 @@ impl ClientSession {
         if self.throttle.wait().is_some() {
             return;
         }
-        let rtt_due = self.timers.ping_sent.is_none_or(|sent| now.since(sent) > RTT_INTERVAL);
+        // A slowed client may have closed long before its bytes are read. A PING would then reset the connection, and its
+        // system would discard the rest.
+        let was_slowed = self.connection.counters.rate_wait.load(Ordering::Relaxed) > 0;
+        let rtt_due = !was_slowed && self.timers.ping_sent.is_none_or(|sent| now.since(sent) > RTT_INTERVAL);
         if self.is_translated || (now.since(self.timers.last_input) < interval && !rtt_due) {
             return;
         }
