@@ -2,7 +2,7 @@
 //!
 //! The unit tests of `Throttle` check accuracy and fairness in virtual time; a long run measures them here.
 
-use std::io::Write;
+use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -120,8 +120,10 @@ fn no_protocol_exceeds_its_rate_or_loses_a_message() -> Result<()> {
     socket.info()?;
     let stream = Stream::Plain(socket.stream().unwrap().socket().try_clone().unwrap());
     let Stream::Tls(mut tls) = stream.into_tls(&authority.client(None)?, "localhost")? else { panic!("it has TLS") };
+    tls.write_all(&[connect_line("tls"), b"PING\r\n".to_vec()].concat()).unwrap();
+    assert!(BufReader::new(&mut tls).lines().any(|line| line.unwrap() == "PONG"));
     // The end of TLS arrives together with the last messages.
-    tls.conn.writer().write_all(&all("tls")).unwrap();
+    tls.conn.writer().write_all(&messages("tls")).unwrap();
     tls.conn.send_close_notify();
     tls.flush().unwrap();
     let mut framed = Peer::over(Stream::connect(websocket)?.into_websocket("/", OFFERS_DEFLATE)?, websocket);
@@ -133,7 +135,7 @@ fn no_protocol_exceeds_its_rate_or_loses_a_message() -> Result<()> {
 
     let mut counts = [0; NAMES.len()];
     while counts != [COUNT; NAMES.len()] {
-        let message = reader.next_message()?;
+        let message = reader.next_message().unwrap_or_else(|error| panic!("{error} after {counts:?}"));
         let sender = sids.iter().position(|sid| *sid == message.sid).unwrap();
         assert_eq!(message.payload, format!("{:020}", counts[sender]).as_bytes(), "{}", NAMES[sender]);
         counts[sender] += 1;

@@ -158,7 +158,7 @@ fn add_rate_limited(metrics: &mut Metrics) {
     let config = "http: 127.0.0.1:@HTTP_PORT@\nauthorization { users: [{ user: u, password: u, limits { msgs_per_second: 2 } }] }";
     let server = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
     let mut client = Client::connect(server.address(), "u").unwrap();
-    client.send("PUB a 0\r\n\r\n".repeat(1000)).unwrap();
+    client.peer().send("PUB a 0\r\n\r\n".repeat(1000)).unwrap();
     add_running(metrics, &server, "natsrs_rate_limited_connections");
     add_running(metrics, &server, "natsrs_rate_wait_seconds");
 }
