@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_meta::ClusterMetadata;
-use raft_group::{Incarnation, ServerId, StreamId};
+use raft_group::{Incarnation, ServerId, ServerState, StreamId};
 
 /// The pause after moves, in which their elections end.
 const MOVE_PAUSE: Duration = Duration::from_millis(250);
@@ -32,15 +32,25 @@ pub struct Balancer {
 /// A server as this one knows it from its server heartbeats.
 #[derive(Clone, Copy, Debug)]
 pub struct KnownServer<'a> {
-    pub id: ServerId,
-    /// Its name, which a new disk does not change.
-    pub name: &'a str,
-    /// Its process.
-    pub incarnation: Incarnation,
+    id: ServerId,
+    /// A new disk does not change it.
+    name: &'a str,
+    incarnation: Incarnation,
     /// Whether it is live, and does not avoid leadership.
-    pub is_willing: bool,
-    /// Whether an operator drains it.
-    pub is_draining: bool,
+    is_willing: bool,
+    is_draining: bool,
+}
+
+impl<'a> KnownServer<'a> {
+    pub fn of(state: &'a ServerState, is_live: bool) -> Self {
+        Self {
+            id: state.id,
+            name: &state.name,
+            incarnation: state.incarnation,
+            is_willing: is_live && !state.avoids_leadership,
+            is_draining: state.is_draining,
+        }
+    }
 }
 
 /// A replicated stream that has a leader.

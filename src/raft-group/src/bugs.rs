@@ -43,6 +43,9 @@ pub enum Bug {
     RedeliversBeforeCommit,
     ConsumersNotKept,
     FailedOpenForgetsLogs,
+    HangingLeaderKeepsClaims,
+    ClockJumpFollowed,
+    OldImageTrusted,
 }
 
 impl Bug {

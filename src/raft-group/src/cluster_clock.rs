@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use clock::{Moment, Now, Timestamp};
 
+use crate::bugs::Bug;
 use crate::health_monitor::CLOCK_OFFSET_MAX;
 
 /// A change by no more is not a jump: time servers adjust clocks in small steps, and reading both clocks takes time.
@@ -44,7 +45,7 @@ fn distance(one: Timestamp, other: Timestamp) -> Duration {
 
 /// Decides which origin a server trusts.
 #[derive(Clone, Debug)]
-pub struct ClusterClock {
+pub(crate) struct ClusterClock {
     trusted: ClockOrigin,
     /// Whether most servers have agreed with it. A clock that was wrong before the start shows no jump.
     is_compared: bool,
@@ -54,22 +55,28 @@ pub struct ClusterClock {
 
 impl ClusterClock {
     /// Trusts the wall clock as it is at the start.
-    pub fn new(now: Now) -> Self {
+    pub(crate) fn new(now: Now) -> Self {
         Self { trusted: ClockOrigin::of(now), is_compared: false, alone_since: None }
     }
 
-    /// Takes the system's clocks, and the origins of the other live servers' system clocks. Returns the origin to trust.
-    pub fn review(&mut self, now: Now, others: &[ClockOrigin]) -> ClockOrigin {
-        let (own, trusted) = (ClockOrigin::of(now), self.trusted);
+    pub(crate) fn trusted(&self) -> ClockOrigin {
+        self.trusted
+    }
+
+    /// Takes the system's clocks, and the origins of the other live servers' system clocks.
+    pub(crate) fn review(&mut self, now: Now, others: &[ClockOrigin]) {
+        let own = ClockOrigin::of(now);
+        let trusted = self.trusted;
         let is_majority = |count: usize| count * 2 > others.len() + 1;
         let has_jumped = own.distance(trusted) > STEP_MAX;
         self.alone_since = (has_jumped && others.is_empty()).then(|| self.alone_since.unwrap_or(now.mono));
         let confirming = others.iter().filter(|other| other.distance(own) < other.distance(trusted)).count();
-        if !has_jumped || (confirming > 0 && is_majority(confirming + 1)) {
+        if !has_jumped || (confirming > 0 && is_majority(confirming + 1)) || Bug::ClockJumpFollowed.is_on() {
             self.trusted = own;
         } else if self.alone_since.is_some_and(|since| now.mono >= since + ALONE_WAIT) {
             (self.trusted, self.is_compared) = (own, false);
         }
+        // A clock that was wrong at the start shows no jump, so it is compared once with the median of all.
         if !self.is_compared && others.len() > 1 {
             let mut all = [others, &[own]].concat();
             all.sort_unstable();
@@ -79,7 +86,6 @@ impl ClusterClock {
                 self.trusted = median;
             }
         }
-        self.trusted
     }
 }
 
@@ -95,14 +101,15 @@ mod tests {
 
     fn time(clock: &mut ClusterClock, now: Now, errors: &[i64]) -> Now {
         let others = Vec::from_iter(errors.iter().map(|error| ClockOrigin::of(at(0, *error))));
-        clock.review(now, &others).correct(now)
+        clock.review(now, &others);
+        clock.trusted().correct(now)
     }
 
     #[test]
     fn a_jump_counts_only_if_most_servers_confirm_it() {
         for error in [3600, -3600, 5] {
             let clock = &mut ClusterClock::new(at(0, 0));
-            assert_eq!(clock.review(at(0, 0), &[]).correct(at(1, error)), at(1, 0), "also before the next review");
+            assert_eq!(clock.trusted().correct(at(1, error)), at(1, 0), "also before the next review");
             for others in [&[0, 0][..], &[0], &[], &[0, 0, error], &[0, 0, 0, error]] {
                 assert_eq!(time(clock, at(2, error), others), at(2, 0));
             }

@@ -91,7 +91,7 @@ impl DiskSpace {
 /// Detects health problems from measurements. Each problem has a hysteresis, so that leaderships do not move back and
 /// forth.
 #[derive(Clone, Debug, Default)]
-pub struct HealthMonitor {
+pub(crate) struct HealthMonitor {
     /// The reserve, while less than that is free.
     lacking_reserve: Option<u64>,
     lacks_inodes: bool,
@@ -104,20 +104,20 @@ pub struct HealthMonitor {
 
 impl HealthMonitor {
     /// Takes the free space.
-    pub fn handle_space(&mut self, space: DiskSpace) {
+    pub(crate) fn handle_space(&mut self, space: DiskSpace) {
         let reserve = space.reserve_bytes();
         let needed = if self.lacking_reserve.is_some() { reserve + reserve / 4 } else { reserve };
         self.lacking_reserve = (space.free_bytes < needed).then_some(reserve);
     }
 
     /// Takes how many more files can be created; `None` if the file system has no such limit.
-    pub fn handle_inodes(&mut self, free: Option<u64>) {
+    pub(crate) fn handle_inodes(&mut self, free: Option<u64>) {
         let needed = if self.lacks_inodes { 2 * INODES_MIN } else { INODES_MIN };
         self.lacks_inodes = free.is_some_and(|free| free < needed);
     }
 
     /// Takes the last sync, or the one under way, of each other live server; zero if it is idle. It precedes [`Self::handle_period`].
-    pub fn handle_other_syncs(&mut self, now: Moment, mut syncs: Vec<Duration>) {
+    pub(crate) fn handle_other_syncs(&mut self, now: Moment, mut syncs: Vec<Duration>) {
         syncs.retain(|sync| !sync.is_zero());
         // It takes two faster servers to replace one of three replicas.
         syncs.sort_unstable();
@@ -128,12 +128,12 @@ impl HealthMonitor {
     }
 
     /// Whether a disk that takes this long is slow, compared with those of the other servers.
-    pub fn is_slow(&self, sync: Duration) -> bool {
+    pub(crate) fn is_slow(&self, sync: Duration) -> bool {
         sync > self.others_sync.0.saturating_mul(SLOWER_MIN).clamp(SYNC_MAX, COMMON_STALL_MAX)
     }
 
     /// Takes the longest sync since the last call, and by how many nanoseconds the clocks of live servers are ahead.
-    pub fn handle_period(&mut self, now: Moment, longest_sync: Duration, clock_offsets: &[i64]) {
+    pub(crate) fn handle_period(&mut self, now: Moment, longest_sync: Duration, clock_offsets: &[i64]) {
         self.now = now;
         if self.is_slow(longest_sync) {
             self.slow_until = Some(now + SLOW_PERIOD);
@@ -146,7 +146,7 @@ impl HealthMonitor {
     }
 
     /// Returns the worst problem.
-    pub fn health_problem(&self) -> Option<HealthProblem> {
+    pub(crate) fn health_problem(&self) -> Option<HealthProblem> {
         if let Some(reserve) = self.lacking_reserve {
             Some(HealthProblem::DiskFull { reserve_mib: reserve / MIB })
         } else if self.lacks_inodes {
@@ -159,7 +159,7 @@ impl HealthMonitor {
     }
 
     /// Returns whether this server should lead groups.
-    pub fn eligibility(&self) -> LeaderEligibility {
+    pub(crate) fn eligibility(&self) -> LeaderEligibility {
         LeaderEligibility {
             avoids_leadership: self.health_problem().is_some(),
             lacks_space: self.lacking_reserve.is_some(),

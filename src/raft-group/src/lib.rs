@@ -9,7 +9,8 @@
 //! | [`RaftLog`] | server | the logs of all peers, with one sync for all: [`EngineLog`], [`MemoryLog`] |
 //! | [`Purger`] | server | drops old files of the [`EngineLog`] |
 //! | [`LogTrust`] | server | its ID, which logs are untrusted, which groups it has closed |
-//! | [`Liveness`] | server | server heartbeats, and which servers are offline |
+//! | [`NodeCore`] | server | links, server heartbeats, the health of its disk and clock, when its groups may start |
+//! | [`Liveness`] | server | the part of that which groups read: which servers are offline, or avoid leadership |
 //! | [`QuorumRecovery`] | stream, on the meta leader | replaces a group that has lost its quorum |
 //!
 //! The caller passes inputs to `handle_*`, then performs every [`Output`] of [`LocalPeer::poll_output`] in order, and
@@ -44,6 +45,7 @@ mod log_trust;
 mod membership;
 mod memory_log;
 mod message;
+mod node;
 mod output;
 mod quorum_recovery;
 mod relay;
@@ -52,16 +54,16 @@ mod settings;
 mod tests;
 mod wire;
 
-pub use announced_leaders::AnnouncedLeaders;
+pub use announced_leaders::{AnnouncedLeaders, Claims};
 pub use assignment::{Assignment, BootstrapServer, CommittedMembership};
 pub use bugs::Bug;
 pub use chosen_log::ChosenLog;
-pub use cluster_clock::{ClockOrigin, ClusterClock};
+pub use cluster_clock::ClockOrigin;
 pub use engine_log::{BetweenWrites, EngineLog, EngineSettings, PurgeContext, Purger, Seal, Urgency};
 pub use error::{Error, Refusal, Result, WireError};
 pub use greeting::{Hello, ServerStats};
 pub use group::{Commits, GroupStatus, Lag, LastCopy, MemberStatus, RaftGroup, Retention};
-pub use health_monitor::{DiskSpace, HealthMonitor, HealthProblem};
+pub use health_monitor::{DiskSpace, HealthProblem};
 pub use host::{HostEffect, HostInput, Lane};
 pub use ids::{GroupId, Incarnation, LogIndex, LogPoint, PeerId, ReadId, ServerId, StreamId, Term};
 pub use latency::{LAG_BYTES_BOUNDS, LATENCY_BOUNDS, LagRecorder, LatencyCounts, LatencyRecorder};
@@ -72,6 +74,10 @@ pub use log_trust::{DataLossCause, LogTrust, Start, TrustRecord};
 pub use membership::{Member, Membership, Role};
 pub use memory_log::MemoryLog;
 pub use message::{Body, Item, Leaders, Leadership, LogSummary, Message, RaftMessage, Report, ServerHeartbeat};
+pub use node::{
+    Admission, EarlyRequests, Handshake, HeartbeatRound, Link, LinkReader, LinkState, Links, Measurements, NodeContext,
+    NodeCore, NodeEffect, NodeObservations, Received, Route, ServerState, WriteLatencies, WriteTimer,
+};
 pub use output::Output;
 pub use quorum_recovery::{QuorumRecovery, RecoveryOutput};
 pub use relay::{CarrierId, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage, RelayTable};

@@ -100,7 +100,7 @@ impl Liveness {
     /// With thousands, each message of their elections waits for seconds behind the others. Timers that are meant for one group
     /// would take that for losses: they would repeat requests and start second candidates, and so double the work. Until the
     /// elections should be over, a group therefore has one campaign, and an idle one does not begin to tick.
-    pub fn expect_elections(&mut self, groups: usize, now: Moment) {
+    pub(crate) fn expect_elections(&mut self, groups: usize, now: Moment) {
         let time = ELECTION_COST.saturating_mul(u32::try_from(groups).unwrap_or(u32::MAX));
         self.elections_end = (self.elections_end.max(now) + time).min(now + ELECTIONS_MAX);
     }
@@ -136,14 +136,10 @@ impl Liveness {
         other.heard.filter(|at| now >= *at + SILENCE_MAX).or(other.lost)
     }
 
-    /// Makes this server campaign only if no other has won within a second: it drains, or its disk or clock is bad.
-    ///
-    /// It may hold the only log that can win. The caller transfers the leaderships that the server has or gains.
-    pub fn set_avoids_leadership(&mut self, avoids_leadership: bool) {
-        self.eligibility.avoids_leadership = avoids_leadership;
-    }
-
     /// Records the leader eligibility of this server, or of another one that has sent a server heartbeat.
+    ///
+    /// A server that avoids leadership campaigns only if no other has won within a second, since it may hold the only log that
+    /// can win. The caller transfers the leaderships that it has or gains.
     pub fn set_eligibility(&mut self, server: ServerId, eligibility: LeaderEligibility) {
         if server == self.server {
             self.eligibility = eligibility;
@@ -202,13 +198,14 @@ impl Liveness {
                 return None;
             }
         };
-        let before = other.current;
-        other.current = before.max(current);
-        (heartbeat.incarnation > before.0).then(|| {
-            other.earlier = Some(before);
-            other.lose();
-            ServerChange::Restarted(from)
-        })
+        if heartbeat.incarnation == other.current.0 {
+            other.current = other.current.max(current);
+            return None;
+        }
+        // A lower number is a restart too: from an image of the disk, with a clock that is behind.
+        other.earlier = Some(std::mem::replace(&mut other.current, current));
+        other.lose();
+        Some(ServerChange::Restarted(from))
     }
 
     /// Whether a connection is with the latest known incarnation of its server. The caller drops the items of any

@@ -72,6 +72,11 @@ pub struct Leaders {
 }
 
 impl Leaders {
+    /// Returns the streams whose local peers get this announcement; `None` if all do, because it ends the claims that it omits.
+    pub fn recipients(&self) -> Option<impl Iterator<Item = StreamId>> {
+        (!self.is_complete).then(|| self.groups.iter().map(|leadership| leadership.stream))
+    }
+
     /// Whether the sender does not lead `group` in `term`, according to this list.
     pub(crate) fn denies(&self, stream: StreamId, group: GroupId, term: Term) -> bool {
         match self.groups.binary_search_by_key(&stream, |entry| entry.stream).map(|at| self.groups[at]) {

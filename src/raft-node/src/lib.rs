@@ -1,5 +1,7 @@
 //! [`Node`]: what the Raft groups of one server share: the log, the links to other servers, and events about them.
 //!
+//! It is a shell: [`raft_group::NodeCore`] decides about links, servers and this server's health.
+//!
 //! | File | Contents |
 //! |---|---|
 //! | `node.rs` | the state that the other files share; start and stop |
@@ -8,10 +10,10 @@
 //! | `read_ahead.rs`, `spare_file.rs` | for the start: the logs of streams that open next, and space on a full disk |
 //! | `link.rs`, `receiver.rs` | one connection: the frames that leave, and those that arrive |
 //! | `relay.rs` | the links of leafnodes, which travel inside other connections |
-//! | `servers.rs`, `leaders.rs` | the other servers, and who leads which group |
+//! | `servers.rs`, `leaders.rs` | the effects of the core, and the announcements of leaders |
 //! | `heartbeat.rs`, `workers.rs` | the server heartbeat thread; the threads for events to all groups and for the maintenance of the log |
 //!
-//! Locks are taken in this order: the relay's, `servers`, then `leaders` or the batch for events, then a link's frame or an owner's
+//! Locks are taken in this order: the relay's, `core`, then `leaders` or the batch for events, then a link's frame or an owner's
 //! inbox. The logs that are read ahead come before those that were found, and the purger before the log's queue and
 //! whatever owners take. No other lock is held while another one is taken, and a [`NodeListener`] is called
 //! without any but those that only one thread takes: the purger's, and that of a relayed link's receiver.
@@ -31,4 +33,3 @@ mod workers;
 
 pub use node::{LogStatus, Node, NodeError, NodeListener, disk_space};
 pub use owners::{GroupOwner, LogKind, Registration};
-pub use servers::ServerState;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use clock::Moment;
 use parking_lot::{Condvar, Mutex, MutexGuard};
-use raft_group::{EngineLog, HostInput, LogChange, RaftLog};
+use raft_group::{EngineLog, HostInput, LogChange, RaftLog, WriteLatencies, WriteTimer};
 use server_core::{Batch, Owner};
 
 use crate::node::{LOG_BATCHES, LogStatus, Node};
@@ -21,9 +21,6 @@ const SMALL_BYTES_MAX: u64 = 256 << 10;
 
 /// One write ends with the change that reaches this size. The engine rejects batches of 2 GiB.
 const WRITE_BYTES_MAX: u64 = 64 << 20;
-
-/// An older sync says nothing about the disk as it is now.
-const RECENT_MAX: Duration = Duration::from_secs(1);
 
 pub(crate) struct LogWriter {
     /// After a stop, a connection may be the last that refers to the node.
@@ -58,12 +55,7 @@ struct Queue {
     /// Whether maintenance waits for the turn.
     is_turn_wanted: bool,
     has_stopped: bool,
-    /// When the write under way began.
-    write_began: Option<Moment>,
-    /// The longest write since the server heartbeat thread last asked.
-    longest_write: Duration,
-    /// When the last sync ended.
-    synced_at: Moment,
+    timer: WriteTimer,
     status: LogStatus,
 }
 
@@ -75,17 +67,15 @@ impl Queue {
 
 impl LogWriter {
     pub(crate) fn new(log: EngineLog, node: Weak<Node>, space_step_bytes: u64) -> Self {
-        let (has_work, turn_ended) = (Default::default(), Condvar::new());
-        let (unmeasured_bytes, sync_latency) = Default::default();
         Self {
             log: disk::ClosedAside::new(log),
             node,
             queue: Mutex::default(),
-            has_work,
-            turn_ended,
+            has_work: Default::default(),
+            turn_ended: Condvar::new(),
             space_step_bytes,
-            unmeasured_bytes,
-            sync_latency,
+            unmeasured_bytes: AtomicU64::new(0),
+            sync_latency: raft_group::LatencyRecorder::default(),
         }
     }
 
@@ -99,12 +89,8 @@ impl LogWriter {
         LogStatus { used_bytes: self.log.used_bytes(), ..status }
     }
 
-    /// Returns the duration of the last sync, or zero if that was not recent; and that of the longest write since the last call, even if it has not ended.
-    pub(crate) fn take_latencies(&self, now: Moment) -> (Duration, Duration) {
-        let mut queue = self.queue.lock();
-        let current = queue.write_began.map(|began| now.since(began)).unwrap_or_default();
-        let recent = if now < queue.synced_at + RECENT_MAX { queue.status.sync_latency } else { Duration::ZERO };
-        (recent.max(current), std::mem::take(&mut queue.longest_write).max(current))
+    pub(crate) fn take_latencies(&self, now: Moment) -> WriteLatencies {
+        self.queue.lock().timer.take_latencies(now)
     }
 
     /// Queues a change. Its write begins when the batch is flushed.
@@ -170,24 +156,27 @@ impl LogWriter {
         }
         let changes: Vec<_> = queue.changes.drain(..count).collect();
         let owners: Vec<_> = queue.owners.drain(..count).collect();
-        let (is_sync, began) = (queue.must_sync, node.clock.mono());
-        (queue.bytes, queue.must_sync) = (queue.bytes - bytes, is_sync && !queue.changes.is_empty());
-        (queue.is_turn_taken, queue.write_began) = (true, Some(began));
+        let is_sync = queue.must_sync;
+        queue.bytes -= bytes;
+        // It is not known which of the changes need the sync, so those that are left get one too.
+        queue.must_sync = is_sync && !queue.changes.is_empty();
+        queue.is_turn_taken = true;
+        queue.timer.begin(node.clock.mono());
         drop(queue);
 
         let outcome = if node.has_failed() { Ok(()) } else { self.log.write(&changes) };
         outcome.unwrap_or_else(|error| node.fail(&error));
 
-        let took = node.clock.mono().since(began);
+        let ended = node.clock.mono();
         let mut queue = self.queue.lock();
-        (queue.write_began, queue.longest_write) = (None, queue.longest_write.max(took));
+        let took = queue.timer.end(ended, is_sync);
         queue.ended += count as u64;
         debug_assert!(queue.ended <= queue.submitted, "each change is written once");
         queue.status.writes += 1;
         if is_sync {
-            queue.synced_at = began + took;
-            self.sync_latency.record(queue.synced_at, took);
-            (queue.status.syncs, queue.status.sync_latency) = (queue.status.syncs + 1, took);
+            self.sync_latency.record(ended, took);
+            queue.status.syncs += 1;
+            queue.status.sync_latency = took;
         }
         self.end_turn(queue);
         if self.unmeasured_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes >= self.space_step_bytes {

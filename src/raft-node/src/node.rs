@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, Ordering};
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -13,21 +13,22 @@ use disk::{Disk, RealDisk};
 use jetstream_replica::{LogKey, LogKeyError};
 use options::Options;
 use parking_lot::{Mutex, MutexGuard, RwLock};
+use protocol::ClosedReason;
 use raft_group::{
-    DataLossCause, DiskSpace, EngineLog, HealthProblem, Hello, HostInput, Incarnation, Item, Lane, Liveness, LogChange,
-    LogState, LogTrust, RaftLog, Reachable, RelayTable, Report, ServerId, Settings, Start, StoredLog, StreamId,
+    DataLossCause, DiskSpace, EngineLog, HealthProblem, Hello, Incarnation, Item, Lane, Links, Liveness, LogChange,
+    LogState, LogTrust, NodeCore, RaftLog, Reachable, RelayTable, Report, ServerId, Settings, Start, StoredLog,
+    StreamId,
 };
-use server_core::{Batch, Published};
+use server_core::{Batch, Neighbours, Published};
 use store::DirectoryKeys;
 use threads::tasks::Threads;
 
-use crate::heartbeat::Health;
-use crate::link::Links;
+use crate::heartbeat::HeartbeatTimer;
+use crate::link::Link;
 use crate::log_writer::LogWriter;
 use crate::owners::Owners;
 use crate::read_ahead::ReadAhead;
 use crate::relay::Relay;
-use crate::servers::Servers;
 use crate::spare_file;
 use crate::workers::Workers;
 
@@ -89,23 +90,24 @@ pub struct Node {
     pub(crate) id: ServerId,
     pub(crate) published: Arc<Published>,
     pub(crate) clock: Clock,
-    /// The origin that the [`raft_group::ClusterClock`] in `servers` trusts, in nanoseconds.
-    pub(crate) clock_origin: std::sync::atomic::AtomicI64,
     pub(crate) listener: OnceLock<Weak<dyn NodeListener>>,
     pub(crate) logs: Logs,
     pub(crate) log_trust: Mutex<LogTrust>,
     /// The first failure of the log, after which no group takes part.
     pub(crate) failure: OnceLock<String>,
     pub(crate) owners: Owners,
-    pub(crate) servers: Mutex<Servers>,
-    /// A copy of the liveness in `servers`, which groups read without a lock.
+    pub(crate) core: Mutex<NodeCore<Link>>,
+    /// Copies from the core, for the threads that need them for each message. The origin is in nanoseconds.
     pub(crate) liveness: ArcSwap<Liveness>,
-    pub(crate) links: Links,
+    pub(crate) links: ArcSwap<Links<Link>>,
+    pub(crate) clock_origin: AtomicI64,
+    /// `None` until the task that connects to other servers has begun.
+    pub(crate) neighbours: Mutex<Option<Neighbours>>,
     pub(crate) relay: Relay,
     /// The level of the cluster, which the links share.
     pub(crate) level: Arc<AtomicU8>,
     pub(crate) leaders: RwLock<raft_group::AnnouncedLeaders>,
-    pub(crate) health: Health,
+    pub(crate) heartbeat_timer: HeartbeatTimer,
     pub(crate) workers: Workers,
     pub(crate) threads: Mutex<Threads>,
 }
@@ -178,8 +180,7 @@ impl Node {
         }
         let check_step_bytes = (space.reserve_bytes() / 8).min(sizes.file_bytes);
         let tags = options.server.tags.clone();
-        let now = clock.now();
-        let liveness = Liveness::new(id, incarnation, now.mono);
+        let core = NodeCore::new(Hello { server: id, incarnation, level, cluster_id: None, tags }, clock.now());
         let info = &published.view().info;
         let (name, nats_id, cluster) = (info.server_name.clone(), info.server_id.clone(), info.cluster.clone());
         let own = Reachable { server: id, name, nats_id, cluster, ..Reachable::default() };
@@ -187,7 +188,6 @@ impl Node {
             id,
             published: Arc::clone(published),
             clock: clock.clone(),
-            clock_origin: raft_group::ClockOrigin::of(now).0.nanos().into(),
             listener: OnceLock::new(),
             logs: Logs {
                 directory,
@@ -202,17 +202,15 @@ impl Node {
             log_trust: Mutex::new(log_trust),
             failure: OnceLock::new(),
             owners: Owners::default(),
-            servers: Mutex::new(Servers::new(
-                Hello { server: id, incarnation, level, cluster_id: None, tags },
-                liveness.clone(),
-                now,
-            )),
-            liveness: ArcSwap::from_pointee(liveness),
-            links: Links::default(),
+            liveness: ArcSwap::from_pointee(core.liveness().clone()),
+            links: ArcSwap::new(Arc::clone(core.links())),
+            clock_origin: AtomicI64::new(core.clock_origin().0.nanos()),
+            core: Mutex::new(core),
+            neighbours: Mutex::new(None),
             relay: Relay::new(RelayTable::new(own, incarnation, options.cluster.listen.port.is_some())),
             level: Arc::new(level::Level::FIRST.0.into()),
             leaders: RwLock::default(),
-            health: Health::default(),
+            heartbeat_timer: HeartbeatTimer::default(),
             workers: Workers::new(),
             threads: Mutex::default(),
         }))
@@ -224,7 +222,7 @@ impl Node {
     /// The system starts no more threads. The caller then calls [`Self::stop`].
     pub fn start(self: &Arc<Self>, listener: Weak<dyn NodeListener>, expected_servers: usize) -> std::io::Result<()> {
         drop(self.listener.set(listener));
-        self.servers.lock().begin(expected_servers, self.clock.mono());
+        self.with_core(|core, context| core.start(expected_servers, context.now.mono));
         self.measure_space();
         self.start_thread("raft-log-0", LOG_BATCHES[0], |node, batch| node.logs.disk.serve(node, batch))?;
         self.start_thread("raft-log-1", LOG_BATCHES[1], |node, batch| node.logs.disk.serve(node, batch))?;
@@ -260,13 +258,13 @@ impl Node {
 
     /// Takes over a configuration that was read again.
     pub fn reload(&self, options: &Options) {
-        self.change_hello(|hello| hello.tags.clone_from(&options.server.tags));
+        self.with_core(|core, context| core.change_hello(context, |hello| hello.tags.clone_from(&options.server.tags)));
     }
 
     /// Sets the JetStream cluster that this server belongs to. With servers of another one, it exchanges only the control messages of
     /// the meta group.
     pub fn set_cluster_id(&self, id: Option<u64>) {
-        self.change_hello(|hello| hello.cluster_id = id);
+        self.with_core(|core, context| core.change_hello(context, |hello| hello.cluster_id = id));
     }
 
     /// Takes the level of the cluster. Items of a higher level are not sent.
@@ -278,8 +276,10 @@ impl Node {
     pub fn stop(&self) {
         self.published.replication_host.lock().take();
         self.close_relay();
-        self.close_links();
-        self.health.stop();
+        for link in self.with_core(|core, _| core.close()).all() {
+            link.close(ClosedReason::ServerShutdown);
+        }
+        self.heartbeat_timer.stop();
         self.workers.stop();
         self.logs.disk.stop();
         let threads = std::mem::take(&mut *self.threads.lock());
@@ -409,7 +409,7 @@ impl Node {
 
     /// What keeps this server from leading groups.
     pub fn health_problem(&self) -> Option<HealthProblem> {
-        self.failure.get().cloned().map(HealthProblem::LogFailed).or_else(|| self.health.health_problem())
+        self.failure.get().cloned().map(HealthProblem::LogFailed).or_else(|| self.core.lock().health_problem())
     }
 
     /// Describes the log.
@@ -419,7 +419,7 @@ impl Node {
 
     /// Returns the durations of the log's syncs and of commits, and by how much the server heartbeat thread wakes up late.
     pub fn latencies(&self) -> [&raft_group::LatencyRecorder; 3] {
-        [&self.logs.disk.sync_latency, &self.logs.settings.commit_latency, &self.health.timer_delay]
+        [&self.logs.disk.sync_latency, &self.logs.settings.commit_latency, &self.heartbeat_timer.delay]
     }
 
     /// Returns the lags of the followers in the groups that this server has led.
@@ -435,10 +435,7 @@ impl Node {
         self.failure.get().is_some()
     }
 
-    /// Stops all groups until the next start. The process continues.
-    ///
-    /// After a failed write or sync, the kernel may have dropped the data, and a later sync can succeed without it. Any
-    /// further vote or acknowledgement could rest on a write that is lost.
+    /// Stops all groups until the next start, see [`NodeCore::handle_log_failure`].
     pub(crate) fn fail(&self, cause: &raft_group::Error) {
         if self.failure.set(cause.to_string()).is_err() {
             return;
@@ -447,17 +444,15 @@ impl Node {
         if let Some(place) = threads::fault::take_place() {
             threads::fault::Fault::new(place).report("the Raft log has stopped");
         }
-        self.resign_all();
-        self.notify_all(|| HostInput::LogFailed);
-        self.health.wake();
-        self.workers.record_servers_changed();
+        self.with_core(|core, _| core.handle_log_failure());
     }
 
     /// Reads the free space. It may wait for the disk.
     pub(crate) fn measure_space(&self) -> DiskSpace {
         let space = disk_space(&self.logs.directory);
         self.logs.is_exhausted.store(space.is_exhausted(), Ordering::Relaxed);
-        self.health.handle_space(space, free_inodes(&self.logs.directory));
+        let free_inodes = free_inodes(&self.logs.directory);
+        self.with_core(|core, _| core.handle_space(space, free_inodes));
         space
     }
 }

@@ -1,26 +1,18 @@
 //! The owners of this server's groups: which inputs reach them, and what becomes of their effects.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
-use std::time::Duration;
 
-use clock::Moment;
 use parking_lot::{Mutex, RwLock};
 use raft_group::{
-    Body, HostEffect, HostInput, Item, Lane, Message, RaftMessage, ServerChange, ServerId, StreamId, TrustRecord,
-    Urgency,
+    Admission, EarlyRequests, HostEffect, HostInput, Item, Lane, Message, Route, ServerChange, ServerId, StreamId,
+    TrustRecord, Urgency,
 };
 use server_core::Batch;
 
 use crate::link::Link;
 use crate::node::Node;
-
-/// How long a request waits for the owner or the leader that it is meant for.
-const EARLY_PERIOD: Duration = Duration::from_secs(2);
-
-/// Requests that wait; further ones are dropped, and their senders repeat them.
-const EARLY_MAX: usize = 8192;
 
 /// The owner of a local peer.
 pub trait GroupOwner: Send + Sync {
@@ -42,8 +34,7 @@ type Registered = (Weak<dyn GroupOwner>, LogKind);
 #[derive(Default)]
 pub(crate) struct Owners {
     registered: RwLock<HashMap<StreamId, Registered>>,
-    /// The latest request of each server that has overtaken the meta log. A repetition would delay a new stream.
-    early: Mutex<BTreeMap<(StreamId, ServerId), (Moment, Message)>>,
+    pub(crate) early: Mutex<EarlyRequests>,
 }
 
 impl Owners {
@@ -59,26 +50,16 @@ impl Owners {
         self.registered.read().values().filter_map(|(owner, _)| owner.upgrade()).collect()
     }
 
-    pub(crate) fn drop_expired(&self, now: Moment) {
-        self.early.lock().retain(|_, (arrived, _)| now < *arrived + EARLY_PERIOD);
-    }
-
-    fn keep_early(&self, stream: StreamId, from: ServerId, message: Message, now: Moment) {
-        let mut early = self.early.lock();
-        // An older request must not follow the newer one that is dropped.
-        if early.remove(&(stream, from)).is_some() || early.len() < EARLY_MAX {
-            early.insert((stream, from), (now, message));
-        }
-    }
-
-    /// Delivers the requests to join, or the others.
-    fn deliver_early(&self, stream: StreamId, joins: bool, batch: &mut Batch) {
+    /// Delivers requests that have waited. That happens under their lock, so that no later one is kept and overtakes them.
+    fn deliver_early(
+        &self,
+        stream: StreamId,
+        take: fn(&mut EarlyRequests, StreamId) -> Vec<(ServerId, Message)>,
+        batch: &mut Batch,
+    ) {
         let Some(owner) = self.get(stream) else { return };
-        let range = (stream, ServerId(0))..=(stream, ServerId(u64::MAX));
         let mut early = self.early.lock();
-        for ((_, from), (_, message)) in
-            early.extract_if(range, |_, (_, it)| matches!(it, Message::Join { .. }) == joins)
-        {
+        for (from, message) in take(&mut early, stream) {
             Arc::clone(&owner).receive(HostInput::Message(from, message), batch);
         }
     }
@@ -115,7 +96,7 @@ impl Node {
         if self.has_failed() {
             self.notify(stream, HostInput::LogFailed, batch);
         }
-        self.owners.deliver_early(stream, false, batch);
+        self.owners.deliver_early(stream, EarlyRequests::take_for_owner, batch);
         Registration { node: Arc::clone(self), stream, kind, owner, postponed: Vec::new() }
     }
 
@@ -131,7 +112,9 @@ impl Node {
             Item::Message(stream, message) => self.deliver_message(from, stream, message, batch),
             Item::Control(Some(stream), control) => self.notify(stream, HostInput::Control(from, control), batch),
             Item::Control(None, control) => {
-                self.listener().into_iter().for_each(|it| it.handle_control(from, control.clone(), batch))
+                if let Some(listener) = self.listener() {
+                    listener.handle_control(from, control, batch);
+                }
             }
             Item::Report(stream, report) => {
                 if let Some(listener) = self.listener() {
@@ -145,23 +128,12 @@ impl Node {
 
     fn deliver_message(&self, from: ServerId, stream: StreamId, message: Message, batch: &mut Batch) {
         let owner = self.owners.get(stream);
-        match &message {
-            Message::Join { .. } if self.leader_of(stream).is_none() => {
-                self.owners.keep_early(stream, from, message.clone(), batch.now.mono);
-            }
-            Message::Query { .. } if owner.is_none() => {
-                self.owners.keep_early(stream, from, message.clone(), batch.now.mono);
-            }
-            // The replica lags until there is space again. A write that fails would stop all groups until a restart.
-            Message::Raft(RaftMessage { body: Body::Append { entries, .. }, .. })
-                if self.logs.is_exhausted.load(Ordering::Relaxed)
-                    && !entries.is_empty()
-                    && stream != StreamId::META
-                    && self.owners.is_on_disk(stream) =>
-            {
-                return;
-            }
-            Message::Raft(_) | Message::Join { .. } | Message::Absent { .. } | Message::Query { .. } => {}
+        let has_leader = || self.leader_of(stream).is_some();
+        let lacks_space = || self.logs.is_exhausted.load(Ordering::Relaxed) && self.owners.is_on_disk(stream);
+        match Admission::of(stream, &message, owner.is_some(), has_leader, lacks_space) {
+            Admission::Deliver => {}
+            Admission::DeliverAndKeep => self.owners.early.lock().keep(stream, from, message.clone(), batch.now.mono),
+            Admission::Drop => return,
         }
         if let Some(owner) = owner {
             owner.receive(HostInput::Message(from, message), batch);
@@ -174,14 +146,10 @@ impl Node {
             self.deliver(to, item, batch);
             return true;
         }
-        let Some(link) = self.links.carrying(to, lane).filter(|link| link.carries(&item)) else { return false };
-        if let Item::Message(stream, message) = &item
-            && message.is_droppable()
-            && link.is_congested()
-        {
-            self.notify(*stream, HostInput::Server(ServerChange::Congested(to)), batch);
-        } else {
-            link.send(&item, batch);
+        match self.links.load().route(to, lane, &item, Link::is_congested) {
+            Route::Send(link) => link.send(&item, batch),
+            Route::Congested(stream) => self.notify(stream, HostInput::Server(ServerChange::Congested(to)), batch),
+            Route::NoLink => return false,
         }
         true
     }
@@ -211,7 +179,7 @@ impl Registration {
             HostEffect::Announce(leadership) => {
                 node.announce(leadership, batch);
                 if leadership.leads {
-                    node.owners.deliver_early(stream, true, batch);
+                    node.owners.deliver_early(stream, EarlyRequests::take_for_leader, batch);
                 }
             }
             HostEffect::Record(trust_record) => self.record(trust_record),
@@ -234,14 +202,13 @@ impl Registration {
     /// Sends a message that may wait some milliseconds for others to the same server. All messages keep their order.
     pub fn send_soon(&mut self, to: ServerId, message: Message, batch: &mut Batch) {
         let node = &*self.node;
-        let is_usable = |link: &Arc<Link>| !(link.is_foreign() || link.is_congested() || node.has_failed());
-        match node.links.get(to, Lane::Log).filter(|link| is_usable(link) && !self.has_postponed()) {
-            Some(link) => {
-                if let Some(due) = link.send_soon(&Item::Message(self.stream, message), batch) {
-                    node.health.write_links_at(due);
-                }
-            }
-            None => self.perform(HostEffect::Send(to, message), batch),
+        let links = node.links.load();
+        let link = links.get(to, Lane::Log).filter(|link| !link.state.is_foreign() && !link.is_congested());
+        let Some(link) = link.filter(|_| !node.has_failed() && !self.has_postponed()) else {
+            return self.perform(HostEffect::Send(to, message), batch);
+        };
+        if let Some(due) = link.send_soon(&Item::Message(self.stream, message), batch) {
+            node.heartbeat_timer.write_links_at(due);
         }
     }
 

@@ -1,37 +1,39 @@
 //! The receiving side of a connection to another server.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use bytes::Bytes;
 use clock::Moment;
 use protocol::Frame;
-use raft_group::{CarrierId, FRAME_KIND, Item, Lane, RELAY_FRAME_KIND, RelayMessage, ServerId, decode_content};
+use raft_group::{
+    CarrierId, FRAME_KIND, Handshake, Item, Lane, LinkKind, LinkReader, RELAY_FRAME_KIND, Received, decode_content,
+};
 use server_core::{Batch, FrameReceiver, LeafnodeCarrier, Neighbours, ReplicationHost, ReplicationSender};
 
 use crate::link::Link;
 use crate::node::Node;
 
-/// Server heartbeats show that a server is live. Other traffic counts if none has come for this long, because one may
-/// wait behind it.
-const TRAFFIC_PERIOD: Duration = Duration::from_millis(300);
-
 #[derive(Debug)]
 pub(crate) struct Receiver {
     node: Arc<Node>,
     link: Arc<Link>,
-    /// Known after its first item.
-    server: Option<ServerId>,
-    /// When the server was last recorded as live.
-    noted: Moment,
+    reader: LinkReader,
     /// Set if the connection also carries the frames of leafnodes.
     carrier: Option<CarrierId>,
 }
 
 impl ReplicationHost for Node {
     fn open(self: Arc<Self>, peer: ReplicationSender, batch: &mut Batch) -> Box<dyn FrameReceiver> {
-        let link = Arc::new(Link::new(peer, Arc::clone(&self.level)));
-        let hello = self.servers.lock().hello();
+        let handshake = Handshake {
+            kind: LinkKind::Direct,
+            lane: if peer.is_bulk { Lane::Bulk } else { Lane::Log },
+            serial: peer.serial,
+            name: peer.name,
+            nats_id: peer.server_id,
+            cluster: peer.cluster,
+        };
+        let link = Arc::new(Link::new(handshake, peer.connection, Vec::new(), Arc::clone(&self.level)));
+        let hello = self.core.lock().hello();
         link.send(&hello, batch);
         Box::new(Receiver::new(self, link, batch.now.mono))
     }
@@ -41,7 +43,7 @@ impl ReplicationHost for Node {
     }
 
     fn handle_refused(&self, server_id: &str) {
-        self.record_refused(server_id);
+        self.with_core(|core, context| core.handle_refused(context, server_id));
     }
 
     fn handle_neighbours(&self, neighbours: Neighbours) {
@@ -51,10 +53,8 @@ impl ReplicationHost for Node {
 
 impl FrameReceiver for Receiver {
     fn handle_traffic(&mut self, batch: &mut Batch) {
-        let now = batch.now.mono;
-        if let Some(server) = self.server.filter(|_| now >= self.noted + TRAFFIC_PERIOD && !self.link.peer.is_bulk) {
-            self.noted = now;
-            self.node.record_traffic(server, &self.link, now);
+        if let Some(server) = self.reader.handle_traffic(&self.link.state, batch.now.mono) {
+            self.node.with_core(|core, context| core.handle_traffic(context, &self.link.state, server));
         }
     }
 
@@ -73,50 +73,46 @@ impl FrameReceiver for Receiver {
     }
 
     fn is_foreign(&self) -> bool {
-        !self.link.peer.is_bulk && self.link.is_foreign()
+        self.link.state.handshake.lane == Lane::Log && self.link.state.is_foreign()
     }
 
     fn handle_closed(&mut self) {
-        self.server.into_iter().for_each(|server| self.node.record_closed(server, &self.link));
-        self.carrier.into_iter().for_each(|carrier| self.node.remove_carrier(carrier));
+        if let Some(server) = self.reader.server() {
+            self.node.with_core(|core, _| core.handle_closed(&self.link, server));
+        }
+        if let Some(carrier) = self.carrier {
+            self.node.remove_carrier(carrier);
+        }
     }
 }
 
 impl Receiver {
     pub(crate) fn new(node: Arc<Node>, link: Arc<Link>, now: Moment) -> Self {
-        Self { node, link, server: None, noted: now, carrier: None }
+        Self { node, link, reader: LinkReader::new(now), carrier: None }
     }
 
     pub(crate) fn handle_items(&mut self, items: Vec<Item>, batch: &mut Batch) -> Result<(), String> {
+        let Self { node, link, reader, carrier } = self;
         for item in items {
-            if !self.link.carries(&item) {
+            if !link.state.carries(&item) {
                 // A server that joins the sender's cluster sends its hello first and opens the link next, under this lock. The
                 // response may arrive in between, and has the only complete list of the sender's leaderships.
-                drop(self.node.servers.lock());
+                drop(node.core.lock());
             }
-            if !self.link.is_open() || !self.link.carries(&item) {
-                continue;
-            }
-            match (item, self.server) {
-                (Item::Hello(hello), known) => {
-                    if known.is_some_and(|known| known != hello.server) {
-                        return Err("it has changed its ID".to_owned());
-                    }
-                    let (server, level) = (*self.server.insert(hello.server), hello.level);
-                    self.node.handle_hello(&self.link, *hello, known.is_none())?;
-                    let is_direct_log = !self.link.is_relayed() && self.link.lane() == Lane::Log;
-                    if known.is_none() && is_direct_log && level >= RelayMessage::LEVEL {
-                        self.carrier = Some(self.node.add_direct_carrier(server, &self.link));
+            match reader.handle_item(&link.state, item, batch.now.mono)? {
+                Received::Dropped => {}
+                Received::Hello { hello, is_first } => {
+                    let server = hello.server;
+                    let is_new_carrier = is_first && link.state.is_carrier(&hello);
+                    node.with_core(|core, context| core.handle_hello(context, link, hello, is_first))?;
+                    if is_new_carrier {
+                        *carrier = Some(node.add_direct_carrier(server, link));
                     }
                 }
-                // The rest of the link before this one.
-                (_, None) if self.link.is_relayed() => {}
-                (_, None) => return Err("its first frame does not say who it is".to_owned()),
-                (Item::ServerHeartbeat(heartbeat), Some(server)) => {
-                    self.noted = batch.now.mono;
-                    self.node.handle_heartbeat(server, &self.link, &heartbeat, batch.now)?;
+                Received::Heartbeat(server, heartbeat) => {
+                    node.with_core(|core, context| core.handle_heartbeat(context, &link.state, server, &heartbeat))?;
                 }
-                (item, Some(server)) => self.node.deliver(server, item, batch),
+                Received::Item(server, item) => node.deliver(server, item, batch),
             }
         }
         Ok(())

@@ -15,12 +15,10 @@ use jetstream_meta::{ClusterMetadata, DroppedClaims};
 use parking_lot::Mutex;
 use protocol::{ClosedReason, Frame};
 use raft_group::{
-    CarrierId, FrameContent, Incarnation, Item, LinkKind, RELAY_FRAME_KIND, Reachable, RelayEffect, RelayMessage,
-    RelayTable, ServerId, decode_content,
+    CarrierId, Claims, FrameContent, Handshake, Incarnation, Item, RELAY_FRAME_KIND, Reachable, RelayEffect,
+    RelayMessage, RelayTable, ServerId, decode_content,
 };
-use server_core::{
-    Batch, BufferPool, Connection, ConnectionCommand, FrameReceiver, LeafnodeCarrier, ReplicationSender,
-};
+use server_core::{Batch, BufferPool, Connection, ConnectionCommand, FrameReceiver, LeafnodeCarrier};
 
 use crate::link::Link;
 use crate::node::Node;
@@ -39,13 +37,18 @@ pub(crate) struct Relay {
 
 struct State {
     table: RelayTable,
-    /// Each with whether it is a leafnode connection.
-    carriers: BTreeMap<CarrierId, (Arc<Connection>, bool)>,
+    carriers: BTreeMap<CarrierId, Carrier>,
     ends: BTreeMap<ServerId, Arc<End>>,
     dropped_claims: DroppedClaims,
     /// Why the hub does not relay for this server.
     refusal: Option<String>,
     is_closed: bool,
+}
+
+struct Carrier {
+    connection: Arc<Connection>,
+    /// Otherwise it is a connection for replication, which closes with its link.
+    is_leafnode: bool,
 }
 
 /// This server's end of a relayed link.
@@ -69,9 +72,15 @@ struct LeafnodeReceiver {
 
 impl Relay {
     pub(crate) fn new(table: RelayTable) -> Self {
-        let (carriers, ends, dropped_claims) = Default::default();
-        let state = Mutex::new(State { table, carriers, ends, dropped_claims, refusal: None, is_closed: false });
-        Self { state, metadata: ArcSwapOption::empty(), last_carrier: AtomicU64::new(0) }
+        let state = State {
+            table,
+            carriers: BTreeMap::new(),
+            ends: BTreeMap::new(),
+            dropped_claims: DroppedClaims::default(),
+            refusal: None,
+            is_closed: false,
+        };
+        Self { state: Mutex::new(state), metadata: ArcSwapOption::empty(), last_carrier: AtomicU64::new(0) }
     }
 
     fn next_carrier(&self) -> CarrierId {
@@ -81,7 +90,7 @@ impl Relay {
 
 impl State {
     fn send(&self, carrier: CarrierId, message: &RelayMessage) {
-        let Some((connection, _)) = self.carriers.get(&carrier) else { return };
+        let Some(Carrier { connection, .. }) = self.carriers.get(&carrier) else { return };
         let mut pool = BufferPool::default();
         connection.outbound.append_protocol(&frame_start(&message.head(), 0), 0, &mut pool);
         connection.outbound.flush(&mut pool);
@@ -103,20 +112,26 @@ impl Node {
     /// Sends what is repeated: a leafnode's request to its hub, and the hub's requests for claims that it has dropped.
     pub(crate) fn review_relay(&self) {
         let state = &mut *self.relay.state.lock();
-        state.table.attach_request().into_iter().for_each(|(hub, request)| state.send(hub, &request));
-        let due = self.relay.metadata.load().as_ref().map(|metadata| state.dropped_claims.take_due(metadata));
-        due.into_iter().flatten().for_each(|leafnode| state.send(leafnode, &RelayMessage::RepeatLeaderships));
+        if let Some((hub, request)) = state.table.attach_request() {
+            state.send(hub, &request);
+        }
+        if let Some(metadata) = &*self.relay.metadata.load() {
+            for leafnode in state.dropped_claims.take_due(metadata) {
+                state.send(leafnode, &RelayMessage::RepeatLeaderships);
+            }
+        }
     }
 
     /// Makes the replication connection with a server a carrier.
     pub(crate) fn add_direct_carrier(self: &Arc<Self>, server: ServerId, link: &Link) -> CarrierId {
-        let (carrier, ReplicationSender { connection, server_id, name, cluster, .. }) =
-            (self.relay.next_carrier(), &link.peer);
-        let (name, nats_id, cluster) = (name.clone(), server_id.clone(), cluster.clone());
+        let carrier = self.relay.next_carrier();
+        let Handshake { name, nats_id, cluster, .. } = link.state.handshake.clone();
         self.change_relay(|state| {
             // A connection that has replaced it may be in the table already.
-            if link.is_open() {
-                state.carriers.insert(carrier, (Arc::clone(connection), false));
+            if link.state.is_open() {
+                state
+                    .carriers
+                    .insert(carrier, Carrier { connection: Arc::clone(&link.connection), is_leafnode: false });
                 state.table.add_direct(carrier, Reachable { server, name, nats_id, cluster, ..Reachable::default() });
             }
         });
@@ -131,7 +146,7 @@ impl Node {
             }
             // A new name of the cluster closes all leafnode connections.
             state.table.set_cluster(&view.info.cluster);
-            state.carriers.insert(carrier, (Arc::clone(&peer.connection), true));
+            state.carriers.insert(carrier, Carrier { connection: Arc::clone(&peer.connection), is_leafnode: true });
             if peer.is_solicited {
                 state.table.add_hub(carrier);
             }
@@ -154,8 +169,8 @@ impl Node {
         state.is_closed = true;
         // They hold the node.
         state.ends.clear();
-        for (connection, _) in state.carriers.values().filter(|(_, is_leafnode)| *is_leafnode) {
-            connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
+        for carrier in state.carriers.values().filter(|carrier| carrier.is_leafnode) {
+            carrier.connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
         }
     }
 
@@ -183,38 +198,32 @@ impl Node {
         let state = &mut *self.relay.state.lock();
         let result = change(state);
         let effects = if state.is_closed { Vec::new() } else { state.table.take_effects() };
-        let mut closed = Vec::new();
         for effect in effects {
             match effect {
                 RelayEffect::Send(carrier, message) => state.send(carrier, &message),
                 RelayEffect::Close(server) => {
                     let Some(end) = state.ends.remove(&server) else { continue };
                     end.link.close(ClosedReason::ClientClosed);
-                    self.record_closed(server, &end.link);
-                    closed.push((server, end));
+                    self.with_core(|core, _| core.handle_closed(&end.link, server));
                 }
                 RelayEffect::Open(carrier, server) => {
-                    let Some((connection, _)) = state.carriers.get(&carrier) else { continue };
+                    let Some(Carrier { connection, .. }) = state.carriers.get(&carrier) else { continue };
                     state.ends.insert(server.server, Arc::new(self.open_end(connection, server)));
                 }
+                RelayEffect::Lost(nats_id) => self.with_core(|core, context| core.handle_refused(context, &nats_id)),
             }
         }
-        // A leafnode waits before it connects again, so no attempt is needed to know that the server is out of reach.
-        let lost = closed.iter().filter(|(server, _)| !state.ends.contains_key(server));
-        lost.for_each(|(_, end)| self.record_refused(&end.link.peer.server_id));
         result
     }
 
     fn open_end(self: &Arc<Self>, connection: &Arc<Connection>, other: Reachable) -> End {
-        let (kind, Reachable { server, name, nats_id, cluster, .. }) = (other.link_kind(), other);
-        let connection = Arc::clone(connection);
-        let peer = ReplicationSender { connection, is_bulk: false, serial: 0, server_id: nats_id, name, cluster };
-        let head = RelayMessage::Frame { from: self.id, to: server, content: Bytes::new() }.head();
-        let link = Arc::new(Link::relayed(peer, Arc::clone(&self.level), kind, head));
+        let head = RelayMessage::Frame { from: self.id, to: other.server, content: Bytes::new() }.head();
+        let link =
+            Arc::new(Link::new(Handshake::relayed(other), Arc::clone(connection), head, Arc::clone(&self.level)));
         // Under the lock, so that no later greeting precedes it.
-        let servers = self.servers.lock();
-        link.send_now(&servers.hello());
-        drop(servers);
+        let core = self.core.lock();
+        link.send_now(&core.hello());
+        drop(core);
         End { receiver: Mutex::new(Receiver::new(Arc::clone(self), Arc::clone(&link), self.clock.mono())), link }
     }
 
@@ -235,20 +244,20 @@ impl Node {
     ) -> Result<(), String> {
         let state = self.relay.state.lock();
         let end = state.ends.get(&from).filter(|_| state.table.leads_to(carrier, from)).cloned();
-        let is_own_leafnode = state.table.leafnode(carrier).is_some();
-        drop(state);
         let Some(end) = end else { return Ok(()) };
+        let fails_with_link = state.table.fails_with_link(carrier, end.link.state.handshake.kind);
+        drop(state);
         let mut receiver = end.receiver.lock();
         receiver.handle_traffic(batch);
         let is_forged = items.iter().any(|item| matches!(item, Item::Hello(hello) if hello.server != from));
         let handled =
             if is_forged { Err("it has changed its ID".to_owned()) } else { receiver.handle_items(items, batch) };
         match handled {
-            // The carrier belongs to other servers too, so a leafnode must not be able to close it.
-            Err(cause) if end.link.kind == LinkKind::Leafnode && !is_own_leafnode => {
-                tracing::error!("Closing the JetStream link with the leafnode {:?}: {cause}", end.link.peer.name);
+            Err(cause) if !fails_with_link => {
+                let name = &end.link.state.handshake.name;
+                tracing::error!("Closing the JetStream link with the leafnode {name:?}: {cause}");
                 end.link.close(ClosedReason::ProtocolViolation);
-                self.record_closed(from, &end.link);
+                self.with_core(|core, _| core.handle_closed(&end.link, from));
                 Ok(())
             }
             Ok(()) | Err(_) => handled,
@@ -258,9 +267,10 @@ impl Node {
     /// Passes a frame on. The queue of the next connection is bounded; if it overflows, that connection closes with its links.
     fn pass_on(&self, from: CarrierId, to: ServerId, frame: &RelayMessage, batch: &mut Batch) {
         let state = self.relay.state.lock();
-        let next = state.table.next_hop(from, to).and_then(|next| state.carriers.get(&next).cloned());
+        let next = state.table.next_hop(from, to).and_then(|next| state.carriers.get(&next));
+        let connection = next.map(|carrier| Arc::clone(&carrier.connection));
         drop(state);
-        if let Some((connection, _)) = next {
+        if let Some(connection) = connection {
             let start = frame_start(&frame.head(), frame.content().len());
             batch.append_protocol_parts(&connection, &[&start, frame.content()]);
         }
@@ -318,7 +328,9 @@ impl LeafnodeReceiver {
             std::mem::replace(&mut state.refusal, refusal.clone()) != refusal
         });
         if has_changed {
-            refusal.iter().for_each(|refusal| tracing::error!("{refusal}"));
+            if let Some(refusal) = refusal {
+                tracing::error!("{refusal}");
+            }
             self.node.workers.record_servers_changed();
         }
     }
@@ -354,7 +366,7 @@ impl FrameReceiver for LeafnodeReceiver {
             }
             (RelayMessage::Servers(list), true) => self.handle_response(Ok(list)),
             (RelayMessage::Refused(cause), true) => self.handle_response(Err(cause)),
-            (RelayMessage::RepeatLeaderships, true) => self.node.repeat_leaderships(true),
+            (RelayMessage::RepeatLeaderships, true) => self.node.repeat_leaderships(Claims::Renewed),
             (_, false | true) => return Err(UNEXPECTED.to_owned()),
         }
         Ok(())

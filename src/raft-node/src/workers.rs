@@ -1,7 +1,7 @@
 //! Two threads for what would delay a network thread or the server heartbeats: events for many groups, and the
 //! maintenance of the log.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ pub(crate) struct Workers {
 struct ServerEvent {
     /// The owners that have received events. The inputs are in their inboxes already, in order with all others.
     batch: Batch,
-    /// Evidence that the logs are an old image. It is recorded before groups may start.
+    /// Evidence that the logs are an old image.
     contradiction: Option<ServerHeartbeat>,
     is_ready: bool,
     have_servers_changed: bool,
@@ -125,7 +125,7 @@ impl Node {
     }
 
     /// The same for the owners of some streams.
-    pub(crate) fn notify_some(&self, streams: BTreeSet<StreamId>, input: impl Fn() -> HostInput) {
+    pub(crate) fn notify_some(&self, streams: impl IntoIterator<Item = StreamId>, input: impl Fn() -> HostInput) {
         let owners: Vec<_> = streams.into_iter().filter_map(|stream| self.owners.get(stream)).collect();
         self.notify_aside(&owners, input);
     }
@@ -147,7 +147,7 @@ impl Node {
         });
         if let Some(heartbeat) = events.contradiction.take() {
             drop(events);
-            self.distrust_logs(&heartbeat);
+            self.record_loss(&heartbeat);
             return true;
         }
         // One stream that waits for the disk must not delay the elections of all others.
@@ -276,7 +276,7 @@ impl Node {
         match outcome {
             Ok(wanted) => {
                 for (peer, retention) in wanted {
-                    self.notify_some(stream_of(peer).into_iter().collect(), || match retention {
+                    self.notify_some(stream_of(peer), || match retention {
                         Retention::Nothing => HostInput::SnapshotWanted,
                         Retention::ForMembers => HostInput::SnapshotSuggested,
                     });
@@ -287,7 +287,7 @@ impl Node {
                 let error = || Error::Unreadable { peer, index };
                 tracing::error!("JetStream: {}; its replica will be restored from other servers", error());
                 let read = LogRead { peer, first: index, last: index, bytes_max: 0 };
-                self.notify_some(stream_of(peer).into_iter().collect(), || HostInput::Read(read, Err(error())));
+                self.notify_some(stream_of(peer), || HostInput::Read(read, Err(error())));
             }
             Err(error) => return Err(error),
         }

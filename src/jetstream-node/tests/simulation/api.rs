@@ -78,7 +78,7 @@ impl ClusterView for View<'_> {
     }
 
     fn is_live(&self, server: ServerId) -> bool {
-        server == self.id() || self.0.liveness.is_live(server, self.1)
+        self.0.node.core.liveness().is_live(server, self.1)
     }
 
     fn meta_leader(&self) -> Option<ServerId> {
@@ -86,7 +86,7 @@ impl ClusterView for View<'_> {
     }
 
     fn announced_leader(&self, stream: StreamId) -> Option<ServerId> {
-        self.0.leaders.newest(stream).filter(|server| self.is_live(*server))
+        self.0.node.leader_of(stream, self.1)
     }
 
     fn availability(&self, stream: StreamId) -> Option<Availability> {
@@ -223,7 +223,7 @@ impl World {
         if self.neighbours(slot).contains(&other) {
             return self.links[slot][other].is_connected;
         }
-        self.view(slot).0.0.relay.linked().any(|server| server == self.servers[other].id)
+        self.view(slot).0.0.node.core.server(self.servers[other].id).is_some_and(|server| server.is_linked)
     }
 
     fn hold(&mut self, slot: usize, mut call: Box<Call>) {

@@ -10,7 +10,7 @@ use crate::{SEEDS, attempt, side_by_side};
 
 /// A bug, a seed that finds it, and the violations of which one must result. Two more do no harm that clients see here, and are
 /// found by the simulation of `raft-group`.
-const BUGS: [(Bug, u64, &[&str]); 36] = [
+const BUGS: [(Bug, u64, &[&str]); 39] = [
     (Bug::RespondsBeforeSync, 0, &["before its sync"]),
     (Bug::VoteNotStored, 0, &["vote before its sync"]),
     (Bug::CommitNotStored, 0, &["no quorum knows"]),
@@ -47,6 +47,9 @@ const BUGS: [(Bug, u64, &[&str]); 36] = [
     (Bug::RedeliversBeforeCommit, FIRST_TRIAL_SEED + 6, &["before its commit"]),
     (Bug::ConsumersNotKept, 1, &["consumer is lost"]),
     (Bug::FailedOpenForgetsLogs, 45, &["forgets its logs"]),
+    (Bug::HangingLeaderKeepsClaims, 2, &["while the leader hangs"]),
+    (Bug::ClockJumpFollowed, 0, &["the jump of one clock"]),
+    (Bug::OldImageTrusted, 0, &["should be in doubt"]),
 ];
 
 #[test]

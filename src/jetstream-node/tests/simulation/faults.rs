@@ -6,9 +6,9 @@ use bytes::Bytes;
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation};
 use jetstream_meta::{Phase, StreamRecord};
 use jetstream_node::{Fate, Progress};
-use raft_group::{HostInput, Incarnation, Leaders, Leadership, LogChange, RaftLog, Role, StreamId};
+use raft_group::{HostInput, Incarnation, LogChange, RaftLog, Role, StreamId};
 
-use crate::server::{Files, Input};
+use crate::server::{Files, Input, Shortage};
 use crate::world::{Event, MS, World};
 
 /// What a fault takes from a server.
@@ -55,8 +55,11 @@ impl World {
                 self.schedule_input(slot, span, Input::Stop);
                 "clean restart"
             }
-            7 if is_running && self.servers[slot].disk_hangs_until <= self.now && self.one_in(3) => {
-                self.hang_disk(slot)
+            7 if is_running && self.servers[slot].hangs_for(self.now) == 0 && self.one_in(3) => {
+                let span = self.between(1100 * MS, 4000 * MS);
+                let blocks_threads = self.one_in(2);
+                self.hang_disk(slot, span, blocks_threads);
+                "hanging disk"
             }
             7 => {
                 self.servers[slot].is_disk_slow ^= true;
@@ -65,7 +68,8 @@ impl World {
             8 if self.oracle.memory_streams.is_empty() => self.break_disk(slot),
             9 => {
                 let span = [1, 30, 3600][self.below(3)] * 1_000_000_000;
-                self.servers[slot].skew = self.between(0, 2 * span) as i64 - span as i64;
+                self.servers[slot].clock_error = self.between(0, 2 * span) as i64 - span as i64;
+                self.servers[slot].has_clock_jumped = true;
                 "clock jump"
             }
             10 if is_running => {
@@ -105,29 +109,6 @@ impl World {
         }
     }
 
-    /// Lets a disk hang for longer than the 2 s after which its server notices that.
-    fn hang_disk(&mut self, slot: usize) -> &'static str {
-        let span = self.between(2100 * MS, 4000 * MS);
-        self.servers[slot].disk_hangs_until = self.now + span;
-        self.schedule_input(slot, 2000 * MS, Input::DiskHangs(true));
-        self.schedule_input(slot, span, Input::DiskHangs(false));
-        "hanging disk"
-    }
-
-    /// What `raft-node` does meanwhile: the other servers hear that this one leads nothing, although its replicas still do.
-    pub(crate) fn report_hang(&mut self, slot: usize, hangs: bool) {
-        let (own, process) = (self.servers[slot].id, self.process(slot));
-        process.liveness.set_avoids_leadership(hangs || process.has_log_failed);
-        let claims = process.leaders.of(own).groups.into_iter().map(|claim| Leadership { leads: !hangs, ..claim });
-        let leaders = Leaders { is_complete: false, groups: claims.collect() };
-        if !leaders.groups.is_empty() {
-            self.announce(slot, &leaders);
-        }
-        if hangs {
-            self.pass_all(slot, || HostInput::StepDown);
-        }
-    }
-
     /// Fills a disk for a while, or makes it fail until its server restarts, which follows soon.
     fn break_disk(&mut self, slot: usize) -> &'static str {
         let (kind, skip, span) = (self.below(4), self.between(0, 3), self.between(200 * MS, 1500 * MS));
@@ -144,10 +125,12 @@ impl World {
         if kind == 2 && skip == 0 {
             let (operation, path_part) = (Operation::CreateDir, "streams/".to_owned());
             server.files.disk.add_fault(Fault { operation, path_part, skip, times: u64::MAX, kind: FaultKind::Full });
+            server.shortage = Some(Shortage::Inodes);
             return "disk without inodes";
         }
         if kind == 2 {
             server.files.disk.set_capacity(Some(0));
+            server.shortage = Some(Shortage::Space);
             return "full disk";
         }
         server.has_disk_failed = true;
@@ -177,7 +160,7 @@ impl World {
         for other in self.slots() {
             if is_noticed && self.can_talk(slot, other) {
                 let delay = self.between(MS, 20 * MS);
-                self.schedule_input(other, delay, Input::Refused(self.servers[slot].id));
+                self.schedule_input(other, delay, Input::Refused(slot, self.servers[slot].nats_id.clone()));
             }
             self.disconnect(slot, other);
         }
@@ -194,7 +177,8 @@ impl World {
 
     pub(crate) fn stop_cleanly(&mut self, slot: usize) {
         if !self.may_lose(slot, Loss::Memory) {
-            return self.process(slot).liveness.set_avoids_leadership(false);
+            self.process(slot).node.is_drained = false;
+            return;
         }
         // A server waits for its disk only for a minute.
         let is_overdue = self.chaos.contains(&self.now) && self.one_in(4);
@@ -424,7 +408,7 @@ impl World {
         if part == "nats-rs/meta" || part == "/mark" {
             self.oracle.revisions.remove(&self.servers[slot].id);
         }
-        disk.heal();
+        self.servers[slot].heal_disk();
         match kind {
             0 | 1 => _ = disk.flip(&path, offset, 1 << self.below(8)),
             2 => disk.insert(&path, &bytes[..offset]),
@@ -440,8 +424,10 @@ impl World {
         let incarnation = own.process.as_ref().map(|process| process.log_trust.incarnation());
         self.slots().any(|other| {
             let server = &self.servers[other];
-            let heartbeat =
-                server.process.as_ref().map(|it| it.liveness.heartbeat(own.id, Incarnation(0), 0, Bytes::new()));
+            let heartbeat = server
+                .process
+                .as_ref()
+                .map(|it| it.node.core.liveness().heartbeat(own.id, Incarnation(0), 0, Bytes::new()));
             let remembered = heartbeat.and_then(|heartbeat| heartbeat.remembered);
             let is_later = remembered
                 .is_some_and(|(heard, position)| Some(heard) == incarnation && position > image.log.synced_position());

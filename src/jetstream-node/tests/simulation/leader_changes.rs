@@ -2,12 +2,13 @@
 //! the balancer moves leaders too.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use jetstream::InputKind;
 use jetstream_meta::StreamRecord;
 use jetstream_node::{ClusterView, Holder, KnownServer, OpenPulls, Pull, Puller, end_lost_pulls};
-use raft_group::ServerId;
+use raft_group::{ServerId, ServerState};
 
 use crate::api::Command;
 use crate::clients::{ClientMessage, message};
@@ -36,22 +37,14 @@ pub(crate) struct Worker {
 impl World {
     /// Lets the balancer of a server review. It rests in a healed cluster, where the checks expect no change of leader.
     pub(crate) fn balance(&mut self, slot: usize) {
-        if !self.chaos.contains(&self.now) {
+        if !self.chaos.contains(&self.now) || self.servers[slot].blocked_for(self.now).is_some() {
             return;
         }
         let ((view, metadata), server) = (self.view(slot), &self.servers[slot]);
-        let (process, names) = (server.process.as_ref().expect("it runs"), self.slots().map(|it| format!("s{it}")));
-        let names: Vec<_> = self.servers.iter().map(|it| it.id).zip(names).collect();
-        let known = names.iter().filter_map(|(id, name)| {
-            let is_willing = view.is_live(*id) && !process.liveness.avoids_leadership(*id);
-            Some(KnownServer {
-                id: *id,
-                name,
-                incarnation: process.incarnation_of(*id)?,
-                is_willing,
-                is_draining: false,
-            })
-        });
+        let core = &server.process.as_ref().expect("it runs").node.core;
+        let own = Arc::new(ServerState { name: format!("s{slot}"), ..core.own_state() });
+        let states: Vec<_> = core.servers().cloned().chain([own]).collect();
+        let known = states.iter().map(|state| KnownServer::of(state, view.is_live(state.id)));
         let (servers, own) = (known.collect::<Vec<_>>(), (server.id, server.clock(self.now).mono, BALANCE_DELAY));
         let leaders: BTreeMap<_, _> = metadata.streams().map(|it| (it.id, view.announced_leader(it.id))).collect();
         let mut balancer = std::mem::take(&mut self.process(slot).balancer);

@@ -11,6 +11,7 @@ use raft_group::{
 };
 
 use crate::api::Call;
+use crate::node::LinkId;
 use crate::server::Input;
 use crate::world::{Event, MS, SECOND, World};
 
@@ -132,8 +133,10 @@ impl World {
         let claim = Item::Leaders(Leaders { is_complete: false, groups: vec![claim] });
         let query = Item::Message(stream, Message::Query { group: GroupId(0), round: 0, closes: false });
         let [from, to] = [(); 2].map(|()| self.below(self.hub().len())).map(|hub| self.servers[hub].id);
-        for item in [raft(stream), raft(StreamId::META), claim, query] {
-            self.send_relayed(slot, (from, to), item);
+        if let Some(carrier) = self.process(slot).node.ends.get(&LinkId::Relayed(to)).map(|end| end.link.carrier) {
+            for item in [raft(stream), raft(StreamId::META), claim, query] {
+                self.send_frame(slot, carrier, (from, to), &[item]);
+            }
         }
     }
 

@@ -1,13 +1,13 @@
 //! The writes to the Raft log of a simulated server, and the time that its disk takes.
 
-use raft_group::{HostInput, Leaders, LogChange, RaftLog, StreamId};
+use raft_group::{HostInput, LogChange, RaftLog, StreamId};
 
 use crate::server::Input;
 use crate::world::{MS, World};
 
 impl World {
     pub(crate) fn disk_delay(&mut self, slot: usize) -> u64 {
-        let hang = self.servers[slot].disk_hangs_until.saturating_sub(self.now);
+        let hang = self.servers[slot].hangs_for(self.now);
         hang + if self.servers[slot].is_disk_slow { self.between(20 * MS, 400 * MS) } else { self.between(200, 4 * MS) }
     }
 
@@ -24,16 +24,20 @@ impl World {
     }
 
     fn begin_write(&mut self, slot: usize) {
+        let now = self.servers[slot].clock(self.now).mono;
         let process = self.process(slot);
         if process.writing.is_empty() && !process.queued.is_empty() {
             process.writing = std::mem::take(&mut process.queued);
+            process.node.write_timer.begin(now);
             let delay = self.disk_delay(slot);
             self.schedule_input(slot, delay, Input::Written);
         }
     }
 
     pub(crate) fn finish_write(&mut self, slot: usize) {
+        let now = self.servers[slot].clock(self.now).mono;
         let batch = std::mem::take(&mut self.process(slot).writing);
+        self.process(slot).node.write_timer.end(now, batch.iter().any(LogChange::must_sync));
         if self.process(slot).has_log_failed || self.servers[slot].files.log.write(&batch).is_err() {
             return self.fail_log(slot);
         }
@@ -60,10 +64,6 @@ impl World {
         }
         self.log_line(format_args!("s{slot} log fails"));
         self.count("failed logs");
-        let (own, none) = (self.servers[slot].id, Leaders { is_complete: true, groups: Vec::new() });
-        self.process(slot).leaders.record(own, &none);
-        self.process(slot).liveness.set_avoids_leadership(true);
-        self.announce(slot, &none);
-        self.pass_all(slot, || HostInput::LogFailed);
+        self.with_node(slot, |core, _| core.handle_log_failure());
     }
 }

@@ -11,13 +11,14 @@ mod commands;
 mod consumers;
 mod copies;
 mod faults;
-mod heartbeats;
+mod health;
 mod history;
 mod leader_changes;
 mod leafnodes;
 mod log_writer;
 mod manager;
 mod network;
+mod node;
 mod operator;
 mod oracle;
 mod owner;
@@ -49,7 +50,7 @@ const TRIALS: u64 = Trial::ALL.len() as u64;
 const LEAFNODE_SEEDS: u64 = 2;
 
 /// What the seeds must reach often, or they prove little.
-const PATHS: [&str; 39] = [
+const PATHS: [&str; 44] = [
     "actions that wait for a stream",
     "adoptions",
     "all replicas of a memory stream restarted",
@@ -65,9 +66,11 @@ const PATHS: [&str; 39] = [
     "deletions of streams that have left their group",
     "doubts",
     "duplicates",
+    "early requests",
     "groups begun by standalone streams",
     "groups ended",
     "hanging disk",
+    "hanging leader",
     "held requests",
     "jobs of ended streams",
     "joint changes",
@@ -84,15 +87,18 @@ const PATHS: [&str; 39] = [
     "replicas deleted",
     "restores",
     "silent workers after a kill",
+    "slow disks noticed",
     "snapshots installed",
     "standalone streams opened",
     "stopped replicas",
     "successors",
     "updates checked by the leader",
+    "withdrawn claims",
+    "wrong clocks noticed",
 ];
 
 /// What 1,000 trials must reach once for every four trials of a kind.
-const TRIAL_PATHS: [&str; 30] = [
+const TRIAL_PATHS: [&str; 31] = [
     "acknowledgements of all earlier messages",
     "dead letters",
     "dead letters that were found",
@@ -101,6 +107,7 @@ const TRIAL_PATHS: [&str; 30] = [
     "different records damaged on all replicas",
     "direct gets after an earlier one",
     "flipped length",
+    "greetings from another cluster",
     "last deliveries",
     "losses reported by all replicas",
     "majority restored from images",

@@ -1,13 +1,15 @@
 //! Connections that keep their order, stall while they are cut, and lose what is in transit when they break.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use raft_group::{Item, Lane, RelayMessage, ServerChange, ServerId, decode_frame, encode_frame};
+use raft_group::{HostInput, Item, Lane, RelayMessage, Route, ServerChange, ServerId, decode_frame, encode_frame};
 
-use crate::relay::RelayInput;
+use crate::node::{self, LinkId};
+use crate::relay::{RelayInput, other_end};
 use crate::server::Input;
-use crate::world::{Event, MS, World};
+use crate::world::{Event, MS, SECOND, World};
 
 /// One direction between two servers, with both lanes.
 #[derive(Default)]
@@ -26,7 +28,7 @@ pub(crate) struct Link {
 #[derive(Debug)]
 pub(crate) enum Frame {
     /// For the server at the other end.
-    Items(Bytes),
+    Items(Lane, Bytes),
     /// A [`RelayMessage`].
     Relayed(Bytes),
 }
@@ -36,26 +38,33 @@ impl World {
         self.send_on(Lane::Log, from, to, item);
     }
 
-    pub(crate) fn send_on(&mut self, lane: Lane, from: usize, id: ServerId, item: Item) {
-        let Some(to) = self.slot_of(id) else { return };
-        if !self.neighbours(from).contains(&to) {
-            return self.send_relayed(from, (self.servers[from].id, id), item);
+    pub(crate) fn send_on(&mut self, lane: Lane, from: usize, to: ServerId, item: Item) {
+        if to == self.servers[from].id {
+            return self.schedule_input(from, 0, Input::Own(item));
         }
-        let link = &self.links[from][to];
-        if from == to {
-            return self.schedule_input(to, 0, Input::Item(from, link.connection, item));
+        let links = Arc::clone(self.process(from).node.core.links());
+        match links.route(to, lane, &item, |link| self.links[from][other_end(link.carrier)].is_congested) {
+            Route::Send(link) => self.send_on_link(from, link, item),
+            Route::Congested(stream) => {
+                self.schedule_input(from, 0, Input::Host(stream, HostInput::Server(ServerChange::Congested(to))));
+            }
+            Route::NoLink => {}
         }
-        if !link.is_connected {
+    }
+
+    pub(crate) fn send_on_link(&mut self, from: usize, link: &node::Link, item: Item) {
+        if !link.state.is_open() || !self.is_open(from, link.carrier) || self.has_crashed(from) {
             return;
         }
-        if link.is_congested && matches!(&item, Item::Message(_, message) if message.is_droppable()) {
-            return self.schedule_input(from, 0, Input::Server(ServerChange::Congested(id)));
-        }
+        let lane = match link.id {
+            LinkId::Direct(_, lane) => lane,
+            LinkId::Relayed(to) => return self.send_frame(from, link.carrier, (self.servers[from].id, to), &[item]),
+        };
         let mut frame = Vec::with_capacity(128);
         encode_frame(&[item], &mut frame);
         // Its length and checksum. Blocks are left out: erased records are filled from the system's random source.
         self.mix_bytes(if lane == Lane::Log { &frame[..8] } else { &[] });
-        self.transmit(lane, from, to, Frame::Items(frame.into()));
+        self.transmit(lane, from, other_end(link.carrier), Frame::Items(lane, frame.into()));
     }
 
     pub(crate) fn transmit(&mut self, lane: Lane, from: usize, to: usize, frame: Frame) {
@@ -79,15 +88,17 @@ impl World {
         if link.is_cut {
             return link.stalled.push_back(frame);
         }
-        let frame = match frame {
-            Frame::Items(frame) => frame,
+        let carrier = self.carrier(to, from);
+        let input = match frame {
+            Frame::Items(lane, frame) => {
+                let items = decode_frame(&mut BytesMut::from(frame)).expect("the frame is valid");
+                Input::Frame(carrier, lane, items.expect("and complete"))
+            }
             Frame::Relayed(bytes) => {
-                let message = RelayMessage::decode(&bytes).expect("the message is valid");
-                return self.input(to, Input::Relay(RelayInput::Message(self.carrier(to, from), message)));
+                Input::Relay(RelayInput::Message(carrier, RelayMessage::decode(&bytes).expect("the message is valid")))
             }
         };
-        let items = decode_frame(&mut BytesMut::from(frame)).expect("the frame is valid").expect("and complete");
-        items.into_iter().for_each(|item| self.input(to, Input::Item(from, connection, item)));
+        self.input(to, input);
     }
 
     /// Whether two servers of a cluster are connected, and hear each other.
@@ -125,8 +136,11 @@ impl World {
 
     pub(crate) fn disconnect(&mut self, one: usize, other: usize) {
         for (from, to) in [(one, other), (other, one)] {
-            if self.profile.leafnodes > 0 && self.links[from][to].is_connected {
-                self.close_carrier(from, to);
+            if self.links[from][to].is_connected {
+                // Amid faults, a server can take long to notice it.
+                let is_late = self.chaos.contains(&self.now) && self.one_in(5);
+                let delay = self.between(100, if is_late { 2 * SECOND } else { 20 * MS });
+                self.schedule_input(from, delay, Input::Closed(self.carrier(from, to)));
             }
             let link = &mut self.links[from][to];
             (link.connection, link.is_connected, link.last_arrival) = (link.connection + 1, false, [0; 2]);
@@ -167,7 +181,7 @@ impl World {
                     self.disconnect(slot, other);
                     self.links[other][slot].is_cut = true;
                     if self.neighbours(slot).contains(&other) {
-                        self.schedule_input(other, MS, Input::Refused(self.servers[slot].id));
+                        self.schedule_input(other, MS, Input::Refused(slot, self.servers[slot].nats_id.clone()));
                     }
                 }
                 5 => self.disconnect(slot, other),

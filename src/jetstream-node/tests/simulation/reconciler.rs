@@ -196,8 +196,9 @@ impl World {
         }
         let found =
             if process.reconciler.core.has_started() { Vec::new() } else { storage(&process.settings).stream_names() };
-        let Process { reconciler: Driver { core, .. }, owners, revisions, liveness, .. } = self.process(slot);
-        let newest = revisions.iter().filter(|(server, _)| liveness.is_live(**server, now)).map(|(_, it)| *it).max();
+        let Process { reconciler: Driver { core, .. }, owners, node, .. } = self.process(slot);
+        let live = node.core.servers().filter(|server| node.core.liveness().is_live(server.id, now));
+        let newest = live.map(|server| node.revision_of(server.id)).max();
         let waits_until = if core.waits_for_metadata(&metadata, newest.unwrap_or(0), now) {
             now + std::time::Duration::from_millis(10)
         } else if core.has_work() {

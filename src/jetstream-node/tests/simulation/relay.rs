@@ -1,17 +1,16 @@
-//! The shell around the [`RelayTable`] of a server: its carriers, and its ends of the links inside them. It decides nothing.
-
-use std::collections::BTreeMap;
+//! The shell around the [`RelayTable`] of a server: its carriers, and the links inside them. It decides nothing.
 
 use bytes::Bytes;
 use jetstream_meta::DroppedClaims;
 use raft_group::{
-    CarrierId, FrameContent, Hello, Incarnation, Item, Lane, Leaders, LinkKind, Reachable, RelayEffect, RelayMessage,
-    RelayTable, ServerChange, ServerId, decode_content,
+    CarrierId, Claims, FrameContent, Handshake, Incarnation, Item, Lane, LinkState, Reachable, RelayEffect,
+    RelayMessage, RelayTable, ServerId, decode_content,
 };
 
 use crate::network::Frame;
+use crate::node::{Link, LinkId};
 use crate::server::Input;
-use crate::world::{MS, SECOND, World};
+use crate::world::{MS, World};
 
 /// A [`CarrierId`] consists of the number of the connection and the server at its other end.
 const SLOTS_MAX: u64 = 16;
@@ -19,40 +18,22 @@ const SLOTS_MAX: u64 = 16;
 pub(crate) struct Relay {
     table: RelayTable,
     dropped_claims: DroppedClaims,
-    ends: BTreeMap<ServerId, End>,
-    /// How the servers are, or last were, connected that have had a relayed link.
-    pub(crate) kinds: BTreeMap<ServerId, LinkKind>,
-}
-
-#[derive(Clone, Copy)]
-struct End {
-    carrier: CarrierId,
-    kind: LinkKind,
-    /// Until the other end has greeted, nothing else passes.
-    is_greeted: bool,
 }
 
 #[derive(Debug)]
 pub(crate) enum RelayInput {
     /// A leafnode tries a server of its hub.
     Dial,
-    Closed(CarrierId),
     Message(CarrierId, RelayMessage),
 }
 
 impl Relay {
     pub(crate) fn new(own: Reachable, incarnation: Incarnation, has_routes: bool) -> Self {
-        let (dropped_claims, ends, kinds) = Default::default();
-        Self { table: RelayTable::new(own, incarnation, has_routes), dropped_claims, ends, kinds }
-    }
-
-    /// Returns the servers to which it has a link.
-    pub(crate) fn linked(&self) -> impl Iterator<Item = ServerId> {
-        self.ends.iter().filter(|(_, end)| end.is_greeted).map(|(server, _)| *server)
+        Self { table: RelayTable::new(own, incarnation, has_routes), dropped_claims: DroppedClaims::default() }
     }
 }
 
-fn other_end(carrier: CarrierId) -> usize {
+pub(crate) fn other_end(carrier: CarrierId) -> usize {
     (carrier.0 % SLOTS_MAX) as usize
 }
 
@@ -69,30 +50,40 @@ impl World {
         CarrierId(self.links[slot][other].connection * SLOTS_MAX + other as u64)
     }
 
-    fn is_open(&self, slot: usize, carrier: CarrierId) -> bool {
+    pub(crate) fn is_open(&self, slot: usize, carrier: CarrierId) -> bool {
         self.links[slot][other_end(carrier)].is_connected && self.carrier(slot, other_end(carrier)) == carrier
     }
 
     /// Returns what the INFO of a server says.
     pub(crate) fn reachable(&self, slot: usize) -> Reachable {
-        let (server, name) = (self.servers[slot].id, format!("s{slot}"));
-        Reachable { server, name, cluster: self.cluster_of(slot).to_owned(), ..Reachable::default() }
-    }
-
-    /// Makes a new connection within a cluster a carrier.
-    pub(crate) fn add_direct_carrier(&mut self, slot: usize, other: usize) {
-        let (carrier, reachable) = (self.carrier(slot, other), self.reachable(other));
-        if self.profile.leafnodes > 0 && self.is_open(slot, carrier) {
-            self.process(slot).relay.table.add_direct(carrier, reachable);
-            self.perform_relay(slot);
+        Reachable {
+            server: self.servers[slot].id,
+            name: format!("s{slot}"),
+            nats_id: self.servers[slot].nats_id.clone(),
+            cluster: self.cluster_of(slot).to_owned(),
+            ..Reachable::default()
         }
     }
 
-    /// Lets a server notice that a connection has closed. Amid faults, that can take long.
-    pub(crate) fn close_carrier(&mut self, slot: usize, other: usize) {
-        let is_late = self.chaos.contains(&self.now) && self.one_in(5);
-        let delay = self.between(100, if is_late { 2 * SECOND } else { 20 * MS });
-        self.schedule_input(slot, delay, Input::Relay(RelayInput::Closed(self.carrier(slot, other))));
+    /// Makes a new connection within a cluster a carrier.
+    pub(crate) fn add_direct_carrier(&mut self, slot: usize, carrier: CarrierId) {
+        let reachable = self.reachable(other_end(carrier));
+        self.process(slot).relay.table.add_direct(carrier, reachable);
+        self.perform_relay(slot);
+    }
+
+    pub(crate) fn remove_carrier(&mut self, slot: usize, carrier: CarrierId) {
+        let relay = &mut self.process(slot).relay;
+        relay.table.remove(carrier);
+        relay.dropped_claims.forget(carrier);
+        self.perform_relay(slot);
+    }
+
+    /// Lets a leafnode connect again if this was the connection to its hub.
+    pub(crate) fn dial_after(&mut self, slot: usize, closed: CarrierId) {
+        if self.is_leafnode(slot) && !self.is_leafnode(other_end(closed)) {
+            self.plan_dial(slot);
+        }
     }
 
     pub(crate) fn plan_dial(&mut self, slot: usize) {
@@ -103,14 +94,6 @@ impl World {
     pub(crate) fn relay_input(&mut self, slot: usize, input: RelayInput) {
         match input {
             RelayInput::Dial => self.dial(slot),
-            RelayInput::Closed(carrier) => {
-                let relay = &mut self.process(slot).relay;
-                relay.table.remove(carrier);
-                relay.dropped_claims.forget(carrier);
-                if self.is_leafnode(slot) && !self.is_leafnode(other_end(carrier)) {
-                    self.plan_dial(slot);
-                }
-            }
             RelayInput::Message(carrier, RelayMessage::Frame { from, to, content }) if self.is_open(slot, carrier) => {
                 return if self.is_leafnode(other_end(carrier)) && !self.is_leafnode(slot) {
                     self.take_leafnode_frame(slot, carrier, to, &content)
@@ -156,11 +139,8 @@ impl World {
             RelayMessage::Servers(servers) => table.handle_servers(carrier, Some(servers)),
             RelayMessage::Refused(refusal) => panic!("a hub refuses its leafnode: {refusal}"),
             RelayMessage::RepeatLeaderships => {
-                let leaders = Leaders { is_complete: false, ..process.leaders.of(own) };
                 self.count("repeated claims");
-                if !leaders.groups.is_empty() {
-                    self.announce(slot, &leaders);
-                }
+                self.repeat_leaderships(slot, Claims::Renewed);
             }
             RelayMessage::Frame { .. } => unreachable!("the caller takes frames"),
         }
@@ -177,48 +157,29 @@ impl World {
     }
 
     fn perform_relay(&mut self, slot: usize) {
-        let mut closed = Vec::new();
         for effect in self.process(slot).relay.table.take_effects() {
             match effect {
                 RelayEffect::Send(carrier, message) => self.send_on_carrier(slot, carrier, &message),
-                RelayEffect::Close(server) => {
-                    closed.extend(self.process(slot).relay.ends.remove(&server).map(|_| server))
-                }
+                RelayEffect::Close(server) => self.close_link(slot, LinkId::Relayed(server)),
                 RelayEffect::Open(carrier, other) => {
-                    let end = End { carrier, kind: other.link_kind(), is_greeted: false };
-                    self.process(slot).relay.ends.insert(other.server, end);
-                    self.send_hello(slot, carrier, other.server);
+                    let id = LinkId::Relayed(other.server);
+                    self.open_link(slot, Link { id, carrier, state: LinkState::new(Handshake::relayed(other)) });
+                }
+                RelayEffect::Lost(nats_id) => {
+                    self.with_node(slot, |core, context| core.handle_refused(context, &nats_id))
                 }
             }
         }
-        for server in &closed {
-            let process = self.process(slot);
-            let is_lost = !process.relay.ends.contains_key(server);
-            let change = is_lost.then(|| process.liveness.handle_refused(*server)).flatten();
-            self.tell(slot, change);
-        }
-        if !closed.is_empty() {
-            self.report_routes(slot);
-        }
     }
 
-    fn send_hello(&mut self, slot: usize, carrier: CarrierId, to: ServerId) {
-        let (server, incarnation) = (self.servers[slot].id, self.process(slot).log_trust.incarnation());
-        let hello = Hello { server, incarnation, level: self.servers[slot].level, ..Hello::default() };
-        self.send_frame(slot, carrier, (server, to), &[Item::Hello(Box::new(hello))]);
-    }
-
-    /// Sends an item on the link with a server of the other cluster, if there is one. Its frame names `from` as the sender.
-    pub(crate) fn send_relayed(&mut self, slot: usize, (from, to): (ServerId, ServerId), item: Item) {
-        let Some(end) = self.process(slot).relay.ends.get(&to).copied().filter(|end| end.is_greeted) else { return };
-        let is_droppable = matches!(&item, Item::Message(_, message) if message.is_droppable());
-        if is_droppable && self.links[slot][other_end(end.carrier)].is_congested {
-            return self.schedule_input(slot, 0, Input::Server(ServerChange::Congested(to)));
-        }
-        self.send_frame(slot, end.carrier, (from, to), &[item]);
-    }
-
-    fn send_frame(&mut self, slot: usize, carrier: CarrierId, (from, to): (ServerId, ServerId), items: &[Item]) {
+    /// Sends items to a server of the other cluster, in a frame that names `from` as the sender.
+    pub(crate) fn send_frame(
+        &mut self,
+        slot: usize,
+        carrier: CarrierId,
+        (from, to): (ServerId, ServerId),
+        items: &[Item],
+    ) {
         if let Some(content) = content_of(items) {
             self.send_on_carrier(slot, carrier, &RelayMessage::Frame { from, to, content });
         }
@@ -262,33 +223,19 @@ impl World {
             }
         } else if table.leads_to(carrier, from) {
             let items = decode_content(&content).expect("the frame is valid");
-            items.into_iter().for_each(|item| self.take_relayed_item(slot, from, item));
+            self.take_relayed_items(slot, carrier, LinkId::Relayed(from), items);
         }
     }
 
-    fn take_relayed_item(&mut self, slot: usize, from: ServerId, item: Item) {
-        let (own, now) = (self.servers[slot].id, self.servers[slot].clock(self.now).mono);
-        let relay = &mut self.process(slot).relay;
-        let end = relay.ends.get_mut(&from).expect("the table has opened it");
-        if end.is_greeted {
-            return if matches!(item, Item::Hello(_)) {
-            } else {
-                self.receive(slot, from, item)
-            };
+    fn take_relayed_items(&mut self, slot: usize, carrier: CarrierId, id: LinkId, items: Vec<Item>) {
+        if self.take_items(slot, id, items).is_ok() {
+            return;
         }
-        if !matches!(item, Item::Hello(_)) {
-            return self.count("frames of links that have ended");
+        let process = self.process(slot);
+        if process.relay.table.fails_with_link(carrier, process.node.ends[&id].link.state.handshake.kind) {
+            self.break_connection(slot, carrier);
+        } else {
+            self.close_link(slot, id);
         }
-        end.is_greeted = true;
-        relay.kinds.insert(from, end.kind);
-        let carrier = end.carrier;
-        self.send_hello(slot, carrier, from);
-        self.slot_of(from).into_iter().for_each(|other| self.heartbeat(slot, other));
-        let leaders = self.process(slot).leaders.of(own);
-        self.send(slot, from, Item::Leaders(leaders));
-        // Otherwise its first server heartbeat has this effect.
-        let change = self.process(slot).liveness.is_live(from, now).then_some(ServerChange::Connected(from));
-        self.tell(slot, change);
-        self.report_routes(slot);
     }
 }

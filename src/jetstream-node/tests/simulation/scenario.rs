@@ -139,6 +139,10 @@ pub(crate) fn run(seed: u64, is_verbose: bool) -> Outcome {
     if seed % 5 < 2 && world.change_leader(seed.is_multiple_of(5)).is_some() {
         world.examine();
     }
+    if seed % 10 == 2 && !profile.loses_resignations && world.outlast_hang().is_some() {
+        world.heal();
+        world.examine();
+    }
     if profile.leafnodes > 0 && world.one_in(2) {
         world.outlast_hub();
         world.heal();
@@ -223,13 +227,14 @@ impl World {
     /// Ends all faults, and restarts the servers whose logs or syncs have failed, as their operator would.
     fn heal(&mut self) {
         self.heal_network();
-        let lasts_until = self.servers.iter().map(|it| it.disk_hangs_until.max(it.away_until)).max().unwrap_or(0);
+        let lasts_until =
+            self.servers.iter().map(|it| it.away_until.max(self.now + it.hangs_for(self.now))).max().unwrap_or(0);
         self.run_for(lasts_until.saturating_sub(self.now));
         for slot in self.slots() {
             let server = &mut self.servers[slot];
             server.is_disk_slow = false;
             server.files.log.heal();
-            server.files.disk.heal();
+            server.heal_disk();
             server.files.disk.crash_at(u64::MAX);
             self.resume(slot);
         }
@@ -264,6 +269,8 @@ impl World {
         self.expect("writes", 10 * SECOND - (self.now - start), |world| {
             world.any_stream(|world, it| world.lacks_write(it, start))
         });
+        // The streams have had to serve with wrong clocks. Setting them right is one more jump.
+        self.servers.iter_mut().for_each(|server| server.clock_error = 0);
         self.expect("all replicas, under load", 30 * SECOND, |world| {
             let meta = (!world.is_meta_group_complete()).then(|| "the meta group is not complete".to_owned());
             meta.or_else(|| world.unanswered())
@@ -271,6 +278,7 @@ impl World {
                 .or_else(|| world.any_stream(World::lacks_replica))
         });
         self.expect("a meta leader", 2 * SECOND, |world| (!world.has_meta_leader()).then(String::new));
+        self.await_health();
         // A request that was rejected as unavailable may take effect only now, under the new meta leader.
         let mut scaled = BTreeSet::new();
         self.expect("groups for standalone streams", 10 * SECOND, |world| {

@@ -1,4 +1,4 @@
-//! A simulated server: its files, clock, server heartbeats and log, and the owner of its [`Meta`].
+//! A simulated server: its files, clock and log, and the owner of its [`Meta`].
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -16,8 +16,8 @@ use jetstream_node::{Balancer, Receipt, RunnerInput, Tenure, retires};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
-    AnnouncedLeaders, HostEffect, HostInput, Incarnation, Item, Leaders, LinkKind, Liveness, LocalPeer, LogChange,
-    LogRead, LogState, LogTrust, MemoryLog, Message, RaftLog, ServerChange, ServerId, Settings, Start, StreamId,
+    CarrierId, Hello, HostEffect, HostInput, Incarnation, Item, Lane, LinkKind, LocalPeer, LogChange, LogRead,
+    LogState, LogTrust, MemoryLog, Message, RaftLog, ServerHeartbeat, ServerId, Settings, Start, StreamId,
     WindowBudget,
 };
 use store::{CreationJournal, StoreDirectory};
@@ -25,6 +25,7 @@ use store::{CreationJournal, StoreDirectory};
 use crate::api::{Call, Requester};
 use crate::backups::{Backup, Brought, Placed};
 use crate::copies::Copies;
+use crate::node::{LinkId, Node};
 use crate::owner::{Alarm, Owner, OwnerId};
 use crate::reconciler::Driver;
 use crate::relay::{Relay, RelayInput};
@@ -45,8 +46,26 @@ impl Files {
     }
 }
 
+/// No sync, and no read or write of the log, that begins in this span ends before `until`.
+#[derive(Clone, Copy)]
+pub(crate) struct Hang {
+    pub(crate) since: u64,
+    pub(crate) until: u64,
+    /// Whether the threads that run streams and the reconciler wait too.
+    pub(crate) blocks_threads: bool,
+}
+
+/// What a disk has run out of.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Shortage {
+    Space,
+    Inodes,
+}
+
 pub(crate) struct Server {
     pub(crate) id: ServerId,
+    /// The `server_id` of its last process.
+    pub(crate) nats_id: String,
     /// All IDs that it has had with its present disk.
     pub(crate) ids: BTreeSet<ServerId>,
     /// Changes when the process starts or ends.
@@ -60,14 +79,17 @@ pub(crate) struct Server {
     /// Until the cluster adopts it.
     pub(crate) brought: Option<Brought>,
     pub(crate) is_disk_slow: bool,
-    /// No sync, and no read or write of the log, that begins before this time ends before it.
-    pub(crate) disk_hangs_until: u64,
+    /// The last one, which may be over.
+    pub(crate) hang: Option<Hang>,
+    pub(crate) shortage: Option<Shortage>,
     /// Whether its stores may fail or hold damaged bytes.
     pub(crate) is_disk_bad: bool,
     /// Whether a sync of its disk was made to fail in this run.
     pub(crate) has_disk_failed: bool,
-    /// Nanoseconds by which its wall clock is ahead.
-    pub(crate) skew: i64,
+    /// Nanoseconds by which its wall clock is ahead while it is right, and those that a jump has added.
+    skew: i64,
+    pub(crate) clock_error: i64,
+    pub(crate) has_clock_jumped: bool,
     /// Until when this leafnode reaches no server of its hub.
     pub(crate) away_until: u64,
     pub(crate) last_hub: Option<usize>,
@@ -80,18 +102,16 @@ pub(crate) struct Process {
     pub(crate) settings: Arc<ReplicaSettings>,
     pub(crate) journal: Arc<CreationJournal>,
     pub(crate) log_trust: LogTrust,
-    pub(crate) liveness: Liveness,
+    pub(crate) node: Node,
     pub(crate) relay: Relay,
     pub(crate) meta: Option<Meta>,
+    /// The inputs that have arrived before its start.
+    meta_inputs: Vec<HostInput>,
     pub(crate) metadata: Option<Arc<ClusterMetadata>>,
     pub(crate) meta_leader: Option<ServerId>,
     /// The requests to the meta group that have no response.
     pub(crate) requests: BTreeMap<RequestId, Requester>,
     pub(crate) reconciler: Driver,
-    /// The revision of the metadata that each other server has announced.
-    pub(crate) revisions: BTreeMap<ServerId, u64>,
-    /// The process of each other server, by its last server heartbeat.
-    pub(crate) incarnations: BTreeMap<ServerId, Incarnation>,
     pub(crate) balancer: Balancer,
     /// By [`OwnerId`].
     pub(crate) owners: Vec<Owner>,
@@ -110,11 +130,10 @@ pub(crate) struct Process {
     pub(crate) has_log_failed: bool,
     /// The highest sequence of each stream in a response to a direct get.
     pub(crate) served: BTreeMap<StreamId, u64>,
-    /// What each server, also this one, has announced.
-    pub(crate) leaders: AnnouncedLeaders,
+    /// Whether the clock had jumped before the start.
+    pub(crate) had_clock_jumped: bool,
     /// When each task is run next.
     timers: BTreeMap<Task, u64>,
-    pub(crate) heartbeat_due: Moment,
     pub(crate) wake_due: Option<Moment>,
 }
 
@@ -129,12 +148,16 @@ pub(crate) enum Task {
 pub(crate) enum Input {
     Wake,
     Timer(Task),
-    /// From a server, on one of its connections.
-    Item(usize, u64, Item),
+    Frame(CarrierId, Lane, Vec<Item>),
+    /// What the server has sent to itself.
+    Own(Item),
+    Host(StreamId, HostInput),
     Connected(usize),
+    Closed(CarrierId),
     Relay(RelayInput),
-    Refused(ServerId),
-    Server(ServerChange),
+    /// The server in this slot, which had this `server_id`, refuses connections.
+    Refused(usize, String),
+    RecordLoss(ServerHeartbeat),
     Written,
     Read(StreamId, LogRead),
     MetaSnapshot(SnapshotJob),
@@ -158,17 +181,31 @@ pub(crate) enum Input {
     /// Verifies all blocks.
     Scrub,
     Removed,
-    /// The server notices that its disk hangs, or that it responds again.
-    DiskHangs(bool),
     Drain,
     Stop,
 }
 
+impl Input {
+    /// Whether it needs one of the threads that a [`Hang`] can block.
+    fn needs_worker(&self) -> bool {
+        matches!(
+            self,
+            Self::Job(..)
+                | Self::Alarm(..)
+                | Self::Handle(_)
+                | Self::AddConsumer(..)
+                | Self::CommitCreation(..)
+                | Self::Uploaded(..)
+                | Self::Restored(_)
+                | Self::Commit
+                | Self::Scrub
+                | Self::Stop
+        )
+    }
+}
+
 struct Observed<'a> {
-    leaders: &'a AnnouncedLeaders,
-    liveness: &'a Liveness,
-    revisions: &'a BTreeMap<ServerId, u64>,
-    kinds: &'a BTreeMap<ServerId, LinkKind>,
+    node: &'a Node,
     is_adopting: bool,
     has_hub: bool,
     now: Moment,
@@ -176,11 +213,11 @@ struct Observed<'a> {
 
 impl Observations for Observed<'_> {
     fn leader(&self, stream: StreamId) -> Option<ServerId> {
-        self.leaders.newest(stream).filter(|server| self.liveness.is_live(*server, self.now))
+        self.node.leader_of(stream, self.now)
     }
 
     fn revision(&self, server: ServerId) -> u64 {
-        self.revisions.get(&server).copied().unwrap_or(0)
+        self.node.revision_of(server)
     }
 
     fn brings_streams(&self) -> bool {
@@ -188,7 +225,7 @@ impl Observations for Observed<'_> {
     }
 
     fn link_kind(&self, server: ServerId) -> LinkKind {
-        self.kinds.get(&server).copied().unwrap_or_default()
+        self.node.core.link_kind(server)
     }
 
     fn has_hub(&self) -> bool {
@@ -204,6 +241,7 @@ impl Server {
     pub(crate) fn new(rng: &mut Rng) -> Self {
         Self {
             id: ServerId(0),
+            nats_id: String::new(),
             ids: BTreeSet::new(),
             run: 0,
             machine_boot: 0,
@@ -212,10 +250,13 @@ impl Server {
             image: None,
             brought: None,
             is_disk_slow: false,
-            disk_hangs_until: 0,
+            hang: None,
+            shortage: None,
             is_disk_bad: false,
             has_disk_failed: false,
             skew: rng.below(2_000_000_000) as i64,
+            clock_error: 0,
+            has_clock_jumped: false,
             away_until: 0,
             last_hub: None,
             process: None,
@@ -249,9 +290,32 @@ impl Server {
         self.owner(stream)?.runner.replica()?.local_peer()
     }
 
-    pub(crate) fn clock(&self, now: u64) -> Now {
+    pub(crate) fn system_clock(&self, now: u64) -> Now {
         let nanos = now * self.pace;
-        Now { wall: Timestamp::from_nanos(START.nanos() + nanos as i64 + self.skew), mono: Moment::from_nanos(nanos) }
+        let wall = Timestamp::from_nanos(START.nanos() + nanos as i64 + self.skew + self.clock_error);
+        Now { wall, mono: Moment::from_nanos(nanos) }
+    }
+
+    /// Returns the time by which it runs its streams.
+    pub(crate) fn clock(&self, now: u64) -> Now {
+        let system = self.system_clock(now);
+        self.process.as_ref().map_or(system, |process| process.node.core.clock_origin().correct(system))
+    }
+
+    /// Returns for how much longer its disk hangs.
+    pub(crate) fn hangs_for(&self, now: u64) -> u64 {
+        self.hang.map_or(0, |hang| hang.until.saturating_sub(now))
+    }
+
+    /// The same if that blocks its threads.
+    pub(crate) fn blocked_for(&self, now: u64) -> Option<u64> {
+        Some(self.hangs_for(now)).filter(|span| *span > 0 && self.hang.is_some_and(|hang| hang.blocks_threads))
+    }
+
+    /// Ends a shortage and the other faults of its disk.
+    pub(crate) fn heal_disk(&mut self) {
+        self.shortage = None;
+        self.files.disk.heal();
     }
 
     /// Returns after how many true microseconds its clock has advanced by `span`.
@@ -272,12 +336,10 @@ impl World {
         call: impl FnOnce(&mut Meta, MetaContext<'_>) -> T,
     ) -> Option<T> {
         let (now, has_hub) = (self.servers[slot].clock(self.now), self.is_leafnode(slot));
-        let Process { meta, liveness, leaders, touched, reconciler, revisions, relay, .. } =
-            self.servers[slot].process.as_mut()?;
+        let Process { meta, node, touched, reconciler, .. } = self.servers[slot].process.as_mut()?;
         touched.insert(Task::Meta);
-        let (kinds, is_adopting) = (&relay.kinds, reconciler.core.is_adopting());
-        let observations = &Observed { leaders, liveness, revisions, kinds, is_adopting, has_hub, now: now.mono };
-        Some(call(meta.as_mut()?, MetaContext { now, servers: liveness, observations }))
+        let observations = &Observed { node, is_adopting: reconciler.core.is_adopting(), has_hub, now: now.mono };
+        Some(call(meta.as_mut()?, MetaContext { now, servers: node.core.liveness(), observations }))
     }
 
     pub(crate) fn start(&mut self, slot: usize) {
@@ -288,11 +350,11 @@ impl World {
         if profile.upgrades && server.run > 0 {
             server.level = NEXT_LEVEL;
         }
-        let now = server.clock(self.now);
+        server.heal_disk();
+        let now = server.system_clock(self.now);
         let start = Start { time: now.wall, syncs_entries: profile.syncs_entries, machine_boot: server.machine_boot };
         let Files { log, disk } = &server.files;
         log.reopen();
-        disk.heal();
         disk.crash_at(u64::MAX);
         let log_trust =
             LogTrust::start(Arc::new(disk.clone()), Path::new("/data/nats-rs/raft"), log, start, &mut self.rng);
@@ -334,20 +396,24 @@ impl World {
         server.image.take_if(|_| server.id != log_trust.server());
         (server.id, server.run, server.has_disk_failed) = (log_trust.server(), server.run + 1, false);
         server.ids.insert(server.id);
+        server.nats_id = format!("s{slot}-{}", server.run);
+        let had_clock_jumped = server.has_clock_jumped;
+        let hello =
+            Hello { server: server.id, incarnation: log_trust.incarnation(), level: server.level, ..Hello::default() };
+        let node = Node::new(hello, (self.neighbours(slot).len() - 1).max(1), now);
         let relay = Relay::new(self.reachable(slot), log_trust.incarnation(), self.neighbours(slot).len() > 1);
         self.servers[slot].process = Some(Process {
             settings: Arc::new(settings),
             journal,
-            liveness: Liveness::new(log_trust.server(), log_trust.incarnation(), now.mono),
+            node,
             log_trust,
             relay,
             meta: None,
+            meta_inputs: Vec::new(),
             metadata: None,
             meta_leader: None,
             requests: BTreeMap::new(),
             reconciler: Driver::default(),
-            revisions: BTreeMap::new(),
-            incarnations: BTreeMap::new(),
             balancer: Balancer::default(),
             owners: Vec::new(),
             registered: BTreeMap::new(),
@@ -359,9 +425,8 @@ impl World {
             queued: Vec::new(),
             has_log_failed: false,
             served: BTreeMap::new(),
-            leaders: AnnouncedLeaders::default(),
+            had_clock_jumped,
             timers: BTreeMap::new(),
-            heartbeat_due: now.mono,
             wake_due: None,
         });
         self.log_line(format_args!("s{slot} starts as {}", self.servers[slot].id));
@@ -387,6 +452,9 @@ impl World {
 
     pub(crate) fn input(&mut self, slot: usize, input: Input) {
         let now = self.now;
+        if let Some(span) = self.servers[slot].blocked_for(now).filter(|_| input.needs_worker()) {
+            return self.schedule_input(slot, span, input);
+        }
         let Some(process) = &mut self.servers[slot].process else { return };
         if let Some(waiting) = &mut process.paused {
             return waiting.push(input);
@@ -399,17 +467,21 @@ impl World {
                     process.touched.insert(task);
                 }
             }
-            Input::Item(from, connection, item) if self.links[from][slot].connection == connection => {
-                self.receive(slot, self.servers[from].id, item);
+            Input::Frame(carrier, lane, items) => {
+                if self.is_open(slot, carrier) && self.take_items(slot, LinkId::Direct(carrier, lane), items).is_err() {
+                    self.break_connection(slot, carrier);
+                }
             }
-            Input::Item(..) => {}
-            Input::Connected(other) => self.greet(slot, other),
+            Input::Own(item) => self.deliver(slot, self.servers[slot].id, item),
+            Input::Host(stream, input) => self.pass(slot, stream, input),
+            Input::Connected(other) => self.open_direct_links(slot, other),
+            Input::Closed(carrier) => {
+                self.close_connection(slot, carrier);
+                self.dial_after(slot, carrier);
+            }
             Input::Relay(input) => self.relay_input(slot, input),
-            Input::Refused(server) => {
-                let change = process.liveness.handle_refused(server);
-                self.tell(slot, change);
-            }
-            Input::Server(change) => self.tell(slot, Some(change)),
+            Input::Refused(other, nats_id) => self.take_refusal(slot, other, &nats_id),
+            Input::RecordLoss(heartbeat) => self.record_loss(slot, &heartbeat),
             Input::Written => self.finish_write(slot),
             Input::Read(stream, read) => {
                 let entries = self.servers[slot].files.log.read(&read);
@@ -442,11 +514,9 @@ impl World {
             Input::Commit => drop(process.journal.commit()),
             Input::Scrub => self.scrub(slot),
             Input::Drain => {
-                process.liveness.set_avoids_leadership(true);
-                self.slots().filter(|other| *other != slot).for_each(|other| self.heartbeat(slot, other));
-                self.pass_all(slot, || HostInput::StepDown);
+                process.node.is_drained = true;
+                process.node.heartbeat_due = Moment::default();
             }
-            Input::DiskHangs(hangs) => self.report_hang(slot, hangs),
             Input::Removed => return self.replace_removed(slot),
             Input::Stop => return self.stop_cleanly(slot),
         }
@@ -455,7 +525,9 @@ impl World {
 
     /// Passes an input to the owner of a local peer.
     pub(crate) fn pass(&mut self, slot: usize, stream: StreamId, input: HostInput) {
-        if stream == StreamId::META {
+        if stream == StreamId::META && self.process(slot).meta.is_none() {
+            self.process(slot).meta_inputs.push(input);
+        } else if stream == StreamId::META {
             self.with_meta(slot, |meta, context| meta.handle_host(context, input));
         } else if let Some(id) = self.process(slot).registered.get(&stream).copied() {
             self.owner(slot, id).inputs.push(RunnerInput::Host(input));
@@ -472,7 +544,7 @@ impl World {
     pub(crate) fn unregister(&mut self, slot: usize, stream: StreamId) {
         let (own, process) = (self.servers[slot].id, self.process(slot));
         process.registered.remove(&stream);
-        if let Some(resignation) = process.leaders.resign(own, stream) {
+        if let Some(resignation) = process.node.leaders.resign(own, stream) {
             self.announce(slot, &resignation);
         }
     }
@@ -483,13 +555,8 @@ impl World {
 
     fn open_meta(&mut self, slot: usize) {
         let (server, others) = (&self.servers[slot], self.neighbours(slot).len() - 1);
-        let Some(process) = server.process.as_ref().filter(|it| it.meta.is_none() && !it.has_log_failed) else {
-            return;
-        };
-        let leafnodes = process.relay.kinds.values().filter(|kind| **kind == LinkKind::Leafnode).count();
-        if !process.liveness.has_heard(others.max(1) + leafnodes, server.clock(self.now).mono) {
-            return;
-        }
+        let is_due = |process: &&Process| process.node.is_ready && process.meta.is_none() && !process.has_log_failed;
+        let Some(process) = server.process.as_ref().filter(is_due) else { return };
         let info = ServerInfo {
             name: format!("s{slot}"),
             cluster: self.cluster_of(slot).to_owned(),
@@ -514,6 +581,9 @@ impl World {
                     meta.handle_own_streams(storage(&process.settings).own_streams());
                 }
                 process.meta = Some(meta);
+                for input in std::mem::take(&mut process.meta_inputs) {
+                    self.pass(slot, StreamId::META, input);
+                }
             }
             Err(error) => {
                 assert!(server.is_disk_bad || server.files.disk.is_crashed(), "a server does not start: {error}");
@@ -527,10 +597,11 @@ impl World {
     pub(crate) fn drain(&mut self, slot: usize) {
         self.open_meta(slot);
         while let Some(task) = self.servers[slot].process.as_mut().and_then(|process| process.touched.pop_first()) {
-            match task {
-                Task::Meta => self.run_meta(slot),
-                Task::Reconciler => self.run_reconciler(slot),
-                Task::Owner(id) => self.command(slot, id, |_, _| ()),
+            match (task, self.servers[slot].blocked_for(self.now)) {
+                (Task::Meta, _) => self.run_meta(slot),
+                (_, Some(span)) => self.set_timer(slot, task, span),
+                (Task::Reconciler, None) => self.run_reconciler(slot),
+                (Task::Owner(id), None) => self.command(slot, id, |_, _| ()),
             }
             if self.has_crashed(slot) {
                 break;
@@ -541,7 +612,7 @@ impl World {
         }
         let server = &self.servers[slot];
         let Some(process) = &server.process else { return };
-        let due = process.liveness.next_deadline().map_or(process.heartbeat_due, |due| due.min(process.heartbeat_due));
+        let due = process.node.heartbeat_due;
         if process.wake_due.is_none_or(|scheduled| due < scheduled) {
             let delay = due.nanos().div_ceil(server.pace).saturating_sub(self.now);
             self.process(slot).wake_due = Some(due);
@@ -573,7 +644,10 @@ impl World {
                 MetaOutput::Query(to, stream, message) => self.send(slot, to, Item::Message(stream, message)),
                 MetaOutput::ClusterMetadata { metadata, changed } => {
                     self.check_metadata(slot, &metadata, &changed);
-                    self.process(slot).metadata = Some(metadata);
+                    let before = self.process(slot).metadata.replace(metadata.clone()).unwrap_or_default();
+                    for removed in before.servers().filter(|server| metadata.server(server.id).is_none()) {
+                        self.with_node(slot, |core, _| core.forget(removed.id));
+                    }
                     self.review_relay(slot);
                     changed.iter().for_each(|stream| self.process(slot).retire_if_dropped(*stream));
                     self.reconciler(slot).handle_metadata(changed);
@@ -585,7 +659,11 @@ impl World {
                     let delay = self.disk_delay(slot);
                     self.schedule_input(slot, delay, Input::MetaSnapshot(job));
                 }
-                MetaOutput::Cluster(_) | MetaOutput::Rescued { .. } => {}
+                MetaOutput::Cluster(id) => {
+                    let id = id.map(|id| id.0);
+                    self.with_node(slot, |core, context| core.change_hello(context, |hello| hello.cluster_id = id));
+                }
+                MetaOutput::Rescued { .. } => {}
                 MetaOutput::Removed { .. } => self.schedule_input(slot, MS, Input::Removed),
             }
         }
@@ -627,24 +705,22 @@ impl World {
                 self.schedule_input(slot, delay, Input::Read(stream, read));
             }
             HostEffect::Announce(leadership) => {
-                let (own, leaders) = (self.servers[slot].id, Leaders { is_complete: false, groups: vec![leadership] });
-                self.process(slot).leaders.record(own, &leaders);
+                let own = self.servers[slot].id;
+                let leaders = self.process(slot).node.leaders.announce(own, leadership);
                 if leadership.leads {
                     self.ambush_successor(slot, stream);
                 }
                 self.announce(slot, &leaders);
+                if leadership.leads {
+                    let requests = self.process(slot).node.early.take_for_leader(stream);
+                    self.deliver_early(slot, stream, requests);
+                }
             }
             HostEffect::Record(trust_record) => {
                 if self.process(slot).log_trust.record(&[trust_record]).is_err() {
                     self.fail_log(slot);
                 }
             }
-        }
-    }
-
-    pub(crate) fn announce(&mut self, slot: usize, leaders: &Leaders) {
-        for other in self.slots().filter(|other| *other != slot) {
-            self.send(slot, self.servers[other].id, Item::Leaders(leaders.clone()));
         }
     }
 
@@ -662,7 +738,7 @@ impl Process {
         if server == self.log_trust.server() {
             Some(self.log_trust.incarnation())
         } else {
-            self.incarnations.get(&server).copied()
+            self.node.core.server(server).map(|state| state.incarnation)
         }
     }
 

@@ -130,7 +130,7 @@ impl World {
     ) -> T {
         let server = &mut self.servers[slot];
         let (now, changes) = (server.clock(self.now), server.files.disk.changes());
-        let Process { owners, settings, liveness, log_trust, found_logs, metadata, .. } =
+        let Process { owners, settings, node, log_trust, found_logs, metadata, .. } =
             server.process.as_mut().expect("the server runs");
         let owner = &mut owners[id.0];
         let mut shell = Shell {
@@ -140,7 +140,7 @@ impl World {
             is_sharing_known: self.now > owner.shared.changed_at + WAY_MAX,
             settings,
             metadata,
-            liveness,
+            liveness: node.core.liveness(),
             log_trust,
             log: &server.files.log,
             found_logs,
@@ -208,6 +208,8 @@ impl World {
                 if self.process(slot).has_log_failed {
                     self.pass(slot, stream, HostInput::LogFailed);
                 }
+                let requests = self.process(slot).node.early.take_for_owner(stream);
+                self.deliver_early(slot, stream, requests);
             }
             Effect::Unregister if is_registered => self.unregister(slot, stream),
             Effect::Raft(effect) if is_registered => self.perform(slot, stream, effect),

@@ -440,7 +440,6 @@ impl World {
             return;
         }
         victims.iter().for_each(|slot| self.kill(*slot));
-        self.slots().for_each(|slot| self.report_routes(slot));
         self.count_fault("quorum of a stream lost", victims[0]);
         self.load = Some(100 * MS);
         let span = self.between(2 * SECOND, 5 * SECOND);

@@ -280,7 +280,7 @@ impl World {
             }
             Event::Replace(name) => self.replace_stream(name),
             Event::FillName(name) => _ = self.fill_name(name),
-            Event::FreeSpace(slot) => self.servers[slot].files.disk.heal(),
+            Event::FreeSpace(slot) => self.servers[slot].heal_disk(),
             Event::Ambush(slot) => self.ambush(slot),
             Event::LoseCarried(number) => drop(self.carried.remove(&number)),
         }

@@ -163,8 +163,7 @@ impl Observations for Cluster {
     }
 
     fn link_kind(&self, server: ServerId) -> LinkKind {
-        // A server that is forgotten already gets the least trust.
-        self.node.server(server).map_or(LinkKind::Leafnode, |server| server.link_kind)
+        self.node.link_kind(server)
     }
 
     fn has_hub(&self) -> bool {

@@ -39,6 +39,9 @@ pub enum RelayEffect {
     Close(ServerId),
     /// Begin a link to a server, and greet it.
     Open(CarrierId, Reachable),
+    /// The server with this `server_id` is out of reach. A leafnode waits before it connects again, so no attempt is needed to
+    /// know that.
+    Lost(String),
 }
 
 /// The carriers of one server, which is a leafnode or a part of a hub.
@@ -167,6 +170,13 @@ impl RelayTable {
         self.links.get(&from).is_some_and(|(known, _)| *known == carrier)
     }
 
+    /// Whether the failure of a link of this kind closes its carrier, which is how the link begins again.
+    ///
+    /// The carrier of another server's leafnode belongs to other servers too, so that leafnode must not be able to close it.
+    pub fn fails_with_link(&self, carrier: CarrierId, kind: LinkKind) -> bool {
+        kind != LinkKind::Leafnode || self.leafnodes.contains_key(&carrier)
+    }
+
     /// Returns the carrier for a frame that has arrived on `from` and is for another server. Only frames from and to the
     /// leafnodes of this server are passed on, so none can circle.
     pub fn next_hop(&self, from: CarrierId, to: ServerId) -> Option<CarrierId> {
@@ -195,7 +205,10 @@ impl RelayTable {
         effects.extend(ended.map(|(server, _)| RelayEffect::Close(*server)));
         let begun = links.iter().filter(|(server, link)| self.links.get(server) != Some(link));
         effects.extend(begun.map(|(_, (carrier, server))| RelayEffect::Open(*carrier, server.clone())));
-        (self.sent, self.links) = (sent, links);
+        let lost = self.links.iter().filter(|(server, _)| !links.contains_key(server));
+        effects.extend(lost.map(|(_, (_, server))| RelayEffect::Lost(server.nats_id.clone())));
+        self.sent = sent;
+        self.links = links;
         effects
     }
 

@@ -21,6 +21,11 @@ fn accepting(world: &mut World, slot: usize) -> Result<(), Refusal> {
     world.with(slot, |local_peer, context| local_peer.group().unwrap().check_accepting(context)).unwrap()
 }
 
+fn avoid_leadership(liveness: &mut crate::Liveness) {
+    let eligibility = crate::LeaderEligibility { avoids_leadership: true, lacks_space: false };
+    liveness.set_eligibility(liveness.server(), eligibility);
+}
+
 #[test]
 fn an_idle_group_has_no_deadline_and_keeps_its_leader() {
     let mut world = idle_world(1);
@@ -87,7 +92,7 @@ fn a_reluctant_server_lets_another_one_win() {
     for offset in [1, 2] {
         let mut world = idle_world(6);
         let leader = world.leader().unwrap();
-        world.process((leader + offset) % 3).liveness.set_avoids_leadership(true);
+        avoid_leadership(&mut world.process((leader + offset) % 3).liveness);
         world.kill(leader);
         world.expect("the other serves", 500 * MS, |world| world.servers[(leader + 3 - offset) % 3].is_serving());
     }
@@ -140,7 +145,7 @@ fn a_leader_whose_disk_hangs_resigns_if_it_cannot_hand_over() {
     let leader = world.leader().unwrap();
     world.process(leader).writing.push(LogChange::Remove(PeerId(5)));
     world.input(leader, Input::Write);
-    world.process(leader).liveness.set_avoids_leadership(true);
+    avoid_leadership(&mut world.process(leader).liveness);
     world.input(leader, Input::StepDown);
     let other_serves = |world: &World| (0..3).any(|slot| slot != leader && world.servers[slot].is_serving());
     world.expect("another server serves", 1500 * MS, other_serves);

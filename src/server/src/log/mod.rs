@@ -170,7 +170,7 @@ fn is_ours(metadata: &Metadata<'_>) -> bool {
     *metadata.level() <= Level::WARN
         || target.starts_with("server")
         || target.starts_with("jetstream")
-        || target.starts_with("raft_node")
+        || target.starts_with("raft_group::node")
         || target == FATAL
         || target.starts_with("nats_rs")
 }

@@ -25,13 +25,7 @@ fn review(api: &Api, batch: &mut Batch) {
     context.has_balance_review.store(false, Ordering::SeqCst);
     let node = cluster.node();
     let states: Vec<_> = node.servers().into_iter().chain(node.server(node.id())).collect();
-    let servers = states.iter().map(|it| KnownServer {
-        id: it.id,
-        name: &it.name,
-        incarnation: it.incarnation,
-        is_willing: node.is_live(it.id) && !it.avoids_leadership,
-        is_draining: it.is_draining,
-    });
+    let servers = states.iter().map(|state| KnownServer::of(state, node.is_live(state.id)));
     let begin = |stream, to| {
         cluster.owner(stream).and_then(|it| it.command(batch, |runner, shell| runner.yield_to(to, shell))) == Some(true)
     };

@@ -1,0 +1,72 @@
+//! Hanging disks and wrong clocks: what must follow from them, and their end.
+
+use std::time::Duration;
+
+use raft_group::HealthProblem;
+
+use crate::server::{Hang, Server};
+use crate::world::{MS, SECOND, World};
+
+/// Smaller errors of a clock may be followed: the clocks of the servers differ, and drift apart.
+const CLOCK_ERROR_MAX: Duration = Duration::from_secs(60);
+
+impl Server {
+    /// Whether its streams run by a time that is far from the right one.
+    fn has_wrong_time(&self, now: u64) -> bool {
+        let error_nanos = self.clock(now).wall.nanos() - (self.system_clock(now).wall.nanos() - self.clock_error);
+        Duration::from_nanos(error_nanos.unsigned_abs()) > CLOCK_ERROR_MAX
+    }
+}
+
+impl World {
+    /// Lets a disk hang. With `blocks_threads`, the owners of streams are caught in it too, so they cannot step down.
+    pub(crate) fn hang_disk(&mut self, slot: usize, span: u64, blocks_threads: bool) {
+        self.servers[slot].hang = Some(Hang { since: self.now, until: self.now + span, blocks_threads });
+    }
+
+    /// Looks at a server after a round of server heartbeats, before which it had the problem `before`.
+    pub(crate) fn check_health(&mut self, slot: usize, before: Option<HealthProblem>) {
+        let problem = self.process(slot).node.core.health_problem();
+        if problem != before {
+            self.log_line(format_args!("s{slot} has the health problem {problem:?}"));
+            match problem {
+                Some(HealthProblem::DiskSlow) => self.count("slow disks noticed"),
+                Some(HealthProblem::ClockOff) => self.count("wrong clocks noticed"),
+                Some(_) | None => {}
+            }
+        }
+        // Several wrong clocks can confirm each other, and one that is wrong at the start shows no jump.
+        let is_only_one = self.slots().all(|other| other == slot || !self.servers[other].has_clock_jumped);
+        if is_only_one && !self.process(slot).had_clock_jumped {
+            assert!(!self.servers[slot].has_wrong_time(self.now), "the jump of one clock reaches the streams");
+        }
+    }
+
+    /// Waits until all servers are willing to lead, and have the right time. A disk counts as slow for 10 s.
+    pub(crate) fn await_health(&mut self) {
+        let load = self.load.take();
+        self.expect("healthy servers", 12 * SECOND, |world| {
+            world.servers.iter().enumerate().find_map(|(slot, server)| {
+                let core = &server.process.as_ref()?.node.core;
+                let avoiding = world.servers.iter().position(|other| core.liveness().avoids_leadership(other.id));
+                let wrong_time = || server.has_wrong_time(world.now).then(|| format!("s{slot} has a wrong time"));
+                avoiding.map(|other| format!("s{slot} finds that s{other} avoids leadership")).or_else(wrong_time)
+            })
+        });
+        self.load = load;
+    }
+
+    /// Lets the leader of a stream in a healthy cluster hang in a write. Another one must serve before the disk responds.
+    pub(crate) fn outlast_hang(&mut self) -> Option<()> {
+        let record = self.pick(self.records()).filter(|record| record.assignment.voters.len() >= 3)?;
+        let leader = self.pick(self.leaders_of(record.id))?;
+        self.oracle.healthy_since = None;
+        self.count_fault("hanging leader", leader);
+        self.hang_disk(leader, 3500 * MS, true);
+        self.run_for(100 * MS);
+        let start = self.now;
+        self.expect("a write while the leader hangs", 3 * SECOND, |world| world.lacks_write(&record, start));
+        self.load = Some(100 * MS);
+        Some(())
+    }
+}

@@ -1,0 +1,163 @@
+//! [`OwnHealth`]: whether this server should lead groups, and how it gets rid of those that it leads.
+
+use std::time::Duration;
+
+use clock::{Moment, Now};
+
+use super::servers::ServerState;
+use crate::announced_leaders::Claims;
+use crate::bugs::Bug;
+use crate::greeting::ServerStats;
+use crate::health_monitor::{HealthMonitor, HealthProblem};
+use crate::liveness::HEARTBEAT_INTERVAL;
+
+/// How often the leaders on a server that avoids leadership try to hand over. While it drains, they try in each round.
+const STEP_DOWN_INTERVAL: Duration = Duration::from_secs(1);
+
+/// An older sync says nothing about the disk as it is now.
+const RECENT_MAX: Duration = Duration::from_secs(1);
+
+/// What a server finds about itself before a round of server heartbeats.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Measurements<'a> {
+    pub writes: WriteLatencies,
+    /// For how long any thread has been in one disk operation, if that counts as hanging; otherwise zero.
+    pub hang: Duration,
+    /// Whether an operator has drained the server.
+    pub is_drained: bool,
+    /// The present name of its cluster.
+    pub cluster: &'a str,
+}
+
+/// How long the log takes. Both durations include a write that has not ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct WriteLatencies {
+    /// The last sync, or zero if that was not recent.
+    pub sync: Duration,
+    /// The longest write since the round before.
+    pub longest_write: Duration,
+}
+
+/// Measures the writes of the log, of which one is under way at a time.
+#[derive(Debug, Default)]
+pub struct WriteTimer {
+    began: Option<Moment>,
+    longest_write: Duration,
+    last_sync: Duration,
+    /// When that sync ended.
+    synced_at: Moment,
+}
+
+impl WriteTimer {
+    pub fn begin(&mut self, now: Moment) {
+        self.began = Some(now);
+    }
+
+    /// Ends the write, and returns how long it has taken.
+    pub fn end(&mut self, now: Moment, is_sync: bool) -> Duration {
+        let took = self.elapsed(now);
+        self.began = None;
+        self.longest_write = self.longest_write.max(took);
+        if is_sync {
+            self.last_sync = took;
+            self.synced_at = now;
+        }
+        took
+    }
+
+    /// Returns the latencies for one round of server heartbeats.
+    pub fn take_latencies(&mut self, now: Moment) -> WriteLatencies {
+        let current = self.elapsed(now);
+        let recent = if now < self.synced_at + RECENT_MAX { self.last_sync } else { Duration::ZERO };
+        let longest_write = std::mem::take(&mut self.longest_write).max(current);
+        WriteLatencies { sync: recent.max(current), longest_write }
+    }
+
+    fn elapsed(&self, now: Moment) -> Duration {
+        self.began.map(|began| now.since(began)).unwrap_or_default()
+    }
+}
+
+#[derive(Default)]
+pub(super) struct OwnHealth {
+    pub(super) monitor: HealthMonitor,
+    pub(super) free_bytes: u64,
+    pub(super) is_stopping: bool,
+    /// It would reject publishers that another leader accepts.
+    pub(super) is_over_limit: bool,
+    pub(super) has_lost_hub: bool,
+    pub(super) has_log_failed: bool,
+    /// The problem that was last logged.
+    logged: Option<HealthProblem>,
+    step_down_due: Moment,
+    /// Whether the other servers were told that this one leads nothing.
+    has_withdrawn: bool,
+}
+
+pub(super) struct Review {
+    pub(super) stats: ServerStats,
+    pub(super) steps_down: bool,
+    pub(super) claims: Option<Claims>,
+}
+
+impl OwnHealth {
+    /// Compares this server with the live `members` of its JetStream cluster.
+    pub(super) fn review(&mut self, now: Now, measurements: Measurements<'_>, members: &[&ServerState]) -> Review {
+        let Measurements { writes, hang, is_drained, cluster } = measurements;
+        // Its successors are in its own cluster, so only their disks are a standard for its own.
+        let neighbours = members.iter().filter(|member| member.cluster == cluster);
+        self.monitor.handle_other_syncs(now.mono, neighbours.map(|member| member.sync_latency).collect());
+        let voters = members.iter().filter(|member| member.votes_on_time());
+        let clock_offsets: Vec<_> = voters.map(|member| member.clock_offset_nanos).collect();
+        self.monitor.handle_period(now.mono, writes.longest_write.max(hang), &clock_offsets);
+        self.log_problem();
+
+        let is_draining = self.is_stopping || is_drained;
+        let mut eligibility = self.monitor.eligibility();
+        eligibility.avoids_leadership |= is_draining || self.is_over_limit || self.has_lost_hub;
+        let steps_down = eligibility.avoids_leadership && now.mono >= self.step_down_due;
+        if steps_down {
+            self.step_down_due = now.mono + if is_draining { HEARTBEAT_INTERVAL } else { STEP_DOWN_INTERVAL };
+        }
+
+        let stats = ServerStats {
+            time: now.wall,
+            free_bytes: self.free_bytes,
+            sync_latency: writes.sync.max(hang),
+            eligibility,
+            is_draining,
+            has_failed: self.has_log_failed,
+            usage: None,
+        };
+        Review { stats, steps_down, claims: self.review_claims(hang, members, steps_down) }
+    }
+
+    /// Decides whether to speak for leaders that cannot speak for themselves.
+    ///
+    /// A leader whose thread hangs in a write never gets to its step-down. Its followers see a live server, so they would wait
+    /// for as long as the disk hangs. They elect another leader when they hear that this one has ceased to lead. That is
+    /// repeated with each step-down, because a new link begins with the true list. Without a willing successor, an election
+    /// would gain nothing. What this server still leads when the disk responds is announced again.
+    fn review_claims(&mut self, hang: Duration, members: &[&ServerState], steps_down: bool) -> Option<Claims> {
+        let has_successor = members.iter().any(|member| !member.avoids_leadership);
+        let withdraws = self.monitor.is_slow(hang) && has_successor && !Bug::HangingLeaderKeepsClaims.is_on();
+        let had_withdrawn = std::mem::replace(&mut self.has_withdrawn, withdraws);
+        if withdraws {
+            (steps_down || !had_withdrawn).then_some(Claims::Withdrawn)
+        } else {
+            had_withdrawn.then_some(Claims::Renewed)
+        }
+    }
+
+    fn log_problem(&mut self) {
+        let problem = self.monitor.health_problem();
+        if problem == self.logged {
+            return;
+        }
+        match &problem {
+            Some(problem) => tracing::warn!("JetStream hands its leaderships to other servers: {problem}"),
+            None => tracing::info!("JetStream can lead on this server again"),
+        }
+        self.logged = problem;
+    }
+}
