@@ -20,7 +20,8 @@ impl ClusterMetadata {
     /// Why not, with the remedy.
     pub(crate) fn check_leafnode(&self, server: ServerId) -> Result<(), String> {
         if self.level() < RelayMessage::LEVEL {
-            let (level, needed) = (self.level(), RelayMessage::LEVEL);
+            let level = self.level();
+            let needed = RelayMessage::LEVEL;
             return Err(format!(
                 "the hub has format level {level}, and leafnodes need level {needed}; run 'nats-rs meta upgrade' on the hub"
             ));
@@ -40,7 +41,8 @@ impl ClusterMetadata {
     /// Why it does not relay for the leafnode, with the remedy. The caller sends that in a [`RelayMessage::Refused`].
     pub fn attach_leafnode(
         &self,
-        (own, table): (ServerId, &mut RelayTable),
+        own: ServerId,
+        table: &mut RelayTable,
         carrier: CarrierId,
         leafnode: Reachable,
     ) -> Result<(), String> {
@@ -69,7 +71,8 @@ impl ClusterMetadata {
         let is_member = |stream: StreamId| {
             self.stream(stream).is_some_and(|record| record.assignment.servers_with_data.contains(&leafnode))
         };
-        let (count, mut has_dropped_claims) = (items.len(), false);
+        let count = items.len();
+        let mut has_dropped_claims = false;
         items.retain_mut(|item| match item {
             Item::Hello(hello) => hello.server == leafnode,
             // It needs these to join.

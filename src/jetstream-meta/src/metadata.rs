@@ -277,7 +277,9 @@ impl ClusterMetadata {
         match change {
             Change::Head(head) => self.head = head,
             Change::Counters { revision, last_number, servers_version } => {
-                (self.revision, self.last_number, self.servers_version) = (revision, last_number, servers_version);
+                self.revision = revision;
+                self.last_number = last_number;
+                self.servers_version = servers_version;
             }
             Change::PutServer(server) => {
                 self.servers_version = self.servers_version.saturating_add(1);
@@ -333,7 +335,8 @@ impl ClusterMetadata {
         let dropped = dropped.into_iter().flat_map(|start| self.dropped.range((start, Bound::Unbounded)));
         let consumers = self.consumers.range(first..).flat_map(|(id, all)| all.iter().zip(1..).map(|it| (*id, it)));
         let consumers = consumers.skip(written).map(|(stream, ((name, definition), count))| {
-            let (name, definition) = (name.clone(), Some(definition.clone()));
+            let name = name.clone();
+            let definition = Some(definition.clone());
             (Position::Consumers(stream, count), Change::Consumer { stream, name, definition })
         });
         streams
@@ -353,7 +356,9 @@ impl ClusterMetadata {
 
     fn put(&mut self, record: Arc<StreamRecord>) {
         let namesake = self.find(&record.account, record.name()).map(|it| it.id).filter(|id| *id != record.id);
-        namesake.into_iter().for_each(|id| self.take(id));
+        if let Some(id) = namesake {
+            self.take(id);
+        }
         match self.stream(record.id).cloned() {
             Some(old) if old.account == record.account && old.name() == record.name() => self.count(&old, -1),
             Some(_) => self.take(record.id),

@@ -59,7 +59,9 @@ impl Peers {
     }
 
     pub(crate) fn set_applied(&mut self, server: ServerId, revision: u64) {
-        self.0.get_mut(&server).into_iter().for_each(|peer| peer.applied = revision);
+        if let Some(peer) = self.0.get_mut(&server) {
+            peer.applied = revision;
+        }
     }
 
     /// Returns the lowest revision that a live server follows, apart from this one.

@@ -220,7 +220,8 @@ pub(crate) fn decode_content(bytes: &[u8], supported: Level) -> Decoded<(RaftSna
 /// It exists for fuzzing: no input may cause a panic, and each result must be its own result.
 pub fn reencode(bytes: &[u8]) -> [Option<Vec<u8>>; 3] {
     let entry = decode_entry(bytes, Level::SUPPORTED).map(|changes| {
-        let (entry, mut metadata) = (EntryWriter::of(&changes), ClusterMetadata::default());
+        let entry = EntryWriter::of(&changes);
+        let mut metadata = ClusterMetadata::default();
         changes.into_iter().for_each(|change| metadata.apply(change));
         entry.bytes().to_vec()
     });

@@ -21,12 +21,25 @@ const MOVES_MAX: usize = 32;
 /// Decides when and where this server hands leaderships over.
 #[derive(Debug, Default)]
 pub struct Balancer {
-    /// The process of each server when it was last willing to lead, and whether it still is.
-    servers: BTreeMap<ServerId, (Incarnation, bool)>,
-    /// The next round, and the last one.
-    rounds: Option<(Moment, Moment)>,
+    /// The servers that have been willing to lead.
+    servers: BTreeMap<ServerId, Candidate>,
+    rounds: Option<Rounds>,
     /// The servers that were being drained at the last review.
     drained: BTreeSet<ServerId>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Candidate {
+    /// Its process when it was last willing to lead.
+    incarnation: Incarnation,
+    is_willing: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Rounds {
+    next: Moment,
+    /// Until then, moves that were refused are tried again.
+    last: Moment,
 }
 
 /// A server as this one knows it from its server heartbeats.
@@ -83,12 +96,12 @@ impl Balancer {
         let draining = servers.iter().filter(|it| it.is_draining).map(|it| it.id).collect();
         let drained = std::mem::replace(&mut self.drained, draining);
         let has_replicas = |server| metadata.streams().any(|it| !it.is_standalone && it.assignment.wants(server));
-        self.handle_servers(&willing, |server| drained.contains(&server), has_replicas, (now, delay));
+        self.handle_servers(&willing, |server| drained.contains(&server), has_replicas, now, delay);
         if self.next_deadline().is_some_and(|due| due <= now) {
             let groups = metadata.streams().filter_map(|record| {
                 Some(LedGroup { stream: record.id, leader: leader_of(record.id)?, voters: &record.assignment.voters })
             });
-            self.run((own, now), &groups.collect::<Vec<_>>(), begin);
+            self.run(own, now, &groups.collect::<Vec<_>>(), begin);
         }
         self.next_deadline().is_some() || !replacing.is_empty()
     }
@@ -102,36 +115,48 @@ impl Balancer {
         willing: &BTreeMap<ServerId, Incarnation>,
         was_drained: impl Fn(ServerId) -> bool,
         has_replicas: impl Fn(ServerId) -> bool,
-        (now, delay): (Moment, Duration),
+        now: Moment,
+        delay: Duration,
     ) {
-        self.servers.iter_mut().for_each(|(server, (_, is_willing))| *is_willing &= willing.contains_key(server));
+        for (server, candidate) in &mut self.servers {
+            candidate.is_willing &= willing.contains_key(server);
+        }
         for (&server, &incarnation) in willing {
-            let before = self.servers.insert(server, (incarnation, true));
-            let has_returned = before.map_or_else(|| has_replicas(server), |before| before != (incarnation, true));
+            let candidate = Candidate { incarnation, is_willing: true };
+            let before = self.servers.insert(server, candidate);
+            let has_returned = before.map_or_else(|| has_replicas(server), |before| before != candidate);
             if has_returned && !delay.is_zero() {
-                let first = if before == Some((incarnation, false)) && was_drained(server) { now } else { now + delay };
-                self.rounds = Some((first, first + RETRY_SPAN));
+                let has_kept_running = before.is_some_and(|before| before.incarnation == incarnation);
+                let first = if has_kept_running && was_drained(server) { now } else { now + delay };
+                self.rounds = Some(Rounds { next: first, last: first + RETRY_SPAN });
             }
         }
     }
 
     /// Returns when [`Self::run`] is due.
     fn next_deadline(&self) -> Option<Moment> {
-        self.rounds.map(|(next, _)| next)
+        self.rounds.map(|rounds| rounds.next)
     }
 
     /// Proposes moves from `own` to servers that lead at least two streams less. `begin` returns whether it has begun one.
     fn run(
         &mut self,
-        (own, now): (ServerId, Moment),
+        own: ServerId,
+        now: Moment,
         groups: &[LedGroup<'_>],
         mut begin: impl FnMut(StreamId, ServerId) -> bool,
     ) {
-        let Some((_, last)) = self.rounds.take_if(|(next, _)| *next <= now) else { return };
-        let willing = self.servers.iter().filter(|(_, (_, is_willing))| *is_willing);
+        let Some(Rounds { last, .. }) = self.rounds.take_if(|rounds| rounds.next <= now) else { return };
+        let willing = self.servers.iter().filter(|(_, candidate)| candidate.is_willing);
         let mut counts: BTreeMap<ServerId, usize> = willing.map(|(server, _)| (*server, 0)).collect();
-        groups.iter().for_each(|group| counts.get_mut(&group.leader).into_iter().for_each(|count| *count += 1));
-        let (Some(led), mut moves, mut is_uneven) = (counts.remove(&own), 0, false) else { return };
+        for group in groups {
+            if let Some(count) = counts.get_mut(&group.leader) {
+                *count += 1;
+            }
+        }
+        let Some(led) = counts.remove(&own) else { return };
+        let mut moves = 0;
+        let mut is_uneven = false;
         // All other servers may give to the same one at this moment, so each move counts for all of them.
         let givers = counts.len();
         for group in groups.iter().filter(|group| group.leader == own) {
@@ -145,9 +170,9 @@ impl Balancer {
             }
         }
         if moves > 0 {
-            self.rounds = Some((now + MOVE_PAUSE, now + RETRY_SPAN));
+            self.rounds = Some(Rounds { next: now + MOVE_PAUSE, last: now + RETRY_SPAN });
         } else if is_uneven && now < last {
-            self.rounds = Some((now + RETRY_PAUSE, last));
+            self.rounds = Some(Rounds { next: now + RETRY_PAUSE, last });
         }
     }
 }
@@ -164,7 +189,7 @@ mod tests {
         let mut balancer = Balancer::default();
         for last in incarnations {
             let willing = VOTERS.into_iter().zip([1, 1].into_iter().chain(*last).map(Incarnation)).collect();
-            balancer.handle_servers(&willing, |_| was_drained, |_| false, (Moment::default(), delay));
+            balancer.handle_servers(&willing, |_| was_drained, |_| false, Moment::default(), delay);
         }
         balancer
     }
@@ -188,7 +213,7 @@ mod tests {
             while let Some(now) = balancers.iter().filter_map(Balancer::next_deadline).min() {
                 let seen = groups.clone();
                 for (balancer, own) in balancers.iter_mut().zip(VOTERS) {
-                    balancer.run((own, now), &seen, |stream, to| {
+                    balancer.run(own, now, &seen, |stream, to| {
                         groups.iter_mut().filter(|it| it.stream == stream).for_each(|it| it.leader = to);
                         true
                     });

@@ -42,7 +42,8 @@ impl Eviction {
         let mut accounts = BTreeMap::<_, (usize, u64, u64)>::new();
         for stream in kept {
             let (count, bytes, account_bytes) = accounts.entry(stream.account).or_default();
-            (*count, *bytes) = (*count + 1, bytes.saturating_add(stream.bytes));
+            *count += 1;
+            *bytes = bytes.saturating_add(stream.bytes);
             *account_bytes = account_bytes.saturating_add(stream.account_bytes);
         }
         let oldest = |goes: &dyn Fn(&KeptSize<'_>) -> bool, reason| {

@@ -12,13 +12,13 @@ use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConf
 use jetstream_replica::{consumer_meta, stream_meta};
 use store::{ConsumerLocation, ConsumerStoreConfig, FileConsumerStore, StoreDirectory};
 
-use crate::{Host, Tenure};
+use crate::{Generation, Host};
 
 /// A consumer that a request creates.
 pub struct NewConsumer {
     pub(crate) config: ConsumerConfig,
     /// When the request was checked.
-    pub(crate) checked_in: Tenure,
+    pub(crate) checked_in: Generation,
     /// When it was first created, if it is created again after a loss.
     pub(crate) created: Option<Timestamp>,
     pub(crate) files: Option<(Timestamp, FileConsumerStore)>,
@@ -47,8 +47,8 @@ pub struct ConfigWrite {
 #[must_use]
 pub struct ConfigWritten(pub(crate) Arc<StreamConfig>);
 
-impl From<(ConsumerConfig, Tenure)> for NewConsumer {
-    fn from((config, checked_in): (ConsumerConfig, Tenure)) -> Self {
+impl From<(ConsumerConfig, Generation)> for NewConsumer {
+    fn from((config, checked_in): (ConsumerConfig, Generation)) -> Self {
         Self { config, checked_in, created: None, files: None }
     }
 }
@@ -68,7 +68,8 @@ impl ConsumerCreation {
         if consumer.files.is_some() || config.mem_storage || config.direct || stream.storage == StorageType::Memory {
             return None;
         }
-        let (directory, created) = (host.storage().directory, consumer.created.unwrap_or(host.context().now.wall));
+        let directory = host.storage().directory;
+        let created = consumer.created.unwrap_or(host.context().now.wall);
         let location = directory.consumer_location(host.names().0, &stream.name, &config.name);
         Some(Self { directory, location, store: consumer.store_config(stream, host), created })
     }
@@ -89,7 +90,8 @@ impl ConfigWrite {
     /// `None` for a stream in memory.
     pub(crate) fn of(config: &StreamConfig, created: Timestamp, host: &impl Host) -> Option<Self> {
         (config.storage == StorageType::File).then(|| {
-            let (storage, account) = (host.storage(), host.names().0.to_owned());
+            let storage = host.storage();
+            let account = host.names().0.to_owned();
             let directory = storage.directory.with_durability(storage.durability);
             Self { directory, account, config: Arc::new(config.clone()), created }
         })

@@ -81,7 +81,8 @@ impl HandOver {
         if !Self::is_possible(replica, host) {
             return None;
         }
-        let (token, (group, term)) = (host.context().rng.next_u64(), leadership(group));
+        let token = host.context().rng.next_u64();
+        let (group, term) = leadership(group);
         let begun = Self::new(token, (group, term), is_requested, None, host.context().now.mono);
         host.perform(Effect::Share(Sharing::Join { token, is_successor: false }));
         begun.send_to_members(replica, HandOverStep::Begin { group, term, is_requested }, host);
@@ -89,7 +90,8 @@ impl HandOver {
     }
 
     fn new(token: u64, of: (GroupId, Term), is_requested: bool, partner: Option<ServerId>, since: Moment) -> Box<Self> {
-        let (stage, passed) = (if partner.is_some() { Stage::Expecting } else { Stage::Giving }, VecDeque::new());
+        let stage = if partner.is_some() { Stage::Expecting } else { Stage::Giving };
+        let passed = VecDeque::new();
         Box::new(Self {
             token,
             of,
@@ -107,7 +109,8 @@ impl HandOver {
     /// Takes a control message of another replica. Returns false if it is of another kind.
     pub(crate) fn handle_control(
         current: &mut Option<Box<Self>>,
-        (from, control): (ServerId, &[u8]),
+        from: ServerId,
+        control: &[u8],
         replica: &mut StreamReplica,
         host: &mut impl Host,
     ) -> bool {
@@ -167,6 +170,9 @@ impl HandOver {
     }
 
     /// Whether the messages in the inbox must wait.
+    ///
+    /// The old leader may still be passing on earlier messages of the same publisher. A successor that stored its own copies
+    /// first would change their order.
     pub(crate) fn holds_messages(&self) -> bool {
         match self.stage {
             Stage::Giving => self.partner.is_none(),
@@ -221,6 +227,8 @@ impl HandOver {
         let Some(partner) = self.partner else { return };
         let (stage, step) = match self.stage {
             Stage::Expecting if leads(replica) => {
+                // Senders that do not know the queue group yet send a copy to both leaders. The old one passes its copy on, so
+                // the message would be stored twice.
                 if !Bug::SuccessorTakesAllCopies.is_on() {
                     host.perform(Effect::Share(Sharing::TakeNone));
                 }
@@ -231,6 +239,7 @@ impl HandOver {
                 (Stage::Restricted, HandOverStep::Restricted)
             }
             Stage::Joining if self.confirmed.is_some() => (Stage::Joined, HandOverStep::Joined),
+            // Until all senders know that it has left, some still choose the old leader, and no other server takes their copy.
             Stage::Leaving if is_quiet || Bug::HandOverEndsEarly.is_on() => return self.end(replica, host),
             Stage::Giving
             | Stage::Restricted
@@ -290,7 +299,9 @@ impl HandOver {
     }
 
     fn enter(&mut self, stage: Stage, host: &mut impl Host) {
-        (self.stage, self.since, self.confirmed) = (stage, host.context().now.mono, None);
+        self.stage = stage;
+        self.since = host.context().now.mono;
+        self.confirmed = None;
     }
 
     fn send_to_members(&self, replica: &StreamReplica, step: HandOverStep<'_>, host: &mut impl Host) {

@@ -11,7 +11,7 @@ use jetstream_replica::{ReplicaSettings, Work};
 use raft_group::{HostEffect, Liveness, LogState, LogTrust, Message, ServerId, StoredLog, StreamId, Urgency};
 use store::SyncRequest;
 
-use crate::{Storage, Tenure};
+use crate::{Generation, Storage};
 
 /// The server around a runner. A runner calls the methods about Raft only while it runs or opens a replica.
 pub trait Host {
@@ -76,9 +76,9 @@ pub enum Effect {
     /// Count only its stored messages from now on.
     UncountMemory(StorageType),
     /// Show this to the threads that choose a server for a request, and to reports.
-    Show(Availability),
-    /// A new tenure has begun.
-    Tenure(Tenure),
+    Availability(Availability),
+    /// A new generation has begun.
+    Generation(Generation),
     /// Run the request on another thread, and pass [`RunnerInput::Synced`](crate::RunnerInput::Synced).
     Sync(SyncTarget, SyncRequest),
     /// Run the work on another thread, and pass [`RunnerInput::Done`](crate::RunnerInput::Done).

@@ -53,7 +53,8 @@ impl<F, Q: Clone> Intake<F, Q> {
     /// without the group.
     pub fn after_step(
         &self,
-        (step, is_subscribed): (Sharing, bool),
+        step: Sharing,
+        is_subscribed: bool,
         queue: impl FnOnce(u64) -> Q,
         raise_fence: impl FnOnce() -> Option<F>,
     ) -> Option<Self> {
@@ -80,7 +81,8 @@ impl<F, Q: Clone> Intake<F, Q> {
     #[inline]
     pub fn is_for_other<P>(
         &self,
-        (kind, peer): (InputKind, Option<P>),
+        kind: InputKind,
+        peer: Option<P>,
         stops: impl FnOnce(&F, P) -> bool,
         chooses: impl FnOnce(&Q) -> bool,
     ) -> bool {

@@ -29,7 +29,8 @@ pub(crate) fn read(created: Timestamp, host: &impl Host) -> Vec<(ConsumerConfig,
 /// The consumer of a source may have begun at that source's position, which is among the lost messages.
 fn without_position(mut config: ConsumerConfig) -> ConsumerConfig {
     if config.sourcing && config.deliver_policy == DeliverPolicy::ByStartSequence {
-        (config.deliver_policy, config.opt_start_seq) = (DeliverPolicy::All, 0);
+        config.deliver_policy = DeliverPolicy::All;
+        config.opt_start_seq = 0;
     }
     config
 }
@@ -60,7 +61,8 @@ pub(crate) fn report(stream: &mut Stream, offline: &BTreeMap<String, String>, is
 
 /// Finds the stream, if the metadata keeps its consumers.
 fn find(created: Timestamp, host: &impl Host) -> Option<(Arc<ClusterMetadata>, StreamId)> {
-    let (metadata, (account, name)) = (host.metadata()?, host.names());
+    let metadata = host.metadata()?;
+    let (account, name) = host.names();
     let id =
         metadata.find(account, name).filter(|it| it.created == created && it.keeps_consumers(metadata.level()))?.id;
     Some((metadata, id))

@@ -11,6 +11,7 @@
 mod balancer;
 mod eviction;
 mod file_jobs;
+mod generation;
 mod hand_over;
 mod host;
 mod intake;
@@ -26,13 +27,13 @@ mod route;
 mod runner;
 mod standalone;
 mod storage;
-mod tenure;
 mod undeletion;
 mod waiters;
 
 pub use balancer::{Balancer, KnownServer};
 pub use eviction::{Eviction, KeptSize};
 pub use file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
+pub use generation::Generation;
 pub use host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
 pub use intake::Intake;
 pub use losses::describe_loss;
@@ -52,7 +53,6 @@ pub use response::{
 pub use route::{ClusterView, Responder, Routing, Stage, visible};
 pub use runner::{Progress, RunnerInput, StreamRunner, not_leading};
 pub use standalone::{MaintenanceJob, MaintenanceStep};
-pub use storage::{Ending, Fate, OfflineStream, Storage};
-pub use tenure::Tenure;
+pub use storage::{EndKind, Ending, OfflineStream, Storage};
 pub use undeletion::{is_config_of, keep_identity, latest_replicas};
 pub use waiters::{Answer, Waiter};

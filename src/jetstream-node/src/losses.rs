@@ -29,7 +29,8 @@ pub(crate) struct LoggedLosses {
 impl LoggedLosses {
     /// Says what damage has taken whenever that has grown, and when space runs out and returns. Whether there is new damage.
     pub(crate) fn report(&mut self, account: &str, stream: &Stream) -> bool {
-        let (lost, name) = (stream.lost(), &stream.config().name);
+        let lost = stream.lost();
+        let name = &stream.config().name;
         let is_new = self.lost != (lost.seqs.len(), lost.bytes);
         if is_new {
             self.lost = (lost.seqs.len(), lost.bytes);

@@ -48,12 +48,7 @@ pub struct Pull {
 
 impl Pull {
     /// Reads a pull request that has gone to `holder`, or has found no leader. Returns `None` unless its client may wait.
-    pub fn read(
-        (reply, payload): (&[u8], &[u8]),
-        stream: StreamId,
-        holder: Option<Holder>,
-        now: Moment,
-    ) -> Option<Self> {
+    pub fn read(reply: &[u8], payload: &[u8], stream: StreamId, holder: Option<Holder>, now: Moment) -> Option<Self> {
         let request = decode_next(payload).ok()?;
         let waits = match holder {
             Some(_) => !request.no_wait || request.expires > Nanos::ZERO,

@@ -35,7 +35,8 @@ impl QuorumWatch {
 
     /// Whether a majority of a stream's desired servers is live, and a quorum of its reported members.
     pub fn has_quorum(record: &StreamRecord, cluster: &impl ClusterView) -> bool {
-        let (desired, reported) = (&record.assignment.voters, record.assignment.reported_membership());
+        let desired = &record.assignment.voters;
+        let reported = record.assignment.reported_membership();
         desired.iter().filter(|server| cluster.is_live(**server)).count() * 2 > desired.len()
             && reported.is_none_or(|reported| reported.has_quorum(|member| cluster.is_live(member.server)))
     }

@@ -13,12 +13,12 @@ use jetstream_replica::{
 };
 use raft_group::{Bug, HostEffect, HostInput, ReadId, ServerId};
 
+use crate::generation::Generation;
 use crate::hand_over::HandOver;
 use crate::host::{Availability, Effect, Event, Host};
 use crate::kept_consumers;
 use crate::runner::not_leading;
 use crate::standalone::{MAINTENANCE_DELAY, MAINTENANCE_PAUSE};
-use crate::tenure::Tenure;
 use crate::waiters::{Waiter, Waiters};
 
 /// How long the messages of a stream that was standalone wait for it to lead its new group.
@@ -35,13 +35,20 @@ pub(crate) struct Replicated {
     pub(crate) next_reads: Vec<Waiter>,
     /// A stream that was standalone keeps its subjects until this time, and its messages wait for it to lead.
     pub(crate) awaits_lead_until: Option<Moment>,
-    /// The versions of the applied and of the wanted configuration, and whether it led, when the configuration was last compared.
-    compared: Option<(Option<u64>, u64, bool)>,
+    /// What the configuration and the subscriptions of the host were last derived from.
+    compared: Option<ConfigBasis>,
     pub(crate) hand_over: Option<Box<HandOver>>,
     /// Whether a client has asked for the step-down that begins in this round.
     pub(crate) is_step_down_requested: bool,
     /// Whether it leads because of such a request.
     pub(crate) leads_on_request: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct ConfigBasis {
+    applied_version: Option<u64>,
+    wanted_version: u64,
+    leads: bool,
 }
 
 impl Replicated {
@@ -51,22 +58,24 @@ impl Replicated {
         contents: Option<Applied>,
         host: &mut impl Host,
     ) -> Result<Box<Self>, LocalFault> {
-        let (stream, now) = (spec.assignment.stream, host.context().now.mono);
+        let stream = spec.assignment.stream;
+        let now = host.context().now.mono;
         let awaits_lead_until = contents.is_some().then(|| now + LEAD_WAIT_MAX);
-        let (settings, log_trust, logs) = (host.replica_settings(stream), &host.log_trust(), host.take_logs(stream));
+        let settings = host.replica_settings(stream);
+        let log_trust = &host.log_trust();
+        let logs = host.take_logs(stream);
         let states = logs.iter().map(|log| log.state).filter(|_| !Bug::FailedOpenForgetsLogs.is_on()).collect();
         let opened =
             StreamReplica::open(ReplicaParts { settings, spec, log_trust, logs, contents }, host.context().rng);
         // A full disk is a reason to try again. Without its logs, the replica would then report that it has no entries, and quorum
         // recovery would continue without messages that only this server has.
         let replica = opened.inspect_err(|_| host.keep_logs(states))?;
-        let (reading, next_reads) = (None, Vec::new());
         Ok(Box::new(Self {
             replica,
             offline_consumers: BTreeMap::new(),
             is_started: false,
-            reading,
-            next_reads,
+            reading: None,
+            next_reads: Vec::new(),
             awaits_lead_until,
             compared: None,
             hand_over: None,
@@ -122,7 +131,7 @@ impl Replicated {
     /// Takes something from the links or the log.
     pub(crate) fn handle_host(&mut self, input: HostInput, host: &mut impl Host) {
         if let HostInput::Control(from, control) = &input
-            && HandOver::handle_control(&mut self.hand_over, (*from, control), &mut self.replica, host)
+            && HandOver::handle_control(&mut self.hand_over, *from, control, &mut self.replica, host)
         {
             return;
         }
@@ -146,7 +155,9 @@ impl Replicated {
             let read = self.replica.request_read(&servers, host.context().now.mono);
             self.reading = read.ok().map(|read| Box::new((read, waiting)));
         }
-        self.hand_over.iter_mut().for_each(|it| it.feed(&mut self.replica, host));
+        if let Some(hand_over) = &mut self.hand_over {
+            hand_over.feed(&mut self.replica, host);
+        }
         let delivered = self.replica.advance(&servers, &mut host.context());
         if self.review_hand_over(host) { Delivered::More } else { delivered }
     }
@@ -169,7 +180,8 @@ impl Replicated {
 
     /// Hands the leadership to a server for the sake of balance, if that voter is current and no client has chosen this leader.
     pub(crate) fn yield_to(&mut self, server: ServerId, host: &mut impl Host) -> bool {
-        let (servers, now) = (host.servers(), host.context().now.mono);
+        let servers = host.servers();
+        let now = host.context().now.mono;
         let status = self.replica.status(&servers, now).raft;
         !self.leads_on_request
             && !self.replica.would_end_fast_batch()
@@ -192,10 +204,13 @@ impl Replicated {
     /// Passes on the outputs of the replica, then what follows from its role. Returns the stream if it has left its group.
     pub(crate) fn perform_outputs(
         &mut self,
-        (tenure, waiters): (&mut Tenure, &mut Waiters),
+        generation: &mut Generation,
+        waiters: &mut Waiters,
         host: &mut impl Host,
     ) -> Option<Box<Stream>> {
-        let (id, now, mut standalone) = (self.replica.spec().assignment.stream, host.context().now, None);
+        let id = self.replica.spec().assignment.stream;
+        let now = host.context().now;
+        let mut standalone = None;
         while let Some(output) = self.replica.poll_output() {
             let effect = match output {
                 ReplicaOutput::Host(HostEffect::Send(to, message))
@@ -218,14 +233,15 @@ impl Replicated {
                 ReplicaOutput::Released => Effect::Event(Event::LeftGroup),
                 ReplicaOutput::Failed(_) => Effect::Event(Event::Failed),
                 ReplicaOutput::Leading => {
-                    tenure.end(host);
+                    generation.end(host);
                     let offline = self.replica.offline_consumers();
                     self.offline_consumers = offline.map(|(name, why)| (name.into(), why.into())).collect();
                     Effect::Event(Event::Leading)
                 }
                 ReplicaOutput::Resigned { has_quorum } => {
-                    tenure.end(host);
-                    (self.reading, self.leads_on_request) = (None, false);
+                    generation.end(host);
+                    self.reading = None;
+                    self.leads_on_request = false;
                     if has_quorum {
                         continue;
                     }
@@ -260,7 +276,8 @@ impl Replicated {
     /// a leader from a response, and then find no responder for its message.
     fn follow_role(&mut self, host: &mut impl Host) {
         let hand_over = self.hand_over.as_deref();
-        let (is_sharing, is_giving) = hand_over.map_or((false, false), |it| (it.is_active(), it.is_giving()));
+        let is_sharing = hand_over.is_some_and(HandOver::is_active);
+        let is_giving = hand_over.is_some_and(HandOver::is_giving);
         let is_transferring = self.replica.group().is_some_and(|group| group.is_handing_over());
         let availability = match self.replica.role() {
             ReplicaRole::Leading if is_transferring || is_sharing => Availability::HandingOver,
@@ -269,17 +286,21 @@ impl Replicated {
             ReplicaRole::Following { is_current: false } => Availability::Behind,
             ReplicaRole::Released | ReplicaRole::Failed => Availability::Ended,
         };
-        let (leads, now) = (self.replica.role() == ReplicaRole::Leading, host.context().now.mono);
+        let leads = self.replica.role() == ReplicaRole::Leading;
+        let now = host.context().now.mono;
         let has_waited = self.awaits_lead_until.take_if(|until| leads || *until <= now).is_some();
         if availability != Availability::Serving {
-            host.perform(Effect::Show(availability));
+            host.perform(Effect::Availability(availability));
         }
         if leads {
             host.perform(Effect::Withdraw(is_transferring && !is_sharing));
         }
-        let applied = self.replica.applied().and_then(Applied::config_version);
-        let state = Some((applied, self.replica.spec().config_version, leads));
-        if std::mem::replace(&mut self.compared, state) != state || has_waited {
+        let basis = ConfigBasis {
+            applied_version: self.replica.applied().and_then(Applied::config_version),
+            wanted_version: self.replica.spec().config_version,
+            leads,
+        };
+        if self.compared.replace(basis) != Some(basis) || has_waited {
             let config = self.config();
             host.perform(Effect::Configure(Arc::clone(&config)));
             if leads {
@@ -289,7 +310,7 @@ impl Replicated {
             }
         }
         if availability == Availability::Serving {
-            host.perform(Effect::Show(availability));
+            host.perform(Effect::Availability(availability));
         }
     }
 

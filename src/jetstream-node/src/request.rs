@@ -154,7 +154,8 @@ impl RequestState {
     /// Returns the pause after which the request is routed again. `None` if it has waited too long: the caller gives up.
     pub fn hold(&mut self) -> Option<Duration> {
         let pause = (self.held < HOLD_TIMEOUT).then(|| pause_after(self.held))?;
-        (self.held, self.hops) = (self.held + pause, 0);
+        self.held += pause;
+        self.hops = 0;
         Some(pause)
     }
 
@@ -200,7 +201,8 @@ impl RequestState {
     pub fn submit(
         &mut self,
         request: &mut Request,
-        (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
+        cluster: &impl ClusterView,
+        metadata: &ClusterMetadata,
         now: Timestamp,
     ) -> Submission {
         let earlier = self.first_attempt.map(|(_, nanos)| Timestamp::from_nanos(nanos));
@@ -305,7 +307,8 @@ fn changes_servers(old: &StreamConfig, new: &StreamConfig) -> bool {
 /// # Errors
 /// Those of `placement`, which reads the request; 10005 if it leaves no server.
 pub fn successors(
-    (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
+    cluster: &impl ClusterView,
+    metadata: &ClusterMetadata,
     record: &StreamRecord,
     placement: impl FnOnce() -> Result<Option<Placement>, ApiError>,
 ) -> Result<Option<Vec<ServerId>>, ApiError> {
@@ -318,7 +321,8 @@ pub fn successors(
 
 /// Returns the error for a request of `account` that is [`Stage::Overdue`].
 pub fn unavailable(
-    (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
+    cluster: &impl ClusterView,
+    metadata: &ClusterMetadata,
     account: &str,
     request: Option<ApiRequest<'_>>,
 ) -> ApiError {

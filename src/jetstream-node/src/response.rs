@@ -10,20 +10,21 @@ use jetstream_api::{ApiError, ErrorCode};
 use jetstream_meta::{Phase, StreamRecord};
 use store::Position;
 
-use crate::{Availability, Tenure};
+use crate::{Availability, Generation};
 
-/// Whether the server that has received a backup confirms the restore. `shown` and `is_subscribed` describe its own stream, and
+/// Whether the server that has received a backup confirms the restore. `availability` and `is_subscribed` describe its own stream, and
 /// `is_published` is [`Meta::has_finished_restore`](jetstream_meta::Meta::has_finished_restore).
 ///
 /// The client may delete its backup after the response, so a quorum must have the messages: a group is `Running` only after it
 /// has committed an entry that follows them. The client may also publish at once, so a stream that leads here must have subscribed.
 pub fn confirms_restore(
     record: &StreamRecord,
-    (shown, is_subscribed): (Availability, bool),
+    availability: Availability,
+    is_subscribed: bool,
     is_published: impl FnOnce() -> bool,
 ) -> bool {
     record.phase == Phase::Running
-        && (is_subscribed || matches!(shown, Availability::Current | Availability::Behind))
+        && (is_subscribed || matches!(availability, Availability::Current | Availability::Behind))
         && is_published()
 }
 
@@ -48,7 +49,7 @@ pub enum Settling<'a> {
 /// A change of a stream, by which a response waits until it is durable.
 #[derive(Clone, Copy, Debug)]
 pub struct Receipt {
-    pub(crate) tenure: Tenure,
+    pub(crate) generation: Generation,
     pub(crate) is_replicated: bool,
     pub(crate) has_interest_retention: bool,
     pub(crate) position: Position,

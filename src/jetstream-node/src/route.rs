@@ -149,7 +149,8 @@ impl<V: ClusterView> Routing<'_, V> {
     /// The one place that decides who responds.
     pub fn responder(&self, request: ApiRequest<'_>, stage: Stage) -> Responder {
         use {ApiRequest as Request, StreamVerb as Verb};
-        let (own, meta_leader) = (self.cluster.id(), self.cluster.meta_leader().into());
+        let own = self.cluster.id();
+        let meta_leader = self.cluster.meta_leader().into();
         let account = self.account;
         let is_done = matches!(stage, Stage::Done { .. });
         match stage {
@@ -226,7 +227,8 @@ impl<V: ClusterView> Routing<'_, V> {
         if !self.is_copy {
             let replica = origin.and_then(|record| self.cluster.availability(record.id));
             let has_replica = replica.is_some_and(Availability::is_current);
-            let (own, is_far) = (self.cluster.id(), !has_replica && !leader.is_some_and(|leader| self.is_near(leader)));
+            let own = self.cluster.id();
+            let is_far = !has_replica && !leader.is_some_and(|leader| self.is_near(leader));
             if has_replica || (is_far && (self.has_mirror)(stream)) {
                 return Responder::Server(own);
             }

@@ -197,7 +197,8 @@ impl Standalone {
     /// One that fails stays offline, so that its definition is kept.
     fn create_lost_consumers(&mut self, host: &mut impl Host) {
         for (config, created) in kept_consumers::read(self.stream.created(), host) {
-            let (name, is_lost) = (config.name.clone(), self.lost == LostConsumers::All || config.mem_storage);
+            let name = config.name.clone();
+            let is_lost = self.lost == LostConsumers::All || config.mem_storage;
             let exists = self.stream.consumer(&name).is_some() || self.offline_consumers.contains_key(&name);
             let new = NewConsumer { config, checked_in: Default::default(), created: Some(created), files: None };
             if is_lost
@@ -258,7 +259,8 @@ impl Standalone {
 
     /// Makes everything durable on this thread, after [`Self::drain`].
     pub(crate) fn finish_syncs(&mut self, waiters: &mut Waiters, host: &mut impl Host) {
-        let (stream, context) = (&mut self.stream, &mut host.context());
+        let stream = &mut self.stream;
+        let context = &mut host.context();
         while let Some(request) = stream.start_sync(context) {
             stream.handle_synced(request.run(), context);
         }
@@ -278,7 +280,8 @@ impl Standalone {
             self.start_sync(waiters.has_answers(), host);
         }
         self.answer(waiters, host);
-        let (stream, now) = (&mut self.stream, host.context().now);
+        let stream = &mut self.stream;
+        let now = host.context().now;
         let mut delivered = stream.deliver(DELIVERY_BUDGET, &mut host.context());
         if !self.syncs.is_draining {
             let requests = stream.start_consumer_syncs(&mut host.context());
@@ -317,7 +320,8 @@ impl Standalone {
             syncs.unwritten_bytes = 0;
             let request = self.stream.start_sync(&mut host.context());
             if let Some(request) = request {
-                (syncs.is_syncing, syncs.has_synced) = (true, true);
+                syncs.is_syncing = true;
+                syncs.has_synced = true;
                 host.perform(Effect::Sync(SyncTarget::Messages, request));
             }
         }
@@ -344,7 +348,8 @@ impl Standalone {
     pub(crate) fn follow(
         &mut self,
         id: StreamId,
-        (config, config_version): (&StreamConfig, u64),
+        config: &StreamConfig,
+        config_version: u64,
         host: &mut impl Host,
     ) -> Result<(), ApiError> {
         self.start(host);
@@ -360,7 +365,8 @@ impl Standalone {
 
     /// Writes another configuration and puts it in force. After an error, the old one stays.
     pub(crate) fn update(&mut self, config: &StreamConfig, host: &mut impl Host) -> Result<(), ApiError> {
-        let (old, created) = (Arc::clone(self.stream.shared_config()), self.stream.created());
+        let old = Arc::clone(self.stream.shared_config());
+        let created = self.stream.created();
         if self.written.take().is_none_or(|written| *written.0 != *config) {
             drop(ConfigWrite::of(config, created, host).map(ConfigWrite::run).transpose()?);
         }
@@ -392,7 +398,8 @@ impl Standalone {
                 (new.created.unwrap_or(host.context().now.wall), Box::new(in_memory))
             }
         };
-        let (name, config) = (new.config.name.clone(), new.config);
+        let name = new.config.name.clone();
+        let config = new.config;
         // It may deliver everything at once, and nothing may follow.
         host.perform(Effect::MaintainAt(created + MAINTENANCE_DELAY));
         let added = self.start_consumer(ConsumerParts { config, created, store }, host);
@@ -409,7 +416,9 @@ impl Standalone {
     /// Adds a consumer and syncs its start position. Without that, its policy would choose a later one after a crash, and it
     /// would skip messages.
     fn start_consumer(&mut self, parts: ConsumerParts, host: &mut impl Host) -> Result<(), ApiError> {
-        let (name, stream, context) = (parts.config.name.clone(), self.changing(), &mut host.context());
+        let name = parts.config.name.clone();
+        let stream = self.changing();
+        let context = &mut host.context();
         stream.add_consumer(parts, context)?;
         let failure = stream.with_consumer(&name, context, |consumer, upstream, context| {
             if let Some(request) = consumer.start_sync(upstream, context) {
@@ -445,7 +454,8 @@ impl Standalone {
         has_time: impl Fn() -> bool,
         host: &mut impl Host,
     ) -> Option<MaintenanceJob> {
-        let (now, was_slow) = (host.context().now.wall, matches!(stage, Stage::Synced(_)));
+        let now = host.context().now.wall;
+        let was_slow = matches!(stage, Stage::Synced(_));
         let mut job = None;
         match stage {
             Stage::First if self.syncs.is_draining => {}

@@ -41,7 +41,7 @@ pub struct Storage {
 
 /// What becomes of a stream that ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum EndKind {
     /// Everything is made durable, and written so that a start need not read it all.
     Stop,
     /// Its consumers are dismissed, and its files and logs are removed.
@@ -56,7 +56,7 @@ pub enum Fate {
 pub struct Ending {
     pub(crate) result: Result<Option<KeptStream>, LocalFault>,
     /// The arguments of [`Storage::end_files`].
-    pub(crate) files: Option<(Storage, [String; 2], Fate, Deletion)>,
+    pub(crate) files: Option<(Storage, [String; 2], EndKind, Deletion)>,
 }
 
 impl Ending {
@@ -65,8 +65,8 @@ impl Ending {
     /// # Errors
     /// They cannot be removed.
     pub fn finish(self) -> Result<Option<KeptStream>, LocalFault> {
-        let Some((storage, [account, name], fate, deletion)) = self.files else { return self.result };
-        Ok(storage.end_files((&account, &name), fate, deletion)?)
+        let Some((storage, [account, name], end_kind, deletion)) = self.files else { return self.result };
+        Ok(storage.end_files((&account, &name), end_kind, deletion)?)
     }
 }
 
@@ -112,7 +112,9 @@ impl Storage {
         domain: Option<String>,
         now: Timestamp,
     ) -> Result<Stream, store::Error> {
-        let (settings, name, first_seq) = (self.store_config(&config), config.name.clone(), config.first_seq);
+        let settings = self.store_config(&config);
+        let name = config.name.clone();
+        let first_seq = config.first_seq;
         let directory = self.directory.with_durability(self.durability);
         let mut unfinished = Unfinished { directory: &directory, account, name: &name, is_kept: true };
         let store: Box<dyn StreamStore> = match config.storage {
@@ -140,7 +142,8 @@ impl Storage {
         account: &str,
         found: &FoundAsset,
     ) -> Result<(StreamConfig, Timestamp), Box<OfflineStream>> {
-        let (offline, name) = (|config, reason| Box::new(OfflineStream { config, reason }), &found.name);
+        let offline = |config, reason| Box::new(OfflineStream { config, reason });
+        let name = &found.name;
         // Its blocks may lack what the log has, and its consumers are in its snapshot. In a cluster, the reconciler knows more.
         if let Some(replica) = (!self.is_clustered).then(|| self.find_replica(account, name)).flatten() {
             let reason = "it is a replica of a cluster; start the server with its cluster block, or convert the store with 'nats-rs store adopt'";
@@ -169,8 +172,8 @@ impl Storage {
     }
 
     /// Whether the files of a stream that ends in this way can be undeleted.
-    pub fn keeps(&self, fate: Fate) -> bool {
-        self.keeps_deleted && fate == Fate::Drop
+    pub fn keeps(&self, end_kind: EndKind) -> bool {
+        self.keeps_deleted && end_kind == EndKind::Drop
     }
 
     /// Applies the Raft logs of a deleted stream that does not run to the files that are to be kept. Returns
@@ -179,8 +182,10 @@ impl Storage {
     /// After a kill, only the log has the latest messages and consumers, and it is removed with the stream.
     pub fn apply_logs(
         &self,
-        (account, name): (&str, &str),
-        (logs, log_trust): (Vec<StoredLog>, &LogTrust),
+        account: &str,
+        name: &str,
+        logs: Vec<StoredLog>,
+        log_trust: &LogTrust,
         now: Timestamp,
     ) -> Option<[u64; 3]> {
         if logs.is_empty() {
@@ -192,7 +197,7 @@ impl Storage {
         let stored = StoredStream::read(&self.directory, account, name).inspect_err(|error| warn(error)).ok()??;
         let meta = stored.unsupported.map_or(stored.meta, Err);
         let (config, created) = meta.inspect_err(|problem| warn(problem)).ok()?;
-        let replica = StoredReplica::find(self.directory.clone(), (account, &config, created), log_trust, logs);
+        let replica = StoredReplica::find(self.directory.clone(), account, &config, created, log_trust, logs);
         replica.complete(log_trust, now).inspect_err(|fault| warn(fault)).ok()?
     }
 
@@ -205,7 +210,8 @@ impl Storage {
         &self,
         kept: &StoreDirectory,
         account: &str,
-        (config, created): (&StreamConfig, Timestamp),
+        config: &StreamConfig,
+        created: Timestamp,
     ) -> Result<(), store::Error> {
         // Before the move: with the old time of creation, a cluster would delete the files again.
         kept.update_stream(account, &config.name, &stream_meta(config, created))?;
@@ -218,12 +224,13 @@ impl Storage {
     pub fn end_files(
         &self,
         (account, name): (&str, &str),
-        fate: Fate,
+        end_kind: EndKind,
         deletion: Deletion,
     ) -> Result<Option<KeptStream>, store::Error> {
-        debug_assert!(fate != Fate::Stop, "a stream that stops has its files");
-        let (directory, mut kept) = (&self.directory, None);
-        if self.keeps(fate) && directory.disk().exists(&directory.stream_location(account, name).dir)? {
+        debug_assert!(end_kind != EndKind::Stop, "a stream that stops has its files");
+        let directory = &self.directory;
+        let mut kept = None;
+        if self.keeps(end_kind) && directory.disk().exists(&directory.stream_location(account, name).dir)? {
             let warn = |error| tracing::warn!("The deleted stream '{account} > {name}' cannot be kept: {error}");
             kept = directory.keep_deleted(account, name, deletion).map_err(warn).ok();
         }
@@ -275,9 +282,8 @@ impl Storage {
     /// Returns the streams on disk that a cluster without streams would be offered, for
     /// [`Meta::handle_own_streams`](jetstream_meta::Meta::handle_own_streams). The reconciler reports those that cannot be read.
     pub fn own_streams(&self) -> Vec<Offer> {
-        let (empty, read) = (ClusterMetadata::default(), |(account, name): StreamName| {
-            StoredStream::read(&self.directory, &account, &name).ok()?
-        });
+        let empty = ClusterMetadata::default();
+        let read = |(account, name): StreamName| StoredStream::read(&self.directory, &account, &name).ok()?;
         let stored = self.stream_names().into_iter().filter_map(read);
         stored
             .filter(|it| it.decide(&empty, ServerId(0), false) == FileAction::Offer)

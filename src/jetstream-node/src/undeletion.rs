@@ -50,7 +50,9 @@ fn first_created(stream: &Leftover) -> Option<Timestamp> {
 /// messages. So it returns as a new stream, which they notice.
 pub fn keep_identity(stream: &mut Leftover) {
     let time = first_created(stream).filter(|_| !stream.is_outdated);
-    stream.config.iter_mut().for_each(|config| config.set_first_created(time));
+    if let Some(config) = &mut stream.config {
+        config.set_first_created(time);
+    }
 }
 
 /// Whether a configuration is that of a deleted stream, with its true time of creation or without one.

@@ -93,7 +93,9 @@ impl ReplicaFiles {
     /// # Errors
     /// The disk fails or is full, or the stream has files with contents.
     pub fn create(&self, config: StreamConfig) -> Result<Applied, LocalFault> {
-        let (local, account, name) = (configured(&self.local, &config), &self.account, self.name());
+        let local = configured(&self.local, &config);
+        let account = &self.account;
+        let name = self.name();
         let store: Box<dyn ReplicaStore> = match self.location() {
             None => Box::new(MemoryStore::new(local)),
             Some(location) => {
@@ -197,7 +199,8 @@ impl ReplicaFiles {
             None => {
                 let mut store = applied.into_store();
                 store.end_applying();
-                let (created, account) = (self.created, self.account.clone());
+                let created = self.created;
+                let account = self.account.clone();
                 let mut stream =
                     Stream::open(StreamParts { config, created, account, domain, store }, context.now.wall)?;
                 stream.set_message_ids(&ids);
@@ -267,8 +270,8 @@ impl ReplicaFiles {
         finish_maintenance(&mut applied, group, now)?;
         self.write_left_ids(&mut applied, now)?;
         self.write_consumers(&applied, Durability::Synced, |mut store| store.stop())?;
-        let (directory, meta) =
-            (self.directory.with_durability(Durability::Synced), stream_meta(applied.config(), self.created));
+        let directory = self.directory.with_durability(Durability::Synced);
+        let meta = stream_meta(applied.config(), self.created);
         directory.update_stream(&self.account, self.name(), &meta)?;
         applied.stop(group)
     }
@@ -306,8 +309,10 @@ impl ReplicaFiles {
         let mut consumers = Vec::new();
         for found in on_disk.into_iter().filter(|found| stream.consumer(&found.name).is_none()) {
             let has_interest = stream.config().retention == RetentionPolicy::Interest;
-            let (account, stream, name) = (&self.account, self.name(), found.name.clone());
-            match read_unsupported(&self.directory, (account, stream), found)? {
+            let account = &self.account;
+            let stream = self.name();
+            let name = found.name.clone();
+            match read_unsupported(&self.directory, account, stream, found)? {
                 Some(consumer) => consumers.push(consumer),
                 None if has_interest => consumers.push(placeholder(&name, self.created)),
                 None => tracing::error!(
@@ -366,7 +371,8 @@ impl ReplicaFiles {
             Ok(before)
         };
         let consumers: Vec<_> = applied.consumers().map(|(_, consumer)| consumer).collect();
-        let (parts, mut kept) = (consumers.chunks(CONSUMERS_PER_PART).collect::<Vec<_>>(), BTreeSet::new());
+        let parts = consumers.chunks(CONSUMERS_PER_PART).collect::<Vec<_>>();
+        let mut kept = BTreeSet::new();
         let write_part = |part: &&[&AppliedConsumer]| part.iter().map(write).collect::<Result<Vec<_>, _>>();
         disk::work_in_order(self.directory.disk().workers(), &parts, write_part, |places| {
             places.map(|places| kept.extend(places.into_iter().flatten()))
@@ -385,7 +391,9 @@ impl ReplicaFiles {
         domain: Option<String>,
         context: &mut StreamContext<'_>,
     ) -> Result<Stream, LocalFault> {
-        let (directory, account, created) = (&self.directory, &self.account, self.created);
+        let directory = &self.directory;
+        let account = &self.account;
+        let created = self.created;
         let store = configured(&self.local, &config);
         let on_disk = StreamOnDisk { directory, account, config, created, domain, store, drops_expired: false };
         let opened = OpenedStream::from_disk(on_disk, context)?;
@@ -432,7 +440,8 @@ fn placeholder(name: &str, created: Timestamp) -> AppliedConsumer {
 /// Reads an offline consumer as a replica would have it; `None` if it is offline because its files are damaged.
 fn read_unsupported(
     directory: &StoreDirectory,
-    (account, stream): (&str, &str),
+    account: &str,
+    stream: &str,
     found: FoundAsset,
 ) -> Result<Option<AppliedConsumer>, LocalFault> {
     let Some((Ok(stored), json)) = found.meta.ok().map(|json| (read_stored_consumer(&json), json)) else {
@@ -453,5 +462,5 @@ fn read_unsupported(
 /// Whether [`ReplicaFiles::adopt`] can take an offline consumer of a stream with one replica along. It reads the consumer's files.
 pub fn can_replicate(directory: &StoreDirectory, (account, stream): (&str, &str), consumer: &str) -> bool {
     let found = directory.consumers(account, stream).unwrap_or_default().into_iter().find(|it| it.name == consumer);
-    found.is_none_or(|found| matches!(read_unsupported(directory, (account, stream), found), Ok(Some(_))))
+    found.is_none_or(|found| matches!(read_unsupported(directory, account, stream, found), Ok(Some(_))))
 }

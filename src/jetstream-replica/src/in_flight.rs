@@ -97,7 +97,9 @@ impl InFlight {
     /// Records a removal; with the message, if the room that it frees is to be counted.
     pub(crate) fn add_removal(&mut self, position: Position, seq: u64, message: Option<NewMessage<'_>>) {
         let share = message.map(|message| self.share(message));
-        share.into_iter().for_each(|share| self.freed.add(share));
+        if let Some(share) = share {
+            self.freed.add(share);
+        }
         debug_assert!(!self.has_removal(seq), "the room of a message is freed once");
         debug_assert!(self.removals.back().is_none_or(|last| last.position < position), "removals are in order");
         self.removals.push_back(Removing { position, seq, share });
@@ -119,7 +121,8 @@ impl InFlight {
 
     /// What comes before the next message on a subject.
     pub(crate) fn ahead(&self, subject: &[u8]) -> Ahead {
-        let (Self { added, freed, .. }, subject) = (self, self.hasher.hash_one(subject));
+        let Self { added, freed, .. } = self;
+        let subject = self.hasher.hash_one(subject);
         let on_subject = added.on(subject) - freed.on(subject);
         Ahead { msgs: added.msgs - freed.msgs, bytes: added.bytes - freed.bytes, on_subject }
     }

@@ -45,12 +45,15 @@ impl LastState {
         log: Option<(&dyn RaftLog, StreamId)>,
     ) -> Result<Self, FormatError> {
         let mut state = Self { stored_seq, ..Self::default() };
-        let (mut group, mut index) = (None, 0);
+        let mut group = None;
+        let mut index = 0;
         if let Some(snapshot) = snapshot {
             let (snapshotted_group, entry, consumers, is_configured) = snapshotted_consumers(&snapshot.replica)?;
-            (state.consumers, state.last_seq, state.time) =
-                (consumers, snapshot.index.last_seq, snapshot.index.last_time);
-            (group, index) = (Some(snapshotted_group), entry.index);
+            state.consumers = consumers;
+            state.last_seq = snapshot.index.last_seq;
+            state.time = snapshot.index.last_time;
+            group = Some(snapshotted_group);
+            index = entry.index;
             state.is_configured = state.last_seq > 0 || is_configured;
         }
         let Some((log, stream)) = log else { return Ok(state) };
@@ -62,7 +65,9 @@ impl LastState {
         let Some(found) = continuing.max_by_key(|it| (it.identity.group, it.last)) else { return Ok(state) };
         let entries = log.load(found).entries;
         state.has_log = entries.last().map_or(found.start.index, |entry| entry.point.index) == found.last;
-        let (mut round, mut term, hasher) = (Vec::new(), 0, Hasher::named(""));
+        let mut round = Vec::new();
+        let mut term = 0;
+        let hasher = Hasher::named("");
         for entry in entries.iter().filter(|entry| entry.point.index > index) {
             if std::mem::replace(&mut term, entry.point.term) != term {
                 round.clear();

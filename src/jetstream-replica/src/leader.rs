@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clock::{Moment, Timestamp};
-use jetstream::LogClock;
+use clock::Timestamp;
 use jetstream::{FastBatchProgress, Stream, StreamContext, StreamParts, SubscriptionChange};
 use jetstream_api::{ApiError, ConsumerConfig, StreamConfig};
 use store::Position;
@@ -13,6 +12,7 @@ use crate::change::Change;
 use crate::error::LocalFault;
 use crate::fast_batches::OpenFastBatches;
 use crate::leader_store::LeaderStore;
+use crate::replica::Proposals;
 
 const ITS_STORE: &str = "a leader's stream is opened on a LeaderStore";
 
@@ -43,6 +43,7 @@ pub struct StreamLeader {
     offline: BTreeMap<String, (u64, String)>,
     /// The IDs of the fast batches that are open according to its log.
     recorded_batches: BTreeSet<Vec<u8>>,
+    pub(crate) proposals: Proposals,
 }
 
 impl StreamLeader {
@@ -56,6 +57,7 @@ impl StreamLeader {
         // Damage that the stream finds while it is opened is repaired before it delivers.
         applied.store_mut().set_allows_gaps(true);
         let log_time = applied.time();
+        let proposals = Proposals::new(start, applied.config_version(), context.now.wall);
         let fast_batches = OpenFastBatches::take(&mut applied.fast_batches);
         let store = Box::new(LeaderStore::starting_at(applied, start));
         let consumers = store.consumers().collect::<Vec<_>>();
@@ -82,7 +84,7 @@ impl StreamLeader {
             added.map_err(|error| LocalFault::Config { name, problem: error.description })?;
         }
         stream.continue_fast_batches(fast_batches, context);
-        let mut leader = Self { stream, offline, recorded_batches: BTreeSet::new() };
+        let mut leader = Self { stream, offline, recorded_batches: BTreeSet::new(), proposals };
         leader.applied_mut().store_mut().set_allows_gaps(false);
         Ok(leader)
     }
@@ -154,11 +156,6 @@ impl StreamLeader {
         self.store().record(&Change::Check);
     }
 
-    /// Sets the level of the cluster. Until then, what needs a higher one than the first is not recorded.
-    pub(crate) fn set_level(&mut self, allowed: level::Level) {
-        self.store().set_level(allowed);
-    }
-
     /// Whether [`Self::record_fast_batches`] would record anything.
     pub(crate) fn has_fast_batch_changes(&mut self) -> bool {
         let batches = self.stream.fast_batches();
@@ -184,11 +181,6 @@ impl StreamLeader {
         self.store().recorded_bytes()
     }
 
-    /// How many of these bytes only reports need.
-    pub(crate) fn note_bytes(&mut self) -> usize {
-        self.store().note_bytes()
-    }
-
     /// Ends the round, as [`LeaderStore::take_entries`].
     pub fn take_entries(&mut self, now: Timestamp) -> Vec<Vec<u8>> {
         self.stream.end_round();
@@ -201,11 +193,6 @@ impl StreamLeader {
             self.stream.handle_applied(context);
         }
         Ok(())
-    }
-
-    /// See [`LeaderStore::advance_clock`]. Due before messages are stored or expire.
-    pub(crate) fn advance_clock(&mut self, now: Moment) -> &mut LogClock {
-        self.store().advance_clock(now)
     }
 
     /// Frees the memory that only a busy stream needs.
@@ -221,7 +208,7 @@ impl StreamLeader {
         (self.stream.into_store::<LeaderStore>().expect(ITS_STORE).into_applied(), changes)
     }
 
-    fn store(&mut self) -> &mut LeaderStore {
+    pub(crate) fn store(&mut self) -> &mut LeaderStore {
         self.stream.store_as_mut().expect(ITS_STORE)
     }
 }

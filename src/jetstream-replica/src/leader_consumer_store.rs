@@ -39,6 +39,8 @@ impl LeaderConsumerStore {
     fn record(&mut self, change: ConsumerChange<'_>) {
         let mut round = self.recorder.round();
         self.assigned = if let ConsumerChange::Delivered(delivery, 1) = change {
+            // A consumer that waits for this position sends nothing that the log could forget. Otherwise the next leader would
+            // not know of a redelivery, and could send a later message of the same key while a worker still has this one.
             let position = round.record_delivery(self.slot, delivery);
             if raft_group::Bug::RedeliversBeforeCommit.is_on() && delivery.count > 1 { self.assigned } else { position }
         } else {

@@ -74,7 +74,8 @@ impl LeaderStore {
     pub(crate) fn starting_at(applied: Applied, start: Position) -> Self {
         let recorder = Recorder::new(applied.time());
         recorder.start_at(start);
-        let (store, state) = (applied.store(), applied.store().state());
+        let store = applied.store();
+        let state = applied.store().state();
         let by_name = store.sources().entries.into_iter().map(|source| (source.name.clone(), source)).collect();
         let next_slot = applied.consumers().next_back().map_or(1, |(slot, _)| slot.saturating_add(1));
         Self {
@@ -307,7 +308,8 @@ impl StreamStore for LeaderStore {
 
     /// Consumers must not take a message that is being fetched for one that has left the stream.
     fn state(&self) -> StreamState {
-        let (store, mut state) = (self.applied.store(), self.applied.store().state());
+        let store = self.applied.store();
+        let mut state = self.applied.store().state();
         state.first_seq =
             store.missing().and_then(SequenceSet::first).map_or(state.first_seq, |seq| seq.min(state.first_seq));
         state
@@ -331,7 +333,8 @@ impl StreamStore for LeaderStore {
     }
 
     fn append(&mut self, message: NewMessage<'_>, now: Timestamp) -> Result<Appended> {
-        let (seq, now) = (self.last.0 + 1, self.clock.time(now));
+        let seq = self.last.0 + 1;
+        let now = self.clock.time(now);
         self.admit(message, seq)?;
         let (position, time) = self.recorder.round().record_at(&Change::Append { message, place: None }, now);
         Ok(self.record_appended(message, Appended { seq, timestamp: time.max(self.last.1), position }))
@@ -356,7 +359,8 @@ impl StreamStore for LeaderStore {
     }
 
     fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
-        let (is_missing, store) = (self.is_being_fetched(seq), self.applied.store_mut());
+        let is_missing = self.is_being_fetched(seq);
+        let store = self.applied.store_mut();
         let exists = store.contains(seq) || is_missing || (store.last_seq() < seq && seq <= self.last.0);
         if !exists || self.in_flight.has_removal(seq) {
             return Ok(None);
@@ -372,7 +376,8 @@ impl StreamStore for LeaderStore {
     }
 
     fn sync_deleted(&mut self, deleted: &SequenceSet) -> Result<Purged> {
-        let (mut msgs, first_seq) = (0, self.state().first_seq);
+        let mut msgs = 0;
+        let first_seq = self.state().first_seq;
         for (first, last) in deleted.ranges() {
             for seq in first.max(first_seq)..=last.min(self.last.0) {
                 msgs += u64::from(self.remove(seq, Removal::Tombstone)?.is_some());
@@ -405,7 +410,8 @@ impl StreamStore for LeaderStore {
         let now = self.clock.time(now);
         if !self.is_expiry_unknown() && self.applied.store().next_deadline().is_some_and(|(due_at, _)| due_at <= now) {
             let change = Change::Expire { time: now, msgs_max, last_seq: self.applied.store().last_seq() };
-            (self.expired, _) = self.recorder.round().record_at(&change, now);
+            let (position, _) = self.recorder.round().record_at(&change, now);
+            self.expired = position;
         }
         Ok(0)
     }

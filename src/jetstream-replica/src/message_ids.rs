@@ -64,7 +64,8 @@ impl MessageIds {
     pub(crate) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
         let mut ids = Self::default();
         for _ in 0..number(cursor)? {
-            let (seq, time) = (number(cursor)?, time(cursor)?);
+            let seq = number(cursor)?;
+            let time = time(cursor)?;
             ids.push(cursor.counted("a message ID")?, seq, time);
         }
         Ok(ids)

@@ -39,6 +39,7 @@ pub fn unsupported_consumer_meta(json: &[u8], name: &str, created: Timestamp) ->
     let Some(fields) = json.trim_ascii_start().strip_prefix(b"{").filter(|_| !has_creation) else {
         return json.to_vec();
     };
-    let (created, name) = (json::encode(&time_text(created)), json::encode(&name));
+    let created = json::encode(&time_text(created));
+    let name = json::encode(&name);
     [b"{\"Created\":", &created[..], b",\"Name\":", &name, b",", fields].concat()
 }

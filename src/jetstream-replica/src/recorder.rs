@@ -122,7 +122,8 @@ impl Round {
 
     pub(crate) fn record_delivery(&mut self, slot: u64, delivery: Delivery) -> Position {
         let follows = |first: &Delivery, len: u64| {
-            let (consumer_seq, stream_seq) = (first.consumer_seq.checked_add(len), first.stream_seq.checked_add(len));
+            let consumer_seq = first.consumer_seq.checked_add(len);
+            let stream_seq = first.stream_seq.checked_add(len);
             (consumer_seq, stream_seq) == (Some(delivery.consumer_seq), Some(delivery.stream_seq))
                 && (first.count, first.at) == (delivery.count, delivery.at)
         };

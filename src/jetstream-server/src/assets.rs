@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream_api::{ApiError, ErrorCode, StreamConfig};
-use jetstream_node::Fate;
+use jetstream_node::EndKind;
 pub(crate) use jetstream_replica::{consumer_meta, stream_meta};
 use server_core::Batch;
 
@@ -37,7 +37,7 @@ impl JsAccount {
     /// 10050 if the files can't be removed; the stream stays offline then, and can be deleted again.
     pub(crate) fn delete_stream(&self, name: &str, batch: &mut Batch) -> Result<bool, ApiError> {
         let Some(owner) = self.stream(name) else { return Ok(false) };
-        if let Err(error) = owner.end(Fate::Drop, batch) {
+        if let Err(error) = owner.end(EndKind::Drop, batch) {
             let (config, reason) = (Some((*owner.config()).clone()), format!("it can't be deleted: {error}"));
             self.insert_offline(name, OfflineStream { config, reason });
             return Err(ErrorCode::StreamDelete.because(error));
@@ -50,7 +50,7 @@ impl JsAccount {
     /// # Errors
     /// 10050 if they can't be removed; they are at the next start, then.
     pub(crate) fn delete_offline_stream(&self, name: &str) -> Result<(), ApiError> {
-        let removed = self.context().end_files((self.name(), name), Fate::Drop, None);
+        let removed = self.context().end_files((self.name(), name), EndKind::Drop, None);
         removed.map_err(|error| ErrorCode::StreamDelete.because(error))?;
         self.remove_offline(name);
         Ok(())

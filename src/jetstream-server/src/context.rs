@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use arc_swap::ArcSwap;
 use clock::{Clock, Now};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::{Event, Fate, Storage};
+use jetstream_node::{EndKind, Event, Storage};
 use raft_node::Node;
 use server_core::{Published, Shares};
 use store::{CreationJournal, Deletion, StoreDirectory};
@@ -156,10 +156,15 @@ impl JetStreamContext {
     }
 
     /// Runs [`Storage::end_files`] for a stream that has not run until its deletion.
-    pub(crate) fn end_files(&self, names: (&str, &str), fate: Fate, log_end: Option<[u64; 3]>) -> store::Result<()> {
+    pub(crate) fn end_files(
+        &self,
+        names: (&str, &str),
+        end_kind: EndKind,
+        log_end: Option<[u64; 3]>,
+    ) -> store::Result<()> {
         let deletion = Deletion { time: self.stream_clock()().wall, applied: None, log_end };
         self.storage()
-            .end_files(names, fate, deletion)?
+            .end_files(names, end_kind, deletion)?
             .into_iter()
             .for_each(|it| self.deleted.add(it, &self.directory));
         Ok(())

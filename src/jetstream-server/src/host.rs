@@ -7,7 +7,7 @@ use std::sync::{Arc, Weak};
 use clock::{Clock, Rng};
 use disk::{DirLock, Disk, RealDisk};
 use jetstream_api::AccountLimits;
-use jetstream_node::Fate;
+use jetstream_node::EndKind;
 use options::{AccountJetStreamOptions, Options};
 use parking_lot::{Mutex, RwLock};
 use raft_node::{Node, NodeError};
@@ -358,7 +358,7 @@ impl JetStream {
             owners.extend(account.streams());
         }
         crate::recover::side_by_side(&self.context, RECOVERY_BATCH, &owners, |owner, batch| {
-            if let Err(fault) = fault::catch(|| owner.end(Fate::Stop, batch)) {
+            if let Err(fault) = fault::catch(|| owner.end(EndKind::Stop, batch)) {
                 fault.report(format_args!(
                     "the stream '{} > {}' was not stopped",
                     owner.account().name(),
@@ -390,7 +390,7 @@ impl JetStream {
             tracing::error!("{error}");
         }
         self.context.set_settings(settings);
-        self.scrubber.wake(false);
+        self.scrubber.signal.wake();
         self.cluster().into_iter().for_each(|cluster| cluster.reload(options, &self.context));
         self.configure(options);
     }
@@ -421,8 +421,8 @@ impl JetStream {
         self.api.requests.stop();
         context.timers.stop();
         context.maintenance.stop();
-        self.scrubber.wake(true);
-        self.janitor.stop();
+        self.scrubber.signal.stop();
+        self.janitor.signal.stop();
         self.disabled_responders.close();
         self.close(|_| true);
         self.cluster().into_iter().for_each(|cluster| cluster.close());

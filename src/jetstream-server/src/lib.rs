@@ -29,6 +29,7 @@ mod reservation;
 mod restored;
 mod scrubber;
 mod settings;
+mod stop_signal;
 mod stored_subjects;
 mod stream_owner;
 mod switch;

@@ -194,7 +194,7 @@ impl JsAccount {
                 Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
             }
             PreparedStore::Kept(kept) => {
-                self.context().storage().undelete(&kept, self.name(), (&config, created))?;
+                self.context().storage().undelete(&kept, self.name(), &config, created)?;
                 Ok(recover::open_unlisted(self.context(), self, (config, created), batch)?)
             }
             PreparedStore::Memory(store, consumers) => {

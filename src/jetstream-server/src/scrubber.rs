@@ -13,13 +13,14 @@ use std::time::Duration;
 use clock::{Clock, Moment, Rng};
 use disk::{Disk, RealDisk};
 use jetstream_api::StorageType;
-use parking_lot::{Condvar, Mutex, RwLock};
+use parking_lot::RwLock;
 use serde::{Deserialize, Serialize};
 use server_core::Batch;
 use store::{ScrubPace, ScrubStep};
 
 use super::account::JsAccounts;
 use super::context::JetStreamContext;
+use super::stop_signal::StopSignal;
 use super::stream_owner::StreamOwner;
 use threads::fault;
 use threads::tasks::Threads;
@@ -58,8 +59,8 @@ pub struct ScrubCounts {
 /// The thread's state that others reach.
 #[derive(Debug, Default)]
 pub(crate) struct Scrubber {
-    has_stopped: Mutex<bool>,
-    changed: Condvar,
+    /// When it is woken, it looks at its settings.
+    pub(crate) signal: StopSignal,
     counts: ScrubCounts,
 }
 
@@ -88,39 +89,19 @@ impl Scrubber {
         Ok(vec![thread])
     }
 
-    /// Ends the thread, or lets it look at its settings.
-    pub(super) fn wake(&self, stops: bool) {
-        *self.has_stopped.lock() |= stops;
-        self.changed.notify_all();
-    }
-
     fn run(&self, mut walk: Walk) {
         let round = walk.context.settings().scrub.round;
         let mut idle_until = Some(walk.clock().mono() + round.min(START_PAUSE));
-        loop {
+        while !self.signal.has_stopped() {
             let now = walk.clock().mono();
             let due = walk.due_at(now).map(|due| idle_until.map_or(due, |until: Moment| due.max(until)));
             if due.is_none_or(|due| due > now) {
-                let wait = due.map_or(WAIT_MAX, |due| due.since(now).min(WAIT_MAX));
-                if self.has_stopped_within(wait) {
-                    break;
-                }
-                continue;
+                self.signal.pause(due.map_or(WAIT_MAX, |due| due.since(now).min(WAIT_MAX)));
+            } else {
+                idle_until = walk.step(&self.counts).then(|| now + EMPTY_PAUSE);
             }
-            if *self.has_stopped.lock() {
-                break;
-            }
-            idle_until = walk.step(&self.counts).then(|| now + EMPTY_PAUSE);
         }
         walk.record_place();
-    }
-
-    fn has_stopped_within(&self, wait: Duration) -> bool {
-        let mut has_stopped = self.has_stopped.lock();
-        if !*has_stopped {
-            self.changed.wait_for(&mut has_stopped, wait);
-        }
-        *has_stopped
     }
 }
 

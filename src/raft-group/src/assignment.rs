@@ -57,7 +57,9 @@ pub struct Assignment {
 impl Assignment {
     /// Returns the assignment of a new stream.
     pub fn new(stream: StreamId, group: GroupId, bootstrap_server: BootstrapServer, voters: Vec<ServerId>) -> Self {
-        let (servers_with_data, learners, evicted) = (voters.clone(), vec![], vec![]);
+        let servers_with_data = voters.clone();
+        let learners = vec![];
+        let evicted = vec![];
         Self {
             stream,
             group,
@@ -77,7 +79,8 @@ impl Assignment {
     /// `version` is above any that was lost, so no earlier report is evidence for a deletion.
     pub fn rescue(&mut self, version: u64, next: GroupId) {
         let start = self.forgotten.as_ref().map_or(self.group, |earlier| earlier.start.min(self.group));
-        (self.version, self.forgotten) = (version, Some(start..next));
+        self.version = version;
+        self.forgotten = Some(start..next);
     }
 
     /// Whether the current group continues the history of `group`, so that it may delete or replace its replicas.
@@ -102,7 +105,8 @@ impl Assignment {
             }
         }
         self.evicted.retain(|server| !voters.contains(server) && !learners.contains(server));
-        (self.voters, self.learners) = (voters, learners);
+        self.voters = voters;
+        self.learners = learners;
         self.version += 1;
     }
 
@@ -146,7 +150,8 @@ impl Assignment {
     pub fn rebootstrap(&mut self, decided_on: &Self, group: GroupId, bootstrap_server: BootstrapServer) -> bool {
         let is_valid = self == decided_on && group > self.group;
         if is_valid {
-            (self.group, self.bootstrap_server) = (group, bootstrap_server);
+            self.group = group;
+            self.bootstrap_server = bootstrap_server;
         }
         is_valid
     }

@@ -74,7 +74,8 @@ impl ClusterClock {
         if !has_jumped || (confirming > 0 && is_majority(confirming + 1)) || Bug::ClockJumpFollowed.is_on() {
             self.trusted = own;
         } else if self.alone_since.is_some_and(|since| now.mono >= since + ALONE_WAIT) {
-            (self.trusted, self.is_compared) = (own, false);
+            self.trusted = own;
+            self.is_compared = false;
         }
         // A clock that was wrong at the start shows no jump, so it is compared once with the median of all.
         if !self.is_compared && others.len() > 1 {

@@ -81,7 +81,9 @@ impl ServerStats {
         let LeaderEligibility { avoids_leadership, lacks_space } = self.eligibility;
         let flags = [avoids_leadership, lacks_space, self.is_draining, self.has_failed, self.usage.is_some()];
         put(&mut out, &flags.map(u64::from));
-        self.usage.iter().for_each(|usage| put_bytes(&mut out, usage));
+        if let Some(usage) = &self.usage {
+            put_bytes(&mut out, usage);
+        }
         out.into()
     }
 

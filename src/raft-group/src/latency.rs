@@ -10,7 +10,8 @@ use crate::group::Lag;
 
 /// The upper bounds of the buckets. One more bucket takes all longer durations.
 pub const LATENCY_BOUNDS: [Duration; 16] = {
-    let (us, ms) = (Duration::from_micros, Duration::from_millis);
+    let us = Duration::from_micros;
+    let ms = Duration::from_millis;
     [
         us(100),
         us(250),

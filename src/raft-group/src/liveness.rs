@@ -91,8 +91,14 @@ pub struct LeaderEligibility {
 impl Liveness {
     /// Begins with no other server.
     pub fn new(server: ServerId, incarnation: Incarnation, now: Moment) -> Self {
-        let (eligibility, elections_end, others) = Default::default();
-        Self { server, incarnation, started: now, eligibility, elections_end, others }
+        Self {
+            server,
+            incarnation,
+            started: now,
+            eligibility: LeaderEligibility::default(),
+            elections_end: Moment::default(),
+            others: Vec::new(),
+        }
     }
 
     /// Takes the number of groups of this server that an offline one has led.

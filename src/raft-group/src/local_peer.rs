@@ -165,30 +165,46 @@ impl LocalPeer {
                 }
                 None => {}
             },
-            Message::Join { group, peer } => peer_in(group).into_iter().for_each(|own| own.handle_join(from, peer)),
-            Message::Absent { group, peer } => peer_in(group).into_iter().for_each(|own| own.handle_absent(from, peer)),
+            Message::Join { group, peer } => {
+                if let Some(own) = peer_in(group) {
+                    own.handle_join(from, peer);
+                }
+            }
+            Message::Absent { group, peer } => {
+                if let Some(own) = peer_in(group) {
+                    own.handle_absent(from, peer);
+                }
+            }
             Message::Query { group, round, closes } => self.handle_query(from, group, round, closes),
         }
     }
 
     /// Takes a list of the groups that another server leads.
     pub fn handle_leaders(&mut self, from: ServerId, leaders: &Leaders) {
-        self.group.iter_mut().for_each(|group| group.handle_leaders(from, leaders));
+        if let Some(group) = &mut self.group {
+            group.handle_leaders(from, leaders);
+        }
     }
 
     /// Takes an event about another server.
     pub fn handle_server(&mut self, change: ServerChange) {
-        self.group.iter_mut().for_each(|group| group.handle_server(change));
+        if let Some(group) = &mut self.group {
+            group.handle_server(change);
+        }
     }
 
     /// Records that the writes of `peer` up to [`LogWrite::number`](crate::LogWrite::number) are complete.
     pub fn handle_written(&mut self, peer: PeerId, number: u64) {
-        self.peer(peer).into_iter().for_each(|group| group.handle_written(number));
+        if let Some(group) = self.peer(peer) {
+            group.handle_written(number);
+        }
     }
 
     /// Takes the result of an [`Output::Read`].
     pub fn handle_read(&mut self, read: &LogRead, entries: Result<Vec<Entry>>) {
-        self.peer(read.peer).into_iter().for_each(|group| group.handle_read(read, entries.as_ref().ok().cloned()));
+        if let Some(group) = self.peer(read.peer) {
+            group.handle_read(read, entries.as_ref().ok().cloned());
+        }
     }
 
     /// Records that a snapshot is durable, and compacts the log up to it.
@@ -231,7 +247,8 @@ impl LocalPeer {
     /// second time in a term.
     pub fn handle_data_loss(&mut self, cause: DataLossCause) {
         let Some(group) = &self.group else { return };
-        let (peer, has_content) = (group.identity().peer, group.has_content());
+        let peer = group.identity().peer;
+        let has_content = group.has_content();
         self.retire();
         // First, because the record has no cause: after a restart, a snapshot would replace the only copy of that history.
         if cause == DataLossCause::OtherHistory && self.retired.is_some() && self.has_messages() {
@@ -347,7 +364,8 @@ impl LocalPeer {
             Store::WithoutSnapshot => Some(without_log(GroupId::default(), LogPoint::default(), Vec::new())),
         };
         let Some(chosen) = ChosenLog::choose(log_trust, store, logs) else { return };
-        let (identity, cause) = (chosen.log.state.identity, chosen.loss());
+        let identity = chosen.log.state.identity;
+        let cause = chosen.loss();
         let ChosenLog { mut log, base } = chosen;
         let was_trusted = !log_trust.distrusts(&identity);
         if let Some(cause) = cause.filter(|_| was_trusted) {
@@ -470,7 +488,8 @@ impl LocalPeer {
 
     fn start_group(&mut self, log: StoredLog, base: (LogPoint, Membership)) {
         debug_assert!(self.group.is_none(), "the previous peer is retired first");
-        let (rng, needs_snapshot) = (Rng::seeded(self.rng.next_u64()), self.retired.is_some());
+        let rng = Rng::seeded(self.rng.next_u64());
+        let needs_snapshot = self.retired.is_some();
         self.group =
             Some(RaftGroup::new(self.settings.clone(), self.assignment.clone(), log, base, needs_snapshot, rng));
     }
@@ -482,7 +501,8 @@ impl LocalPeer {
         let identity = group.identity();
         if group.has_content() {
             let summary = summarize(identity, group.end(), group.membership(), group.unapplied());
-            let (unapplied, commit) = (group.unapplied().cloned().collect(), group.committed());
+            let unapplied = group.unapplied().cloned().collect();
+            let commit = group.committed();
             self.retired = Some(Box::new(Retired { summary, unapplied, commit, identity: Some(identity) }));
             self.old_logs.push(identity.peer);
         } else {
@@ -494,6 +514,8 @@ impl LocalPeer {
         if closes && group > self.closed {
             self.closed = group;
             self.follow_assignment();
+            // The record precedes the report. A server that forgot the closing in a restart would vote in the old group again,
+            // which could then acknowledge messages beside the new one.
             if !Bug::ClosingNotStored.is_on() {
                 self.outputs.push_back(Output::Record(TrustRecord::Closed(self.assignment.stream, group)));
             }

@@ -179,10 +179,12 @@ impl LogState {
     }
 
     pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
-        let (stream, group) = (StreamId(reader.number()?), GroupId(reader.number()?));
+        let stream = StreamId(reader.number()?);
+        let group = GroupId(reader.number()?);
         let identity =
             LogIdentity { stream, group, peer: PeerId(reader.number()?), incarnation: Incarnation(reader.number()?) };
-        let (term, vote) = (reader.counter()?, Some(PeerId(reader.number()?)).filter(|vote| vote.0 != 0));
+        let term = reader.counter()?;
+        let vote = Some(PeerId(reader.number()?)).filter(|vote| vote.0 != 0);
         let state =
             Self { identity, term, vote, commit: reader.counter()?, start: reader.point()?, last: reader.counter()? };
         let is_valid = identity.peer.0 != 0 && state.start.index <= state.last && state.commit <= state.last;
@@ -216,10 +218,13 @@ impl StoredLog {
         let state = &mut self.state;
         if point != state.start && self.entries.iter().all(|entry| entry.point != point) {
             self.entries.clear();
-            (state.start, state.last, state.commit) = (point, point.index, point.index);
+            state.start = point;
+            state.last = point.index;
+            state.commit = point.index;
         }
         if state.term < point.term {
-            (state.term, state.vote) = (point.term, None);
+            state.term = point.term;
+            state.vote = None;
         }
         state.commit = state.commit.max(point.index);
     }
@@ -276,7 +281,8 @@ pub struct LogRead {
 impl LogRead {
     /// Performs the read with a function that reads one entry.
     pub(crate) fn collect(&self, mut entry_at: impl FnMut(LogIndex) -> Option<Entry>) -> Result<Vec<Entry>> {
-        let (mut entries, mut bytes) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut bytes = 0;
         for entry in (self.first..=self.last).map_while(&mut entry_at) {
             bytes += entry.cost_bytes();
             entries.push(entry);

@@ -266,8 +266,8 @@ impl LogTrust {
     pub fn handle_heartbeat(&mut self, heartbeat: &ServerHeartbeat) -> Result<bool> {
         let is_cause = self.is_contradicted_by(heartbeat);
         if is_cause {
-            (self.record.trusted_since, self.record.meta_trusted_since) =
-                (self.record.incarnation, self.record.incarnation);
+            self.record.trusted_since = self.record.incarnation;
+            self.record.meta_trusted_since = self.record.incarnation;
             self.cause = Some(DataLossCause::PeerRemembersMore);
             self.store()?;
         }
@@ -350,9 +350,11 @@ impl Record {
         if reader.number()? != FORMAT {
             return Err(WireError::Invalid("format"));
         }
-        let (server, incarnation, trusted_since) =
-            (ServerId(reader.number()?), Incarnation(reader.number()?), Incarnation(reader.number()?));
-        let (meta_trusted_since, first_incarnation) = (Incarnation(reader.number()?), Incarnation(reader.number()?));
+        let server = ServerId(reader.number()?);
+        let incarnation = Incarnation(reader.number()?);
+        let trusted_since = Incarnation(reader.number()?);
+        let meta_trusted_since = Incarnation(reader.number()?);
+        let first_incarnation = Incarnation(reader.number()?);
         let unsynced_on = reader.optional(Reader::number)?;
         let untrusted = reader.list(usize::MAX, |reader| reader.number().map(PeerId))?.into_iter().collect();
         let closed = reader.list(usize::MAX, |reader| Ok((StreamId(reader.number()?), GroupId(reader.number()?))))?;

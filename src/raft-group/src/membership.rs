@@ -73,7 +73,8 @@ impl Membership {
 
     /// Whether the members that count are a majority of the voters; in a joint state, of the old and of the new ones.
     pub fn has_quorum(&self, counts: impl Fn(&Member) -> bool) -> bool {
-        let (mut old, mut new) = (0, 0);
+        let mut old = 0;
+        let mut new = 0;
         for member in &self.members {
             let weight = if counts(member) { 1 } else { -1 };
             old += if member.role.is_old_voter() { weight } else { 0 };
@@ -99,9 +100,11 @@ impl Membership {
     }
 
     pub(crate) fn read(reader: &mut Reader<'_>) -> Decoded<Self> {
-        let (index, version) = (reader.counter()?, reader.number()?);
+        let index = reader.counter()?;
+        let version = reader.number()?;
         let members = reader.list(MEMBERS_MAX, |reader| {
-            let (peer, server) = (PeerId(reader.number()?), ServerId(reader.number()?));
+            let peer = PeerId(reader.number()?);
+            let server = ServerId(reader.number()?);
             let role = match reader.number()? {
                 0 => Role::Voter,
                 1 => Role::Learner,

@@ -115,7 +115,8 @@ impl MemoryLog {
     /// Opens the log as a new process does: failures are forgotten, and all that exists is synced.
     pub fn reopen(&self) {
         let content = &mut *self.0.lock();
-        (content.fails_next_sync, content.has_failed) = (false, false);
+        content.fails_next_sync = false;
+        content.has_failed = false;
         if let Some(device) = &mut content.device {
             *device = Device { synced: content.logs.clone(), unsynced: Vec::new() };
         }

@@ -74,7 +74,8 @@ impl QuorumRecovery {
     /// Creates a quorum recovery that sends its first query after a second.
     #[must_use]
     pub fn new(assignment: Arc<Assignment>, now: Moment, rng: &mut Rng) -> Self {
-        let (round, deadline) = (rng.next_u64(), now + PAUSE);
+        let round = rng.next_u64();
+        let deadline = now + PAUSE;
         Self { assignment, phase: Phase::Pausing, round, deadline, reports: BTreeMap::new(), outputs: VecDeque::new() }
     }
 
@@ -201,6 +202,8 @@ impl QuorumRecovery {
         let rank = |(server, report): &(&ServerId, &Report)| {
             (report.log.as_ref().map(|log| (group_of(**server, log), log.end)), self.assignment.voters.contains(server))
         };
+        // The log that would win an election has every entry that a trusted quorum has stored. The other servers replace
+        // their stores with that of the chosen one, so whatever it lacks is lost.
         let reports = self.reports.iter();
         let best = if Bug::ShortestLogBootstraps.is_on() { reports.min_by_key(rank) } else { reports.max_by_key(rank) };
         if let Some((&server, report)) = best {

@@ -82,7 +82,8 @@ impl WindowBudget {
     }
 
     pub(crate) fn is_exceeded(&self) -> bool {
-        let (used, max) = (self.used_bytes(), self.bytes_max);
+        let used = self.used_bytes();
+        let max = self.bytes_max;
         used > max && (self.own_bytes.load(Ordering::Relaxed) > max / SHARES || used > max.saturating_mul(2))
     }
 

@@ -219,10 +219,13 @@ fn read_item(reader: &mut Reader<'_>) -> Decoded<Item> {
         }),
         2 => Item::Leaders(read_leaders(reader)?),
         kind @ 3..=6 => {
-            let (stream, group) = (StreamId(reader.number()?), GroupId(reader.number()?));
+            let stream = StreamId(reader.number()?);
+            let group = GroupId(reader.number()?);
             let message = match kind {
                 3 => {
-                    let (from, to, term) = (read_peer(reader)?, read_peer(reader)?, reader.counter()?);
+                    let from = read_peer(reader)?;
+                    let to = read_peer(reader)?;
+                    let term = reader.counter()?;
                     Message::Raft(RaftMessage { group, from, to, term, body: read_body(reader)? })
                 }
                 4 => Message::Join { group, peer: read_peer(reader)? },
@@ -245,7 +248,8 @@ fn read_peer(reader: &mut Reader<'_>) -> Decoded<PeerId> {
 fn read_leaders(reader: &mut Reader<'_>) -> Decoded<Leaders> {
     let is_complete = reader.flag()?;
     let groups = reader.list(COUNT_MAX, |reader| {
-        let (stream, group) = (StreamId(reader.number()?), GroupId(reader.number()?));
+        let stream = StreamId(reader.number()?);
+        let group = GroupId(reader.number()?);
         Ok(Leadership { stream, group, term: reader.counter()?, leads: reader.flag()? })
     })?;
     if !groups.is_sorted_by(|one, next| one.stream < next.stream) {
@@ -275,7 +279,8 @@ fn read_report(reader: &mut Reader<'_>) -> Decoded<Report> {
 fn read_body(reader: &mut Reader<'_>) -> Decoded<Body> {
     Ok(match reader.number()? {
         1 => {
-            let (previous, commit) = (reader.point()?, reader.counter()?);
+            let previous = reader.point()?;
+            let commit = reader.counter()?;
             let mut index = previous.index;
             let entries = reader.list(COUNT_MAX, |reader| {
                 index += 1;

@@ -149,7 +149,8 @@ impl LogWriter {
     fn write(&self, mut queue: MutexGuard<'_, Queue>, node: &Node) -> Written {
         debug_assert!(!queue.is_turn_taken, "two writers could reorder the entries of a group");
         debug_assert_eq!(queue.changes.len(), queue.owners.len(), "a write is confirmed to its own group");
-        let (mut count, mut bytes) = (0, 0);
+        let mut count = 0;
+        let mut bytes = 0;
         while count < queue.changes.len() && bytes < WRITE_BYTES_MAX {
             bytes += queue.changes[count].len_bytes();
             count += 1;
@@ -201,7 +202,8 @@ impl LogWriter {
     fn end_turn(&self, mut queue: MutexGuard<'_, Queue>) {
         debug_assert!(queue.is_turn_taken, "only its holder ends a turn");
         queue.is_turn_taken = false;
-        let (is_wanted, has_work) = (queue.is_turn_wanted, !queue.changes.is_empty());
+        let is_wanted = queue.is_turn_wanted;
+        let has_work = !queue.changes.is_empty();
         drop(queue);
         if is_wanted {
             self.turn_ended.notify_one();
@@ -220,7 +222,8 @@ impl LogWriter {
             confirm(self.write(queue, node), batch);
             queue = self.queue.lock();
         }
-        (queue.is_turn_wanted, queue.is_turn_taken) = (false, true);
+        queue.is_turn_wanted = false;
+        queue.is_turn_taken = true;
         drop(queue);
         batch.flush();
         let outcome = operation(&self.log);

@@ -173,7 +173,8 @@ impl Node {
         if let Some(cause) = log_trust.cause().filter(|it| *it != DataLossCause::NewServer || !found.is_empty()) {
             report_data_loss(cause);
         }
-        let (id, incarnation) = (log_trust.server(), log_trust.incarnation());
+        let id = log_trust.server();
+        let incarnation = log_trust.incarnation();
         let mut settings = Settings { syncs_entries, ..Settings::default() };
         if let Some(limit) = store_bytes_max {
             settings.catch_up_bytes_max = settings.catch_up_bytes_max.min((limit / 2).max(2 * sizes.purge_bytes));
@@ -182,7 +183,9 @@ impl Node {
         let tags = options.server.tags.clone();
         let core = NodeCore::new(Hello { server: id, incarnation, level, cluster_id: None, tags }, clock.now());
         let info = &published.view().info;
-        let (name, nats_id, cluster) = (info.server_name.clone(), info.server_id.clone(), info.cluster.clone());
+        let name = info.server_name.clone();
+        let nats_id = info.server_id.clone();
+        let cluster = info.cluster.clone();
         let own = Reachable { server: id, name, nats_id, cluster, ..Reachable::default() };
         Ok(Arc::new_cyclic(|me| Self {
             id,
@@ -240,7 +243,8 @@ impl Node {
         number: u16,
         step: fn(&Self, &mut Batch) -> bool,
     ) -> std::io::Result<()> {
-        let (node, mut batch) = (Arc::clone(self), Batch::new(number, Rng::from_system()));
+        let node = Arc::clone(self);
+        let mut batch = Batch::new(number, Rng::from_system());
         let main = move || loop {
             match threads::fault::catch(|| step(&node, &mut batch)) {
                 Ok(true) => {}

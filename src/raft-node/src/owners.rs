@@ -164,7 +164,8 @@ impl Registration {
         if self.has_postponed() || (matches!(effect, HostEffect::Record(_)) && !disk::may_wait()) {
             return self.postponed.push(effect);
         }
-        let (node, stream) = (&*self.node, self.stream);
+        let node = &*self.node;
+        let stream = self.stream;
         if node.has_failed() {
             return;
         }

@@ -139,7 +139,8 @@ impl Node {
     }
 
     pub(crate) fn add_leafnode_carrier(self: Arc<Self>, peer: LeafnodeCarrier) -> Box<dyn FrameReceiver> {
-        let (carrier, view) = (self.relay.next_carrier(), self.published.view());
+        let carrier = self.relay.next_carrier();
+        let view = self.published.view();
         self.change_relay(|state| {
             if state.is_closed {
                 return peer.connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
@@ -279,12 +280,16 @@ impl Node {
 
 impl LeafnodeReceiver {
     fn handle_attach(&mut self, server: ServerId, attachment: (Incarnation, u64)) {
-        let (node, carrier, peer) = (&self.node, self.carrier, &self.peer);
+        let node = &self.node;
+        let carrier = self.carrier;
+        let peer = &self.peer;
         let Some(metadata) = node.relay.metadata.load_full() else { return };
-        let (name, nats_id, cluster) = (peer.name.clone(), peer.server_id.clone(), peer.cluster.clone());
+        let name = peer.name.clone();
+        let nats_id = peer.server_id.clone();
+        let cluster = peer.cluster.clone();
         let leafnode = Reachable { server, attachment: Some(attachment), path: 0, name, nats_id, cluster };
         let refusal = node.change_relay(|state| {
-            let refusal = metadata.attach_leafnode((node.id, &mut state.table), carrier, leafnode).err()?;
+            let refusal = metadata.attach_leafnode(node.id, &mut state.table, carrier, leafnode).err()?;
             state.send(carrier, &RelayMessage::Refused(refusal.clone()));
             Some(refusal)
         });
@@ -296,7 +301,8 @@ impl LeafnodeReceiver {
 
     /// Takes a frame of this server's leafnode. Its sender is the server that has attached on this connection.
     fn handle_leafnode_frame(&self, to: ServerId, content: Bytes, batch: &mut Batch) -> Result<(), String> {
-        let (node, carrier) = (&self.node, self.carrier);
+        let node = &self.node;
+        let carrier = self.carrier;
         let sender = node.relay.state.lock().table.leafnode(carrier).and_then(|it| Some((it.server, it.attachment?.0)));
         let (Some((from, incarnation)), Some(metadata)) = (sender, node.relay.metadata.load_full()) else {
             return Ok(());

@@ -154,8 +154,8 @@ impl Node {
         let _diskless = disk::Diskless::begin();
         let mut touched = Touched::default();
         events.batch.move_touched(&mut touched);
-        let (is_ready, have_changed) =
-            (std::mem::take(&mut events.is_ready), std::mem::take(&mut events.have_servers_changed));
+        let is_ready = std::mem::take(&mut events.is_ready);
+        let have_changed = std::mem::take(&mut events.have_servers_changed);
         if events.has_stopped {
             drop(events);
             return false;
@@ -182,7 +182,9 @@ impl Node {
         if maintenance.reads.is_empty() && !maintenance.has_stopped {
             self.workers.has_reads.wait_for(&mut maintenance, wait);
         }
-        let (now, has_stopped, read) = (self.clock.mono(), maintenance.has_stopped, maintenance.reads.pop_front());
+        let now = self.clock.mono();
+        let has_stopped = maintenance.has_stopped;
+        let read = maintenance.reads.pop_front();
         let is_due = now >= maintenance.due;
         if is_due {
             maintenance.due = now + MAINTENANCE_INTERVAL;
@@ -207,7 +209,8 @@ impl Node {
     }
 
     fn maintain_log(&self, space: DiskSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
-        let (writer, writes) = (&self.logs.disk, self.logs.disk.status().writes);
+        let writer = &self.logs.disk;
+        let writes = self.logs.disk.status().writes;
         let mut maintenance = self.workers.maintenance.lock();
         let (synced_at, synced_writes) = maintenance.lazy_sync;
         let syncs =
@@ -262,7 +265,8 @@ impl Node {
         is_last: bool,
         batch: &mut Batch,
     ) -> raft_group::Result<()> {
-        let (writer, log) = (&self.logs.disk, self.logs.disk.log());
+        let writer = &self.logs.disk;
+        let log = self.logs.disk.log();
         let stream_of = |peer| log.state(peer).map(|state| state.identity.stream);
         let mut between_writes = |operation: &mut dyn FnMut()| {
             batch.begin(self.clock.now());

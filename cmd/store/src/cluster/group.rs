@@ -91,7 +91,7 @@ impl ClusterStore {
     pub(crate) fn replica_in(&self, store_dir: &Path, group: &Group, logs: Vec<StoredLog>) -> Option<StoredReplica> {
         let ((account, _), (config, created)) = group.stream.as_ref().zip(group.files.as_ref())?;
         let directory = StoreDirectory::new(Arc::clone(&self.root.disk), store_dir, self.keys.clone());
-        Some(StoredReplica::find(directory, (account, config, *created), &self.trust, logs))
+        Some(StoredReplica::find(directory, account, config, *created, &self.trust, logs))
     }
 
     /// Whether a start would continue with this log.
@@ -116,7 +116,7 @@ impl ClusterStore {
         let mut open = OpenGroup { cluster: self, group, disk: Arc::default(), replica: None, log: None };
         if let (Some((account, _)), Some((config, created))) = (&group.stream, &group.files) {
             let directory = self.directory(Arc::clone(&open.disk));
-            open.replica = Some(StoredReplica::find(directory, (account, config, *created), &self.trust, logs));
+            open.replica = Some(StoredReplica::find(directory, account, config, *created, &self.trust, logs));
         } else {
             open.log = ChosenLog::choose(&self.trust, open.snapshot().map_or(Store::Empty, Store::WithSnapshot), logs);
         }

@@ -35,7 +35,8 @@ impl Candidates {
     /// Checks the streams of a leafnode, which repeats them until it is a member.
     pub(super) fn check(&mut self, draft: &mut Draft, context: Context<'_>, from: ServerId, streams: &[Offer]) {
         self.0.retain(|server, _| context.peers.hello(*server).is_some());
-        let (now, Some(hello)) = (context.turn.now.mono, context.peers.hello(from)) else { return };
+        let Some(hello) = context.peers.hello(from) else { return };
+        let now = context.turn.now.mono;
         if !is_candidate(&draft.metadata, context, from, hello) {
             return;
         }
@@ -53,7 +54,9 @@ impl Candidates {
             return;
         }
         let collision = streams.iter().find_map(|offer| {
-            let (metadata, account, name) = (&draft.metadata, &offer.account, &offer.config.name);
+            let metadata = &draft.metadata;
+            let account = &offer.account;
+            let name = &offer.config.name;
             // Another replica of the stream may have joined before. A store of any other cluster is a copy with messages of its own.
             let cluster = &hello.info.cluster;
             let is_known = match metadata.find(account, name) {

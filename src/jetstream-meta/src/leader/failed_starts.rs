@@ -22,7 +22,8 @@ impl FailedStarts {
         if record.phase != (Phase::Bootstrapping { is_empty: true }) {
             return false;
         }
-        let (assignment, failed) = (&record.assignment, self.0.entry(record.id).or_default());
+        let assignment = &record.assignment;
+        let failed = self.0.entry(record.id).or_default();
         failed.push(assignment.bootstrap_server.server);
         let is_left = |server: &ServerId| !failed.contains(server) && context.turn.is_live(*server);
         let others: Vec<_> = assignment.voters.iter().copied().filter(is_left).collect();

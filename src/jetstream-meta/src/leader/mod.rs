@@ -109,7 +109,8 @@ impl MetaLeader {
         let decided = decided.and_then(|decided| self.draft.adopt(metadata, &changes).map(|()| decided));
         // An error also waits for the commit. It may rest on an earlier decision in the draft, such as a stream of the
         // same name, which a change of leader could still undo.
-        let (revision, now) = (self.draft.metadata.revision(), context.turn.now.mono);
+        let revision = self.draft.metadata.revision();
+        let now = context.turn.now.mono;
         let done = match decided {
             Ok(done) => done,
             Err(error) => return self.replies.after_spread(revision, Effect::Respond(id, Err(error))),
@@ -142,7 +143,8 @@ impl MetaLeader {
     /// Whether a request for a new stream comes too early: it could take the name or a subject of a stream that a server brings along.
     fn awaits_offers(&mut self, context: Context<'_>, request: &Request) -> bool {
         let (Request::Create(new) | Request::Restore(new)) = request else { return false };
-        let (metadata, now) = (&self.draft.metadata, context.turn.now.mono);
+        let metadata = &self.draft.metadata;
+        let now = context.turn.now.mono;
         let is_member = |server| metadata.server(server).is_some() && context.turn.is_live(server);
         if !context.peers.iter().any(|(server, hello)| hello.brings_streams && is_member(server)) {
             self.offers_awaited_at = None;

@@ -62,7 +62,8 @@ impl Offers {
         let gathering = self.0.entry(key.clone()).or_insert_with(new);
         gathering.last = now;
         gathering.last_sequences.insert(from, offer.last_sequence);
-        let (offered, all) = (gathering.last_sequences.len(), offer.servers.len());
+        let offered = gathering.last_sequences.len();
+        let all = offer.servers.len();
         if offered < all && (offered * 2 <= all || now < gathering.first + TIMEOUT) {
             return None;
         }

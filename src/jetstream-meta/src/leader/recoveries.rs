@@ -99,7 +99,8 @@ impl Recovery {
                     replies.after_commit(draft.metadata.revision(), Effect::Query(to, record.id, query));
                 }
                 RecoveryOutput::Bootstrap { bootstrap_server, is_lossless } => {
-                    let (stream, server) = (label(&record), draft.metadata.name_of(bootstrap_server.server));
+                    let stream = label(&record);
+                    let server = draft.metadata.name_of(bootstrap_server.server);
                     let caveat = if is_lossless { "" } else { "; messages of which no copy is left are lost" };
                     tracing::warn!("JetStream cluster stream {stream} is bootstrapped again on {server}{caveat}");
                     draft.decide(context, |planner| planner.rebootstrap(&record, bootstrap_server));

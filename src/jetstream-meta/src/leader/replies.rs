@@ -81,12 +81,15 @@ impl Replies {
         revision: u64,
         now: Moment,
     ) {
-        let (config_version, deadline) = (record.config_version, now + SERVING_MAX);
+        let config_version = record.config_version;
+        let deadline = now + SERVING_MAX;
         let mut waiter = Waiter { request, config_version, revision, deadline, is_served: false, done };
         let waiters = self.waiting.entry(record.id).or_default();
         // A leader reports each version once. A repeated creation that comes after the report would wait for it in vain.
         if let Some(first) = waiters.iter().find(|it| it.is_served && it.config_version >= config_version) {
-            (waiter.is_served, waiter.deadline, waiter.done.responder) = (true, first.deadline, first.done.responder);
+            waiter.is_served = true;
+            waiter.deadline = first.deadline;
+            waiter.done.responder = first.done.responder;
         }
         self.open += 1;
         waiters.push(waiter);
@@ -126,9 +129,11 @@ impl Replies {
     ) {
         let waiters = self.waiting.get_mut(&record.id).into_iter().flatten();
         for waiter in waiters.filter(|waiter| waiter.config_version <= config_version) {
-            (waiter.done.streams, waiter.done.responder) = (vec![record.clone()], Some(server));
+            waiter.done.streams = vec![record.clone()];
+            waiter.done.responder = Some(server);
             let timeout = if config_version == 1 { REPLICAS_MAX } else { Duration::ZERO };
-            (waiter.is_served, waiter.deadline) = (true, waiter.deadline.min(now + timeout));
+            waiter.is_served = true;
+            waiter.deadline = waiter.deadline.min(now + timeout);
         }
     }
 

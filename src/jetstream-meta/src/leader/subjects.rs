@@ -29,7 +29,9 @@ impl Subjects {
         if let Some(old) = old {
             old.config.subjects.iter().for_each(|subject| _ = list.remove(subject, None, &old.id.0));
         }
-        new.into_iter().for_each(|new| insert(list, new));
+        if let Some(new) = new {
+            insert(list, new);
+        }
     }
 }
 

@@ -46,8 +46,13 @@ pub(super) struct Watch {
 
 impl Watch {
     pub(super) fn new(now: Moment) -> Self {
-        let (offline, refused, candidates) = Default::default();
-        Self { due: now, forget_due: now + FORGET_PAUSE, offline, refused, candidates }
+        Self {
+            due: now,
+            forget_due: now + FORGET_PAUSE,
+            offline: Default::default(),
+            refused: Default::default(),
+            candidates: Default::default(),
+        }
     }
 
     pub(super) fn handle_news(&mut self, now: Moment) {
@@ -56,7 +61,8 @@ impl Watch {
 
     /// Admits the servers that want to join, and chooses the voters.
     pub(super) fn review_servers(&mut self, draft: &mut Draft, context: Context<'_>, effects: &mut VecDeque<Effect>) {
-        let (cluster, now) = (draft.metadata.head.cluster, context.turn.now.mono);
+        let cluster = draft.metadata.head.cluster;
+        let now = context.turn.now.mono;
         let is_offline = |server: &ServerId| !context.turn.is_live(*server);
         let offline = draft.metadata.servers().map(|server| server.id).filter(is_offline);
         self.offline = offline.map(|server| (server, self.offline.get(&server).copied().unwrap_or(now))).collect();
@@ -103,19 +109,23 @@ impl Watch {
         context: Context<'_>,
         members: Option<&[ServerId]>,
     ) -> Vec<Arc<StreamRecord>> {
-        let (metadata, now) = (draft.metadata.clone(), context.turn.now.mono);
+        let metadata = draft.metadata.clone();
+        let now = context.turn.now.mono;
         let streams = u32::try_from(metadata.stream_count()).unwrap_or(u32::MAX);
         self.due = now + PAUSE_PER_STREAM.saturating_mul(streams).clamp(PAUSE_MIN, PAUSE_MAX);
         let lost = self.offline_for(context.settings.tuning.lost_after, now);
         let silent = self.offline_for(RESTORE_SILENCE_MAX, now);
         let mut unneeded: BTreeSet<_> = metadata.servers().filter(|it| it.is_leaving).map(|server| server.id).collect();
         unneeded.retain(|server| members.is_some_and(|members| !members.contains(server)));
-        let (mut leads, mut leaderless) = (BTreeMap::new(), Vec::new());
+        let mut leads = BTreeMap::new();
+        let mut leaderless = Vec::new();
         draft.decide(context, |planner| {
             for record in metadata.streams() {
                 unneeded.retain(|server| !record.assignment.servers_with_data.contains(server));
                 let leader = if record.is_standalone { None } else { context.turn.observations.leader(record.id) };
-                leader.into_iter().for_each(|leader| *leads.entry(leader).or_default() += 1);
+                if let Some(leader) = leader {
+                    *leads.entry(leader).or_default() += 1;
+                }
                 let bootstrap_server = record.assignment.bootstrap_server;
                 match record.phase {
                     Phase::Restoring => {

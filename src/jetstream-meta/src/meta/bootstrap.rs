@@ -59,7 +59,9 @@ pub(super) fn first_metadata(
             metadata.servers().any(|it| it.id != id && it.info.name == hello.info.name && context.is_live(it.id));
         if id == context.own() || !is_name_taken {
             voters += 1;
-            let (info, level, is_voter) = (hello.info.clone(), hello.level, voters <= VOTERS_MAX);
+            let info = hello.info.clone();
+            let level = hello.level;
+            let is_voter = voters <= VOTERS_MAX;
             metadata.apply(Change::PutServer(ServerRecord { id, info, level, is_voter, is_leaving: false }));
             // Former leafnodes continue on their own.
             if metadata.is_leafnode(id) {
@@ -78,7 +80,8 @@ pub(super) fn first_metadata(
     for dropped in old.all_dropped() {
         metadata.apply(Change::DropStream(Arc::new(Dropped { only_on: Some(Vec::new()), ..(**dropped).clone() })));
     }
-    let (revision, last_number) = (metadata.revision().saturating_add(RESCUE_GAP), head.group.0);
+    let revision = metadata.revision().saturating_add(RESCUE_GAP);
+    let last_number = head.group.0;
     metadata.apply(Change::Head(Arc::new(Head { level, ..head })));
     metadata.apply(Change::Counters { revision, last_number, servers_version: metadata.servers_version() });
     metadata

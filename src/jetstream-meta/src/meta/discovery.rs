@@ -132,7 +132,8 @@ impl Discovery {
     /// Returns whether the hello is new or has changed.
     pub(super) fn handle_hello(
         &mut self,
-        (from, kind): (ServerId, LinkKind),
+        from: ServerId,
+        kind: LinkKind,
         hello: Arc<Hello>,
         is_request: bool,
         domain: &str,
@@ -186,8 +187,8 @@ impl Discovery {
 
     /// Follows the cluster of a peer if this server should, or none. Returns whether that is a change.
     pub(super) fn choose_cluster(&mut self, context: MetaContext<'_>, holdings: Holdings) -> bool {
-        let (Holdings { follows_claims, is_provisional, has_streams, may_join_hub }, now) =
-            (holdings, context.now.mono);
+        let Holdings { follows_claims, is_provisional, has_streams, may_join_hub } = holdings;
+        let now = context.now.mono;
         self.started.set(true, now);
         // The servers that had the metadata have lost it too. Without this, the empty ones would wait for each other.
         let is_abandoned = self.head.is_some()
@@ -237,7 +238,8 @@ impl Discovery {
                  begun without the others, and brings its streams along"
             );
         }
-        (self.head, self.has_metadata) = (Some(Head { cluster: id, group, former, level: Level::FIRST }), false);
+        self.head = Some(Head { cluster: id, group, former, level: Level::FIRST });
+        self.has_metadata = false;
         true
     }
 
@@ -302,7 +304,8 @@ impl Discovery {
         rng: &mut Rng,
         controls: &mut Vec<(ServerId, MetaMessage)>,
     ) -> bool {
-        let (own, now) = (context.own(), context.now.mono);
+        let own = context.own();
+        let now = context.now.mono;
         if !self.accepts_bootstrap_server(own, context) {
             self.round = None;
             return false;
@@ -328,7 +331,11 @@ impl Discovery {
     }
 
     pub(super) fn handle_agreed(&mut self, from: ServerId, number: u64) {
-        self.round.iter_mut().filter(|round| round.number == number).for_each(|round| _ = round.agreed.insert(from));
+        if let Some(round) = &mut self.round
+            && round.number == number
+        {
+            round.agreed.insert(from);
+        }
     }
 
     pub(super) fn force(&mut self, now: Moment) {
@@ -356,9 +363,11 @@ impl Discovery {
     pub(super) fn refused(&self) -> impl Iterator<Item = String> {
         let strangers = self.strangers.values().map(|name| format!("server {name} has another JetStream domain"));
         let foreign = self.peers.iter().filter_map(|(_, hello)| {
-            let (own, its) = (self.head.as_ref()?, hello.cluster.as_ref().filter(|it| it.has_metadata)?);
+            let own = self.head.as_ref()?;
+            let its = hello.cluster.as_ref().filter(|it| it.has_metadata)?;
             (its.id != own.cluster && !its.is_provisional && !own.former.contains(&its.id)).then(|| {
-                let (name, own) = (&hello.info.name, own.cluster);
+                let name = &hello.info.name;
+                let own = own.cluster;
                 format!("server {name} belongs to the JetStream cluster {}, and this server to {own}", its.id)
             })
         });
@@ -370,7 +379,8 @@ impl Discovery {
     }
 
     fn accepts_bootstrap_server(&self, bootstrap_server: ServerId, context: MetaContext<'_>) -> bool {
-        let (Some(routes), now) = (&self.routes, context.now.mono) else { return false };
+        let Some(routes) = &self.routes else { return false };
+        let now = context.now.mono;
         self.first_server(routes, now).or_else(|| self.surviving_server(context)) == Some(bootstrap_server)
             && routes.linked.iter().all(|server| self.has_heard(*server))
             && self.promise.is_none_or(|(server, end)| server == bootstrap_server || now >= end)

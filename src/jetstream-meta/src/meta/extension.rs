@@ -70,7 +70,8 @@ impl Meta {
 
     /// Sends the servers of the hub the streams that this leafnode brings along, until it is a member. Their leader responds.
     pub(super) fn name_own_streams(&mut self, turn: MetaContext<'_>) {
-        let (now, brings_streams) = (turn.now.mono, turn.observations.brings_streams());
+        let now = turn.now.mono;
+        let brings_streams = turn.observations.brings_streams();
         let has_joined = self.discovery.has_metadata && self.is_leafnode();
         if has_joined {
             self.refusals = Refusals::default();
@@ -96,7 +97,7 @@ impl Meta {
         }
         let refused = MemberState::Refused(reason);
         self.own_streams.collision = Some(refused.to_string());
-        self.shown.obstacle = Some(refused);
+        self.reported.obstacle = Some(refused);
         if self.settings.is_single_server {
             self.bootstrap(Vec::new());
         }
@@ -129,17 +130,18 @@ impl Meta {
     ///
     /// A conflict lasts while the hub is out of reach, because its other accounts may connect before the system account does.
     pub(super) fn review_hub(&mut self, turn: MetaContext<'_>) -> bool {
-        let (is_connected, other) = (self.discovery.has_hub(), self.discovery.other_cluster_of_hub());
+        let is_connected = self.discovery.has_hub();
+        let other = self.discovery.other_cluster_of_hub();
         if !is_connected && self.hub_conflict.is_none() {
             return false;
         }
-        let (metadata, is_leafnode) =
-            (self.leader.as_ref().map_or(&self.replica.metadata, |it| it.draft()), self.is_leafnode());
+        let metadata = self.leader.as_ref().map_or(&self.replica.metadata, |it| it.draft());
+        let is_leafnode = self.is_leafnode();
         let is_on_this_side =
             |server: &&ServerRecord| !is_leafnode || server.info.cluster == self.settings.server.cluster;
         let side: Vec<ServerId> = metadata.servers().filter(is_on_this_side).map(|server| server.id).collect();
         let stream = metadata.streams().find(|it| it.assignment.servers_with_data.iter().any(|it| side.contains(it)));
-        let is_settled = self.discovery.has_metadata && self.shown.is_current;
+        let is_settled = self.discovery.has_metadata && self.reported.is_current;
         match (stream.filter(|_| is_settled), other) {
             (Some(stream), Some(other)) => {
                 let own = metadata.head.cluster;
@@ -176,6 +178,6 @@ impl Meta {
             })
         };
         let has_offers = self.outbox.has_offers() || turn.observations.brings_streams();
-        self.discovery.has_metadata && self.shown.is_current && !has_offers && servers.into_iter().all(knows_no_more)
+        self.discovery.has_metadata && self.reported.is_current && !has_offers && servers.into_iter().all(knows_no_more)
     }
 }

@@ -14,7 +14,8 @@ use crate::settings::MetaContext;
 impl Meta {
     /// Whether all servers of this copy of the metadata are connected, and those that have kept their stores are no quorum.
     pub(super) fn is_quorum_lost(&self, turn: MetaContext<'_>) -> bool {
-        let (metadata, peers) = (&self.replica.metadata, &self.discovery.peers);
+        let metadata = &self.replica.metadata;
+        let peers = &self.discovery.peers;
         let is_present = |name: &str| {
             let follows = |hello: &Hello| hello.cluster.as_ref().map(|cluster| cluster.id) == self.cluster_id();
             peers.iter().any(|(server, hello)| hello.info.name == name && turn.is_live(server) && follows(hello))
@@ -36,11 +37,13 @@ impl Meta {
     /// Returns claims for the members that have begun another cluster after the loss of their stores. A leader would send them,
     /// but without those members there may be none. They are only sent if the cluster can then continue, and has streams to save.
     pub(super) fn claims_without_leader(&self) -> Vec<(ServerId, MetaMessage)> {
-        let (metadata, peers) = (&self.replica.metadata, &self.discovery.peers);
+        let metadata = &self.replica.metadata;
+        let peers = &self.discovery.peers;
         if self.end.is_none() || self.is_leafnode() || metadata.stream_count() == 0 {
             return Vec::new();
         }
-        let (cluster, mut claims) = (metadata.head.cluster, Vec::new());
+        let cluster = metadata.head.cluster;
+        let mut claims = Vec::new();
         for name in metadata.servers().filter(|server| !metadata.is_leafnode(server.id)).map(|server| &server.info.name)
         {
             // A server of another cluster never counts as live.

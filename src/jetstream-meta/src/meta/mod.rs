@@ -70,7 +70,7 @@ pub struct Meta {
     hub_conflict: Option<String>,
     own_streams: OwnStreams,
     refusals: Refusals,
-    shown: Shown,
+    reported: Reported,
     tick_due: Moment,
     seal_due: Option<Moment>,
     rng: Rng,
@@ -81,7 +81,7 @@ pub struct Meta {
 
 /// What was last reported to the caller and the other servers.
 #[derive(Default)]
-struct Shown {
+struct Reported {
     cluster: Option<ClusterId>,
     leader: Option<ServerId>,
     is_current: bool,
@@ -113,7 +113,7 @@ impl Meta {
         logs: Vec<StoredLog>,
         rng: &mut Rng,
     ) -> Result<Self, Error> {
-        let replica = MetaReplica::open((files, settings.tuning.level), raft, log_trust, logs, rng)?;
+        let replica = MetaReplica::open(files, settings.tuning.level, raft, log_trust, logs, rng)?;
         let mut discovery = Discovery::default();
         discovery.head = replica.metadata.cluster_id().map(|_| (*replica.metadata.head).clone());
         discovery.has_metadata = discovery.head.is_some();
@@ -130,7 +130,7 @@ impl Meta {
             hub_conflict: None,
             own_streams: OwnStreams::default(),
             refusals: Refusals::default(),
-            shown: Shown::default(),
+            reported: Reported::default(),
             tick_due: Moment::default(),
             seal_due: None,
             rng: Rng::seeded(rng.next_u64()),
@@ -158,17 +158,17 @@ impl Meta {
 
     /// Describes the meta group.
     pub fn status(&self, turn: MetaContext<'_>) -> MetaStatus {
-        let member_state = match &self.shown.obstacle {
+        let member_state = match &self.reported.obstacle {
             Some(obstacle) => obstacle.clone(),
             None if self.discovery.head.is_none() => MemberState::Waiting(self.discovery.missing()),
             None if !self.replica.is_member() => MemberState::Joining,
-            None if self.shown.leader.is_none() => MemberState::Leaderless,
-            None if !self.shown.is_current => MemberState::CatchingUp,
+            None if self.reported.leader.is_none() => MemberState::Leaderless,
+            None if !self.reported.is_current => MemberState::CatchingUp,
             None => MemberState::Current,
         };
         MetaStatus {
             member_state,
-            leader: self.shown.leader,
+            leader: self.reported.leader,
             group: self.replica.group().map(|group| group.status(turn.raft())),
             refused: self
                 .discovery
@@ -309,10 +309,12 @@ impl Meta {
             ServerChange::Connected(server) => {
                 self.transfers.resend(server);
                 self.discovery.handle_connected(server);
-                self.shown.applied = None;
+                self.reported.applied = None;
             }
         }
-        self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
+        if let Some(leader) = &mut self.leader {
+            leader.handle_server_events(turn.now.mono);
+        }
     }
 
     fn handle_control(&mut self, turn: MetaContext<'_>, from: ServerId, control: MetaMessage) {
@@ -323,9 +325,11 @@ impl Meta {
         match control {
             _ if kind == LinkKind::Leafnode && !control.is_of_learner() => {}
             MetaMessage::Hello { hello, is_request } => {
-                if self.discovery.handle_hello((from, kind), hello, is_request, &self.settings.server.domain) {
-                    self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
-                    self.shown.applied = None;
+                if self.discovery.handle_hello(from, kind, hello, is_request, &self.settings.server.domain) {
+                    if let Some(leader) = &mut self.leader {
+                        leader.handle_server_events(turn.now.mono);
+                    }
+                    self.reported.applied = None;
                     self.dismiss_removed();
                 }
             }
@@ -339,19 +343,21 @@ impl Meta {
             MetaMessage::Refused(_) if self.discovery.is_just_claimed(turn.now.mono) => {}
             _ if is_foreign => {}
             MetaMessage::Brings(streams) => {
-                self.leader.iter_mut().for_each(|leader| leader.handle_candidate(context, from, &streams.0));
+                if let Some(leader) = &mut self.leader {
+                    leader.handle_candidate(context, from, &streams.0);
+                }
             }
             MetaMessage::Collides(reason) => self.handle_collision(reason),
             MetaMessage::Rescue(cluster) => self.rescue(turn, cluster),
             MetaMessage::Refused(reason) if !self.replica.is_member() => {
                 let obstacle = MemberState::Refused(reason);
-                if self.shown.obstacle.as_ref() != Some(&obstacle) {
+                if self.reported.obstacle.as_ref() != Some(&obstacle) {
                     tracing::error!("{obstacle}");
                 }
                 if kind == LinkKind::Hub {
                     self.handle_hub_refusal(&obstacle, turn.now.mono);
                 }
-                self.shown.obstacle = Some(obstacle);
+                self.reported.obstacle = Some(obstacle);
             }
             MetaMessage::Removed(cluster) if Some(cluster) == self.cluster_id() => self.leave(MemberState::Removed),
             MetaMessage::Refused(_) | MetaMessage::Removed(_) => {}
@@ -363,14 +369,16 @@ impl Meta {
             }
             MetaMessage::Reported { batch } => self.outbox.handle_reported(batch),
             MetaMessage::Offer { request, offer } => {
-                self.leader.iter_mut().for_each(|leader| leader.handle_offer(context, from, request, &offer));
+                if let Some(leader) = &mut self.leader {
+                    leader.handle_offer(context, from, request, &offer);
+                }
             }
             // The next leader may have got the offer by now, and may adopt it.
             MetaMessage::Adopted { error: Some(_), .. } if !self.outbox.is_addressed_to(from) => {}
             MetaMessage::Adopted { request, error } => {
                 let record = |offer: &Offer| self.replica.metadata.find(&offer.account, &offer.config.name).cloned();
-                let is_shown = self.shown.revision == Some(self.replica.metadata.revision());
-                let is_settled = |offer: &Offer| error.is_some() || (is_shown && record(offer).is_some());
+                let is_reported = self.reported.revision == Some(self.replica.metadata.revision());
+                let is_settled = |offer: &Offer| error.is_some() || (is_reported && record(offer).is_some());
                 if let Some(offer) = self.outbox.take_offer(request, is_settled) {
                     let done =
                         Done { streams: record(&offer).into_iter().collect(), is_changed: true, ..Done::default() };
@@ -378,7 +386,7 @@ impl Meta {
                 }
             }
             MetaMessage::Piece { transfer, number, entry, snapshot } => {
-                self.handle_piece(from, (transfer, number), &entry, snapshot)
+                self.handle_piece(from, transfer, number, &entry, snapshot)
             }
             MetaMessage::Received { transfer, number } => {
                 self.transfers.handle_received(from, transfer, number, self.settings.tuning.piece_bytes);
@@ -389,7 +397,8 @@ impl Meta {
     fn handle_piece(
         &mut self,
         from: ServerId,
-        (transfer, number): (u64, u64),
+        transfer: u64,
+        number: u64,
         entry: &[u8],
         snapshot: Option<RaftSnapshot>,
     ) {
@@ -419,7 +428,7 @@ impl Meta {
                 if let TrustRecord::Untrusted(_, cause @ DataLossCause::OtherHistory) = trust_record {
                     tracing::error!("JetStream cluster metadata of this server is fetched again: {cause}");
                     // The same revision may have other contents there.
-                    self.shown.revision = None;
+                    self.reported.revision = None;
                 }
                 Some(HostEffect::Record(trust_record))
             }
@@ -445,7 +454,9 @@ impl Meta {
             }
             Output::CommittedMembership(reported) => {
                 self.replica.reported = Some(reported);
-                self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
+                if let Some(leader) = &mut self.leader {
+                    leader.handle_server_events(turn.now.mono);
+                }
                 None
             }
             Output::SendSnapshot { to, .. } => {
@@ -459,7 +470,7 @@ impl Meta {
                     .expect("the group installs only the snapshot that it was given");
                 self.replica.install_received(snapshot, metadata)?;
                 // After a restore from images, the same revision may have other contents.
-                self.shown.revision = None;
+                self.reported.revision = None;
                 self.discovery.has_metadata = true;
                 None
             }
@@ -471,10 +482,9 @@ impl Meta {
                     .install(snapshot.clone(), bootstrap::first_metadata(&old, head, &self.discovery.peers, turn))?;
                 self.discovery.has_metadata = true;
                 self.replica.follow(&self.discovery);
-                self.replica
-                    .local_peer
-                    .iter_mut()
-                    .for_each(|it| it.handle_snapshot_durable(&snapshot, Retention::Nothing));
+                if let Some(local_peer) = &mut self.replica.local_peer {
+                    local_peer.handle_snapshot_durable(&snapshot, Retention::Nothing);
+                }
                 None
             }
             // It requests no reads, and its assignment always wants this server.
@@ -489,13 +499,13 @@ impl Meta {
         let now = turn.now.mono;
         let is_tick = now >= self.tick_due;
         let raft_leader = self.replica.group().and_then(|group| group.status(turn.raft()).leader);
-        let pause = if raft_leader.is_some() && self.shown.is_current { TICK } else { TICK_UNSETTLED };
+        let pause = if raft_leader.is_some() && self.reported.is_current { TICK } else { TICK_UNSETTLED };
         self.tick_due = if is_tick { now + pause } else { self.tick_due.min(now + pause) };
         if self.discovery.has_metadata && self.replica.metadata.has_removed(turn.own()) {
             return self.leave(MemberState::Removed);
         }
         self.show_metadata(raft_leader);
-        if let Some(leader) = raft_leader.filter(|_| !self.has_served && self.shown.is_current) {
+        if let Some(leader) = raft_leader.filter(|_| !self.has_served && self.reported.is_current) {
             let metadata = &self.replica.metadata;
             self.has_served = metadata.server(turn.own()).is_some_and(|server| !server.is_leaving)
                 && metadata.revision() >= turn.observations.revision(leader);
@@ -503,8 +513,10 @@ impl Meta {
         self.review_transfers(turn);
         self.review_leader(turn);
         self.show_leader(turn, raft_leader);
-        for control in self.outbox.take_due(raft_leader.filter(|_| self.shown.is_current), now) {
-            raft_leader.into_iter().for_each(|leader| self.send(leader, control.clone()));
+        for control in self.outbox.take_due(raft_leader.filter(|_| self.reported.is_current), now) {
+            if let Some(leader) = raft_leader {
+                self.send(leader, control.clone());
+            }
         }
         if is_tick {
             self.dismiss_removed();
@@ -516,18 +528,19 @@ impl Meta {
     }
 
     fn show_metadata(&mut self, leader: Option<ServerId>) {
-        self.shown.is_current = self.discovery.has_metadata && self.replica.check_current();
-        if !self.shown.is_current {
+        self.reported.is_current = self.discovery.has_metadata && self.replica.check_current();
+        if !self.reported.is_current {
             return;
         }
-        self.shown.obstacle = None;
+        self.reported.obstacle = None;
         let revision = self.replica.metadata.revision();
-        if self.shown.revision.replace(revision) != Some(revision) {
-            let (metadata, changed) = (Arc::new(self.replica.metadata.clone()), self.replica.take_changed());
+        if self.reported.revision.replace(revision) != Some(revision) {
+            let metadata = Arc::new(self.replica.metadata.clone());
+            let changed = self.replica.take_changed();
             self.outputs.push_back(MetaOutput::ClusterMetadata { metadata, changed });
         }
         if let Some(leader) = leader.filter(|leader| *leader != self.replica.own.server)
-            && self.shown.applied.replace((leader, revision)) != Some((leader, revision))
+            && self.reported.applied.replace((leader, revision)) != Some((leader, revision))
         {
             self.send(leader, MetaMessage::Applied(revision));
         }
@@ -535,23 +548,24 @@ impl Meta {
 
     fn show_leader(&mut self, turn: MetaContext<'_>, leader: Option<ServerId>) {
         let leader = leader.filter(|leader| *leader != turn.own() || self.is_accepting(turn));
-        if std::mem::replace(&mut self.shown.leader, leader) != leader {
+        if std::mem::replace(&mut self.reported.leader, leader) != leader {
             self.outputs.push_back(MetaOutput::Leader(leader));
         }
     }
 
     /// Whether this server leads and takes requests. A new cluster takes none before a majority of its servers vote.
     fn is_accepting(&self, turn: MetaContext<'_>) -> bool {
-        let (Some(group), Some(_), metadata) = (self.replica.group(), &self.leader, &self.replica.metadata) else {
+        let metadata = &self.replica.metadata;
+        let Some(group) = self.replica.group().filter(|_| self.leader.is_some()) else {
             return false;
         };
         let votes = |server| group.membership().members.iter().any(|it| it.server == server && it.role == Role::Voter);
         let voters = || metadata.servers().filter(|server| server.is_voter);
-        let is_established = self.shown.leader == Some(turn.own())
+        let is_established = self.reported.leader == Some(turn.own())
             || metadata.stream_count() > 0
             || voters().filter(|server| votes(server.id)).count() * 2 > voters().count();
         is_established
-            && self.shown.is_current
+            && self.reported.is_current
             && matches!(group.check_accepting(turn.raft()), Ok(()) | Err(Refusal::Busy))
     }
 
@@ -567,10 +581,9 @@ impl Meta {
         }
         self.transfers.take_due(turn.now.mono).into_iter().for_each(|(to, control)| self.send(to, control));
         for (peer, snapshot) in self.transfers.take_ended() {
-            self.replica
-                .group_mut()
-                .into_iter()
-                .for_each(|it| it.handle_snapshot_sent(turn.raft(), peer, snapshot.clone()));
+            if let Some(group) = self.replica.group_mut() {
+                group.handle_snapshot_sent(turn.raft(), peer, snapshot.clone());
+            }
         }
     }
 
@@ -593,7 +606,7 @@ impl Meta {
         let may_join_hub = self.review_hub(turn);
         let metadata = self.leader.as_ref().map_or(&self.replica.metadata, MetaLeader::draft);
         let has_streams = metadata.stream_count() > 0;
-        let is_alone = self.discovery.has_metadata && self.shown.is_current && metadata.servers().count() == 1;
+        let is_alone = self.discovery.has_metadata && self.reported.is_current && metadata.servers().count() == 1;
         let is_provisional = is_alone && !has_streams && !self.outbox.has_offers();
         let is_empty = !has_streams && self.knows_all_streams(turn, metadata, metadata.servers().map(|it| it.id));
         let holdings = Holdings { follows_claims: is_alone || is_empty, is_provisional, has_streams, may_join_hub };
@@ -610,14 +623,14 @@ impl Meta {
             level: self.settings.tuning.level,
             incarnation: self.replica.own.incarnation,
             cluster: self.discovery.cluster_identity(is_provisional && !is_changed),
-            is_current: self.shown.is_current && !is_changed,
+            is_current: self.reported.is_current && !is_changed,
             is_forced: self.discovery.is_forced(turn.now.mono),
             end: self.end,
             brings_streams: turn.observations.brings_streams(),
         };
         let (mut controls, is_news) = self.discovery.greet(turn.own(), hello, is_tick);
-        if is_news {
-            self.leader.iter_mut().for_each(|leader| leader.handle_server_events(turn.now.mono));
+        if is_news && let Some(leader) = &mut self.leader {
+            leader.handle_server_events(turn.now.mono);
         }
         if is_tick {
             controls.extend(self.claims_without_leader());
@@ -631,10 +644,10 @@ impl Meta {
                 self.bootstrap(Vec::new());
             }
         }
-        if std::mem::replace(&mut self.shown.cluster, self.discovery.head.as_ref().map(|it| it.cluster))
+        if std::mem::replace(&mut self.reported.cluster, self.discovery.head.as_ref().map(|it| it.cluster))
             != self.cluster_id()
         {
-            self.shown.revision = None;
+            self.reported.revision = None;
             self.outputs.push_back(MetaOutput::Cluster(self.cluster_id()));
         }
         controls.into_iter().for_each(|(to, control)| self.send(to, control));
@@ -678,7 +691,7 @@ impl Meta {
         self.transfers.take_ended();
         self.behind.clear();
         self.seal_due = None;
-        let effects = self.leader.take().into_iter().flat_map(|leader| leader.end(self.shown.revision.unwrap_or(0)));
+        let effects = self.leader.take().into_iter().flat_map(|leader| leader.end(self.reported.revision.unwrap_or(0)));
         effects.collect::<Vec<_>>().into_iter().for_each(|effect| self.perform_effect(effect));
     }
 
@@ -701,7 +714,7 @@ impl Meta {
         self.resign();
         let offers = self.outbox.take_offers();
         self.outputs.extend(offers.map(|request| MetaOutput::Response(request, Err(requests::unavailable()))));
-        self.outputs.extend(self.shown.leader.take().map(|_| MetaOutput::Leader(None)));
-        self.shown.obstacle = Some(obstacle);
+        self.outputs.extend(self.reported.leader.take().map(|_| MetaOutput::Leader(None)));
+        self.reported.obstacle = Some(obstacle);
     }
 }

@@ -105,7 +105,8 @@ impl Outbox {
     /// Returns the control messages that are due for `leader`.
     pub(super) fn take_due(&mut self, leader: Option<ServerId>, now: Moment) -> Vec<MetaMessage> {
         if std::mem::replace(&mut self.leader, leader) != leader {
-            (self.reports_due, self.offers_due) = (now, now);
+            self.reports_due = now;
+            self.offers_due = now;
         }
         let mut controls = Vec::new();
         if leader.is_none() {
@@ -123,7 +124,8 @@ impl Outbox {
                 self.in_flight.push((stream, StreamReport::Consumers(vec![(name, definition)])));
                 self.consumers_due = now + CONSUMERS_PAUSE;
             }
-            (self.batch, self.reports_due) = (self.batch.wrapping_add(1), now);
+            self.batch = self.batch.wrapping_add(1);
+            self.reports_due = now;
         }
         if !self.in_flight.is_empty() && now >= self.reports_due {
             self.reports_due = now + REPORTS_PAUSE;
@@ -131,7 +133,8 @@ impl Outbox {
         }
         let mut due = std::mem::take(&mut self.new_offers);
         if now >= self.offers_due {
-            (self.offers_due, due) = (now + OFFERS_PAUSE, self.offers.keys().copied().collect());
+            self.offers_due = now + OFFERS_PAUSE;
+            due = self.offers.keys().copied().collect();
         }
         let to_control = |request| Some(MetaMessage::Offer { request, offer: self.offers.get(&request)?.clone() });
         controls.extend(due.into_iter().filter_map(to_control));

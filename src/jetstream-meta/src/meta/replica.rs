@@ -54,7 +54,8 @@ struct Snapshots {
 
 impl MetaReplica {
     pub(super) fn open(
-        (files, supported): (MetaFiles, Level),
+        files: MetaFiles,
+        supported: Level,
         settings: &Settings,
         log_trust: &LogTrust,
         logs: Vec<StoredLog>,
@@ -193,14 +194,18 @@ impl MetaReplica {
         };
         if *self.assignment != assignment {
             self.assignment = Arc::new(assignment);
-            self.local_peer.iter_mut().for_each(|local_peer| local_peer.handle_assignment(self.assignment.clone()));
+            if let Some(local_peer) = &mut self.local_peer {
+                local_peer.handle_assignment(self.assignment.clone());
+            }
         }
     }
 
     pub(super) fn apply(&mut self, entry: &[u8], supported: Level) -> Result<(), Error> {
         let level = self.metadata.level();
         for change in decode_entry(entry, supported)? {
-            self.changed.iter_mut().for_each(|changed| changed.extend(change.stream()));
+            if let Some(changed) = &mut self.changed {
+                changed.extend(change.stream());
+            }
             self.metadata.apply(change);
         }
         self.record_level(level);
@@ -266,7 +271,8 @@ impl MetaReplica {
     /// Returns the job for a snapshot, if one is due.
     pub(super) fn start_snapshot(&mut self, snapshot_bytes: u64, is_tick: bool) -> Option<SnapshotJob> {
         self.snapshots.has_failed &= !is_tick;
-        let (group, snapshots) = (self.group()?, &self.snapshots);
+        let group = self.group()?;
+        let snapshots = &self.snapshots;
         let is_due =
             snapshots.is_wanted || group.bytes_since_snapshot() > snapshot_bytes.max(snapshots.bytes.saturating_mul(4));
         let snapshot = (is_due && !snapshots.is_writing && !snapshots.has_failed).then(|| group.snapshot())??;
@@ -289,7 +295,8 @@ impl MetaReplica {
             self.snapshots.files.accept_staged()?;
             local_peer
                 .handle_snapshot_durable(&snapshot, if is_wanted { Retention::Nothing } else { Retention::ForMembers });
-            (self.snapshots.durable, self.snapshots.bytes) = (Some(snapshot), bytes);
+            self.snapshots.durable = Some(snapshot);
+            self.snapshots.bytes = bytes;
         }
         Ok(())
     }

@@ -28,7 +28,7 @@ impl Meta {
             result
         } else if self.steps_down_for(turn, &request) {
             Err(unavailable())
-        } else if let Some(leader) = self.leader.as_mut().filter(|_| self.shown.leader == Some(turn.own())) {
+        } else if let Some(leader) = self.leader.as_mut().filter(|_| self.reported.leader == Some(turn.own())) {
             return leader.submit(
                 Context { settings: &self.settings, peers: &self.discovery.peers, turn },
                 id,
@@ -57,7 +57,8 @@ impl Meta {
         if let Some(result) = self.handle_own(turn, &request, true) {
             return result;
         }
-        let leader = self.leader.as_mut().filter(|_| self.shown.leader == Some(turn.own())).ok_or_else(unavailable)?;
+        let leader =
+            self.leader.as_mut().filter(|_| self.reported.leader == Some(turn.own())).ok_or_else(unavailable)?;
         leader.preview(Context { settings: &self.settings, peers: &self.discovery.peers, turn }, &request)
     }
 
@@ -80,7 +81,8 @@ impl Meta {
     pub(super) fn bootstrap(&mut self, former: Vec<ClusterId>) {
         let group = bootstrap::new_group(&self.replica.metadata, self.replica.group_max, &mut self.rng);
         let head = Head { cluster: ClusterId(self.rng.next_u64()), group, former, level: Level::FIRST };
-        (self.discovery.head, self.discovery.has_metadata) = (Some(head), false);
+        self.discovery.head = Some(head);
+        self.discovery.has_metadata = false;
         self.replica.bootstrap(group);
         self.replica.follow(&self.discovery);
     }
@@ -102,7 +104,8 @@ impl Meta {
         placement: Option<&Placement>,
         is_dry: bool,
     ) -> Result<Done, ApiError> {
-        let group = self.replica.group().filter(|_| self.shown.leader == Some(turn.own())).ok_or_else(unavailable)?;
+        let group =
+            self.replica.group().filter(|_| self.reported.leader == Some(turn.own())).ok_or_else(unavailable)?;
         let members = &group.membership().members;
         let votes = |server| members.iter().any(|member| member.server == server && member.role == Role::Voter);
         let servers: Vec<_> = members.iter().map(|member| member.server).collect();

@@ -60,7 +60,9 @@ impl Transfers {
         piece_bytes: usize,
     ) {
         self.abandon(|server| server == to.server);
-        let (position, entry, due) = (Some(Position::Start), Bytes::new(), Moment::default());
+        let position = Some(Position::Start);
+        let entry = Bytes::new();
+        let due = Moment::default();
         let mut outgoing =
             Outgoing { peer: to.peer, transfer, snapshot, metadata, position, number: 0, entry, attempts: 0, due };
         outgoing.next_piece(piece_bytes);
@@ -75,7 +77,9 @@ impl Transfers {
 
     /// Sends the current piece again at once, because a connection has changed.
     pub(super) fn resend(&mut self, server: ServerId) {
-        self.outgoing.get_mut(&server).into_iter().for_each(|outgoing| outgoing.due = Moment::default());
+        if let Some(outgoing) = self.outgoing.get_mut(&server) {
+            outgoing.due = Moment::default();
+        }
     }
 
     pub(super) fn handle_received(&mut self, from: ServerId, transfer: u64, number: u64, piece_bytes: usize) {
@@ -97,7 +101,8 @@ impl Transfers {
         let mut controls = Vec::new();
         for (server, it) in self.outgoing.iter_mut().filter(|(_, it)| now >= it.due) {
             debug_assert!(it.attempts < ATTEMPTS_MAX, "a transfer without progress ends");
-            (it.attempts, it.due) = (it.attempts + 1, now + TIMEOUT);
+            it.attempts += 1;
+            it.due = now + TIMEOUT;
             let snapshot = it.position.is_none().then(|| it.snapshot.clone());
             controls.push((
                 *server,
@@ -165,6 +170,9 @@ impl Outgoing {
             self.metadata.last_changes().for_each(|change| entry.push(&change));
         }
         let entry = Bytes::copy_from_slice(entry.bytes());
-        (self.number, self.entry, self.attempts, self.due) = (self.number + 1, entry, 0, Moment::default());
+        self.number += 1;
+        self.entry = entry;
+        self.attempts = 0;
+        self.due = Moment::default();
     }
 }

@@ -97,7 +97,9 @@ impl<'a> Planner<'a> {
     }
 
     fn drop_stream_at(&mut self, record: &StreamRecord, time: clock::Timestamp) {
-        let (id, account, name) = (record.id, record.account.clone(), record.name().to_owned());
+        let id = record.id;
+        let account = record.account.clone();
+        let name = record.name().to_owned();
         let only_on = record.assignment.forgotten.is_some().then(|| record.assignment.servers_with_data.clone());
         self.change(Change::DropStream(Arc::new(Dropped {
             id,
@@ -159,8 +161,10 @@ impl<'a> Planner<'a> {
     }
 
     fn add_step(&mut self, record: &StreamRecord, from: &[ServerId], to: &[ServerId], note: &str) {
-        let (account, stream) = (record.account.to_string(), record.name().to_owned());
-        let (from, to) = (self.names(from), self.names(to));
+        let account = record.account.to_string();
+        let stream = record.name().to_owned();
+        let from = self.names(from);
+        let to = self.names(to);
         self.plan.steps.push(PlanStep { account, stream, from, to, note: note.to_owned() });
     }
 }

@@ -156,7 +156,8 @@ impl Planner<'_> {
         }
         let mut record = StreamRecord { cluster: origin.cluster.clone(), ..(*old).clone() };
         let config = Arc::make_mut(&mut record.config);
-        (config.num_replicas, config.placement) = (origin.replicas, origin.placement.clone());
+        config.num_replicas = origin.replicas;
+        config.placement = origin.placement.clone();
         record.config_version = record.config_version.saturating_add(1);
         self.reassign(&old, &mut record, voters, None)?;
         let record = self.put(record);
@@ -202,7 +203,8 @@ impl Planner<'_> {
         };
         debug_assert!(voters.iter().all(|server| !lost.contains(server)), "a lost server gets no replica");
         self.add_step(old, &assignment.servers_with_data, &voters, shortage(old, &voters));
-        let (mut record, names) = (old.clone(), self.names(lost).join(", "));
+        let mut record = old.clone();
+        let names = self.names(lost).join(", ");
         if left.is_empty() {
             self.plan.risks.push(format!(
                 "stream {} has no replica but on {names}, and is recreated without messages",
@@ -286,16 +288,20 @@ impl Planner<'_> {
         }
         if let Some(server) = old.standalone_server() {
             let bootstrap_server = self.incarnation_of(server).ok_or_else(|| ErrorCode::StreamOffline.error())?;
-            let (group, assignment) = (self.next_group(), Arc::make_mut(&mut record.assignment));
+            let group = self.next_group();
+            let assignment = Arc::make_mut(&mut record.assignment);
             assignment.rebootstrap(&old.assignment, group, bootstrap_server);
             // It has acknowledged messages alone, and continues to do so while the others join.
             assignment.apply_reported(CommittedMembership { group, membership: Membership::initial(group, server) });
-            (record.is_standalone, record.group_name) = (false, self.group_name(&record.config));
+            record.is_standalone = false;
+            record.group_name = self.group_name(&record.config);
         }
         Arc::make_mut(&mut record.assignment).reassign(voters, Vec::new());
         if let (None, Some(is_move)) = (&old.origin, is_move) {
-            let (replicas, placement) = (old.config.num_replicas, old.config.placement.clone());
-            let (servers, cluster) = (before.clone(), old.cluster.clone());
+            let replicas = old.config.num_replicas;
+            let placement = old.config.placement.clone();
+            let servers = before.clone();
+            let cluster = old.cluster.clone();
             record.origin = Some(Arc::new(Origin { servers, cluster, replicas, placement, is_move }));
         }
         Ok(())

@@ -127,8 +127,8 @@ impl Planner<'_> {
             }
             if let Some(room) = self.check_server(server, wanted, reasons) {
                 let load = self.metadata.load(server.id);
-                let (is_new, is_away) =
-                    (!wanted.current.contains(&server.id), self.incarnation_of(server.id).is_none());
+                let is_new = !wanted.current.contains(&server.id);
+                let is_away = self.incarnation_of(server.id).is_none();
                 // Free space differs a little between any two servers, so it alone would put all R1 streams on one.
                 let count = if wanted.count > 1 { load.groups } else { load.streams };
                 let rank = (is_away, is_new, !self.is_willing(server.id), count, Reverse(room), load.streams);
@@ -181,7 +181,8 @@ impl Planner<'_> {
 
     /// Returns the bytes that a server has neither used nor reserved.
     pub(super) fn room(&self, server: &ServerRecord, storage: StorageType) -> u64 {
-        let (load, used) = (self.metadata.load(server.id), self.context.turn.observations.stats(server.id));
+        let load = self.metadata.load(server.id);
+        let used = self.context.turn.observations.stats(server.id);
         match storage {
             StorageType::Memory => {
                 server.info.memory_bytes_max.saturating_sub(load.memory_bytes.max(used.memory_bytes))
@@ -210,7 +211,8 @@ impl Planner<'_> {
             };
             return None;
         }
-        let (room, groups_max) = (self.room(server, wanted.config.storage), self.context.settings.ha_assets_max);
+        let room = self.room(server, wanted.config.storage);
+        let groups_max = self.context.settings.ha_assets_max;
         let reason = if wanted.current.contains(&server.id) {
             return Some(room);
         } else if wanted.config.bytes_max().unwrap_or(wanted.stored_bytes) > room {

@@ -42,7 +42,8 @@ impl Planner<'_> {
     pub(crate) fn admit_server(&mut self, id: ServerId, hello: &Hello) -> Result<(), String> {
         let name = &hello.info.name;
         if hello.level < self.metadata.head.level {
-            let (its, level) = (hello.level, self.metadata.level());
+            let its = hello.level;
+            let level = self.metadata.level();
             return Err(format!(
                 "server {name} supports format level {its}, and the cluster has level {level}; use a newer build"
             ));
@@ -86,7 +87,8 @@ impl Planner<'_> {
     /// Checks that a leafnode takes nothing from a server of the hub: its place, its replicas, or the streams of its cluster.
     fn check_leafnode(&self, id: ServerId, hello: &Hello) -> Result<(), String> {
         self.metadata.check_leafnode(id)?;
-        let (name, cluster) = (&hello.info.name, &hello.info.cluster);
+        let name = &hello.info.name;
+        let cluster = &hello.info.cluster;
         let of_hub = || self.metadata.servers().filter(|server| !self.metadata.is_leafnode(server.id));
         if of_hub().any(|server| server.info.name == *name) {
             Err(format!("the leafnode {name} has the name of a server of its hub; give it another server_name"))
@@ -165,7 +167,8 @@ impl Planner<'_> {
     /// `SERVER.REMOVE`. A live server hands over its replicas first; those of a server that is offline count as lost.
     pub(crate) fn remove_server(&mut self, request: &ServerRemoveRequest) -> Result<Done, ApiError> {
         let server = self.metadata.find_server(request)?.clone();
-        let (id, name) = (server.id, server.info.name.clone());
+        let id = server.id;
+        let name = server.info.name.clone();
         let voters: Vec<_> = self.metadata.servers().filter(|it| it.is_voter && it.id != id).map(|it| it.id).collect();
         if voters.iter().filter(|voter| self.is_live(**voter)).count() * 2 <= voters.len() {
             return Err(ErrorCode::ClusterNoPeers.because(format_args!("the meta group has no quorum without {name}")));
@@ -215,7 +218,8 @@ impl Planner<'_> {
         let mut record = old.clone();
         let assignment = Arc::make_mut(&mut record.assignment);
         if old.is_standalone {
-            (assignment.voters, assignment.servers_with_data) = (vec![new], vec![new]);
+            assignment.voters = vec![new];
+            assignment.servers_with_data = vec![new];
         } else {
             assignment.replace_server(lost, new);
             // If only the server's ID was lost, it still has the store, which the quorum recovery must know of.

@@ -93,7 +93,8 @@ impl Planner<'_> {
         if is_move && is_scaling {
             return Err(ErrorCode::StreamMoveAndScale.error());
         }
-        let (config, config_version) = (Arc::new(config), old.config_version.saturating_add(1));
+        let config = Arc::new(config);
+        let config_version = old.config_version.saturating_add(1);
         let mut record = StreamRecord { config, config_version, ..(*old).clone() };
         if is_move {
             self.follow_placement(&old, &mut record, request.stored_bytes)?;
@@ -133,7 +134,8 @@ impl Planner<'_> {
         offer: &Offer,
         subjects: &Sublist<u64>,
     ) -> Result<bool, ApiError> {
-        let (account, config) = (offer.account.as_str(), &offer.config);
+        let account = offer.account.as_str();
+        let config = &offer.config;
         match self.metadata.find(account, &config.name) {
             Some(record) if record.created == offer.created && record.involves(server) => Ok(true),
             Some(_) => Err(ErrorCode::StreamNameExist.error()),
@@ -187,7 +189,8 @@ impl Planner<'_> {
         if record.assignment.is_complete() {
             record.origin = None;
             if record.replicas() == 1 && record.assignment.voters.len() == 1 {
-                (record.is_standalone, record.phase) = (true, Phase::Running);
+                record.is_standalone = true;
+                record.phase = Phase::Running;
             }
         }
         self.put(record);

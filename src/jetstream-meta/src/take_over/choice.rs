@@ -115,7 +115,8 @@ impl Inventories {
         let peers = servers_with_data().filter(|(_, known, _)| self.is_peer(known, assigned));
         let last_term = peers.map(|(.., stream)| end_of(stream).term).max().unwrap_or_default();
         let (best, known, _) = servers_with_data().max_by_key(|(id, known, stream)| {
-            let (files, end) = (stream.files.unwrap_or_default(), end_of(stream));
+            let files = stream.files.unwrap_or_default();
+            let end = end_of(stream);
             let rank = (self.is_peer(known, assigned), end.term == 0 || end.term >= last_term);
             (rank, files.last_seq, end, Reverse(files.messages), known.inventory.end, *id)
         })?;
@@ -153,7 +154,8 @@ impl Inventories {
         own: &ListedStream,
         listed: &[(ServerId, &Known, &ListedStream)],
     ) -> (ChosenConsumer<'a>, bool) {
-        let (name, assigned) = (latest.name.as_str(), &latest.assigned);
+        let name = latest.name.as_str();
+        let assigned = &latest.assigned;
         let same = |stream: &ListedStream| stream.consumer(name).is_some_and(|it| it.assigned.is_same_asset(assigned));
         let servers_with_data =
             listed.iter().filter(|(_, _, stream)| same(stream)).filter_map(|(id, known, stream)| {
@@ -188,7 +190,8 @@ impl Inventories {
 
     /// Whether one of `servers_with_data` has all that was acknowledged: they are a majority, or no server of the assignment is missing.
     fn has_enough<'a>(&self, assigned: &Assigned, servers_with_data: impl Iterator<Item = &'a Known>) -> bool {
-        let (peers, is_peer) = (assigned.peers.len(), |known: &&Known| self.is_peer(known, assigned));
+        let peers = assigned.peers.len();
+        let is_peer = |known: &&Known| self.is_peer(known, assigned);
         servers_with_data.filter(is_peer).count() * 2 > peers
             || self.known.values().filter(is_peer).count() >= peers
             || self.is_complete()

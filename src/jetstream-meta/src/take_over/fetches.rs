@@ -108,7 +108,8 @@ impl Fetches {
             *fetch = Fetch::Complete(std::mem::take(bytes));
             return None;
         }
-        (*due, *progress_at) = (now + REPEAT_PAUSE, now);
+        *due = now + REPEAT_PAUSE;
+        *progress_at = now;
         Some(InventoryMessage::Want(bytes.len() as u64))
     }
 

@@ -12,7 +12,7 @@ use raft_group::{Assignment, Incarnation, ServerId, StreamId};
 use store::Label;
 
 use super::take_over::{ChosenConsumers, TakeOver};
-use crate::Fate;
+use crate::EndKind;
 
 /// One step for the name that is being reconciled.
 #[derive(Debug)]
@@ -30,14 +30,14 @@ pub enum Action {
     PlaceRestored(Arc<StreamRecord>),
     /// Pass this to [`StreamRunner::follow`](crate::StreamRunner::follow) of the running stream, until that is done.
     Update(Arc<StreamRecord>, StreamSpec),
-    /// End the running stream with [`Fate::Stop`], and let its logs be found again. It has this ID, if the
+    /// End the running stream with [`EndKind::Stop`], and let its logs be found again. It has this ID, if the
     /// metadata knows it.
     Stop(Option<StreamId>),
-    /// The same with a fate that deletes it.
-    Delete(Option<StreamId>, Fate),
+    /// The same, and delete it.
+    Delete(Option<StreamId>, EndKind),
     /// Run [`Storage::end_files`](crate::Storage::end_files). No stream runs on the files. If they are kept, first run
     /// [`Storage::apply_logs`](crate::Storage::apply_logs) with the logs of this dropped stream, and leave those in place.
-    DeleteFiles(Option<StreamId>, Fate),
+    DeleteFiles(Option<StreamId>, EndKind),
     /// Move the files out of the way, and log where they are.
     SetAside,
     /// Write a label of the files, or remove it.

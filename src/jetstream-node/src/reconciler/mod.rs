@@ -267,17 +267,20 @@ impl Reconciler {
     /// [adopts](Self::is_adopting), those of [`TakeOver::memory_stream_names`]; they are needed only until [`Self::has_started`].
     pub fn plan(
         &mut self,
-        (own, now): (ServerId, Moment),
+        own: ServerId,
+        now: Moment,
         metadata: Arc<ClusterMetadata>,
         running: impl Fn(StreamId) -> Option<StreamName>,
         found: Vec<StreamName>,
     ) -> ReconcileRound {
         debug_assert!(self.has_metadata, "without metadata, all files would look unknown");
-        let (work, last) = (std::mem::take(&mut self.work), std::mem::replace(&mut self.metadata, metadata));
-        let (metadata, mut names) = (&self.metadata, work.names);
+        let work = std::mem::take(&mut self.work);
+        let last = std::mem::replace(&mut self.metadata, metadata);
+        let metadata = &self.metadata;
+        let mut names = work.names;
         // The metadata may be newer than the list of changes, so a stream may be in neither this metadata nor the last one.
         names.extend(work.streams.iter().copied().filter_map(running));
-        self.reservations.follow(metadata, &work.streams, (own, now));
+        self.reservations.follow(metadata, &work.streams, own, now);
         let changed = work.streams.iter().filter_map(|id| metadata.stream(*id).or_else(|| last.stream(*id)));
         for record in changed.chain(work.accounts.iter().flat_map(|account| metadata.streams_of(account))) {
             let is_involved = |it: &ClusterMetadata| it.stream(record.id).is_some_and(|it| may_have_data(it, own));

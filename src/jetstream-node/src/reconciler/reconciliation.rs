@@ -23,7 +23,7 @@ use store::Label;
 use super::action::{Action, LocalState, RunningStream, creation_report};
 use super::take_over::{self, MAJORITY_WAIT, Step};
 use super::{Idle, StreamName, may_have_data};
-use crate::Fate;
+use crate::EndKind;
 
 /// Why a stream does not run, as a sentence.
 pub(super) type Outcome<T> = Result<T, Box<dyn std::error::Error>>;
@@ -80,7 +80,8 @@ impl Reconciliation {
         is_adopting: bool,
         restored: Option<Arc<StreamRecord>>,
     ) -> Self {
-        let (stage, actions) = (Stage::Running, VecDeque::new());
+        let stage = Stage::Running;
+        let actions = VecDeque::new();
         let restore = restored.map_or(Restore::No, Restore::Waiting);
         Self {
             name,
@@ -136,7 +137,8 @@ impl Reconciliation {
             return self.actions.clear();
         }
         self.actions = self.on_failure.take().into_iter().collect();
-        (self.stage, self.idle) = (Stage::Done, Some(Idle::Faulty(reason)));
+        self.stage = Stage::Done;
+        self.idle = Some(Idle::Faulty(reason));
     }
 
     pub(super) fn is_for_restore(&self) -> bool {
@@ -184,7 +186,8 @@ impl Reconciliation {
 
     fn decide_running(&mut self, local: &mut impl LocalState) {
         self.stage = Stage::Files;
-        let (own, Some(running)) = (local.id(), local.running()) else { return };
+        let Some(running) = local.running() else { return };
+        let own = local.id();
         if let Some(record) = self.wanted(own).filter(|record| can_follow(running, record, local)) {
             self.stage = Stage::Done;
             // A restored stream waits until the meta group has noted that it is in place.
@@ -204,15 +207,15 @@ impl Reconciliation {
         let id = record.map(|record| record.id).or(dropped.map(|dropped| dropped.id));
         self.has_stopped = !is_deleted;
         self.actions.push_back(if is_deleted {
-            Action::Delete(id, self.fate_of(running.created))
+            Action::Delete(id, self.end_kind_of(running.created))
         } else {
             Action::Stop(id)
         });
     }
 
-    /// Returns the fate of a stream that this server deletes. If it has only moved, other servers have it.
-    fn fate_of(&self, created: Timestamp) -> Fate {
-        self.metadata.find_dropped(&self.name.0, &self.name.1, created).map_or(Fate::Delete, |_| Fate::Drop)
+    /// Returns how a stream ends that this server deletes. If it has only moved, other servers have it.
+    fn end_kind_of(&self, created: Timestamp) -> EndKind {
+        self.metadata.find_dropped(&self.name.0, &self.name.1, created).map_or(EndKind::Delete, |_| EndKind::Drop)
     }
 
     fn decide_files(&mut self, local: &impl LocalState) -> Outcome<()> {
@@ -227,6 +230,8 @@ impl Reconciliation {
             return Ok(());
         };
         let has_taken_part = self.record().is_some_and(|record| local.has_own_logs(&record.assignment));
+        // Files that the metadata does not know stay, as an orphan. The metadata may be outdated after a rescue of the meta
+        // group, and then they are the only copy of a stream that no user has deleted.
         let mut decided = stored.decide(&self.metadata, local.id(), has_taken_part);
         if Bug::UnknownFilesDeleted.is_on() && matches!(decided, FileAction::Orphan(_)) {
             decided = FileAction::Delete;
@@ -251,8 +256,8 @@ impl Reconciliation {
                 tracing::info!("Deleting stream '{account} > {stream}', which the cluster has deleted or moved");
                 let created = stored.meta.ok().map(|(_, created)| created);
                 let dropped = created.and_then(|created| self.metadata.find_dropped(account, stream, created));
-                let fate = created.map_or(Fate::Delete, |created| self.fate_of(created));
-                self.actions.push_back(Action::DeleteFiles(dropped.map(|dropped| dropped.id), fate));
+                let end_kind = created.map_or(EndKind::Delete, |created| self.end_kind_of(created));
+                self.actions.push_back(Action::DeleteFiles(dropped.map(|dropped| dropped.id), end_kind));
                 self.stage = Stage::Start(Files::Missing);
             }
             FileAction::SetAside => {
@@ -396,7 +401,8 @@ impl Reconciliation {
         }
         let Some(record) = self.wanted(own).filter(|record| record.phase != Phase::Restoring) else { return };
         debug_assert!(self.actions.is_empty(), "a stream that is released does not start");
-        let (bootstrap_server, incarnation) = (record.assignment.bootstrap_server, local.incarnation());
+        let bootstrap_server = record.assignment.bootstrap_server;
+        let incarnation = local.incarnation();
         // A failure drops the record, so it is reported only for a stream that cannot have acknowledged anything.
         let may_fail = files == Files::Missing
             && (record.is_standalone || matches!(record.phase, Phase::Bootstrapping { .. }))

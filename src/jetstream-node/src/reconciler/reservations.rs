@@ -25,7 +25,8 @@ impl Reservations {
         &mut self,
         metadata: &ClusterMetadata,
         changed: &BTreeSet<StreamId>,
-        (own, now): (ServerId, Moment),
+        own: ServerId,
+        now: Moment,
     ) {
         let is_reserved = |stream: &StreamId| metadata.stream(*stream).is_some_and(|it| is_reserved_on(it, own));
         self.0.retain(|stream, _| is_reserved(stream));

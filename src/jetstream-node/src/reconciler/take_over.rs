@@ -115,16 +115,19 @@ impl TakeOver {
     pub fn review(
         &mut self,
         is_idle: impl Fn(&StreamName) -> bool,
-        (connected, name_of): (&[ServerId], impl Fn(ServerId) -> String),
+        connected: &[ServerId],
+        name_of: impl Fn(ServerId) -> String,
         now: Moment,
     ) -> (Vec<(ServerId, InventoryMessage)>, Vec<StreamName>) {
         let Some(running) = &mut self.running else { return Default::default() };
         running.waiting.retain(is_idle);
         if running.waiting.is_empty() {
-            (self.running, self.fetches) = (None, Fetches::default());
+            self.running = None;
+            self.fetches = Fetches::default();
             return Default::default();
         }
-        let (due, arrived) = (self.fetches.take_due(connected, now), self.fetches.take_complete());
+        let due = self.fetches.take_due(connected, now);
+        let arrived = self.fetches.take_complete();
         let mut has_news = false;
         let inventories = Arc::get_mut(&mut running.inventories).expect("they are shared only within a round");
         for (server, bytes) in arrived.into_iter().filter(|(_, bytes)| !bytes.is_empty()) {
@@ -137,7 +140,8 @@ impl TakeOver {
         }
         let is_overdue = !self.fetches.is_waiting(connected, now) && now >= running.began + TIMEOUT;
         if running.ready_at.is_none() && (inventories.is_complete() || is_overdue) {
-            (running.ready_at, has_news) = (Some(now), true);
+            running.ready_at = Some(now);
+            has_news = true;
         }
         (due, running.waiting.iter().filter(|_| has_news).cloned().collect())
     }
@@ -188,7 +192,8 @@ pub(super) fn decide(
     stored: Option<&StoredStream>,
     actions: &mut VecDeque<Action>,
 ) -> Outcome<Option<Step>> {
-    let (now, mut take_over) = (local.now(), local.take_over());
+    let now = local.now();
+    let mut take_over = local.take_over();
     if stored.is_some() {
         take_over.load(|| local.read_inventory(), now);
     }
@@ -198,7 +203,8 @@ pub(super) fn decide(
         return Ok(None);
     }
     running.waiting.insert(name.clone());
-    let (inventories, Some(ready_at)) = (Arc::clone(&running.inventories), running.ready_at) else {
+    let inventories = Arc::clone(&running.inventories);
+    let Some(ready_at) = running.ready_at else {
         return Ok(Some(Step::Wait));
     };
     // Other names need it while this one compares its consumers.
@@ -227,7 +233,8 @@ pub(super) fn decide(
     if let Some(reason) = beginning.obstacle {
         return Ok(wait(reason));
     }
-    let (account, servers) = (name.0.to_string(), beginning.assigned.peers.clone());
+    let account = name.0.to_string();
+    let servers = beginning.assigned.peers.clone();
     Ok(Some(Step::Offer(Box::new(Offer { account, config, created, servers, last_sequence: 0, is_chosen: true }))))
 }
 
@@ -236,7 +243,8 @@ impl MemoryStream {
     pub fn served_as(
         &self,
         name: &StreamName,
-        (cluster, metadata): (&impl ClusterView, &ClusterMetadata),
+        cluster: &impl ClusterView,
+        metadata: &ClusterMetadata,
     ) -> Option<StreamId> {
         let record = metadata.find(&name.0, &name.1).filter(|record| record.created == self.created)?;
         (cluster.availability(record.id) == Some(Availability::Serving)).then_some(record.id)
@@ -245,7 +253,9 @@ impl MemoryStream {
     /// Creates the consumers on that stream, unless a client was quicker. Those that fail stay for the next attempt.
     pub fn create_consumers(&mut self, runner: &mut StreamRunner, host: &mut impl Host) {
         self.consumers.retain(|config| match runner.read(host, |stream| stream.consumer(&config.name).is_some()) {
-            Some(exists) => !exists && runner.add_consumer((config.clone(), runner.tenure), host, |_, _| ()).is_err(),
+            Some(exists) => {
+                !exists && runner.add_consumer((config.clone(), runner.generation), host, |_, _| ()).is_err()
+            }
             None => true,
         });
     }

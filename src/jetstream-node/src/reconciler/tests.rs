@@ -140,7 +140,7 @@ impl Server {
     fn is_due_after(&mut self, seconds: u64, metadata: &Arc<ClusterMetadata>) -> bool {
         self.now = self.now + Duration::from_secs(seconds);
         self.reconciler.handle_metadata([]);
-        let round = self.reconciler.plan((OWN.server, self.now), Arc::clone(metadata), |_| None, Vec::new());
+        let round = self.reconciler.plan(OWN.server, self.now, Arc::clone(metadata), |_| None, Vec::new());
         self.reconciler.finish_round(false);
         round.names == [name()]
     }
@@ -278,7 +278,7 @@ fn unreadable_files_of_a_deleted_replica_make_way_after_a_restart() {
     for (fails, is_stale) in [("SetAside", false), ("", true)] {
         (server.fails, server.now) = (fails, server.now + RETRY_INTERVAL);
         server.reconciler.handle_metadata([]);
-        server.reconciler.plan((OWN.server, server.now), Arc::clone(&metadata), |_| None, vec![name()]);
+        server.reconciler.plan(OWN.server, server.now, Arc::clone(&metadata), |_| None, vec![name()]);
         server.reconcile(&metadata);
         assert_eq!(server.reconciler.finish_round(false).stale_logs.map(|it| it.contains(StreamId(4))), Some(is_stale));
     }
@@ -391,8 +391,7 @@ fn a_round_finds_a_running_stream_that_no_metadata_has_shown() {
     let (mut server, metadata) = (Server::default(), Arc::new(ClusterMetadata::of(Vec::new(), vec![dropped(5, None)])));
     assert!(!server.is_due_after(0, &metadata));
     server.reconciler.handle_metadata([StreamId(5)]);
-    let round =
-        server.reconciler.plan((OWN.server, server.now + RETRY_INTERVAL), metadata, |_| Some(name()), Vec::new());
+    let round = server.reconciler.plan(OWN.server, server.now + RETRY_INTERVAL, metadata, |_| Some(name()), Vec::new());
     assert_eq!(round.names, [name()]);
     let stale_logs = server.reconciler.finish_round(false).stale_logs;
     assert!(stale_logs.is_some_and(|stale| stale.contains(StreamId(5)) && !stale.contains(StreamId(6))));
@@ -414,7 +413,7 @@ fn a_reservation_is_given_back_unless_a_restore_takes_it() {
     assert!(take(OWN.server, 1).is_some());
     let mut given_back = |seconds| {
         let now = Moment::default() + Duration::from_secs(seconds);
-        let round = reconciler.plan((OWN.server, now), Arc::clone(&metadata), |_| None, Vec::new());
+        let round = reconciler.plan(OWN.server, now, Arc::clone(&metadata), |_| None, Vec::new());
         round.reports.into_iter().map(|(stream, _)| stream.0).collect::<Vec<_>>()
     };
     assert_eq!([0, 2, 5, 10].map(&mut given_back), [vec![], vec![], vec![2], vec![]]);

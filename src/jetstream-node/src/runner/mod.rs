@@ -14,27 +14,27 @@
 
 #[cfg(feature = "simulation")]
 mod inspection;
+mod role_changes;
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use clock::Timestamp;
 use jetstream::{
-    ConsumerParts, Delivered, Footprint, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk,
-    TraceResult, consumer_store_config,
+    ConsumerParts, Delivered, Input, InputKind, OpenedStream, Stream, StreamContext, StreamOnDisk, TraceResult,
+    consumer_store_config,
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StorageType, StreamConfig, json};
 use jetstream_replica::{Applied, LocalFault, ReplicaRole, ReplicaStatus, StreamSpec, WorkDone, log_problems};
 use raft_group::{Bug, HostInput, Refusal, ServerId, StreamId};
-use store::{Deletion, Position, ScrubStep, SyncOutcome};
+use store::{Position, ScrubStep, SyncOutcome};
 
 use crate::file_jobs::{ConfigWrite, ConfigWritten, ConsumerCreation, NewConsumer};
-use crate::host::{Availability, Effect, Event, Host, Sharing, SyncTarget};
+use crate::generation::Generation;
+use crate::host::{Availability, Effect, Host, SyncTarget};
 use crate::replicated::Replicated;
 use crate::response::Receipt;
 use crate::standalone::{LostConsumers, MAINTENANCE_DELAY, MaintenanceJob, MaintenanceStep, Standalone};
-use crate::storage::{Ending, Fate};
-use crate::tenure::Tenure;
 use crate::waiters::{Answer, Waiter, Waiters};
 
 /// Messages to clients are published in the middle of a round when they have so many bytes.
@@ -50,7 +50,7 @@ pub struct StreamRunner {
     storage: StorageType,
     /// The stream's ID while it has Raft logs on this server, also after it has ended.
     logged_as: Option<StreamId>,
-    pub(crate) tenure: Tenure,
+    pub(crate) generation: Generation,
     /// Whether it has reported all its consumers since the last change of its leadership or its record.
     has_reported_consumers: bool,
     waiters: Waiters,
@@ -120,14 +120,13 @@ impl StreamRunner {
 
     /// Returns a runner for [`Self::open_standalone`] or [`Self::open_replica`].
     pub fn unopened(storage: StorageType) -> Self {
-        let (tenure, waiters) = Default::default();
         Self {
             role: Role::Ended(Reason::Closed),
             storage,
             logged_as: None,
-            tenure,
+            generation: Generation::default(),
             has_reported_consumers: false,
-            waiters,
+            waiters: Waiters::default(),
         }
     }
 
@@ -139,8 +138,10 @@ impl StreamRunner {
         host: &mut impl Host,
     ) -> Result<(), store::Error> {
         debug_assert!(matches!(self.role, Role::Ended(Reason::Closed)), "a runner opens one stream");
-        let (storage, account) = (host.storage(), &host.names().0.to_owned());
-        let (directory, store) = (&storage.directory, storage.store_config(&config));
+        let storage = host.storage();
+        let account = &host.names().0.to_owned();
+        let directory = &storage.directory;
+        let store = storage.store_config(&config);
         let on_disk = StreamOnDisk { directory, account, config, created, domain, store, drops_expired: true };
         let opened = OpenedStream::from_disk(on_disk, &mut host.context())?;
         let consumers = opened.stream.consumers().count() + opened.offline_consumers.len();
@@ -166,11 +167,12 @@ impl StreamRunner {
     /// The disk fails, or the files are of a newer version.
     pub fn open_replica(&mut self, spec: StreamSpec, host: &mut impl Host) -> Result<(), LocalFault> {
         debug_assert!(matches!(self.role, Role::Ended(Reason::Closed)), "a runner opens one stream");
-        host.perform(Effect::Show(Availability::Behind));
+        host.perform(Effect::Availability(Availability::Behind));
         let id = spec.assignment.stream;
         let mut replicated = Replicated::open(spec, None, host)?;
         host.perform(Effect::Configure(replicated.config()));
-        (self.role, self.logged_as) = (Role::Replicated(replicated), Some(id));
+        self.role = Role::Replicated(replicated);
+        self.logged_as = Some(id);
         Ok(())
     }
 
@@ -298,7 +300,7 @@ impl StreamRunner {
             Role::Replicated(replicated) if !replicated.is_started => (Delivered::Idle, None),
             Role::Replicated(replicated) => {
                 let delivered = replicated.advance(host);
-                if let Some(stream) = replicated.perform_outputs((&mut self.tenure, &mut self.waiters), host) {
+                if let Some(stream) = replicated.perform_outputs(&mut self.generation, &mut self.waiters, host) {
                     let offline_consumers = std::mem::take(&mut replicated.offline_consumers);
                     self.become_standalone(stream, offline_consumers, host);
                     return Delivered::More;
@@ -371,7 +373,7 @@ impl StreamRunner {
             Role::Replicated(_) | Role::Ended(_) => {}
         }
         let is_replicated = matches!(self.role, Role::Replicated(_));
-        Some((acted, Receipt { tenure: self.tenure, is_replicated, has_interest_retention, position }))
+        Some((acted, Receipt { generation: self.generation, is_replicated, has_interest_retention, position }))
     }
 
     /// Returns the file work that [`Self::update`] would do, if there is any.
@@ -397,7 +399,7 @@ impl StreamRunner {
     /// Returns the file work that [`Self::add_consumer`] would do, if there is any.
     pub fn start_consumer_creation(&self, new: &NewConsumer, host: &mut impl Host) -> Option<ConsumerCreation> {
         let Role::Standalone(standalone) = &self.role else { return None };
-        let is_allowed = new.checked_in == self.tenure && self.check_consumer_name(&new.config.name).is_ok();
+        let is_allowed = new.checked_in == self.generation && self.check_consumer_name(&new.config.name).is_ok();
         ConsumerCreation::of(new, standalone.stream.config(), host).filter(|_| is_allowed)
     }
 
@@ -426,7 +428,7 @@ impl StreamRunner {
     ///
     /// # Errors
     /// As [`Stream::add_consumer`]; 10104 if its store cannot be created; 10059 if the stream has ended; 10008 if the replica does
-    /// not serve, or the request was checked in an earlier tenure; as [`Self::check_consumer_name`].
+    /// not serve, or the request was checked in an earlier generation; as [`Self::check_consumer_name`].
     pub fn add_consumer<T>(
         &mut self,
         new: impl Into<NewConsumer>,
@@ -435,15 +437,19 @@ impl StreamRunner {
     ) -> Result<(T, Receipt), ApiError> {
         let new: NewConsumer = new.into();
         self.check_consumer_name(&new.config.name)?;
+        // The checks of an earlier generation say nothing: another leader may have created a consumer of this name since, and
+        // this one would replace it with its position.
         match &mut self.role {
-            Role::Standalone(standalone) if new.checked_in == self.tenure => standalone.add_consumer(new, host)?,
-            Role::Replicated(replicated) if new.checked_in == self.tenure => {
-                let (leader, context) = (replicated.leader(host).ok_or_else(not_leading)?, &mut host.context());
+            Role::Standalone(standalone) if new.checked_in == self.generation => standalone.add_consumer(new, host)?,
+            Role::Replicated(replicated) if new.checked_in == self.generation => {
+                let leader = replicated.leader(host).ok_or_else(not_leading)?;
+                let context = &mut host.context();
                 leader.add_consumer(new.config, context.now.wall, context)?;
                 replicated.replica.propose_now();
             }
             Role::Replicated(replicated) if Bug::ConsumerAddedInEarlierRole.is_on() => {
-                let (leader, context) = (replicated.leader(host).ok_or_else(not_leading)?, &mut host.context());
+                let leader = replicated.leader(host).ok_or_else(not_leading)?;
+                let context = &mut host.context();
                 let store =
                     store::MemoryConsumerStore::new(consumer_store_config(&new.config, store::Durability::Written));
                 let parts = ConsumerParts { config: new.config, created: context.now.wall, store: Box::new(store) };
@@ -496,7 +502,7 @@ impl StreamRunner {
 
     /// Calls `answer` when a change is durable, or when this server can no longer know.
     pub fn when_durable(&mut self, receipt: Receipt, answer: Answer, host: &mut impl Host) {
-        if receipt.tenure != self.tenure {
+        if receipt.generation != self.generation {
             // A standalone stream has made everything durable before it became a replica.
             return answer(if receipt.is_replicated { Err(not_leading()) } else { Ok(()) }, host.context().outputs);
         }
@@ -515,10 +521,17 @@ impl StreamRunner {
     pub fn when_settled(&mut self, waiter: Waiter, is_read: bool, host: &mut impl Host) {
         let position = self.last_unsettled(host);
         if let Role::Replicated(replicated) = &mut self.role {
-            replicated.next_reads.extend(is_read.then(|| Waiter::clone(&waiter)));
-            position.iter().for_each(|_| replicated.replica.propose_now());
+            if is_read {
+                replicated.next_reads.push(Waiter::clone(&waiter));
+            }
+            if position.is_some() {
+                // The request waits for this change, so do not hold the round back.
+                replicated.replica.propose_now();
+            }
         }
-        position.into_iter().for_each(|position| self.waiters.add_request(position, Waiter::clone(&waiter)));
+        if let Some(position) = position {
+            self.waiters.add_request(position, waiter);
+        }
     }
 
     /// Returns the last message that is not durable; on a leader, the last change of any kind, since it takes effect only then.
@@ -557,7 +570,8 @@ impl StreamRunner {
     /// As [`jetstream_replica::StreamReplica::step_down`]. A standalone stream has no successor.
     pub fn step_down(&mut self, successors: &[ServerId], host: &mut impl Host) -> Result<ServerId, Refusal> {
         let Role::Replicated(replicated) = &mut self.role else { return Err(Refusal::NoSuccessor) };
-        let (servers, now) = (host.servers(), host.context().now.mono);
+        let servers = host.servers();
+        let now = host.context().now.mono;
         let is_willing = |server| successors.contains(&server) && !servers.avoids_leadership(server);
         let next = replicated.replica.status(&servers, now).raft.and_then(|group| group.next_in_turn(is_willing));
         let qualifies = |it| next.map_or(successors.contains(&it), |next| next == it);
@@ -570,198 +584,9 @@ impl StreamRunner {
     }
 }
 
-/// Changes of the role.
-impl StreamRunner {
-    /// Returns the stream's ID if it has Raft logs on this server that it has taken and not removed.
-    pub fn logged_as(&self) -> Option<StreamId> {
-        self.logged_as
-    }
-
-    /// Takes the latest record of the cluster metadata. A standalone stream that gets a group becomes its first replica; its
-    /// subjects stay subscribed, and messages wait meanwhile.
-    ///
-    /// The error is a sentence: the configuration cannot be written, or a fault has ended the standalone stream.
-    pub fn follow(&mut self, spec: &StreamSpec, host: &mut impl Host) -> Progress<Result<(), String>> {
-        self.has_reported_consumers = false;
-        Progress::Done(match &mut self.role {
-            Role::Replicated(replicated) => {
-                replicated.replica.handle_spec(spec.clone());
-                replicated.find_first_consumers(host);
-                Ok(())
-            }
-            Role::Standalone(standalone) if spec.is_standalone => {
-                let followed = standalone.follow(spec.assignment.stream, (&spec.config, spec.config_version), host);
-                followed.map_err(|error| error.description)
-            }
-            Role::Standalone(standalone) => {
-                if !standalone.drain() {
-                    return Progress::Waits;
-                }
-                self.become_replica(spec.clone(), host).map_err(|fault| fault.to_string())
-            }
-            Role::Ended(Reason::Failed) if self.logged_as.is_none() => Err(Reason::Failed.error().description),
-            Role::Ended(_) => Ok(()),
-        })
-    }
-
-    fn become_replica(&mut self, spec: StreamSpec, host: &mut impl Host) -> Result<(), LocalFault> {
-        let Role::Standalone(mut standalone) = std::mem::replace(&mut self.role, Role::Ended(Reason::Failed)) else {
-            return Ok(());
-        };
-        self.logged_as = Some(spec.assignment.stream);
-        host.perform(Effect::Show(Availability::Behind));
-        standalone.finish_syncs(&mut self.waiters, host);
-        self.waiters.finish(host.context().outputs, &Err(not_leading()));
-        let mut stream = standalone.stream;
-        // So that no subscription is left for `adopt` to end.
-        stream.stop_sourcing();
-        forward_subscriptions(&mut stream, host);
-        // Its messages stay counted, or other streams could take their room meanwhile.
-        host.perform(Effect::UncountMemory(self.storage));
-        let files = host.replica_settings(spec.assignment.stream).files(&spec);
-        let adopted = files.adopt(*stream, &mut host.context());
-        let opened = adopted.and_then(|(applied, _)| Replicated::open(spec, Some(applied), host));
-        let mut replicated = opened.inspect_err(|_| host.perform(Effect::Show(Availability::Ended)))?;
-        self.tenure.end(host);
-        replicated.start(host);
-        self.role = Role::Replicated(replicated);
-        Ok(())
-    }
-
-    fn become_standalone(
-        &mut self,
-        stream: Box<Stream>,
-        offline_consumers: BTreeMap<String, String>,
-        host: &mut impl Host,
-    ) {
-        let mut standalone = Standalone::new(stream);
-        standalone.offline_consumers = offline_consumers;
-        host.perform(Effect::Count(self.storage, standalone.stream.footprint()));
-        host.perform(Effect::Unregister);
-        // The group was closed when everything was applied.
-        self.waiters.finish(host.context().outputs, &Ok(()));
-        host.perform(Effect::Configure(standalone.stream.shared_config().clone()));
-        standalone.start(host);
-        (self.role, self.logged_as) = (Role::Standalone(standalone), None);
-        self.tenure.end(host);
-        host.perform(Effect::Show(Availability::Serving));
-        host.perform(Effect::Event(Event::LeftGroup));
-        let at = host.context().now.wall + MAINTENANCE_DELAY;
-        host.perform(Effect::MaintainAt(at));
-    }
-
-    /// Runs a last round and ends the stream. If its files stay, it waits for the syncs and snapshots under way, unless it `is_overdue`.
-    pub fn end(&mut self, fate: Fate, is_overdue: bool, host: &mut impl Host) -> Progress<Ending> {
-        // A replica with inputs that no step has followed could take no snapshot.
-        let _ = self.advance(host);
-        let storage = host.storage();
-        let keeps = self.storage == StorageType::File && storage.keeps(fate);
-        let must_wait = (fate == Fate::Stop || keeps)
-            && !is_overdue
-            && match &mut self.role {
-                Role::Standalone(standalone) => !standalone.drain(),
-                Role::Replicated(replicated) => replicated.replica.is_working(),
-                Role::Ended(_) => false,
-            };
-        if must_wait {
-            return Progress::Waits;
-        }
-        if Bug::DeletedStreamRuns.is_on() && self.logged_as.is_none() && self.tenure != Tenure::default() {
-            // The caller took it for the replica that it was a moment ago, and finds nothing to do.
-            return Progress::Done(Ending { result: Ok(None), files: None });
-        }
-        host.perform(Effect::CloseFiles);
-        let (mut result, mut has_files) = (Ok(None), fate != Fate::Stop && self.storage == StorageType::File);
-        let mut deletion = Deletion { time: host.context().now.wall, applied: None, log_end: None };
-        match std::mem::replace(&mut self.role, Role::Ended(Reason::Closed)) {
-            Role::Standalone(mut standalone) => {
-                self.end_standalone(&mut standalone, (fate, keeps), host);
-                deletion.applied = Some(0);
-            }
-            Role::Replicated(mut replicated) => {
-                replicated.awaits_lead_until = None;
-                if fate != Fate::Stop {
-                    // A replica that a fault has stopped cannot remove its logs.
-                    self.logged_as.take_if(|_| replicated.replica.local_peer().is_some());
-                    has_files = false;
-                    if !keeps {
-                        result = replicated.replica.delete(&mut host.context()).map(|()| None);
-                    } else if self.logged_as.is_none() {
-                        (deletion.applied, deletion.log_end) =
-                            replicated.replica.delete_logs(&host.servers(), &mut host.context());
-                        result = storage.end_files(host.names(), fate, deletion).map_err(Into::into);
-                    }
-                } else {
-                    replicated.replica.stop(&mut host.context());
-                }
-                replicated.review_hand_over(host);
-                drop(replicated.perform_outputs((&mut self.tenure, &mut self.waiters), host));
-                self.leave_group(host);
-            }
-            ended @ Role::Ended(_) => self.role = ended,
-        }
-        host.perform(Effect::StopListening);
-        host.perform(Effect::Show(Availability::Ended));
-        // The files of a failed replica lack what its logs have. The reconciler completes them before it moves them.
-        has_files &= !(keeps && self.logged_as.is_some());
-        let files = has_files.then(|| (storage, <[&str; 2]>::from(host.names()).map(str::to_owned), fate, deletion));
-        Progress::Done(Ending { result, files })
-    }
-
-    fn end_standalone(&mut self, standalone: &mut Standalone, (fate, keeps): (Fate, bool), host: &mut impl Host) {
-        let stream = &mut standalone.stream;
-        if fate != Fate::Stop {
-            stream.leave_origins(&mut host.context());
-        }
-        if keeps {
-            // The consumers stay, so that their states are written and an interest stream keeps its messages.
-            for name in stream.consumers().map(|consumer| consumer.name().to_owned()).collect::<Vec<_>>() {
-                stream.with_consumer(&name, &mut host.context(), |it, upstream, context| it.dismiss(upstream, context));
-            }
-        }
-        if fate != Fate::Stop && !keeps {
-            // Their files go with those of the stream, in one step.
-            stream.dismiss_consumers(&mut host.context());
-            // Without consumers, nothing is left to deliver.
-            let _ = standalone.advance(&mut self.waiters, host);
-            host.perform(Effect::Publish);
-        } else if let Err(error) = stream.stop(&mut host.context()) {
-            let (account, name) = host.names();
-            tracing::error!("JetStream stream '{account} > {name}' stopped with an error: {error}");
-        }
-        standalone.stream.stop_sourcing();
-        standalone.stream.abandon_batches(host.context().environment);
-        forward_subscriptions(&mut standalone.stream, host);
-    }
-
-    /// Ends the stream after a panic in one of its calls. Its files stay as they are. Dropping it may panic again.
-    pub fn fail(&mut self, host: &mut impl Host) {
-        let role = std::mem::replace(&mut self.role, Role::Ended(Reason::Failed));
-        host.perform(Effect::UncountMemory(self.storage));
-        host.perform(Effect::StopListening);
-        match role {
-            Role::Standalone(mut standalone) => standalone.stream.abandon_batches(host.context().environment),
-            Role::Replicated(_) => {
-                host.perform(Effect::Event(Event::Failed));
-                self.leave_group(host);
-            }
-            Role::Ended(_) if self.logged_as.is_some() => self.leave_group(host),
-            Role::Ended(_) => {}
-        }
-    }
-
-    fn leave_group(&self, host: &mut impl Host) {
-        host.perform(Effect::Show(Availability::Ended));
-        host.perform(Effect::Unsubscribe);
-        host.perform(Effect::Share(Sharing::End));
-        host.perform(Effect::Count(self.storage, Footprint::default()));
-        host.perform(Effect::Unregister);
-    }
-}
-
 impl fmt::Debug for StreamRunner {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.debug_struct("StreamRunner").field("tenure", &self.tenure).finish_non_exhaustive()
+        out.debug_struct("StreamRunner").field("generation", &self.generation).finish_non_exhaustive()
     }
 }
 

@@ -271,7 +271,7 @@ impl World {
         let is_meant = call.stream.is_none_or(|stream| record.is_some_and(|record| record.id == stream));
         match (&call.command, call.state.stage()) {
             (_, Stage::Overdue) => {
-                let error = unavailable((&view, &metadata), ACCOUNT, Some(call.request(&mut String::new())));
+                let error = unavailable(&view, &metadata, ACCOUNT, Some(call.request(&mut String::new())));
                 self.count("overdue requests");
                 self.reject(slot, call, &error);
             }
@@ -339,7 +339,7 @@ impl World {
     fn submit_call(&mut self, slot: usize, mut call: Box<Call>) {
         let (Command::Meta(request) | Command::Restore(request, _)) = &call.command else { return };
         let (mut request, (view, metadata)) = (request.clone(), self.view(slot));
-        let submission = call.state.submit(&mut request, (&view, &metadata), self.servers[slot].clock(self.now).wall);
+        let submission = call.state.submit(&mut request, &view, &metadata, self.servers[slot].clock(self.now).wall);
         if matches!(request, Request::Delete { attempt: Some(attempt), .. } if attempt.is_repeated) {
             self.count("repeated deletions");
         }

@@ -111,7 +111,7 @@ impl World {
         let record = metadata.as_ref().and_then(|it| it.stream(owner.record.id)).filter(|_| owner.is_entered).cloned();
         let Some(record) = record else { return };
         let is_published = || meta.as_ref().is_some_and(|meta| meta.has_finished_restore(record.id));
-        if !confirms_restore(&record, (owner.availability(), owner.is_subscribed), is_published) {
+        if !confirms_restore(&record, owner.availability(), owner.is_subscribed, is_published) {
             return self.schedule_input(slot, 5 * MS, Input::Restored(placed));
         }
         self.count("confirmed restores");

@@ -2,7 +2,7 @@
 
 use jetstream_api::request::{MsgDeleteRequest, MsgGetRequest, PurgeRequest};
 use jetstream_api::{ApiError, ConsumerConfig, RetentionPolicy};
-use jetstream_node::{ChangeKind, NewConsumer, Receipt, Tenure, not_leading, successors};
+use jetstream_node::{ChangeKind, Generation, NewConsumer, Receipt, not_leading, successors};
 use jetstream_replica::consumer_meta;
 use raft_group::StreamId;
 
@@ -74,7 +74,7 @@ impl World {
         let stream = self.owner(slot, id).record.id;
         let (view, metadata) = self.view(slot);
         let record = metadata.stream(stream).expect("the request has found it");
-        let Some(successors) = successors((&view, &metadata), record, || Ok(None))? else { return Ok(None) };
+        let Some(successors) = successors(&view, &metadata, record, || Ok(None))? else { return Ok(None) };
         let begun = self.command(slot, id, |runner, shell| runner.step_down(&successors, shell));
         begun.map(|_| None).map_err(|refusal| call.state.step_down_error(refusal))
     }
@@ -111,12 +111,12 @@ impl World {
 
     /// Ends the first half of a creation. The stream can change its role or its leader before the second one.
     fn plan_consumer(&mut self, slot: usize, id: OwnerId, name: &'static str, call: Box<Call>) {
-        let (tenure, stream) = (self.owner(slot, id).tenure, self.owner(slot, id).record.id);
+        let (generation, stream) = (self.owner(slot, id).generation, self.owner(slot, id).record.id);
         // Otherwise a quick request would mostly create the consumer before a slow one meets the new role.
         let is_scaling = self.operator.scaled_at.get(&stream).is_some_and(|at| self.now < at + 100 * MS);
         let is_slow = self.profile.manages && self.chaos.contains(&self.now) && (is_scaling || self.one_in(2));
         let delay = if is_slow { self.between(20 * MS, 200 * MS) } else { self.thread_delay() };
-        self.schedule_input(slot, delay, Input::AddConsumer(id, name, tenure, call));
+        self.schedule_input(slot, delay, Input::AddConsumer(id, name, generation, call));
     }
 
     pub(crate) fn add_consumer(
@@ -124,14 +124,14 @@ impl World {
         slot: usize,
         id: OwnerId,
         name: &'static str,
-        checked_in: Tenure,
+        checked_in: Generation,
     ) -> Executed {
         // A server checks and creates one consumer of a stream at a time.
         if self.find_consumer(slot, id, name).is_ok_and(|found| found.is_some()) {
             return Ok(None);
         }
         let (profile, owner) = (self.profile, self.owner(slot, id));
-        let (record, is_outdated) = (owner.record.clone(), owner.tenure != checked_in);
+        let (record, is_outdated) = (owner.record.clone(), owner.generation != checked_in);
         let history = self.history(record.id);
         let first_owed = if name == crate::consumers::IDLE { history.publishes.len() } else { 0 };
         let acks_all = profile.acks_all && record.config.retention != RetentionPolicy::WorkQueue;
@@ -148,7 +148,7 @@ impl World {
             runner.add_consumer(new, shell, |_, _| ())
         });
         if is_outdated {
-            self.count("consumers checked in an earlier tenure");
+            self.count("consumers checked in an earlier generation");
         }
         added.map(|((), receipt)| Some((promise, receipt)))
     }

@@ -36,7 +36,7 @@ pub(crate) struct Copies {
 
 impl Shared {
     pub(crate) fn apply(&mut self, step: Sharing, is_subscribed: bool, now: u64) {
-        if let Some(next) = self.intake.after_step((step, is_subscribed), |token| token, || Some(now)) {
+        if let Some(next) = self.intake.after_step(step, is_subscribed, |token| token, || Some(now)) {
             self.intake = next;
         }
         self.is_active = step != Sharing::End;
@@ -108,7 +108,7 @@ impl World {
         let Some(id) = process.running(stream).filter(|id| process.owners[id.0].has_interest()) else { return };
         let (intake, peer) = (&process.owners[id.0].shared.intake, is_from_peer.then_some(()));
         let (dropped, taken): (Vec<_>, Vec<_>) = messages.into_iter().partition(|message| {
-            intake.is_for_other((message.kind, peer), |raised, ()| routed_at < *raised, |it| chosen_in == Some(*it))
+            intake.is_for_other(message.kind, peer, |raised, ()| routed_at < *raised, |it| chosen_in == Some(*it))
         });
         if !dropped.is_empty() {
             self.count("copies for another leader");

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use bytes::Bytes;
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation};
 use jetstream_meta::{Phase, StreamRecord};
-use jetstream_node::{Fate, Progress};
+use jetstream_node::{EndKind, Progress};
 use raft_group::{HostInput, Incarnation, LogChange, RaftLog, Role, StreamId};
 
 use crate::server::{Files, Input, Shortage};
@@ -183,7 +183,7 @@ impl World {
         // A server waits for its disk only for a minute.
         let is_overdue = self.chaos.contains(&self.now) && self.one_in(4);
         for id in self.running_owners(slot) {
-            while matches!(self.end(slot, id, Fate::Stop, is_overdue), Progress::Waits) && !self.has_crashed(slot) {
+            while matches!(self.end(slot, id, EndKind::Stop, is_overdue), Progress::Waits) && !self.has_crashed(slot) {
                 assert!(self.hasten_job(slot, id), "a stream that stops waits for nothing");
             }
         }

@@ -126,7 +126,7 @@ impl World {
         let entry = self.worker.entry;
         let holder = self.view(entry).0.leader_of(record).and_then(|leader| self.process_of(leader));
         let now = self.servers[entry].clock(self.now).mono;
-        if let Some(pull) = Pull::read((request.reply.as_bytes(), body.as_bytes()), record.id, holder, now) {
+        if let Some(pull) = Pull::read(request.reply.as_bytes(), body.as_bytes(), record.id, holder, now) {
             let puller = Puller { connection: 1, is_peer: false, subject_hash: 0 };
             self.worker.open_pulls.insert(puller, pull, now, |_| true);
         }

@@ -58,7 +58,7 @@ const PATHS: [&str; 44] = [
     "confirmed acknowledgements",
     "confirmed deletions",
     "confirmed restores",
-    "consumers checked in an earlier tenure",
+    "consumers checked in an earlier generation",
     "consumers created again",
     "consumers deleted",
     "consumers updated",

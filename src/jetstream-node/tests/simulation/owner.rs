@@ -8,8 +8,8 @@ use clock::Timestamp;
 use jetstream::{Delivered, Outputs};
 use jetstream_meta::StreamRecord;
 use jetstream_node::{
-    Availability, Ending, Fate, MaintenanceJob, MaintenanceStep, Progress, RunnerInput, StreamRunner, SyncTarget,
-    Tenure,
+    Availability, EndKind, Ending, Generation, MaintenanceJob, MaintenanceStep, Progress, RunnerInput, StreamRunner,
+    SyncTarget,
 };
 use jetstream_replica::Work;
 use store::SyncRequest;
@@ -30,7 +30,7 @@ pub(crate) struct Owner {
     pub(crate) runner: StreamRunner,
     pub(crate) record: Arc<StreamRecord>,
     pub(crate) shown: Availability,
-    pub(crate) tenure: Tenure,
+    pub(crate) generation: Generation,
     /// Whether requests find it.
     pub(crate) is_entered: bool,
     pub(crate) is_subscribed: bool,
@@ -94,7 +94,7 @@ impl World {
             runner,
             record,
             shown: Availability::Serving,
-            tenure: Tenure::default(),
+            generation: Generation::default(),
             is_entered: false,
             is_subscribed: false,
             shared: Shared::default(),
@@ -151,9 +151,9 @@ impl World {
     }
 
     /// Tries to end a stream. The caller repeats that while it waits.
-    pub(crate) fn end(&mut self, slot: usize, id: OwnerId, fate: Fate, is_overdue: bool) -> Progress<Ending> {
+    pub(crate) fn end(&mut self, slot: usize, id: OwnerId, end_kind: EndKind, is_overdue: bool) -> Progress<Ending> {
         self.owner(slot, id).is_retired = true;
-        let progress = self.command(slot, id, |runner, shell| runner.end(fate, is_overdue, shell));
+        let progress = self.command(slot, id, |runner, shell| runner.end(end_kind, is_overdue, shell));
         self.owner(slot, id).has_ended = matches!(progress, Progress::Done(_));
         progress
     }

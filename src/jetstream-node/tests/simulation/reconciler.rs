@@ -11,7 +11,7 @@ use jetstream_api::{ErrorCode, StorageType, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Request, StoredStream, StreamRecord, StreamReport};
 use jetstream_node::{
-    Action, Availability, COMMIT_DELAY, Fate, LocalState, Progress, Reconciler, Reconciliation, RunningStream,
+    Action, Availability, COMMIT_DELAY, EndKind, LocalState, Progress, Reconciler, Reconciliation, RunningStream,
     StaleLogs, StreamName, StreamRunner, TakeOver, creation_report, name_of,
 };
 use raft_group::{Assignment, HostEffect, Incarnation, LogChange, RaftLog, ServerId, StreamId, TrustRecord};
@@ -216,7 +216,7 @@ impl World {
                 .find(|owner| owner.is_entered && owner.record.id == stream)
                 .map(|owner| name_of(&owner.record))
         };
-        let round = core.plan((own, now), metadata.clone(), running, found);
+        let round = core.plan(own, now, metadata.clone(), running, found);
         for (stream, report) in round.reports {
             self.count("reservations given back");
             self.report(slot, stream, report);
@@ -340,18 +340,18 @@ impl World {
                     Progress::Done(followed) => followed?,
                 }
             }
-            Action::Stop(_) => return self.end_running(slot, running.expect("it runs"), Fate::Stop),
-            Action::Delete(_, fate) => return self.end_running(slot, running.expect("it runs"), *fate),
-            Action::DeleteFiles(stream, fate) => {
+            Action::Stop(_) => return self.end_running(slot, running.expect("it runs"), EndKind::Stop),
+            Action::Delete(_, end_kind) => return self.end_running(slot, running.expect("it runs"), *end_kind),
+            Action::DeleteFiles(stream, end_kind) => {
                 self.check_deletion_of_files(slot, name);
                 let (now, log) = (self.servers[slot].clock(self.now).wall, &self.servers[slot].files.log);
                 let process = self.servers[slot].process.as_ref().expect("the server runs");
-                let states = stream.filter(|_| storage.keeps(*fate)).and_then(|it| process.found_logs.get(&it));
+                let states = stream.filter(|_| storage.keeps(*end_kind)).and_then(|it| process.found_logs.get(&it));
                 let logs = states.into_iter().flatten().map(|state| log.load(*state)).collect();
-                let log_end = storage.apply_logs((ACCOUNT, name), (logs, &process.log_trust), now);
+                let log_end = storage.apply_logs(ACCOUNT, name, logs, &process.log_trust, now);
                 log_end.iter().for_each(|_| self.count("deleted streams completed from their logs"));
                 let deletion = store::Deletion { time: Timestamp::EPOCH, applied: None, log_end };
-                storage.end_files((ACCOUNT, name), *fate, deletion)?;
+                storage.end_files((ACCOUNT, name), *end_kind, deletion)?;
             }
             Action::SetAside => {
                 self.count("files set aside");
@@ -393,16 +393,16 @@ impl World {
         self.process(slot).retire_if_dropped(record.id);
     }
 
-    fn end_running(&mut self, slot: usize, id: OwnerId, fate: Fate) -> Outcome<Progress<()>> {
+    fn end_running(&mut self, slot: usize, id: OwnerId, end_kind: EndKind) -> Outcome<Progress<()>> {
         let owner = self.owner(slot, id);
-        let (stream, was_replica) = (owner.record.id, owner.tenure != Default::default());
-        if fate != Fate::Stop {
+        let (stream, was_replica) = (owner.record.id, owner.generation != Default::default());
+        if end_kind != EndKind::Stop {
             if was_replica && owner.runner.standalone().is_some() {
                 self.count("deletions of streams that have left their group");
             }
             self.check_deletion(slot, stream);
         }
-        let Progress::Done(ending) = self.end(slot, id, fate, false) else { return Ok(Progress::Waits) };
+        let Progress::Done(ending) = self.end(slot, id, end_kind, false) else { return Ok(Progress::Waits) };
         if let Some(stream) = self.owner(slot, id).runner.logged_as() {
             self.flush_log(slot);
             let mut states = self.servers[slot].files.log.states();
@@ -455,7 +455,7 @@ impl World {
     ) -> Outcome<()> {
         prepared.map(Prepared::place).transpose()?;
         if let Some(kept) = &backup.kept {
-            storage(&self.process(slot).settings).undelete(kept, ACCOUNT, (&record.config, record.created))?;
+            storage(&self.process(slot).settings).undelete(kept, ACCOUNT, &record.config, record.created)?;
         }
         self.histories.insert(record.id, backup.history.clone());
         self.history(record.id).record_config(&record.config);

@@ -131,7 +131,7 @@ impl World {
         match message {
             RelayMessage::Attach { server, incarnation, number } => {
                 let leafnode = Reachable { server, attachment: Some((incarnation, number)), ..sender };
-                let attached = process.metadata.as_ref().map(|it| it.attach_leafnode((own, table), carrier, leafnode));
+                let attached = process.metadata.as_ref().map(|it| it.attach_leafnode(own, table, carrier, leafnode));
                 if let Some(Err(refusal)) = attached {
                     self.send_on_carrier(slot, carrier, &RelayMessage::Refused(refusal));
                 }

@@ -12,7 +12,7 @@ use jetstream_meta::{
     ClusterMetadata, Meta, MetaContext, MetaFiles, MetaOutput, MetaSettings, Observations, Request, RequestId,
     ServerInfo, ServerUsage, SnapshotJob, StreamRecord, StreamReport, Tuning,
 };
-use jetstream_node::{Balancer, Receipt, RunnerInput, Tenure, retires};
+use jetstream_node::{Balancer, Generation, Receipt, RunnerInput, retires};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use level::Level;
 use raft_group::{
@@ -169,8 +169,8 @@ pub(crate) enum Input {
     Heard(OwnerId, crate::clients::ClientMessage),
     Route(Box<Call>),
     Handle(Box<Call>),
-    /// A consumer was checked in this tenure, and is created now.
-    AddConsumer(OwnerId, &'static str, Tenure, Box<Call>),
+    /// A consumer was checked in this generation, and is created now.
+    AddConsumer(OwnerId, &'static str, Generation, Box<Call>),
     /// The journal is committed, and the response with this promise continues.
     CommitCreation(OwnerId, usize, Receipt),
     Uploaded(Arc<StreamRecord>, Arc<Backup>),
@@ -495,8 +495,8 @@ impl World {
             Input::Client(copies) => self.take_copies(slot, copies),
             Input::Route(call) => self.route(slot, call),
             Input::Handle(call) => self.handle_call(slot, call),
-            Input::AddConsumer(id, name, tenure, call) => {
-                let added = self.add_consumer(slot, id, name, tenure);
+            Input::AddConsumer(id, name, generation, call) => {
+                let added = self.add_consumer(slot, id, name, generation);
                 self.respond(slot, id, call, added);
             }
             Input::CommitCreation(id, promise, receipt) => {

@@ -179,7 +179,10 @@ impl World {
     fn perform_effect(&mut self, slot: usize, id: OwnerId, effect: Effect) -> Option<Event> {
         let stream = self.owner(slot, id).record.id;
         let is_frequent = matches!(effect, Effect::Raft(_) | Effect::Publish | Effect::WakeAt(_) | Effect::Withdraw(_));
-        if self.is_verbose && !is_frequent && !matches!(effect, Effect::Show(it) if it == self.owner(slot, id).shown) {
+        if self.is_verbose
+            && !is_frequent
+            && !matches!(effect, Effect::Availability(it) if it == self.owner(slot, id).shown)
+        {
             self.log_line(format_args!("s{slot} {} {:.150}", self.oracle.name(stream), format!("{effect:?}")));
         }
         let is_registered = self.process(slot).registered.get(&stream) == Some(&id);
@@ -192,8 +195,8 @@ impl World {
                 owner.shared.subscribe(now);
             }
             Effect::Unsubscribe => owner.is_subscribed = false,
-            Effect::Show(availability) => owner.shown = availability,
-            Effect::Tenure(tenure) => owner.tenure = tenure,
+            Effect::Availability(availability) => owner.shown = availability,
+            Effect::Generation(generation) => owner.generation = generation,
             Effect::Subscription(jetstream::SubscriptionChange::Listen { listener, .. }) => {
                 owner.listener = Some(listener)
             }

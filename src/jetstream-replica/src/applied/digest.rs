@@ -55,7 +55,8 @@ impl Digests {
 impl Applied {
     /// The digest of the present state. It takes time for each gap between messages and each pending acknowledgement.
     pub fn digest(&self) -> Digest {
-        let (state, mut bytes) = (self.store.state(), Vec::new());
+        let state = self.store.state();
+        let mut bytes = Vec::new();
         for number in [state.msgs, state.bytes, state.first_seq, state.last_seq] {
             put_uvarint(&mut bytes, number);
         }

@@ -110,7 +110,8 @@ impl AppliedConsumer {
             }
             ConsumerChange::Delivered(first, len) => {
                 for step in 0..*len {
-                    let (consumer_seq, stream_seq) = (first.consumer_seq + step, first.stream_seq + step);
+                    let consumer_seq = first.consumer_seq + step;
+                    let stream_seq = first.stream_seq + step;
                     store.update_delivered(Delivery { consumer_seq, stream_seq, ..*first })?;
                 }
             }
@@ -144,10 +145,14 @@ impl AppliedConsumer {
     }
 
     /// A consumer of a stream that had one replica.
+    ///
+    /// A `state` of all zeros is a position too. If it counted as none, the leader would apply the deliver policy again, and a
+    /// consumer for new messages would skip all that have arrived since its creation.
     pub(crate) fn of(config: &ConsumerConfig, created: Timestamp, state: Option<ConsumerState>) -> Self {
         let state =
             state.filter(|it| !raft_group::Bug::PositionZeroIsNoState.is_on() || *it != ConsumerState::default());
-        let (rules, is_set) = (consumer_store_config(config, Durability::Synced), state.is_some());
+        let rules = consumer_store_config(config, Durability::Synced);
+        let is_set = state.is_some();
         let store = MemoryConsumerStore::with_state(rules, state.unwrap_or_default(), is_set);
         Self {
             name: config.name.clone(),
@@ -256,7 +261,9 @@ impl Applied {
     /// Makes the state that after entry `id` of a new log. An incomplete round is discarded.
     pub fn rebase(&mut self, id: EntryId) {
         self.incomplete.clear();
-        (self.last, self.settled, self.digests.checked) = (id, id, None);
+        self.last = id;
+        self.settled = id;
+        self.digests.checked = None;
         self.inexact_index = None;
         self.record_purged();
     }

@@ -144,8 +144,8 @@ impl Applied {
         }
         let request = self.store.start_snapshot(self.encode(group))?;
         if request.is_some() {
-            (self.snapshots.making, self.snapshots.started_at) =
-                (Some(Box::new((self.settled, self.snapshots.entry_bytes))), now);
+            self.snapshots.making = Some(Box::new((self.settled, self.snapshots.entry_bytes)));
+            self.snapshots.started_at = now;
             let damaged = self.damaged();
             if !damaged.is_empty() || self.snapshots.damage.is_some() {
                 self.snapshots.damage.get_or_insert_default().making = damaged;
@@ -219,17 +219,22 @@ impl Applied {
         rest: Rest,
     ) -> Result<Self, LocalFault> {
         let mut applied = Self::new(config, store)?;
-        (applied.last, applied.settled, applied.time, applied.ids) = (entry, entry, rest.time, rest.ids);
-        (applied.config_version, applied.digests.hash) = (rest.config_version, rest.hash);
+        applied.last = entry;
+        applied.settled = entry;
+        applied.time = rest.time;
+        applied.ids = rest.ids;
+        applied.config_version = rest.config_version;
+        applied.digests.hash = rest.hash;
         applied.inexact_index = rest.inexact_index;
         applied.lineage = rest.lineage;
         applied.record_purged();
         applied.record_if_inexact();
         applied.snapshots.erasures = rest.erasures;
-        rest.consumers
-            .into_iter()
-            .filter(|_| !Bug::ConsumersNotInSnapshot.is_on())
-            .for_each(|(slot, consumer)| applied.put_consumer(slot, consumer));
+        if !Bug::ConsumersNotInSnapshot.is_on() {
+            for (slot, consumer) in rest.consumers {
+                applied.put_consumer(slot, consumer);
+            }
+        }
         Ok(applied)
     }
 
@@ -261,7 +266,9 @@ impl Applied {
     fn encode(&self, group: &Group) -> Vec<u8> {
         let mut bytes = vec![self.level().0 | self.inexact_index.map_or(0, |_| INEXACT)];
         let out = &mut bytes;
-        self.inexact_index.into_iter().for_each(|index| put_uvarint(out, index));
+        if let Some(index) = self.inexact_index {
+            put_uvarint(out, index);
+        }
         put_uvarint(out, group.number);
         put_counted(out, &group.members);
         put_uvarint(out, self.settled.index);
@@ -285,6 +292,8 @@ impl Applied {
             }
             consumer.state().encode_exact(out);
         }
+        // The IDs cannot be read from the blocks, since their messages may be removed already. A replica without them would,
+        // as the leader, store a repeated message a second time.
         if Bug::IdsNotInSnapshot.is_on() {
             MessageIds::default().encode(out)
         } else {
@@ -403,14 +412,20 @@ fn decode(bytes: &[u8]) -> Result<(Group, EntryId, &[u8], Rest), FormatError> {
     check_level(level)?;
     let inexact_index = (first != level).then(|| number(cursor)).transpose()?;
     let group = Group { number: number(cursor)?, members: cursor.counted("the members")?.to_vec() };
-    let (entry, last_time) = (EntryId { index: number(cursor)?, term: number(cursor)? }, time(cursor)?);
+    let entry = EntryId { index: number(cursor)?, term: number(cursor)? };
+    let last_time = time(cursor)?;
     let config = cursor.counted("the configuration")?;
     let config_version = number(cursor)?.checked_sub(1);
-    let (hash, erasures, mut consumers) = (number(cursor)?, number(cursor)?, Vec::new());
+    let hash = number(cursor)?;
+    let erasures = number(cursor)?;
+    let mut consumers = Vec::new();
     for _ in 0..number(cursor)? {
-        let (slot, name) = (number(cursor)?, name(cursor.counted("a consumer's name")?)?.to_owned());
-        let (created, json) = (time(cursor)?, cursor.counted("a consumer's configuration")?.to_vec());
-        let (config, flags) = (consumer_config(cursor)?, cursor.u8("a consumer")?);
+        let slot = number(cursor)?;
+        let name = name(cursor.counted("a consumer's name")?)?.to_owned();
+        let created = time(cursor)?;
+        let json = cursor.counted("a consumer's configuration")?.to_vec();
+        let config = consumer_config(cursor)?;
+        let flags = cursor.u8("a consumer")?;
         let is_set = flags & !HAS_SKIPPED != 0;
         let skipped_to = if flags & HAS_SKIPPED == 0 { 0 } else { number(cursor)? };
         let store = MemoryConsumerStore::with_state(config, ConsumerState::decode_exact(cursor)?, is_set);

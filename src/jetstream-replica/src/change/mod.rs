@@ -376,7 +376,8 @@ impl<'a> Change<'a> {
         Ok(match kind {
             1 | 2 => {
                 let place = if kind == 2 { Some((number(fields)?, time(fields)?)) } else { None };
-                let (subject, headers) = (fields.counted("a subject")?, fields.counted("headers")?);
+                let subject = fields.counted("a subject")?;
+                let headers = fields.counted("headers")?;
                 Self::Append { message: NewMessage { subject, headers, payload: rest(fields)? }, place }
             }
             3 => Self::Time(time(fields)?),
@@ -407,7 +408,8 @@ impl<'a> Change<'a> {
             18 => Self::ConfigVersion(number(fields)?),
             19 => Self::Check,
             28 => {
-                let (last, stream_seq) = (number(fields)?, number(fields)?);
+                let last = number(fields)?;
+                let stream_seq = number(fields)?;
                 Self::FastBatch { last, stream_seq, id: fields.counted("a batch")?, reply: rest(fields)? }
             }
             29 => Self::FastBatchEnd(rest(fields)?),
@@ -446,8 +448,11 @@ impl<'a> ConsumerChange<'a> {
         Ok(match kind {
             32 => Self::Config(consumer_config(fields)?, rest(fields)?),
             33 => {
-                let (consumer_seq, stream_seq, count) = (number(fields)?, number(fields)?, number(fields)?);
-                let (at, len) = (time(fields)?, number(fields)?);
+                let consumer_seq = number(fields)?;
+                let stream_seq = number(fields)?;
+                let count = number(fields)?;
+                let at = time(fields)?;
+                let len = number(fields)?;
                 if !(1..=RUN_LEN_MAX).contains(&len) || consumer_seq.max(stream_seq).checked_add(len - 1).is_none() {
                     return Err(inconsistent("a run of deliveries is empty or too long"));
                 }

@@ -8,7 +8,6 @@ use store::Position;
 
 use super::contents::Contents;
 use super::ending::Stage;
-use super::leading::Leading;
 use super::{ReplicaOutput, StreamReplica, snapshots};
 use crate::applied::GroupPoint;
 use crate::store_sync::{StoreSync, SyncInput};
@@ -57,45 +56,47 @@ impl StreamReplica {
         self.record_term(context.now.mono);
         // Last, because any read may have found damage.
         has_changed |= self.sync_stores(servers, context.now.mono);
-        if let Some(leading) = self.contents.leading() {
-            leading.report(&mut self.outputs);
+        if let Some(leader) = self.contents.leader() {
+            leader.report(&mut self.outputs);
         }
         Ok(if has_changed || is_closing || is_checking { Delivered::More } else { delivered })
     }
 
     /// Runs the stream on a leader, and proposes its changes.
     fn lead(&mut self, was_holding: bool, context: &mut StreamContext<'_>) -> Result<Delivered, LocalFault> {
-        let (is_ending, lacks_messages) = (self.is_ending(), self.lacks_messages());
+        let is_ending = self.is_ending();
+        let lacks_messages = self.lacks_messages();
         let group = self.local_peer.as_mut().and_then(|local_peer| local_peer.group_mut());
-        let Some((leading, group)) = self.contents.leading().zip(group) else { return Ok(Delivered::Idle) };
+        let Some((leader, group)) = self.contents.leader().zip(group) else { return Ok(Delivered::Idle) };
         let is_finishing = is_ending || group.is_handing_over();
         let mut delivered = Delivered::Idle;
         if !group.is_handing_over() {
-            leading.configure(&self.spec, context)?;
+            leader.follow_spec(&self.spec, context)?;
         }
         if was_holding {
             // Acknowledgements have waited with the other messages. They go first, or a timer would redeliver their messages.
             delivered = if group.is_holding() { Delivered::Idle } else { Delivered::More };
         } else if !is_finishing && !lacks_messages {
-            delivered = match leading.run(context) {
+            delivered = match leader.run(context) {
                 // The timer that has found the damage runs again after the repair.
                 Err(LocalFault::Store(store::Error::Missing { .. })) => Delivered::Idle,
                 run => run?,
             };
         }
-        leading.propose(group, self.spec.level, context, is_finishing)?;
+        leader.propose(group, self.spec.level, context, is_finishing)?;
         Ok(delivered)
     }
 
     /// Performs all outputs of the local peer. Returns whether the state or the role has changed.
     pub(super) fn drain(&mut self, servers: &Liveness, context: &mut StreamContext<'_>) -> Result<bool, LocalFault> {
-        let (mut has_changed, mut read) = (false, None);
+        let mut has_changed = false;
+        let mut read = None;
         while let Some(local_peer) = &mut self.local_peer {
             // The group hands over as soon as nothing is in flight, so nothing may be held back then.
             if let Some(group) = local_peer.group_mut().filter(|group| group.is_handing_over())
-                && let Some(leading) = self.contents.leading()
+                && let Some(leader) = self.contents.leader()
             {
-                leading.propose(group, self.spec.level, context, true)?;
+                leader.propose(group, self.spec.level, context, true)?;
             }
             match local_peer.poll_output(raft_group::RaftContext { now: context.now.mono, servers }) {
                 Some(Output::Read(wanted)) if self.is_in_memory() => read = Some(wanted),
@@ -161,21 +162,26 @@ impl StreamReplica {
                 let bytes = self.contents.open(&self.files, &self.spec.config, context)?.store().held_bytes();
                 if self.is_in_memory() {
                     // Unless publishers are faster than the transfer, they write less than the stream has until it ends.
-                    self.group_mut().into_iter().for_each(|group| group.widen_window(bytes));
+                    if let Some(group) = self.group_mut() {
+                        group.widen_window(bytes);
+                    }
                 }
                 self.sync.push(SyncInput::SendSnapshot(to));
             }
             Output::InstallSnapshot(snapshot) => self.install(snapshot, context)?,
             Output::SetAside => self.set_aside()?,
             Output::Delete => {
-                (self.contents, *self.sync) = (Contents::Empty, StoreSync::default());
+                self.contents = Contents::Empty;
+                *self.sync = StoreSync::default();
                 self.snapshots.reset(None);
                 self.files.delete()?;
                 self.outputs.push_back(ReplicaOutput::Released);
             }
             Output::Log(LogChange::Write(write)) if self.is_in_memory() => {
                 let peer = write.state.identity.peer;
-                self.local_peer.iter_mut().for_each(|local_peer| local_peer.handle_written(peer, write.number));
+                if let Some(local_peer) = &mut self.local_peer {
+                    local_peer.handle_written(peer, write.number);
+                }
             }
             other @ (Output::Send(..)
             | Output::Report(..)
@@ -224,8 +230,8 @@ impl StreamReplica {
         let applied = self.contents.open(&self.files, &self.spec.config, context)?;
         let version = applied.config_version();
         applied.skip_to(EntryId { index: id.index.saturating_sub(1), ..id });
-        match self.contents.leading() {
-            Some(leading) => leading.leader.apply(id, bytes, context)?,
+        match self.contents.leader() {
+            Some(leader) => leader.apply(id, bytes, context)?,
             None => _ = self.contents.open(&self.files, &self.spec.config, context)?.apply(id, bytes)?,
         }
         let applied = self.contents.open(&self.files, &self.spec.config, context)?;
@@ -261,9 +267,12 @@ impl StreamReplica {
         applied.skip_to(id);
         // A first leader assigns sequences before its first round, which has this configuration, is applied.
         applied.begin_at(self.spec.config.first_seq)?;
-        let (first_consumers, is_blank) = (std::mem::take(&mut self.first_consumers), self.is_blank());
+        let first_consumers = std::mem::take(&mut self.first_consumers);
+        let is_blank = self.is_blank();
         let Some(applied) = self.contents.take() else { return Ok(()) };
-        let (created, account, domain) = (self.spec.created, self.spec.account.clone(), self.settings.domain.clone());
+        let created = self.spec.created;
+        let account = self.spec.account.clone();
+        let domain = self.settings.domain.clone();
         let start = Position::after(self.position.count() + 1);
         let mut leader = StreamLeader::new(LeaderParts { applied, created, account, domain, start }, context)?;
         if is_blank && self.has_served_before {
@@ -272,16 +281,15 @@ impl StreamReplica {
         leader.applied_mut().store_mut().set_allows_gaps(true);
         leader.stream().start_sourcing(context)?;
         leader.applied_mut().store_mut().set_allows_gaps(false);
-        let mut leading = Leading::new(leader, start, context.now.wall);
-        leading.configure(&self.spec, context)?;
-        if is_blank && leading.leader.stream().consumer_counts().all == 0 {
+        leader.follow_spec(&self.spec, context)?;
+        if is_blank && leader.stream().consumer_counts().all == 0 {
             for (config, created) in first_consumers {
-                if let Err(error) = leading.leader.add_consumer(config, created, context) {
+                if let Err(error) = leader.add_consumer(config, created, context) {
                     tracing::error!("JetStream stream '{}' cannot create a consumer again: {error}", self.label());
                 }
             }
         }
-        self.contents = Contents::Leading(Box::new(leading));
+        self.contents = Contents::Leading(Box::new(leader));
         self.outputs.push_back(ReplicaOutput::Leading);
         Ok(())
     }
@@ -289,9 +297,9 @@ impl StreamReplica {
     /// Drops the stream of a leader. Any other replica stays as it is.
     pub(super) fn resign(&mut self, has_quorum: bool, context: &mut StreamContext<'_>) {
         self.contents = match std::mem::replace(&mut self.contents, Contents::Ended) {
-            Contents::Leading(mut leading) => {
-                self.position = leading.leader.stream().assigned();
-                let (applied, changes) = leading.leader.resign(context);
+            Contents::Leading(mut leader) => {
+                self.position = leader.stream().assigned();
+                let (applied, changes) = leader.resign(context);
                 self.outputs.push_back(ReplicaOutput::Resigned { has_quorum });
                 self.outputs.extend(changes.into_iter().map(ReplicaOutput::Subscription));
                 Contents::Following(Box::new(applied))
@@ -321,7 +329,7 @@ impl StreamReplica {
     fn review_lag(&mut self, servers: &Liveness, context: &mut StreamContext<'_>) {
         let now = context.now.mono;
         let index = self.group().map_or(0, |group| group.applied_index());
-        if self.contents.leading().is_some() {
+        if self.contents.leader().is_some() {
             let is_handing_over = self.group().is_some_and(raft_group::RaftGroup::is_handing_over);
             self.follower_reads.handle_leading(is_handing_over, now);
         } else {

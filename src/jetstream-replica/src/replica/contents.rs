@@ -8,9 +8,8 @@ use jetstream::StreamContext;
 use jetstream_api::StreamConfig;
 use raft_group::{Store, StoredLog};
 
-use super::leading::Leading;
 use crate::applied::GroupPoint;
-use crate::{Applied, FoundFiles, FoundSnapshot, LocalFault, ReplicaFiles};
+use crate::{Applied, FoundFiles, FoundSnapshot, LocalFault, ReplicaFiles, StreamLeader};
 
 /// The state of a replica's store.
 #[derive(Debug)]
@@ -24,7 +23,7 @@ pub(super) enum Contents {
     /// The applied state.
     Following(Box<Applied>),
     /// The applied state, and the stream on it.
-    Leading(Box<Leading>),
+    Leading(Box<StreamLeader>),
     /// The replica has ended.
     Ended,
 }
@@ -109,7 +108,7 @@ impl Contents {
     pub(super) fn applied(&self) -> Option<&Applied> {
         match self {
             Self::Following(applied) => Some(applied),
-            Self::Leading(leading) => Some(leading.leader.applied()),
+            Self::Leading(leader) => Some(leader.applied()),
             Self::Empty | Self::WithSnapshot(_) | Self::WithoutSnapshot | Self::Ended => None,
         }
     }
@@ -122,13 +121,13 @@ impl Contents {
     pub(super) fn applied_mut(&mut self) -> Option<&mut Applied> {
         match self {
             Self::Following(applied) => Some(applied),
-            Self::Leading(leading) => Some(leading.leader.applied_mut()),
+            Self::Leading(leader) => Some(leader.applied_mut()),
             Self::Empty | Self::WithSnapshot(_) | Self::WithoutSnapshot | Self::Ended => None,
         }
     }
 
-    pub(super) fn leading(&mut self) -> Option<&mut Leading> {
-        if let Self::Leading(leading) = self { Some(leading) } else { None }
+    pub(super) fn leader(&mut self) -> Option<&mut StreamLeader> {
+        if let Self::Leading(leader) = self { Some(leader) } else { None }
     }
 
     /// Takes the applied state of a follower. Any other contents are dropped.

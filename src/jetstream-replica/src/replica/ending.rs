@@ -96,9 +96,9 @@ impl StreamReplica {
 
     /// Lets the clients and the origins of a deleted stream know.
     fn dismiss(&mut self, context: &mut StreamContext<'_>) {
-        if let Some(leading) = self.contents.leading() {
-            leading.leader.stream().leave_origins(context);
-            leading.leader.stream().dismiss_consumers(context);
+        if let Some(leader) = self.contents.leader() {
+            leader.stream().leave_origins(context);
+            leader.stream().dismiss_consumers(context);
         }
         self.resign(true, context);
         *self.sync = StoreSync::default();
@@ -134,7 +134,7 @@ impl StreamReplica {
     /// Takes the next step out of the group. Returns whether it has closed the group.
     pub(super) fn review_ending(&mut self) -> bool {
         let is_idle = self.is_ending()
-            && self.contents.leading().is_some_and(|leading| leading.is_idle(&self.spec))
+            && self.contents.leader().is_some_and(|leader| leader.is_idle(&self.spec))
             && self.group().is_some_and(|group| group.entries_in_flight() == 0);
         if !is_idle {
             return false;
@@ -150,7 +150,8 @@ impl StreamReplica {
 
     /// Takes the first two steps for a last member that is untrusted, and has applied what is left of its log.
     pub(super) fn close_untrusted(&mut self, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
-        let (group, has_files) = (self.snapshots.latest().map(Group::of).unwrap_or_default(), !self.is_in_memory());
+        let group = self.snapshots.latest().map(Group::of).unwrap_or_default();
+        let has_files = !self.is_in_memory();
         let applied = self.contents.open(&self.files, &self.spec.config, context)?;
         if has_files {
             applied.snapshot_now(&group)?;
@@ -181,8 +182,8 @@ impl StreamReplica {
     /// Ends the replica after a local fault. Its files and logs stay, so it continues from them after a restart.
     pub(super) fn fail(&mut self, reason: String, context: &mut StreamContext<'_>) {
         tracing::error!("The replica of JetStream stream '{}' has stopped: {reason}", self.label());
-        if let Some(leading) = self.contents.leading() {
-            leading.leader.stream().abandon_in_flight(context);
+        if let Some(leader) = self.contents.leader() {
+            leader.stream().abandon_in_flight(context);
         }
         self.resign(true, context);
         self.leave();
@@ -197,7 +198,8 @@ impl StreamReplica {
             let resignation = HostEffect::Announce(Leadership { leads: false, ..leadership });
             self.outputs.push_back(ReplicaOutput::Host(resignation));
         }
-        (self.local_peer, *self.sync) = (None, StoreSync::default());
+        self.local_peer = None;
+        *self.sync = StoreSync::default();
     }
 
     fn remove_logs(&mut self) {

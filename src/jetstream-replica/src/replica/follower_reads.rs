@@ -50,8 +50,10 @@ pub(super) struct FollowerReads {
     asked: Option<(ServerId, Term)>,
     /// When that was last done, and [`Liveness::last_lost`] of its server then.
     asked_at: (Moment, Option<Moment>),
-    /// The server that has not responded yet, and whether its next response may be that to an earlier question.
-    unanswered: Option<(ServerId, bool)>,
+    /// The server that has not responded yet.
+    unanswered: Option<ServerId>,
+    /// Whether its next response may be that to an earlier question.
+    may_get_old_answer: bool,
     /// Whether a direct get has arrived since the question.
     is_read: bool,
     /// An entry that is not applied yet, and until when the follower stays current without it.
@@ -93,7 +95,8 @@ impl FollowerReads {
     /// Records that this replica leads. It stays current afterwards only if it hands the leadership over: otherwise it cannot
     /// know for how long another server has led.
     pub(super) fn handle_leading(&mut self, is_handing_over: bool, now: Moment) {
-        (self.is_current, self.asked) = (is_handing_over, None);
+        self.is_current = is_handing_over;
+        self.asked = None;
         self.goal = is_handing_over.then(|| (UNKNOWN, now + LAG_MAX));
     }
 
@@ -130,18 +133,20 @@ impl FollowerReads {
     pub(super) fn handle_control(
         &mut self,
         group: &mut RaftGroup,
-        (from, bytes): (ServerId, &[u8]),
+        from: ServerId,
+        bytes: &[u8],
     ) -> Option<ReplicaOutput> {
         match bytes {
             [ASK_END] if group.leadership().is_some() => {
                 return Some(control(from, [&[END][..], &group.last_index().to_le_bytes()].concat().into()));
             }
             [END, index @ ..] => {
-                let (_, may_be_old) = self.unanswered.take_if(|(server, _)| *server == from)?;
+                self.unanswered.take_if(|server| *server == from)?;
                 let (goal, _) = self.goal.as_mut().filter(|_| self.asked.is_some_and(|(leader, _)| leader == from))?;
-                if may_be_old {
+                if self.may_get_old_answer {
                     // It may have waited out a partition. The earlier question may also be lost, so no second one is certain.
-                    self.unanswered = Some((from, false));
+                    self.unanswered = Some(from);
+                    self.may_get_old_answer = false;
                     return Some(control(from, Bytes::from_static(&[ASK_END])));
                 }
                 *goal = u64::from_le_bytes(index.try_into().ok()?);
@@ -168,15 +173,18 @@ impl FollowerReads {
         if leader.is_none() || leader != self.asked {
             // It stays current for a second, which covers an election.
             self.forget_goal(now + LAG_MAX);
-            (self.asked, self.commit_requested) = (leader, 0);
+            self.asked = leader;
+            self.commit_requested = 0;
         } else if self.is_read && self.goal.is_none() && now >= self.asked_at.0 + ASK_INTERVAL {
             self.forget_goal(now + LAG_MAX.saturating_sub(ASK_INTERVAL));
         } else {
             return None;
         }
         let (server, _) = leader?;
-        (self.asked_at, self.is_read) = ((now, servers.last_lost(server, now)), false);
-        self.unanswered = Some((server, self.unanswered.is_some_and(|(earlier, _)| earlier == server)));
+        self.asked_at = (now, servers.last_lost(server, now));
+        self.is_read = false;
+        self.may_get_old_answer = self.unanswered == Some(server);
+        self.unanswered = Some(server);
         Some(control(server, Bytes::from_static(&[ASK_END])))
     }
 
@@ -184,7 +192,9 @@ impl FollowerReads {
     pub(super) fn handle_get(
         &mut self,
         applied: &mut Applied,
-        (input, is_behind, last): (&Input<'_>, bool, LogIndex),
+        input: &Input<'_>,
+        is_behind: bool,
+        last: LogIndex,
         context: &mut StreamContext<'_>,
     ) -> Option<ReplicaOutput> {
         self.is_read = true;

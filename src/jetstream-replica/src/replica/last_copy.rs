@@ -32,7 +32,8 @@ impl LastCopyCheck {
 impl StreamReplica {
     /// Reads the next block if this replica is to be the last one. Returns whether it has.
     pub(super) fn review_last_copy(&mut self, servers: &Liveness, now: Moment) -> Result<bool, LocalFault> {
-        let (voters, has_files) = (&self.spec.assignment.voters, !self.is_in_memory());
+        let voters = &self.spec.assignment.voters;
+        let has_files = !self.is_in_memory();
         let Some(group) = self.local_peer.as_mut().and_then(|local_peer| local_peer.group_mut()) else {
             self.last_copy = None;
             return Ok(false);
@@ -56,7 +57,8 @@ impl StreamReplica {
                 return Ok(false);
             }
             let bytes = applied.store_mut().scrub_number(number)?;
-            (check.block, check.applied_bytes) = (Some(number), applied.applied_bytes());
+            check.block = Some(number);
+            check.applied_bytes = applied.applied_bytes();
             check.pause_end = now + self.settings.sync.busy_pause(usize::try_from(bytes).unwrap_or(usize::MAX));
             check.progress.done_bytes = check.progress.total_bytes.min(check.progress.done_bytes + bytes);
             return Ok(true);

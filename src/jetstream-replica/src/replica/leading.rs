@@ -1,4 +1,4 @@
-//! [`Leading`]: when the changes of a leader's stream become entries.
+//! [`Proposals`]: when the changes of a leader's stream become entries.
 //!
 //! A round is proposed while fewer than two entries are in flight, or once it is large. A round that no client waits for, such as
 //! deliveries and acknowledgements without a reply subject, first waits a moment for other changes: each entry costs a sync on
@@ -29,10 +29,9 @@ const ROUND_DELAY: Duration = Duration::from_millis(10);
 /// The same if only reports need it. Among many filtered consumers, such rounds would otherwise come between any two messages.
 const NOTE_DELAY: Duration = Duration::from_millis(50);
 
-/// A replica for the time of one leadership.
+/// What a [`StreamLeader`] keeps about its rounds, for the time of one leadership.
 #[derive(Debug)]
-pub(super) struct Leading {
-    pub(super) leader: StreamLeader,
+pub(crate) struct Proposals {
     pub(super) since: Timestamp,
     /// The position before the first change of this leadership.
     pub(super) start: Position,
@@ -52,8 +51,9 @@ pub(super) struct Leading {
     reported_version: Option<u64>,
 }
 
-impl Leading {
-    pub(super) fn new(leader: StreamLeader, start: Position, now: Timestamp) -> Self {
+impl Proposals {
+    /// `config_version` is that of the applied state.
+    pub(crate) fn new(start: Position, config_version: Option<u64>, now: Timestamp) -> Self {
         Self {
             since: now,
             start,
@@ -62,38 +62,40 @@ impl Leading {
             was_handing_over: false,
             round_due: None,
             timer_due: None,
-            config_version: leader.applied().config_version(),
+            config_version,
             reported_version: None,
-            leader,
         }
     }
+}
 
+impl StreamLeader {
     pub(super) fn propose_now(&mut self) {
-        self.is_urgent = true;
+        self.proposals.is_urgent = true;
     }
 
     /// Records the configuration of the meta log, unless the stream's log has it or a newer one.
     ///
     /// The first leader always does, so the log does not depend on the configuration with which a replica was created.
-    pub(super) fn configure(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
-        self.leader.set_level(spec.level);
-        if self.config_version < Some(spec.config_version) {
-            self.leader.configure((*spec.config).clone(), spec.config_version, context)?;
-            (self.config_version, self.is_urgent) = (Some(spec.config_version), true);
+    pub(super) fn follow_spec(&mut self, spec: &StreamSpec, context: &mut StreamContext<'_>) -> Result<(), LocalFault> {
+        self.store().set_level(spec.level);
+        if self.proposals.config_version < Some(spec.config_version) {
+            self.configure((*spec.config).clone(), spec.config_version, context)?;
+            self.proposals.config_version = Some(spec.config_version);
+            self.proposals.is_urgent = true;
         }
         Ok(())
     }
 
     /// Runs the stream's timers, and lets its consumers deliver.
     pub(super) fn run(&mut self, context: &mut StreamContext<'_>) -> Result<Delivered, LocalFault> {
-        self.leader.advance_clock(context.now.mono).compare(context.now.wall);
-        let stream = self.leader.stream();
-        if self.timer_due.take_if(|due| *due <= context.now.wall).is_some() {
-            let before = stream.assigned();
-            stream.handle_timer(context)?;
+        self.store().advance_clock(context.now.mono).compare(context.now.wall);
+        if self.proposals.timer_due.take_if(|due| *due <= context.now.wall).is_some() {
+            let before = self.stream().assigned();
+            self.stream().handle_timer(context)?;
             // The next step of an expiry waits for this one.
-            self.is_urgent |= stream.assigned() != before;
+            self.proposals.is_urgent |= self.stream().assigned() != before;
         }
+        let stream = self.stream();
         if stream.has_waiting() {
             // Neither store returns a request. The calls respond to duplicates and acknowledgements that change nothing.
             stream.start_sync(context);
@@ -112,37 +114,43 @@ impl Leading {
     ) -> Result<(), LocalFault> {
         let now = context.now;
         // The successor may have started from a snapshot, which has no batches.
-        if !std::mem::replace(&mut self.was_handing_over, group.is_handing_over()) && self.was_handing_over {
-            self.leader.stream().fast_batches().repeat_all();
+        let was_handing_over = std::mem::replace(&mut self.proposals.was_handing_over, group.is_handing_over());
+        if group.is_handing_over() && !was_handing_over {
+            self.stream().fast_batches().repeat_all();
         }
-        let has_batches = allowed >= FAST_BATCH_LEVEL && self.leader.has_fast_batch_changes();
-        let bytes = self.leader.recorded_bytes() + usize::from(has_batches);
+        let has_batches = allowed >= FAST_BATCH_LEVEL && self.has_fast_batch_changes();
+        let bytes = self.recorded_bytes() + usize::from(has_batches);
         if bytes == 0 {
-            self.is_urgent = false;
+            self.proposals.is_urgent = false;
         } else {
-            let is_only_notes = bytes == self.leader.note_bytes();
+            let is_only_notes = bytes == self.store().note_bytes();
             let latest = now.mono + if is_only_notes { NOTE_DELAY } else { ROUND_DELAY };
-            let due = self.round_due.map_or(latest, |due| due.min(latest));
-            self.round_due = Some(due);
+            let due = self.proposals.round_due.map_or(latest, |due| due.min(latest));
+            self.proposals.round_due = Some(due);
             let has_room = group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX;
             // While entries are in flight, clients wait for those, and not for notes.
-            let is_awaited = !(is_only_notes && group.entries_in_flight() > 0) && self.leader.stream().has_waiting();
-            if must || bytes >= ROUND_BYTES_MAX || (has_room && (self.is_urgent || due <= now.mono || is_awaited)) {
+            let is_awaited = !(is_only_notes && group.entries_in_flight() > 0) && self.stream().has_waiting();
+            if must
+                || bytes >= ROUND_BYTES_MAX
+                || (has_room && (self.proposals.is_urgent || due <= now.mono || is_awaited))
+            {
                 if has_batches {
-                    self.leader.record_fast_batches();
+                    self.record_fast_batches();
                 }
-                self.unproposed.extend(self.leader.take_entries(now.wall).into_iter().map(Bytes::from));
-                (self.is_urgent, self.round_due) = (false, None);
+                let entries = self.take_entries(now.wall);
+                self.proposals.unproposed.extend(entries.into_iter().map(Bytes::from));
+                self.proposals.is_urgent = false;
+                self.proposals.round_due = None;
             }
         }
-        while let Some(entry) = self.unproposed.front() {
+        while let Some(entry) = self.proposals.unproposed.front() {
             // The level may have been raised since this replica was last given its record.
-            let is_raised = || context.environment.allows_switches() || self.leader.applied().level() >= Level::SECOND;
+            let is_raised = || context.environment.allows_switches() || self.applied().level() >= Level::SECOND;
             if level_of(entry) > allowed && (level_of(entry) > Level::SECOND || !is_raised()) {
                 return Err(LocalFault::AboveLevel { needed: level_of(entry), allowed });
             }
             match group.propose(entry.clone()) {
-                Ok(_) => _ = self.unproposed.pop_front(),
+                Ok(_) => _ = self.proposals.unproposed.pop_front(),
                 Err(Refusal::TooLarge) => return Err(LocalFault::Stopped { reason: Refusal::TooLarge.to_string() }),
                 // Either the leadership ends, or the transfer does and they are proposed then.
                 Err(_) => break,
@@ -153,26 +161,26 @@ impl Leading {
 
     /// Whether all changes are applied, and so is the configuration of the meta log.
     pub(super) fn is_idle(&mut self, spec: &StreamSpec) -> bool {
-        let assigned = self.leader.stream().assigned();
-        self.config_version >= Some(spec.config_version)
-            && self.leader.recorded_bytes() == 0
-            && self.leader.stream().is_durable(assigned)
+        let assigned = self.stream().assigned();
+        self.proposals.config_version >= Some(spec.config_version)
+            && self.recorded_bytes() == 0
+            && self.stream().is_durable(assigned)
     }
 
     /// Passes on the subscriptions of mirrors and sources, and what the meta group must learn.
     pub(super) fn report(&mut self, outputs: &mut VecDeque<ReplicaOutput>) {
-        let version = self.leader.applied().config_version();
-        let stream = self.leader.stream();
+        let version = self.applied().config_version();
+        let stream = self.stream();
         outputs.extend(std::iter::from_fn(|| stream.next_subscription_change()).map(ReplicaOutput::Subscription));
-        if std::mem::replace(&mut self.reported_version, version) != version {
+        if std::mem::replace(&mut self.proposals.reported_version, version) != version {
             outputs.extend(version.map(ReplicaOutput::Configured));
         }
     }
 
     /// Returns when [`Self::run`] or [`Self::propose`] is due without an input.
     pub(super) fn next_deadline(&mut self, group: &RaftGroup, now: Now) -> Option<Timestamp> {
-        self.timer_due = self.leader.stream().next_deadline(now).map(|(at, _)| at);
-        let round = self.round_due.filter(|_| group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX);
-        self.timer_due.into_iter().chain(round.map(|due| now.wall + due.since(now.mono))).min()
+        self.proposals.timer_due = self.stream().next_deadline(now).map(|(at, _)| at);
+        let round = self.proposals.round_due.filter(|_| group.entries_in_flight() < ENTRIES_IN_FLIGHT_MAX);
+        self.proposals.timer_due.into_iter().chain(round.map(|due| now.wall + due.since(now.mono))).min()
     }
 }

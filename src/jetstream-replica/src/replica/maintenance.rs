@@ -71,9 +71,9 @@ impl StreamReplica {
         if self.maintenance.rest_at.take_if(|at| *at <= now.mono).is_some() {
             applied.store_mut().drop_caches();
             applied.share_config(&self.spec.config);
-            if let Some(leading) = self.contents.leading() {
-                leading.leader.rest();
-                leading.leader.stream().share_config(&self.spec.config);
+            if let Some(leader) = self.contents.leader() {
+                leader.rest();
+                leader.stream().share_config(&self.spec.config);
             }
             self.group_mut().into_iter().for_each(raft_group::RaftGroup::rest);
             self.outputs.shrink_to_fit();

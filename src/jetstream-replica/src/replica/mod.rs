@@ -60,6 +60,7 @@ use maintenance::MaintenancePace;
 use output::Done;
 use snapshots::Snapshots;
 
+pub(crate) use leading::Proposals;
 pub use output::{Maintenance, ReplicaOutput, ReplicaRole, ReplicaStatus, Work, WorkDone};
 pub use stored::StoredReplica;
 
@@ -147,7 +148,8 @@ impl ReplicaSettings {
         let durability = if self.raft.syncs_entries { Durability::Synced } else { Durability::Written };
         let mut local = store_config(&spec.config, self.is_encrypted, durability);
         local.block_len = self.block_len.unwrap_or(local.block_len);
-        let (directory, account) = (self.directory.clone(), spec.account.clone());
+        let directory = self.directory.clone();
+        let account = spec.account.clone();
         ReplicaFiles { directory, account, created: spec.created, storage: spec.config.storage, local }
     }
 }
@@ -161,7 +163,8 @@ impl StreamReplica {
     /// The disk fails, or the snapshot is from a newer version. Nothing is recorded then.
     pub fn open(parts: ReplicaParts<'_>, rng: &mut Rng) -> Result<Self, LocalFault> {
         let ReplicaParts { settings, spec, log_trust, logs, contents } = parts;
-        let (files, is_converted) = (settings.files(&spec), contents.is_some());
+        let files = settings.files(&spec);
+        let is_converted = contents.is_some();
         let is_closed = spec.is_standalone && log_trust.closed(spec.assignment.stream) >= spec.assignment.group;
         let replayable = if is_closed { &[] } else { &logs[..] };
         let mut contents = match contents {
@@ -197,8 +200,9 @@ impl StreamReplica {
             }
             break (local_peer, store);
         };
-        let (mut snapshots, mut maintenance, mut outputs) =
-            (Snapshots::default(), MaintenancePace::default(), VecDeque::new());
+        let mut snapshots = Snapshots::default();
+        let mut maintenance = MaintenancePace::default();
+        let mut outputs = VecDeque::new();
         if let Store::WithSnapshot(snapshot) = store {
             snapshots.reset(Some(snapshot));
             // Removals and erasures may have waited for this snapshot.
@@ -251,7 +255,7 @@ impl StreamReplica {
             }
             HostInput::Control(from, control) if follower_reads::is_own_control(&control) => {
                 let response =
-                    local_peer.group_mut().and_then(|it| self.follower_reads.handle_control(it, (from, &control)));
+                    local_peer.group_mut().and_then(|it| self.follower_reads.handle_control(it, from, &control));
                 self.outputs.extend(response);
             }
             HostInput::Control(from, control) => self.sync.push(SyncInput::Control(from, control)),
@@ -287,7 +291,9 @@ impl StreamReplica {
 
     /// Stops using logs that have become untrusted after the start.
     pub fn handle_log_trust(&mut self, log_trust: &LogTrust) {
-        self.local_peer.iter_mut().for_each(|local_peer| local_peer.handle_log_trust(log_trust));
+        if let Some(local_peer) = &mut self.local_peer {
+            local_peer.handle_log_trust(log_trust);
+        }
     }
 
     /// Takes the result of a [`ReplicaOutput::Work`].
@@ -300,7 +306,7 @@ impl StreamReplica {
                 let (Some(applied), Some(local_peer)) = (self.contents.applied_mut(), &mut self.local_peer) else {
                     return;
                 };
-                if let Err(fault) = self.snapshots.handle_outcome((applied, local_peer), (number, outcome), now) {
+                if let Err(fault) = self.snapshots.handle_outcome(applied, local_peer, number, outcome, now) {
                     tracing::warn!("Cannot write the Raft snapshot of JetStream stream '{}': {fault}", self.label());
                 }
                 self.maintenance.ask(&mut self.outputs);
@@ -312,11 +318,11 @@ impl StreamReplica {
     ///
     /// The caller asks before each batch of messages.
     pub fn is_accepting(&mut self, servers: &Liveness, now: Moment) -> bool {
-        let Some(leading) = self.contents.leading() else {
+        let Some(leader) = self.contents.leader() else {
             self.follower_reads.check_leader(servers, now);
             return true;
         };
-        leading.leader.advance_clock(now);
+        leader.store().advance_clock(now);
         let context = raft_group::RaftContext { now, servers };
         self.lacks_space = !self.is_in_memory() && self.group().is_some_and(|group| !group.has_space(context));
         !self.is_ending() && self.group().is_some_and(|group| group.check_accepting(context).is_ok())
@@ -334,13 +340,13 @@ impl StreamReplica {
                     context.outputs.send(input.reply, b"", b"", &response);
                 }
             }
-            Contents::Leading(leading) => leading.leader.stream().handle(input, context),
+            Contents::Leading(leader) => leader.stream().handle(input, context),
             Contents::Following(applied)
                 if input.kind == InputKind::DirectGet && self.follower_reads.is_current() && applied.is_exact() =>
             {
                 let group = self.local_peer.as_ref().and_then(LocalPeer::group);
                 let (is_behind, last) = group.map_or((false, 0), |it| (it.entries_in_flight() > 0, it.last_index()));
-                self.outputs.extend(self.follower_reads.handle_get(applied, (input, is_behind, last), context));
+                self.outputs.extend(self.follower_reads.handle_get(applied, input, is_behind, last, context));
             }
             Contents::Empty
             | Contents::WithSnapshot(_)
@@ -371,9 +377,10 @@ impl StreamReplica {
 
     /// Returns when [`Self::advance`] is due without an input; `None` while the replica is idle.
     pub fn next_deadline(&mut self, now: Now) -> Option<Timestamp> {
-        let (local_peer, is_ending) = (self.local_peer.as_ref()?, self.is_ending() || self.lacks_messages());
+        let local_peer = self.local_peer.as_ref()?;
+        let is_ending = self.is_ending() || self.lacks_messages();
         let group = local_peer.group().filter(|group| !group.is_handing_over() && !group.is_holding() && !is_ending);
-        let stream = self.contents.leading().zip(group).and_then(|(leading, group)| leading.next_deadline(group, now));
+        let stream = self.contents.leader().zip(group).and_then(|(leader, group)| leader.next_deadline(group, now));
         let own = [
             local_peer.next_deadline(),
             self.snapshots.next_deadline(),
@@ -390,24 +397,26 @@ impl StreamReplica {
             .filter(|_| self.stage == Stage::Running)?
             .check_serving(raft_group::RaftContext { now, servers })
             .ok()?;
-        Some(&mut self.contents.leading()?.leader)
+        self.contents.leader()
     }
 
     /// Returns [`StreamLeader::offline_consumers`]; none on a follower.
     pub fn offline_consumers(&mut self) -> impl Iterator<Item = (&str, &str)> {
-        self.contents.leading().into_iter().flat_map(|leading| leading.leader.offline_consumers())
+        self.contents.leader().into_iter().flat_map(|leader| leader.offline_consumers())
     }
 
     /// Records that an API request waits for the changes so far. Otherwise, they may be held back for a moment.
     pub fn propose_now(&mut self) {
-        self.contents.leading().into_iter().for_each(leading::Leading::propose_now);
+        if let Some(leader) = self.contents.leader() {
+            leader.propose_now();
+        }
     }
 
     /// Returns whether a change of the leader's stream is durable: `None` while it is in flight, and `Some(false)` if the leadership
     /// has ended, so that this replica does not know.
     pub fn durability(&mut self, position: Position) -> Option<bool> {
-        match self.contents.leading().filter(|leading| position >= leading.start) {
-            Some(leading) => leading.leader.stream().is_durable(position).then_some(true),
+        match self.contents.leader().filter(|leader| position >= leader.proposals.start) {
+            Some(leader) => leader.stream().is_durable(position).then_some(true),
             None => Some(false),
         }
     }
@@ -437,7 +446,7 @@ impl StreamReplica {
 
     /// Returns the stream of a leader, even if it may not respond to requests.
     pub fn led_stream(&mut self) -> Option<&mut Stream> {
-        self.contents.leading().map(|leading| leading.leader.stream())
+        self.contents.leader().map(|leader| leader.stream())
     }
 
     /// Whether it leads, and a change of leader would end a fast batch because the level of the cluster is too low to record it.
@@ -448,7 +457,9 @@ impl StreamReplica {
 
     /// See [`RaftGroup::set_taking_over`].
     pub fn set_taking_over(&mut self, is_taking_over: bool) {
-        self.group_mut().into_iter().for_each(|group| group.set_taking_over(is_taking_over));
+        if let Some(group) = self.group_mut() {
+            group.set_taking_over(is_taking_over);
+        }
     }
 
     /// Returns what the replica does for clients.
@@ -477,7 +488,11 @@ impl StreamReplica {
             config_version: self.applied().and_then(Applied::config_version),
             sync: self.sync.status(self.applied()),
             last_copy_check: self.last_copy.as_ref().map(|check| check.progress()),
-            leader_since: if let Contents::Leading(leading) = &self.contents { Some(leading.since) } else { None },
+            leader_since: if let Contents::Leading(leader) = &self.contents {
+                Some(leader.proposals.since)
+            } else {
+                None
+            },
             failure: if let Stage::Failed(reason) = &self.stage { Some(reason.clone()) } else { None },
         }
     }
@@ -505,7 +520,7 @@ impl StreamReplica {
     /// Returns the configuration in force here. On a leader, it includes an update that is in flight.
     pub fn config(&mut self) -> &StreamConfig {
         match &mut self.contents {
-            Contents::Leading(leading) => leading.leader.stream().config(),
+            Contents::Leading(leader) => leader.stream().config(),
             Contents::Following(applied) => applied.config(),
             Contents::Empty | Contents::WithSnapshot(_) | Contents::WithoutSnapshot | Contents::Ended => {
                 &self.spec.config
@@ -516,7 +531,7 @@ impl StreamReplica {
     /// Returns what the replica counts against limits; on a leader, also what is in flight or in memory.
     pub fn footprint(&mut self) -> jetstream::Footprint {
         match &mut self.contents {
-            Contents::Leading(leading) => leading.leader.stream().footprint(),
+            Contents::Leading(leader) => leader.stream().footprint(),
             Contents::Following(applied) => jetstream::Footprint::of_messages(applied.store().held_bytes()),
             Contents::Empty | Contents::WithSnapshot(_) | Contents::WithoutSnapshot | Contents::Ended => {
                 jetstream::Footprint::default()

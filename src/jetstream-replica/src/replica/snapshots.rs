@@ -103,7 +103,9 @@ impl Snapshots {
     /// Makes the present state the initial state of a new group. Its snapshot follows one that is being written.
     pub(super) fn begin(&mut self, applied: &mut Applied, snapshot: RaftSnapshot) {
         applied.rebase(EntryId { index: snapshot.point.index, term: snapshot.point.term });
-        (self.latest, self.beginning, self.wanted) = (None, Some(Box::new(snapshot)), Some(Retention::Nothing));
+        self.latest = None;
+        self.beginning = Some(Box::new(snapshot));
+        self.wanted = Some(Retention::Nothing);
     }
 
     /// Starts the snapshot that is wanted. The local peer has no outputs left, and may have new ones afterwards.
@@ -130,11 +132,14 @@ impl Snapshots {
         }
         match applied.start_snapshot(&Group::of(&snapshot), now) {
             Ok(Some(request)) => {
+                // The peer learns of the snapshot only with its outcome. It compacts the log then, and until the store is
+                // synced, a crash would leave the latest messages in neither of them.
                 if Bug::CompactsBeforeSnapshotIsDurable.is_on() {
                     local_peer.handle_snapshot_durable(&snapshot, retention);
                 }
                 debug_assert!(self.making.is_none(), "one snapshot is written at a time");
-                (self.making, self.started) = (Some(Box::new((snapshot, retention))), self.started + 1);
+                self.making = Some(Box::new((snapshot, retention)));
+                self.started += 1;
                 Ok(Some(Work(Job::Snapshot(self.started, Box::new(request)))))
             }
             Ok(None) => {
@@ -151,8 +156,10 @@ impl Snapshots {
     /// It was not written. The last one still counts, and another attempt follows.
     pub(super) fn handle_outcome(
         &mut self,
-        (applied, local_peer): (&mut Applied, &mut LocalPeer),
-        (number, outcome): (u64, SnapshotOutcome),
+        applied: &mut Applied,
+        local_peer: &mut LocalPeer,
+        number: u64,
+        outcome: SnapshotOutcome,
         now: Moment,
     ) -> Result<(), LocalFault> {
         let Some((snapshot, retention)) = self.making.take_if(|_| number == self.started).map(|it| *it) else {

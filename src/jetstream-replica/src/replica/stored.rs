@@ -26,7 +26,9 @@ impl StoredReplica {
     /// Looks at the files of a stream, and chooses among its logs.
     pub fn find(
         directory: StoreDirectory,
-        (account, config, created): (&str, &StreamConfig, Timestamp),
+        account: &str,
+        config: &StreamConfig,
+        created: Timestamp,
         log_trust: &LogTrust,
         logs: Vec<StoredLog>,
     ) -> Self {
@@ -92,8 +94,8 @@ impl StoredReplica {
         // A stop writes no files for these, but a start has them from the snapshot and the log.
         for (config, consumer) in in_memory {
             let location = files.directory.consumer_location(&files.account, files.name(), &consumer.name);
-            let (rules, meta) =
-                (consumer_store_config(&config, Durability::Written), consumer_meta(&config, consumer.created));
+            let rules = consumer_store_config(&config, Durability::Written);
+            let meta = consumer_meta(&config, consumer.created);
             let mut store = FileConsumerStore::create(location, rules, &meta)?;
             if consumer.has_state() {
                 store.force_update(consumer.state().clone())?;

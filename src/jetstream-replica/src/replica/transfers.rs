@@ -25,8 +25,11 @@ impl StreamReplica {
             self.sync.pause();
             return false;
         };
-        let (mut outputs, turn) = (Vec::new(), raft_group::RaftContext { now, servers });
-        let (settings, files, applied) = (&self.settings.sync, &self.files, self.contents.applied_mut());
+        let mut outputs = Vec::new();
+        let turn = raft_group::RaftContext { now, servers };
+        let settings = &self.settings.sync;
+        let files = &self.files;
+        let applied = self.contents.applied_mut();
         let servers_with_data = &self.spec.assignment.servers_with_data;
         self.sync.advance(&mut Context {
             settings,
@@ -40,7 +43,8 @@ impl StreamReplica {
             turn,
             outputs: &mut outputs,
         });
-        let (has_happened, mut divergence) = (!outputs.is_empty(), None);
+        let has_happened = !outputs.is_empty();
+        let mut divergence = None;
         for output in outputs {
             match output {
                 SyncOutput::Control(to, lane, bytes) => {
@@ -49,7 +53,9 @@ impl StreamReplica {
                 SyncOutput::Work(work) => self.outputs.push_back(ReplicaOutput::Work(Work(Job::Sync(Box::new(work))))),
                 SyncOutput::CheckDue => {
                     let is_open = !self.is_ending() && self.group().is_some_and(|group| !group.is_handing_over());
-                    self.contents.leading().filter(|_| is_open).into_iter().for_each(|leading| leading.leader.check());
+                    if let Some(leader) = self.contents.leader().filter(|_| is_open) {
+                        leader.check();
+                    }
                 }
                 SyncOutput::SnapshotDue => self.snapshots.want_again(),
                 SyncOutput::MaintenanceDue => self.maintenance.ask(&mut self.outputs),
@@ -96,7 +102,8 @@ impl StreamReplica {
         let erasures = self.applied().map_or(0, Applied::cleared_erasures);
         self.contents = Contents::WithoutSnapshot;
         let applied = self.sync.install(&self.files, &snapshot)?;
-        let (state, label) = (applied.store().state(), self.label());
+        let state = applied.store().state();
+        let label = self.label();
         tracing::info!(
             "JetStream stream '{label}' has caught up with its leader: {} messages up to sequence {}",
             state.msgs,

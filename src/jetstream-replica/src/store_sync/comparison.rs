@@ -24,12 +24,7 @@ pub(super) struct Comparison {
 }
 
 impl Comparison {
-    pub(super) fn handle_digest(
-        &mut self,
-        from: ServerId,
-        (group, digest): (GroupId, Digest),
-        context: &mut Context<'_>,
-    ) {
+    pub(super) fn handle_digest(&mut self, from: ServerId, group: GroupId, digest: Digest, context: &mut Context<'_>) {
         self.follow_group(context);
         let is_member = |server| context.group.membership().members.iter().any(|member| member.server == server);
         if group == self.group && is_member(from) {
@@ -43,7 +38,8 @@ impl Comparison {
     /// Sends a new digest to the other members, and asks the leader for a check when one is due.
     pub(super) fn review(&mut self, context: &mut Context<'_>) {
         let Some(applied) = context.applied.as_deref() else { return };
-        let (checked, now) = (applied.checked(), context.turn.now);
+        let checked = applied.checked();
+        let now = context.turn.now;
         if !applied.has_unchecked_changes() || context.group.leadership().is_none() {
             self.check_at = None;
         } else if self.check_at.is_none_or(|at| at <= now) {
@@ -66,7 +62,8 @@ impl Comparison {
     fn follow_group(&mut self, context: &Context<'_>) {
         let group = context.group.identity().group;
         if group != self.group {
-            (self.group, self.others) = (group, Vec::new());
+            self.group = group;
+            self.others = Vec::new();
         }
     }
 

@@ -184,7 +184,9 @@ impl<'a> RepairMessage<'a> {
             Self::Transfer(id, Step::Credit(bytes)) => numbers(8, &[id, bytes]),
             Self::Digest(group, Digest { index, hash, state }) => {
                 let mut out = numbers(9, &[group.0, index, hash, state.is_some().into()]);
-                state.into_iter().for_each(|state| put_uvarint(&mut out, state));
+                if let Some(state) = state {
+                    put_uvarint(&mut out, state);
+                }
                 out
             }
             Self::RepairRequest { group, round, ref seqs } => {
@@ -221,7 +223,8 @@ impl<'a> RepairMessage<'a> {
     /// The bytes are incomplete, too many, or of an unknown kind, or a message could not be stored.
     pub fn decode(bytes: &'a [u8]) -> Result<Self, FormatError> {
         let fields = &mut Cursor::new(bytes);
-        let (kind, first) = (fields.u8("the kind of a message")?, number(fields)?);
+        let kind = fields.u8("the kind of a message")?;
+        let first = number(fields)?;
         let control = match kind {
             1 => Self::Transfer(first, Step::Offer { peer: PeerId(number(fields)?), bytes: number(fields)? }),
             2 => Self::Transfer(first, Step::Accept),
@@ -233,12 +236,16 @@ impl<'a> RepairMessage<'a> {
                 Step::Want { block: number(fields)?, len: number(fields)?, hash: number(fields)? },
             ),
             7 => {
-                let (part, kept, len, offset) = (number(fields)?, number(fields)?, number(fields)?, number(fields)?);
+                let part = number(fields)?;
+                let kept = number(fields)?;
+                let len = number(fields)?;
+                let offset = number(fields)?;
                 Self::Transfer(first, Step::Data(Chunk { part, kept, len, offset, bytes: fields.counted("data")? }))
             }
             8 => Self::Transfer(first, Step::Credit(number(fields)?)),
             9 => {
-                let (index, hash) = (number(fields)?, number(fields)?);
+                let index = number(fields)?;
+                let hash = number(fields)?;
                 let state = if fields.u8("a digest")? == 0 { None } else { Some(number(fields)?) };
                 Self::Digest(GroupId(first), Digest { index, hash, state })
             }
@@ -246,7 +253,9 @@ impl<'a> RepairMessage<'a> {
             11 => Self::RepairResponse(first, RepairResponse::decode(fields)?),
             12 => Self::DeletedRequest { group: GroupId(first), round: number(fields)?, from: number(fields)? },
             13 => {
-                let (index, below, next) = (number(fields)?, number(fields)?, number(fields)?);
+                let index = number(fields)?;
+                let below = number(fields)?;
+                let next = number(fields)?;
                 Self::DeletedResponse(first, DeletedResponse { index, below, deleted: ranges(fields)?, next })
             }
             _ => return Err(FormatError::Inconsistent { what: "a message is of an unknown kind" }),
@@ -261,12 +270,17 @@ impl<'a> RepairMessage<'a> {
 impl RepairResponse {
     fn decode(fields: &mut Cursor<'_>) -> Result<Self, FormatError> {
         let is_member = fields.u8("a supply")? != 0;
-        let (index, covered, damaged) = (number(fields)?, number(fields)?, ranges(fields)?);
+        let index = number(fields)?;
+        let covered = number(fields)?;
+        let damaged = ranges(fields)?;
         let mut messages: Vec<StoredMessage> = Vec::new();
         for _ in 0..number(fields)? {
-            let (seq, timestamp) = (number(fields)?, time(fields)?);
+            let seq = number(fields)?;
+            let timestamp = time(fields)?;
             let mut field = || fields.counted("a message").map(<[u8]>::to_vec);
-            let (subject, headers, payload) = (field()?, field()?, field()?);
+            let subject = field()?;
+            let headers = field()?;
+            let payload = field()?;
             if messages.last().map_or(0, |before| before.seq) >= seq
                 || !(1..=usize::from(u16::MAX)).contains(&subject.len())
                 || !is_possible_subject(&subject)

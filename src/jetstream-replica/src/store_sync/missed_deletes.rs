@@ -41,9 +41,11 @@ pub(super) struct MissedDeletes {
 pub(super) fn list_deleted(group: GroupId, from: u64, context: &Context<'_>) -> DeletedResponse {
     let is_trusted = context.is_member() && context.group.identity().group == group;
     let Some(applied) = context.applied.as_deref().filter(|_| is_trusted) else { return DeletedResponse::default() };
-    let (store, damaged, mut deleted) = (applied.store(), applied.damaged(), applied.store().deleted());
-    let (mut absent, first_seq) =
-        (DeletedResponse { index: context.applied_index(), ..DeletedResponse::default() }, store.state().first_seq);
+    let store = applied.store();
+    let damaged = applied.damaged();
+    let mut deleted = applied.store().deleted();
+    let mut absent = DeletedResponse { index: context.applied_index(), ..DeletedResponse::default() };
+    let first_seq = store.state().first_seq;
     absent.below = damaged.first().map_or(first_seq, |seq| seq.min(first_seq));
     if absent.below < first_seq {
         deleted.insert_range(absent.below, first_seq - 1);
@@ -58,7 +60,8 @@ pub(super) fn list_deleted(group: GroupId, from: u64, context: &Context<'_>) -> 
 
 /// Returns what is left of ascending runs without the sequences of a set.
 fn runs_without(runs: impl Iterator<Item = (u64, u64)>, set: &SequenceSet) -> Vec<(u64, u64)> {
-    let (mut left, mut holes) = (Vec::new(), set.ranges().peekable());
+    let mut left = Vec::new();
+    let mut holes = set.ranges().peekable();
     'runs: for (mut first, last) in runs {
         while let Some(&(start, end)) = holes.peek().filter(|(start, _)| *start <= last) {
             if start > first {
@@ -84,7 +87,8 @@ impl MissedDeletes {
 
     /// Takes the next step. `questions` counts those of the replica.
     pub(super) fn review(&mut self, questions: &mut u64, context: &mut Context<'_>) {
-        let (now, index) = (context.turn.now, context.applied_index());
+        let now = context.turn.now;
+        let index = context.applied_index();
         let response = self.response.take_if(|absent| absent.index <= index);
         if response.is_none() && now < self.deadline {
             return;
@@ -97,12 +101,14 @@ impl MissedDeletes {
             self.servers.pop();
         }
         while self.servers.pop_if(|server| !context.is_live(*server)).is_some() {
-            (next, self.first_page_index) = (0, None);
+            next = 0;
+            self.first_page_index = None;
         }
         self.response = None;
         if let Some(server) = self.servers.last() {
             *questions += 1;
-            (self.question, self.deadline) = (*questions, now + RESPONSE_WAIT);
+            self.question = *questions;
+            self.deadline = now + RESPONSE_WAIT;
             let group = context.group.identity().group;
             return context.send(
                 *server,
@@ -112,7 +118,9 @@ impl MissedDeletes {
         }
         self.deadline = now + PAUSE;
         let known_index = if context.other_voters().is_empty() { u64::MAX } else { self.known_index };
-        context.applied.iter_mut().for_each(|applied| applied.record_exact_up_to(known_index));
+        if let Some(applied) = &mut context.applied {
+            applied.record_exact_up_to(known_index);
+        }
     }
 
     /// Removes the messages that another replica has deleted. Returns where its list continues, or 0.

@@ -179,7 +179,9 @@ impl StoreSync {
     pub(crate) fn pause(&mut self) {
         self.inputs.clear();
         self.sender.clear();
-        self.receiver.iter_mut().for_each(|receiver| receiver.pause());
+        if let Some(receiver) = &mut self.receiver {
+            receiver.pause();
+        }
         self.comparison.pause();
         self.repair = None;
     }
@@ -224,9 +226,11 @@ impl StoreSync {
             },
             SyncInput::Interrupted(server) => {
                 self.sender.handle_interruption(server);
-                self.receiver.iter_mut().for_each(|receiver| receiver.handle_interruption(server, context));
+                if let Some(receiver) = &mut self.receiver {
+                    receiver.handle_interruption(server, context);
+                }
             }
-            SyncInput::Done(SyncDone::Read(id, part, read)) => self.sender.handle_read((id, part), read, context),
+            SyncInput::Done(SyncDone::Read(id, part, read)) => self.sender.handle_read(id, part, read, context),
             SyncInput::Done(SyncDone::Stored(id, stored)) => {
                 if let Some(receiver) = &mut self.receiver {
                     receiver.handle_stored(id, stored, context);
@@ -242,7 +246,7 @@ impl StoreSync {
             {
                 self.count += 1;
                 let new = || Box::new(Receiver::new(Staging::new(context.files.name(), context.files.location())));
-                receiver.get_or_insert_with(new).handle_offer((from, id), (self.count, bytes), context);
+                receiver.get_or_insert_with(new).handle_offer((from, id), self.count, bytes, context);
             }
             (RepairMessage::Transfer(id, Step::Data(chunk)), Some(receiver)) => {
                 receiver.handle_data((from, id), chunk, context)
@@ -252,8 +256,8 @@ impl StoreSync {
                 context.send_step(from, id, Step::Refuse)
             }
             (RepairMessage::Transfer(_, Step::Cancel), None) => {}
-            (RepairMessage::Transfer(id, step), _) => self.sender.handle_step((from, id), step, context),
-            (RepairMessage::Digest(group, digest), _) => self.comparison.handle_digest(from, (group, digest), context),
+            (RepairMessage::Transfer(id, step), _) => self.sender.handle_step(from, id, step, context),
+            (RepairMessage::Digest(group, digest), _) => self.comparison.handle_digest(from, group, digest, context),
             (RepairMessage::RepairRequest { group, round, seqs }, _) => {
                 let repair_response = repair::repair_response(group, &seqs, context);
                 context.send(from, Lane::Bulk, &RepairMessage::RepairResponse(round, repair_response));
@@ -270,7 +274,7 @@ impl StoreSync {
             (RepairMessage::RepairResponse(round, repair_response), _) => {
                 let receivers = self.receivers();
                 if let Some(repair) = &mut self.repair {
-                    repair.handle_response((from, round, repair_response), &receivers, context);
+                    repair.handle_response(from, round, repair_response, &receivers, context);
                 }
             }
         }

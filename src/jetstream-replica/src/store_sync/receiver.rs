@@ -93,7 +93,7 @@ impl Receiver {
     }
 
     /// Accepts a transfer in place of any other, unless the server has too many. `id` is new for this replica.
-    pub(super) fn handle_offer(&mut self, origin: (ServerId, u64), (id, bytes): (u64, u64), context: &mut Context<'_>) {
+    pub(super) fn handle_offer(&mut self, origin: (ServerId, u64), id: u64, bytes: u64, context: &mut Context<'_>) {
         self.end(context);
         let mut slot = Slot::new(&context.settings.slots.incoming, bytes, context.settings);
         if context.turn.now < self.refuses_until || !slot.try_run(context.settings) {
@@ -191,7 +191,8 @@ impl Receiver {
                 }
             }
             (Ok(Progressed::Finished), Some(fetching)) => {
-                (incoming.is_fetched, incoming.slot) = (true, None);
+                incoming.is_fetched = true;
+                incoming.slot = None;
                 context.group.handle_snapshot_fetched(fetching.snapshot.clone());
                 context.send_step(from, transfer, Step::Fetched);
             }
@@ -243,7 +244,8 @@ impl Receiver {
 
     /// Ends the transfer and all timers of a replica that is in no group.
     pub(super) fn pause(&mut self) {
-        (self.incoming, self.leftovers) = (None, Leftovers::New);
+        self.incoming = None;
+        self.leftovers = Leftovers::New;
     }
 
     /// Replaces the store by the one that was fetched for `snapshot`; `None` if there is none.

@@ -75,7 +75,8 @@ pub(super) fn repair_response(group: GroupId, seqs: &SequenceSet, context: &mut 
     let mut repair_response =
         RepairResponse { is_member: true, index: context.applied_index(), ..RepairResponse::default() };
     let Some(applied) = context.applied.as_deref_mut().filter(|_| is_usable) else { return RepairResponse::default() };
-    let (store, mut len) = (applied.store_mut(), 0);
+    let store = applied.store_mut();
+    let mut len = 0;
     store.set_allows_gaps(true);
     for seq in seqs.iter().take(ASKED_MAX) {
         if seq > store.last_seq() || len >= context.settings.chunk_len.saturating_mul(RESPONSE_CHUNKS) {
@@ -118,7 +119,9 @@ impl Repair {
     /// Takes a response. `receivers` are the servers whose stores this replica is about to replace.
     pub(super) fn handle_response(
         &mut self,
-        (from, number, repair_response): (ServerId, u64, RepairResponse),
+        from: ServerId,
+        number: u64,
+        repair_response: RepairResponse,
         receivers: &[ServerId],
         context: &mut Context<'_>,
     ) {
@@ -144,7 +147,8 @@ impl Repair {
         if repair_response.messages.is_empty() {
             self.drained.0.push(from);
         } else if !awaits_purge && !mend(&repair_response.messages, context) {
-            (self.round, self.paused_until) = (None, context.turn.now + PAUSE);
+            self.round = None;
+            self.paused_until = context.turn.now + PAUSE;
             return;
         }
         round.servers.pop();
@@ -163,8 +167,8 @@ impl Repair {
             self.finish(&round, context);
         }
         let Some(applied) = context.applied.as_deref().filter(|_| self.round.is_none()) else { return };
-        let (needs_snapshot, has_damaged_blocks) =
-            (applied.store().is_mending_after_snapshot(), applied.store().has_damaged_blocks());
+        let needs_snapshot = applied.store().is_mending_after_snapshot();
+        let has_damaged_blocks = applied.store().has_damaged_blocks();
         if !has_damaged_blocks && applied.store().missing().is_none() {
             self.has_lacked_messages = true;
             return self.missed_deletes.get_or_insert_default().review(rounds, context);
@@ -173,7 +177,8 @@ impl Repair {
         if now < self.paused_until && (needs_snapshot || !self.awaits_snapshot) {
             return;
         }
-        (self.paused_until, self.awaits_snapshot) = (now + PAUSE, needs_snapshot);
+        self.paused_until = now + PAUSE;
+        self.awaits_snapshot = needs_snapshot;
         if needs_snapshot {
             return context.outputs.push(SyncOutput::SnapshotDue);
         }
@@ -186,7 +191,8 @@ impl Repair {
         };
         *rounds += 1;
         self.has_lacked_messages = true;
-        let (asked, missing_msgs) = (set_of(missing.iter().take(ASKED_MAX)), missing.len());
+        let asked = set_of(missing.iter().take(ASKED_MAX));
+        let missing_msgs = missing.len();
         if asked.iter().any(|seq| !self.drained.1.contains(seq)) {
             self.drained = (Vec::new(), asked.clone());
         }
@@ -200,7 +206,8 @@ impl Repair {
     }
 
     fn finish(&mut self, round: &Round, context: &mut Context<'_>) {
-        let (label, now) = (context.label(), context.turn.now);
+        let label = context.label();
+        let now = context.turn.now;
         let Some(applied) = context.applied.as_deref_mut() else { return };
         let hopeless = set_of(round.hopeless.iter().filter(|seq| is_missing(applied, *seq)));
         let lost = set_of(hopeless.iter().filter(|seq| applied.is_snapshotted_as_damaged(*seq)));

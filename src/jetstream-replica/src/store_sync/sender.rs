@@ -115,7 +115,7 @@ impl Sender {
         interrupted.for_each(|transfer| transfer.phase = Phase::Ended(None));
     }
 
-    pub(super) fn handle_step(&mut self, (from, id): (ServerId, u64), step: Step<'_>, context: &mut Context<'_>) {
+    pub(super) fn handle_step(&mut self, from: ServerId, id: u64, step: Step<'_>, context: &mut Context<'_>) {
         let Some(transfer) = self.transfers.iter_mut().find(|it| it.id == id && it.to.server == from) else {
             return context.send_step(from, id, Step::Cancel);
         };
@@ -140,7 +140,8 @@ impl Sender {
 
     pub(super) fn handle_read(
         &mut self,
-        (id, number): (u64, u64),
+        id: u64,
+        number: u64,
         read: Result<(u64, Bytes), LocalFault>,
         context: &mut Context<'_>,
     ) {
@@ -214,7 +215,8 @@ impl Outgoing {
             Phase::Queued if self.slot.try_run(context.settings) => {
                 let offer = Step::Offer { peer: self.to.peer, bytes: self.progress.total_bytes };
                 context.send_step(self.to.server, self.id, offer);
-                (self.phase, self.deadline) = (Phase::Offered, now + OFFER_WAIT);
+                self.phase = Phase::Offered;
+                self.deadline = now + OFFER_WAIT;
             }
             Phase::Queued => self.deadline = now + QUEUE_POLL,
             Phase::Offered | Phase::Accepted | Phase::Sending(_) if now >= self.deadline => {
@@ -225,7 +227,7 @@ impl Outgoing {
             // The leader no longer keeps the log after this snapshot, so the member could not continue from it. Ending
             // the transfer releases its blocks.
             Phase::Sending(_) if context.group.has_outrun(self.to.peer) => self.phase = Phase::Ended(None),
-            Phase::Sending(sending) => sending.send((self.to.server, self.id), context),
+            Phase::Sending(sending) => sending.send(self.to.server, self.id, context),
         }
     }
 
@@ -244,7 +246,8 @@ impl Outgoing {
         let spacing = Spacing::new(applied.applied_bytes());
         match applied.hold_snapshot(&Group::of(&snapshot)) {
             Ok(held) => {
-                let (held, parts) = (Arc::new(held), VecDeque::new());
+                let held = Arc::new(held);
+                let parts = VecDeque::new();
                 self.progress.total_bytes = held.snapshot().index.bytes;
                 context.work(self.id, Job::EncodeSnapshot(Arc::clone(&held)));
                 self.phase = Phase::Sending(Box::new(Sending {
@@ -267,9 +270,10 @@ impl Outgoing {
 
 impl Sending {
     /// Sends chunks for as long as the credit lasts. Any chunk causes another step, which sends the rest.
-    fn send(&mut self, (to, id): (ServerId, u64), context: &mut Context<'_>) {
+    fn send(&mut self, to: ServerId, id: u64, context: &mut Context<'_>) {
         debug_assert!(self.reading + self.parts.len() <= BLOCKS_AHEAD_MAX, "the blocks in memory are limited");
-        let (now, step_end) = (context.turn.now, self.sent_bytes + STEP_BYTES_MAX);
+        let now = context.turn.now;
+        let step_end = self.sent_bytes + STEP_BYTES_MAX;
         let applied_bytes = context.applied.as_ref().map_or(0, |applied| applied.applied_bytes());
         self.spacing.review(applied_bytes, self.sent_bytes, now);
         while let Some(part) = self.parts.front_mut().filter(|_| self.sent_bytes < step_end) {
@@ -283,7 +287,8 @@ impl Sending {
                 return;
             }
             let bytes = &part.rest[part.offset..part.rest.len().min(part.offset + len_max)];
-            let (len, offset) = (part.rest.len() as u64, part.offset as u64);
+            let len = part.rest.len() as u64;
+            let offset = part.offset as u64;
             context.send_step(to, id, Step::Data(Chunk { part: part.number, kept: part.kept, len, offset, bytes }));
             debug_assert!(bytes.len() as u64 <= credit, "a chunk stays within the receiver's credit");
             self.sent_bytes += bytes.len() as u64;

@@ -81,7 +81,8 @@ impl SyncSettings {
 impl Slot {
     /// Queues a transfer of about `bytes`.
     pub(super) fn new(queue: &Arc<Mutex<Queue>>, bytes: u64, settings: &SyncSettings) -> Self {
-        let (mut locked, is_small) = (queue.lock(), bytes <= settings.chunk_len as u64);
+        let mut locked = queue.lock();
+        let is_small = bytes <= settings.chunk_len as u64;
         locked.count += 1;
         let key = (bytes, locked.count);
         locked.waiting.extend((!is_small).then_some(key));

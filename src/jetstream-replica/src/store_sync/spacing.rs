@@ -33,7 +33,8 @@ impl Spacing {
     pub(super) fn review(&mut self, applied_bytes: u64, sent_bytes: u64, now: Moment) {
         let written_bytes = applied_bytes.saturating_sub(self.start_bytes);
         if written_bytes > self.written_bytes {
-            (self.written_bytes, self.busy_until) = (written_bytes, now + BUSY_TIME);
+            self.written_bytes = written_bytes;
+            self.busy_until = now + BUSY_TIME;
         }
         self.is_spaced = now < self.busy_until && written_bytes.saturating_mul(LEAD_FACTOR) < sent_bytes;
         self.is_chunk_waiting = false;

@@ -81,7 +81,7 @@ fn a_replica_that_is_deleted_while_it_does_not_run_keeps_what_only_its_log_has()
         let (server, spec) = (&trio.servers[0], &trio.spec);
         server.log.reopen();
         let logs = server.log.states().into_iter().map(|state| server.log.load(state)).collect();
-        let stored = StoredReplica::find(directory(&trio, 0), ("A", &spec.config, START), &server.log_trust, logs);
+        let stored = StoredReplica::find(directory(&trio, 0), "A", &spec.config, START, &server.log_trust, logs);
         assert_eq!(stored.snapshot().is_some_and(|it| it.entry.index > 10), has_snapshot);
         assert_eq!(stored.complete(&server.log_trust, START).unwrap(), Some([1, last.term, last.index]));
         assert_eq!(filed(&trio, 0), (messages, 1));

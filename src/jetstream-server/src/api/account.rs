@@ -2,7 +2,7 @@
 
 use jetstream_api::response::{AccountInfoGiven, AccountPurged};
 use jetstream_api::{ApiError, ErrorCode};
-use jetstream_node::Fate;
+use jetstream_node::EndKind;
 
 use super::answer::Outcome;
 use super::call::Call;
@@ -59,7 +59,7 @@ fn delete_files(context: &JetStreamContext, account: &str) -> Result<(), ApiErro
     // A file system that ignores case would find the directory of another account.
     if directory.accounts().map_err(failed)?.iter().any(|found| found == account) {
         for stream in directory.streams(account).map_err(failed)? {
-            context.end_files((account, &stream.name), Fate::Drop, None).map_err(failed)?;
+            context.end_files((account, &stream.name), EndKind::Drop, None).map_err(failed)?;
         }
     }
     Ok(())

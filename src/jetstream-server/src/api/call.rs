@@ -314,7 +314,7 @@ impl<'a> Call<'a> {
         match self.api.cluster().filter(|_| self.stage() == Stage::Overdue) {
             Some(cluster) => {
                 let (account, request) = request_of(&self.api.context, &self.message.as_delivery());
-                Err(unavailable((cluster, &cluster.metadata()), account, request))
+                Err(unavailable(cluster, &cluster.metadata(), account, request))
             }
             None => Ok(()),
         }

@@ -52,12 +52,12 @@ pub(super) fn create(call: &mut Call<'_>, subject: ConsumerCreateSubject<'_>) ->
         // It is looked at again: it may vanish for lack of use meanwhile.
         Planned::Change(_) => call.change(&owner, |core, turn| adding.change_or_plan(&request, core, turn))??,
     };
-    let shown = match added {
-        Added::Changed(shown) => *shown,
+    let described = match added {
+        Added::Changed(described) => *described,
         Added::New(config) => make(call, &owner, &changing, *config)?,
     };
     drop(changing);
-    let Shown { mut info, is_held } = shown;
+    let DescribedConsumer { mut info, is_held } = described;
     locate(call, &owner, [&mut info]);
     let holds = is_held.then(|| (Arc::clone(&owner), info.name.clone()));
     Ok(Done { headers, holds, ..ConsumerCreated { info: Some(info) }.into() })
@@ -113,7 +113,7 @@ enum Planned {
 }
 
 /// A consumer as the answer shows it, and whether it is held until that is sent.
-struct Shown {
+struct DescribedConsumer {
     info: ConsumerInfo,
     is_held: bool,
 }
@@ -121,7 +121,7 @@ struct Shown {
 /// What became of a request.
 enum Added {
     /// The consumer was there, and is as it was asked for now.
-    Changed(Box<Shown>),
+    Changed(Box<DescribedConsumer>),
     /// It is to be made.
     New(Box<ConsumerConfig>),
 }
@@ -132,7 +132,7 @@ fn make(
     owner: &Arc<StreamOwner>,
     changing: &Changing<'_>,
     config: ConsumerConfig,
-) -> Result<Shown, ApiError> {
+) -> Result<DescribedConsumer, ApiError> {
     let (name, is_sourcing) = (config.name.clone(), config.sourcing);
     let has_election = is_replicated(&config, &owner.config());
     let made = owner.create_consumer(changing, config, call.batch, |core, turn| {
@@ -140,14 +140,14 @@ fn make(
             // A policy that doesn't allow it starts where it says.
             let _ = core.reset_consumer(&name, 0, turn);
         }
-        let info = shown(core, &name, turn);
+        let info = describe_and_hold(core, &name, turn);
         core.with_consumer(&name, turn, |consumer, upstream, turn| {
             consumer.announce(Action::Create, upstream, turn);
             consumer.announce_pause(upstream, turn);
         });
         info
     });
-    let (shown, receipt) = made.map_err(|error| {
+    let (described, receipt) = made.map_err(|error| {
         if error.is(ErrorCode::ClusterNotAvail) {
             return error;
         }
@@ -158,7 +158,7 @@ fn make(
     if has_election {
         call.api.announce_election(owner, Some(&name), call.batch);
     }
-    shown
+    described
 }
 
 /// What a consumer is added to.
@@ -235,7 +235,7 @@ impl Adding<'_> {
         action: ConsumerAction,
         core: &mut Stream,
         turn: &mut StreamContext<'_>,
-    ) -> Result<Shown, ApiError> {
+    ) -> Result<DescribedConsumer, ApiError> {
         let name = if config.is_durable() { config.durable_name.clone() } else { config.name.clone() };
         config.name.clone_from(&name);
         let existing = core.consumer(&name).ok_or_else(|| ErrorCode::ConsumerDoesNotExist.error())?;
@@ -269,7 +269,7 @@ impl Adding<'_> {
             let _ = core.reset_consumer(&name, 0, turn);
         }
         core.with_consumer(&name, turn, |consumer, upstream, turn| consumer.announce_pause(upstream, turn));
-        shown(core, &name, turn)
+        describe_and_hold(core, &name, turn)
     }
 
     fn complete(&self, mut config: ConsumerConfig, core: &Stream, rng: &mut Rng) -> Result<ConsumerConfig, ApiError> {
@@ -292,7 +292,11 @@ impl Adding<'_> {
 }
 
 /// Shows a consumer that was made or changed, and holds it until that is sent.
-fn shown(core: &mut Stream, name: &str, turn: &mut StreamContext<'_>) -> Result<Shown, ApiError> {
+fn describe_and_hold(
+    core: &mut Stream,
+    name: &str,
+    turn: &mut StreamContext<'_>,
+) -> Result<DescribedConsumer, ApiError> {
     let info = described_fully(core, name, turn).ok_or_else(|| ErrorCode::ConsumerNotFound.error())?;
-    Ok(Shown { info, is_held: hold(core, name, turn) })
+    Ok(DescribedConsumer { info, is_held: hold(core, name, turn) })
 }

@@ -114,8 +114,8 @@ impl Placement {
             batch.begin(self.api.clock().now());
             let metadata = cluster.metadata();
             let record = metadata.stream(reserved.id)?;
-            let own = (owner.availability(), owner.subjects().is_subscribed());
-            if confirms_restore(record, own, || cluster.has_finished_restore(record.id)) {
+            let is_published = || cluster.has_finished_restore(record.id);
+            if confirms_restore(record, owner.availability(), owner.subjects().is_subscribed(), is_published) {
                 return Some(cluster_info(cluster, record, owner.replica_status(batch).as_ref()));
             }
             std::thread::sleep(PLACEMENT_POLL);

@@ -302,7 +302,7 @@ impl Driver {
         // The metadata is read under the lock, so that it has all changes that the core has got.
         let (own, mut core) = (cluster.node.id(), reconciler.core());
         again.into_iter().for_each(|name| core.revisit(name));
-        core.plan((own, now), cluster.metadata(), running, found)
+        core.plan(own, now, cluster.metadata(), running, found)
     }
 
     fn remove_logs(&mut self, stale: &StaleLogs) {

@@ -7,7 +7,7 @@ use clock::Moment;
 use jetstream_api::{ApiError, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Done, Request, StoredStream, StreamRecord};
-use jetstream_node::{Action, Availability, Fate, LocalState, Reconciliation, RunningStream, StreamName, TakeOver};
+use jetstream_node::{Action, Availability, EndKind, LocalState, Reconciliation, RunningStream, StreamName, TakeOver};
 use parking_lot::{Mutex, RwLock};
 use raft_group::{Assignment, HealthProblem, Incarnation, ServerId, StreamId};
 use server_core::Batch;
@@ -102,11 +102,11 @@ impl Local<'_> {
                 cluster.enter(owner, &record);
                 owner.follow(&spec, self.batch)?;
             }
-            Action::Stop(id) => self.end(id, Fate::Stop)?,
-            Action::Delete(id, fate) => self.end(id, fate)?,
-            Action::DeleteFiles(id, fate) => {
-                let log_end = id.filter(|_| context.storage().keeps(fate)).and_then(|id| self.apply_logs(id));
-                context.end_files((account, stream), fate, log_end)?;
+            Action::Stop(id) => self.end(id, EndKind::Stop)?,
+            Action::Delete(id, end_kind) => self.end(id, end_kind)?,
+            Action::DeleteFiles(id, end_kind) => {
+                let log_end = id.filter(|_| context.storage().keeps(end_kind)).and_then(|id| self.apply_logs(id));
+                context.end_files((account, stream), end_kind, log_end)?;
             }
             Action::SetAside => {
                 let place = context.directory().set_aside(account, stream)?;
@@ -142,12 +142,12 @@ impl Local<'_> {
         let logs = cluster.node.take_logs(id);
         cluster.node.keep_logs(logs.iter().map(|log| log.state).collect());
         let log_trust = cluster.node.log_trust().clone();
-        context.storage().apply_logs((account, stream), (logs, &log_trust), context.stream_clock()().wall)
+        context.storage().apply_logs(account, stream, logs, &log_trust, context.stream_clock()().wall)
     }
 
-    fn end(&mut self, id: Option<StreamId>, fate: Fate) -> Outcome<()> {
+    fn end(&mut self, id: Option<StreamId>, end_kind: EndKind) -> Outcome<()> {
         let (cluster, Some(owner)) = (self.pass.cluster, self.owner.take()) else { return Ok(()) };
-        let ended = owner.end(fate, self.batch);
+        let ended = owner.end(end_kind, self.batch);
         if let Some(stream) = owner.logged_as(self.batch) {
             self.batch.flush();
             cluster.node.find_logs_again(&[stream].into());

@@ -53,7 +53,7 @@ impl Cluster {
         let connected: Vec<_> = servers.iter().filter(|it| it.is_linked && it.id != own).map(|it| it.id).collect();
         let name_of = |server| servers.iter().find(|it| it.id == server).map(|it| it.name.clone()).unwrap_or_default();
         let is_idle = |name: &StreamName| self.reconciler.core().idle().contains_key(name);
-        let (due, names) = self.take_over.lock().review(is_idle, (&connected, name_of), batch.now.mono);
+        let (due, names) = self.take_over.lock().review(is_idle, &connected, name_of, batch.now.mono);
         for (server, control) in due {
             self.node.send_control(server, &control.encode(), batch);
         }
@@ -63,7 +63,7 @@ impl Cluster {
     fn create_memory_consumers(&self, batch: &mut Batch) {
         let (metadata, streams) = (self.metadata(), self.take_over.lock().take_memory_streams());
         for (name, mut stream) in streams {
-            if let Some(owner) = stream.served_as(&name, (self, &metadata)).and_then(|id| self.owner(id)) {
+            if let Some(owner) = stream.served_as(&name, self, &metadata).and_then(|id| self.owner(id)) {
                 let _changing = owner.lock_changes();
                 owner.command(batch, |runner, shell| stream.create_consumers(runner, shell));
             }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use jetstream_api::StorageType;
 use jetstream_node::{Eviction, KeptSize};
-use parking_lot::{Condvar, Mutex, RwLock};
+use parking_lot::RwLock;
 use threads::fault;
 use threads::tasks::Threads;
 
@@ -18,6 +18,7 @@ use super::quarantine::Quarantine;
 use crate::account::JsAccounts;
 use crate::cluster::Cluster;
 use crate::context::JetStreamContext;
+use crate::stop_signal::StopSignal;
 
 /// The pause between two rounds, with and without deleted streams.
 const TICK: Duration = Duration::from_millis(100);
@@ -26,8 +27,8 @@ const IDLE_TICK: Duration = Duration::from_secs(1);
 /// What other threads see of it.
 #[derive(Debug, Default)]
 pub(crate) struct Janitor {
-    has_stopped: Mutex<bool>,
-    stopped: Condvar,
+    /// The thread ends after the erasures that wait.
+    pub(crate) signal: StopSignal,
 }
 
 impl Janitor {
@@ -46,28 +47,16 @@ impl Janitor {
         let run = move || {
             let mut runs = true;
             while runs {
-                runs = janitor.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
+                janitor.signal.pause(if context.deleted.bytes() == 0 { IDLE_TICK } else { TICK });
+                runs = !janitor.signal.has_stopped();
                 let round = || {
-                    while !*janitor.has_stopped.lock() && evict(&context, &accounts) {}
+                    while !janitor.signal.has_stopped() && evict(&context, &accounts) {}
                     erase(Orphans { context: &context, cluster: cluster.as_deref() });
                 };
                 fault::catch(round).unwrap_or_else(|fault| fault.report("deleted streams or erased messages may stay"));
             }
         };
         Ok(vec![threads::tasks::start_plain_thread("janitor".to_owned(), || {}, run)?])
-    }
-
-    /// Ends the thread after the erasures that wait.
-    pub(crate) fn stop(&self) {
-        *self.has_stopped.lock() = true;
-        self.stopped.notify_all();
-    }
-
-    /// Returns false at the stop.
-    fn pause(&self, time: Duration) -> bool {
-        let mut has_stopped = self.has_stopped.lock();
-        self.stopped.wait_while_for(&mut has_stopped, |has_stopped| !*has_stopped, time);
-        !*has_stopped
     }
 }
 

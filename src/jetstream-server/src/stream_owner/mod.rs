@@ -25,8 +25,8 @@ use clock::Timestamp;
 use jetstream::{InputKind, Stream, StreamContext, TraceResult};
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode, StorageType, StreamConfig};
 use jetstream_node::{
-    Answer, Availability, ConfigWrite, Fate, Host, MaintenanceStep, NewConsumer, Progress, Receipt, RunnerInput,
-    StreamRunner, Tenure,
+    Answer, Availability, ConfigWrite, EndKind, Generation, Host, MaintenanceStep, NewConsumer, Progress, Receipt,
+    RunnerInput, StreamRunner,
 };
 use jetstream_replica::{Applied, LocalFault, ReplicaStatus, StreamSpec};
 use monitor_api::message_trace::TraceEvent;
@@ -43,7 +43,7 @@ use super::timers::Duty;
 use super::usage::StreamUsage;
 use alarm::Alarm;
 use file_gate::FileGate;
-use shell::{Round, Shown, Workspace, traced};
+use shell::{Round, SharedStatus, Workspace, traced};
 use subjects::Subjects;
 use upstream::Listening;
 
@@ -75,7 +75,7 @@ struct Running {
 /// The right to create a consumer, or to update, convert or end the stream, so that the checks of a request still hold.
 #[derive(Debug)]
 pub(crate) struct Changing<'a> {
-    tenure: Tenure,
+    generation: Generation,
     _guard: MutexGuard<'a, ()>,
 }
 
@@ -112,7 +112,7 @@ pub(crate) struct StreamOwner {
     /// Whether it waits for a worker; only the pool uses it.
     pub(crate) is_queued: AtomicBool,
     usage: StreamUsage,
-    shown: Shown,
+    status: SharedStatus,
     files: FileGate,
     subjects: Subjects,
     listening: Listening,
@@ -166,7 +166,7 @@ impl StreamOwner {
             has_rest: AtomicBool::new(false),
             is_queued: AtomicBool::new(false),
             usage: StreamUsage::default(),
-            shown: Shown::default(),
+            status: SharedStatus::default(),
             files: FileGate::default(),
             subjects: Subjects::default(),
             listening: Listening::default(),
@@ -207,7 +207,7 @@ impl StreamOwner {
 
     /// What it does for clients; for reports, and for choosing a server.
     pub(crate) fn availability(&self) -> Availability {
-        self.shown.availability().unless_retired(self.subjects.is_retired())
+        self.status.availability().unless_retired(self.subjects.is_retired())
     }
 
     /// Whether it runs the stream, and is not about to hand it to another server.
@@ -464,7 +464,7 @@ impl StreamOwner {
     /// [`JsAccount::lock_changes`].
     pub(crate) fn lock_changes(&self) -> Changing<'_> {
         let guard = self.changing.lock();
-        Changing { tenure: self.shown.tenure(), _guard: guard }
+        Changing { generation: self.status.generation(), _guard: guard }
     }
 
     /// See [`StreamRunner::add_consumer`]. The request was checked under `changing`.
@@ -475,7 +475,7 @@ impl StreamOwner {
         batch: &mut Batch,
         then: impl FnOnce(&mut Stream, &mut StreamContext<'_>) -> T,
     ) -> Result<(T, Receipt), ApiError> {
-        let mut new = NewConsumer::from((config, changing.tenure));
+        let mut new = NewConsumer::from((config, changing.generation));
         if let Some(creation) = self.query(batch, |runner, shell| runner.start_consumer_creation(&new, shell)).flatten()
         {
             creation.run(&mut new)?;
@@ -497,11 +497,11 @@ impl StreamOwner {
     ///
     /// # Errors
     /// The files cannot be removed. The stream has ended all the same.
-    pub(crate) fn end(&self, fate: Fate, batch: &mut Batch) -> Result<(), LocalFault> {
+    pub(crate) fn end(&self, end_kind: EndKind, batch: &mut Batch) -> Result<(), LocalFault> {
         self.retire();
         let (_changing, clock) = (self.lock_changes(), &self.context.clock);
         let until = clock.mono() + SYNC_WAIT_MAX;
-        let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(fate, clock.mono() >= until, shell);
+        let end = |runner: &mut StreamRunner, shell: &mut Shell<'_>| runner.end(end_kind, clock.mono() >= until, shell);
         // After a panic, the runner has ended, and only its files are left.
         let ending = self.repeat(batch, end).or_else(|| self.repeat(batch, end));
         self.query(batch, |_, shell| shell.release_buffers());

@@ -11,7 +11,7 @@ use jetstream::{
 };
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, StorageType, StreamConfig};
 use jetstream_meta::ClusterMetadata;
-use jetstream_node::{Availability, Effect, Event, Host, Storage, StreamRunner, Tenure};
+use jetstream_node::{Availability, Effect, Event, Generation, Host, Storage, StreamRunner};
 use jetstream_replica::{ReplicaSettings, SyncSettings};
 use monitor_api::message_trace::TraceJetStream;
 use raft_group::{HostEffect, Lane, Liveness, LogTrust, ServerId, StoredLog, StreamId};
@@ -54,15 +54,15 @@ pub(super) enum Round {
 
 /// What the holder of the claim sets and any thread reads.
 #[derive(Debug, Default)]
-pub(super) struct Shown {
+pub(super) struct SharedStatus {
     availability: AtomicU8,
-    tenure: AtomicU32,
+    generation: AtomicU32,
 }
 
 /// The server as the runner of a stream sees it.
 pub(crate) struct Shell<'a> {
     owner: &'a StreamOwner,
-    environment: Surroundings<'a>,
+    environment: StreamEnvironment<'a>,
     workspace: &'a mut Workspace,
     batch: &'a mut Batch,
     /// Whether this thread has something more urgent to do than another round.
@@ -70,7 +70,7 @@ pub(crate) struct Shell<'a> {
 }
 
 /// The account and the server as a stream sees them.
-struct Surroundings<'a>(&'a StreamOwner);
+struct StreamEnvironment<'a>(&'a StreamOwner);
 
 /// What is known of all servers.
 pub(crate) struct Servers(arc_swap::Guard<Arc<Liveness>>);
@@ -86,7 +86,7 @@ impl Workspace {
     }
 }
 
-impl Shown {
+impl SharedStatus {
     /// In the order of their declaration.
     const AVAILABILITIES: [Availability; 5] = [
         Availability::Serving,
@@ -100,8 +100,8 @@ impl Shown {
         Self::AVAILABILITIES[usize::from(self.availability.load(Ordering::Acquire))]
     }
 
-    pub(super) fn tenure(&self) -> Tenure {
-        Tenure(self.tenure.load(Ordering::Acquire))
+    pub(super) fn generation(&self) -> Generation {
+        Generation(self.generation.load(Ordering::Acquire))
     }
 }
 
@@ -117,7 +117,7 @@ impl<'a> Shell<'a> {
         }
         workspace.now = batch.now.mono;
         workspace.registration.iter_mut().for_each(|registration| registration.perform_postponed(batch));
-        Self { owner, environment: Surroundings(owner), workspace, batch, ends_rounds: false }
+        Self { owner, environment: StreamEnvironment(owner), workspace, batch, ends_rounds: false }
     }
 
     /// Runs rounds until nothing is left, or `rounds` are over. `is_due`: the first one runs even if the inbox is empty.
@@ -279,8 +279,10 @@ impl Host for Shell<'_> {
             Effect::Configure(config) => self.configure(config),
             Effect::Count(storage, footprint) => owner.account.usage().count(&owner.usage, storage, footprint),
             Effect::UncountMemory(storage) => owner.account.usage().uncount_memory(&owner.usage, storage),
-            Effect::Show(availability) => owner.shown.availability.store(availability as u8, Ordering::Release),
-            Effect::Tenure(tenure) => owner.shown.tenure.store(tenure.0, Ordering::Release),
+            Effect::Availability(availability) => {
+                owner.status.availability.store(availability as u8, Ordering::Release)
+            }
+            Effect::Generation(generation) => owner.status.generation.store(generation.0, Ordering::Release),
             Effect::Sync(target, request) => self.start_job(&context.workers, Job::Sync(target, request)),
             Effect::Work(work) if work.is_transfer() => self.start_job(&context.transfer_pool, Job::Work(work)),
             Effect::Work(work) => self.start_job(&context.workers, Job::Work(work)),
@@ -382,7 +384,7 @@ impl Deref for Servers {
     }
 }
 
-impl Surroundings<'_> {
+impl StreamEnvironment<'_> {
     fn open_batches(&self, kind: BatchKind) -> &Shares {
         let [atomic, fast] = &self.0.context.batches;
         match kind {
@@ -392,7 +394,7 @@ impl Surroundings<'_> {
     }
 }
 
-impl Environment for Surroundings<'_> {
+impl Environment for StreamEnvironment<'_> {
     fn is_reachable(&self, subject: &[u8]) -> bool {
         self.has_interest(subject)
     }

@@ -116,13 +116,13 @@ impl Subjects {
                 .intake
                 .load()
                 .as_ref()
-                .is_some_and(|it| it.is_for_other((kind, peer), |fence, peer| fence.stops(peer), chooses))
+                .is_some_and(|it| it.is_for_other(kind, peer, |fence, peer| fence.stops(peer), chooses))
     }
 
     /// Takes a step in sharing the subjects with another leader. The caller keeps `member` between the steps.
     pub(super) fn share(&self, owner: &StreamOwner, step: Sharing, member: &mut Option<Box<HandOverMember>>) {
         let fence = || raise_fence(owner, &owner.config().subjects);
-        self.change_intake(|intake| intake.after_step((step, self.is_subscribed()), HandOverQueue::new, fence));
+        self.change_intake(|intake| intake.after_step(step, self.is_subscribed(), HandOverQueue::new, fence));
         match step {
             Sharing::Join { token, is_successor } => {
                 let own = |subject: &str| (Arc::clone(owner.account.state()), subject.to_owned());

@@ -112,7 +112,8 @@ impl Shared {
     ///
     /// Returns them, still open and with their lengths: their space is freed when they are closed.
     pub(super) fn remove_dropped_files(&self) -> Result<Vec<Unlinked>, Error> {
-        let (dropped, mut unlinked) = (std::mem::take(&mut *self.dropped.lock()), Vec::new());
+        let dropped = std::mem::take(&mut *self.dropped.lock());
+        let mut unlinked = Vec::new();
         for name in dropped {
             let _recorded = self.change(|| {
                 self.spans.lock()[name.queue].first = name.number + 1;
@@ -226,7 +227,8 @@ impl Hook {
             FileName::parse(path).ok_or_else(|| io::Error::other(format!("{} is not a log file", path.display())))?;
         self.0.change(|| {
             let file = self.0.disk.open(path, mode)?;
-            let (length, filled) = (Arc::new(AtomicU64::new(file.len()?)), AtomicU64::new(0));
+            let length = Arc::new(AtomicU64::new(file.len()?));
+            let filled = AtomicU64::new(0);
             self.0.lengths.lock().insert(name, Arc::clone(&length));
             Ok(LogFile { shared: self.0.clone(), name, length, filled, syncs: Mutex::default(), file })
         })
@@ -273,7 +275,8 @@ impl FileSystem for Hook {
 
 impl Handle for LogFile {
     fn truncate(&self, offset: usize) -> io::Result<()> {
-        let (shared, offset) = (&self.shared, offset as u64);
+        let shared = &self.shared;
+        let offset = offset as u64;
         let filled = self.filled.swap(0, Ordering::Relaxed);
         let length = self.length.load(Ordering::Relaxed);
         if offset >= length {
@@ -376,7 +379,8 @@ impl Seek for Cursor {
 
 impl WriteExt for Cursor {
     fn truncate(&mut self, offset: usize) -> io::Result<()> {
-        (self.offset, self.allocated) = (offset as u64, offset as u64);
+        self.offset = offset as u64;
+        self.allocated = offset as u64;
         self.file.truncate(offset)
     }
 

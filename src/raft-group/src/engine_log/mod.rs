@@ -294,7 +294,8 @@ impl RaftLog for EngineLog {
                 drop(self.moving.lock());
             }
             // No move begins while `writer` is held.
-            let (is_moving, Writer { batch, moved_peers, removed_peers }) = (self.moving.is_locked(), writer);
+            let is_moving = self.moving.is_locked();
+            let Writer { batch, moved_peers, removed_peers } = writer;
             for change in changes {
                 match change {
                     LogChange::Remove(peer) => {

@@ -105,7 +105,8 @@ impl EngineLog {
         bytes_max: u64,
         between_writes: BetweenWrites<'_>,
     ) -> Result<Option<Vec<Unlinked>>> {
-        let (mut logs, mut revived) = (Vec::new(), BTreeSet::new());
+        let mut logs = Vec::new();
+        let mut revived = BTreeSet::new();
         for peer in self.peers() {
             let Some((first, last)) = self.indexes(peer).filter(|_| !is_removed(&self.engine, peer)) else {
                 continue;
@@ -149,7 +150,9 @@ impl EngineLog {
             OldFiles::Appended(last) => Place::FIRST_APPENDED..=Place::end_of(last),
             OldFiles::Moved => Place::default()..=Place::LAST_MOVED,
         };
-        let (mut peers, mut bytes, mut damage) = (BTreeSet::new(), 0, None);
+        let mut peers = BTreeSet::new();
+        let mut bytes = 0;
+        let mut damage = None;
         self.scan(logs, &places, |slot, index, found| {
             let peer = logs[slot].0;
             peers.insert(peer);
@@ -182,7 +185,8 @@ impl EngineLog {
     /// next start would find the moved part of that log. So a compaction or a removal only writes the state during a move, and
     /// [`Self::drop_unlisted`] follows. Only entries that do not continue a log cannot be written that way.
     pub(super) fn disturb_move(&self, changes: &[LogChange], writer: &Writer) -> bool {
-        let (mut removed, mut ends) = (writer.removed_peers.clone(), BTreeMap::new());
+        let mut removed = writer.removed_peers.clone();
+        let mut ends = BTreeMap::new();
         changes.iter().any(|change| match change {
             LogChange::Remove(peer) => {
                 removed.insert(*peer);

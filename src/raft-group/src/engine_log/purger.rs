@@ -165,7 +165,8 @@ impl Purger {
         between_writes: BetweenWrites<'_>,
     ) -> Result<Vec<(PeerId, Retention)>> {
         log.shared.check()?;
-        let (now, is_large) = (context.now, log.needs_purge());
+        let now = context.now;
+        let is_large = log.needs_purge();
         if self.free_space(log, context) || now < self.paused_until {
             return Ok(Vec::new());
         }
@@ -199,7 +200,8 @@ impl Purger {
     pub fn finish(&mut self, log: &EngineLog, context: PurgeContext, between_writes: BetweenWrites<'_>) -> Result<()> {
         log.shared.check()?;
         if self.purge.take().is_some_and(|purge| purge.cause == Cause::Erasure) || self.erasure_due.is_some() {
-            (self.erasure_due, self.paused_until) = (Some(context.now), context.now);
+            self.erasure_due = Some(context.now);
+            self.paused_until = context.now;
             self.purge = self.begin(log, context, between_writes)?;
             while self.purge.is_some() && context.now >= self.paused_until {
                 self.drop_next(log, context, between_writes)?;
@@ -231,13 +233,18 @@ impl Purger {
         context: PurgeContext,
         between_writes: BetweenWrites<'_>,
     ) -> Result<Option<Purge>> {
-        let (now, settings, closed) = (context.now, log.settings, log.closed_files());
-        let (moved_bytes, kept_bytes) = (log.shared.bytes(1), settings.file_bytes.min(IDLE_KEPT_BYTES));
+        let now = context.now;
+        let settings = log.settings;
+        let closed = log.closed_files();
+        let moved_bytes = log.shared.bytes(1);
+        let kept_bytes = settings.file_bytes.min(IDLE_KEPT_BYTES);
         let purge = |cause, last_file, drops_moved| Ok(Some(Purge { cause, last_file, drops_moved, requests: None }));
         let may_begin_file = context.free_bytes >= STEP_FREE_BYTES;
         let dues = [self.erasure_due, self.low_urgency_due.filter(|_| !context.has_claims)];
         if may_begin_file && dues.into_iter().flatten().any(|due| due <= now) {
-            (self.erasure_due, self.low_urgency_due, self.erased_at) = (None, None, Some(now));
+            self.erasure_due = None;
+            self.low_urgency_due = None;
+            self.erased_at = Some(now);
             log.begin_file(between_writes)?;
             return purge(Cause::Erasure, log.last_closed_file(), true);
         }
@@ -272,7 +279,8 @@ impl Purger {
     /// Drops the next files of the purge, or ends it.
     fn drop_next(&mut self, log: &EngineLog, context: PurgeContext, between_writes: BetweenWrites<'_>) -> Result<()> {
         let Some(purge) = &mut self.purge else { return Ok(()) };
-        let (now, mut bytes) = (context.now, 0);
+        let now = context.now;
+        let mut bytes = 0;
         let step = log.closed_files().into_iter().take_while(|&(number, file_bytes)| {
             let is_first = bytes == 0;
             bytes += file_bytes;
@@ -285,7 +293,8 @@ impl Purger {
                 if purge.cause == Cause::Erasure {
                     log.record_erased(purge.last_file, between_writes)?;
                 }
-                (self.purge, self.idle_check) = (None, (now + IDLE_PERIOD, log.used_bytes()));
+                self.purge = None;
+                self.idle_check = (now + IDLE_PERIOD, log.used_bytes());
                 return Ok(());
             }
         };
@@ -297,8 +306,14 @@ impl Purger {
         let dropped = dropped.map(|unlinked| unlinked.map(|files| self.unlinked = files).is_some());
         match (&dropped, files) {
             (Ok(true), OldFiles::Appended(_)) => {}
-            (Ok(true), OldFiles::Moved) => (purge.drops_moved, self.moved_bytes) = (false, log.shared.bytes(1)),
-            (Ok(false) | Err(_), _) if is_idle => (self.purge, self.idle_check.0) = (None, now + IDLE_RETRY_PAUSE),
+            (Ok(true), OldFiles::Moved) => {
+                purge.drops_moved = false;
+                self.moved_bytes = log.shared.bytes(1);
+            }
+            (Ok(false) | Err(_), _) if is_idle => {
+                self.purge = None;
+                self.idle_check.0 = now + IDLE_RETRY_PAUSE;
+            }
             (Ok(false) | Err(_), _) => self.pause(now + RETRY_PAUSE),
         }
         dropped.map(drop)
@@ -306,7 +321,9 @@ impl Purger {
 
     fn pause(&mut self, until: Moment) {
         self.paused_until = until;
-        self.purge.iter_mut().for_each(|purge| purge.requests = None);
+        if let Some(purge) = &mut self.purge {
+            purge.requests = None;
+        }
     }
 }
 

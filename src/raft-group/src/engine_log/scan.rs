@@ -20,8 +20,9 @@ use crate::ids::{LogIndex, PeerId};
 use crate::log::{LogState, StoredLog};
 
 thread_local! {
-    /// Whether this thread probes, and the read that the engine has tried.
-    static PROBE: Cell<(bool, Option<Place>)> = const { Cell::new((false, None)) };
+    static IS_PROBING: Cell<bool> = const { Cell::new(false) };
+    /// The read that the engine has tried during the probe.
+    static PROBED: Cell<Option<Place>> = const { Cell::new(None) };
 }
 
 /// The start of a block. The entries of a peer are in this order: first those that were moved, then the others.
@@ -53,10 +54,10 @@ pub(super) enum Found {
 
 /// Fails, and records the place, if this thread probes.
 pub(super) fn admit_read(name: FileName, offset: u64) -> io::Result<()> {
-    if !PROBE.get().0 {
+    if !IS_PROBING.get() {
         return Ok(());
     }
-    PROBE.set((true, Some(Place { is_appended: name.queue == 0, file: name.number, offset })));
+    PROBED.set(Some(Place { is_appended: name.queue == 0, file: name.number, offset }));
     Err(io::ErrorKind::WouldBlock.into())
 }
 
@@ -119,9 +120,10 @@ impl EngineLog {
 
     /// Returns where an entry is, or the entry itself if that takes no read.
     pub(super) fn probe(&self, peer: PeerId, index: LogIndex) -> Found {
-        PROBE.set((true, None));
+        IS_PROBING.set(true);
         let found = self.try_fetch(peer, index);
-        let (_, place) = PROBE.replace((false, None));
+        IS_PROBING.set(false);
+        let place = PROBED.take();
         found.or(place.map(Found::At)).unwrap_or_else(|| self.fetch(peer, index))
     }
 

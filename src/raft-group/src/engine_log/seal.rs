@@ -25,7 +25,8 @@ pub(super) fn to_stored(entry: &Entry, seal: Option<&dyn Seal>) -> raft_engine::
         let sealed = seal
             .seal(data)
             .ok_or_else(|| raft_engine::Error::InvalidArgument("an entry cannot be encrypted".into()))?;
-        (stored.data, stored.context) = (sealed.into(), Bytes::from_static(SEALED));
+        stored.data = sealed.into();
+        stored.context = Bytes::from_static(SEALED);
     }
     Ok(stored)
 }

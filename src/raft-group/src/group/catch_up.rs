@@ -44,9 +44,12 @@ struct Transfer {
 impl CatchUp {
     /// Turns what the raft crate has missed into outputs. A member that has the entry `goal` has caught up; `absent` ones never will.
     pub(super) fn review(&mut self, driver: &mut Driver, goal: LogIndex, absent: &[PeerId], context: RaftContext<'_>) {
-        let (window, now) = (driver.node.store(), context.now);
-        let (start, in_memory) = (window.start().index, window.first_in_memory());
-        let (missed, behind) = (window.missed.take(), window.behind.take());
+        let window = driver.node.store();
+        let now = context.now;
+        let start = window.start().index;
+        let in_memory = window.first_in_memory();
+        let missed = window.missed.take();
+        let behind = window.behind.take();
         if let Some(first) = missed.filter(|_| !self.is_reading) {
             debug_assert!(first < in_memory, "entries in memory are not read from disk");
             self.is_reading = true;

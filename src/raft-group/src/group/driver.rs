@@ -192,7 +192,8 @@ impl Driver {
         let point = LogPoint { term: raft.term, index: raft.raft_log.last_index() + 1 };
         if let Payload::Membership(membership) = &mut payload {
             assert!(!raft.has_pending_conf(), "one membership change at a time");
-            (membership.index, raft.pending_conf_index) = (point.index, point.index);
+            membership.index = point.index;
+            raft.pending_conf_index = point.index;
         }
         // A proposal would have to be in the format of `protobuf`.
         assert!(raft.append_entry(&mut [Entry { point, payload }.to_raft()]), "uncommitted entries have no limit");
@@ -210,13 +211,16 @@ impl Driver {
         if !changes_vote && self.pending.iter().all(|write| !write.changes_vote) {
             self.outputs.extend(held.drain(..));
         }
+        // Votes and acknowledgements always wait for their write. Otherwise a peer that restarts could vote a second time in
+        // the term, or lack an entry for which the leader has counted it.
         held.extend(self.address(ready.take_persisted_messages()));
         if Bug::RespondsBeforeSync.is_on() {
             self.outputs.extend(held.drain(..));
         }
         self.store(&mut ready, changes_vote);
 
-        let (number, committed) = (ready.number(), ready.take_committed_entries());
+        let number = ready.number();
+        let committed = ready.take_committed_entries();
         let reads = ready.take_read_states();
         self.confirmed_reads.extend(reads.iter().map(|read| (translate::from_context(&read.request_ctx), read.index)));
         self.node.advance_append_async(ready);
@@ -272,10 +276,14 @@ impl Driver {
             raft.term > self.stored.term || self.stored.vote.is_none_or(|vote| [0, raft.vote].contains(&vote.0)),
             "a peer votes once in a term"
         );
-        (self.stored.term, self.stored.vote) = (raft.term, Some(PeerId(raft.vote)).filter(|vote| vote.0 != 0));
+        self.stored.term = raft.term;
+        self.stored.vote = Some(PeerId(raft.vote)).filter(|vote| vote.0 != 0);
+        // Raft does not require a stored commit index. But memberships take effect when they are committed, so a peer that
+        // restarts without it would campaign among members that have left and deleted their replicas.
         if !Bug::CommitNotStored.is_on() {
             self.stored.commit = raft.raft_log.committed;
         }
+        // With `sync_interval`, the operator accepts that entries are lost, but a lost vote could elect two leaders in a term.
         let must_sync = changes_vote || self.settings.syncs_entries;
         let number = self.write(entries, must_sync);
         self.pending.push_back(Pending { number, ready: 0, changes_vote, changes_log, held: Vec::new() });
@@ -284,7 +292,8 @@ impl Driver {
     fn write(&mut self, entries: Vec<Entry>, must_sync: bool) -> u64 {
         let window = self.node.store();
         let compacts = self.stored.start != window.start();
-        (self.stored.start, self.stored.last) = (window.start(), window.last());
+        self.stored.start = window.start();
+        self.stored.last = window.last();
         self.stored.commit = self.stored.commit.max(window.start().index);
         debug_assert!(entries.last().is_none_or(|it| it.point.index == self.stored.last), "a write ends the log");
         self.writes += 1;

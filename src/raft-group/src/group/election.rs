@@ -78,7 +78,8 @@ impl Election {
     }
 
     pub(super) fn handle_leader_heard(&mut self) {
-        (self.lease_end, self.refused) = (None, None);
+        self.lease_end = None;
+        self.refused = None;
     }
 
     /// Postpones the own campaign for a candidate that gets this replica's pre-vote. Of two candidates, the later member
@@ -117,8 +118,11 @@ impl Election {
         let term = driver.node.raft.term;
         self.has_given_way &= term == self.term && driver.leader().is_none();
         if driver.leader().is_some() {
-            (self.campaign_due, self.failed_terms, self.quiet_until) = (None, 0, Moment::default());
-            (self.is_needed, self.has_campaigned) = (false, false);
+            self.campaign_due = None;
+            self.failed_terms = 0;
+            self.quiet_until = Moment::default();
+            self.is_needed = false;
+            self.has_campaigned = false;
         } else {
             if term != self.term {
                 self.failed_terms = RETRIES_MAX.min(self.failed_terms + 1);
@@ -137,7 +141,8 @@ impl Election {
         let voters = membership.members.iter().filter(|it| it.role != Role::Learner && context.is_live(it.server));
         let rank = voters.clone().position(|member| member.peer == driver.peer());
         let Some(rank) = rank.filter(|_| membership.has_quorum(|member| context.is_live(member.server))) else {
-            (self.campaign_due, self.has_campaigned) = (None, false);
+            self.campaign_due = None;
+            self.has_campaigned = false;
             return;
         };
         let avoids_leadership = context.servers.avoids_leadership(context.servers.server());
@@ -151,7 +156,8 @@ impl Election {
             return;
         }
         if driver.is_log_written() {
-            (self.campaign_due, self.has_campaigned) = (Some(context.now + RETRY), true);
+            self.campaign_due = Some(context.now + RETRY);
+            self.has_campaigned = true;
             self.patience = elections_end(driver, context);
             // It fails only for messages of other kinds.
             let _ = driver.node.campaign();
@@ -166,7 +172,8 @@ impl Election {
         let newer = assignment.reported_membership().filter(|reported| reported.index > driver.membership.index);
         let is_outside = newer.unwrap_or(&driver.membership).member(driver.peer()).is_none() && assignment.wants(own);
         if !is_outside && driver.leader().is_some() {
-            (self.join_due, self.join_pause) = (None, Duration::ZERO);
+            self.join_due = None;
+            self.join_pause = Duration::ZERO;
             return;
         }
         let delay = if is_outside { Duration::ZERO } else { RETRY };

@@ -57,7 +57,8 @@ pub(super) struct Histories {
 impl Histories {
     pub(super) fn new(driver: &Driver) -> Self {
         let others = driver.membership.members.iter().map(|member| member.peer).filter(|peer| *peer != driver.peer());
-        let (first, start) = (driver.last(), driver.node.store().start().index);
+        let first = driver.last();
+        let start = driver.node.store().start().index;
         Self { first, unheard: others.collect(), conflicting: Vec::new(), start, lacking: Vec::new() }
     }
 
@@ -155,7 +156,8 @@ impl RaftGroup {
 /// allows both at any time. Doing it before the pre-vote would let every restart depose a leader. A planned change of leader has no
 /// pre-vote, so its successor has the next term.
 pub(super) fn skip_forgotten_terms(driver: &mut Driver, own: Incarnation) {
-    let (start_ms, found) = (own.0 / 1_000_000, driver.first_term);
+    let start_ms = own.0 / 1_000_000;
+    let found = driver.first_term;
     let term_min = if found < start_ms { start_ms } else { found + 2 + Rng::seeded(own.0).below(TERMS_SKIPPED_MAX) };
     if driver.identity().incarnation == own || driver.node.raft.term >= term_min {
         return;

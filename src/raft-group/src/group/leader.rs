@@ -80,8 +80,9 @@ pub(super) struct RaftLeader {
     confirmation: Option<(LogIndex, LogIndex)>,
     report_due: Option<Moment>,
     invitation_due: Option<Moment>,
-    /// When a new group stops waiting for servers, and whether it still does.
-    gathering: Option<(Moment, bool)>,
+    /// When a new group stops waiting for servers at the latest.
+    gathering_end: Option<Moment>,
+    was_gathering: bool,
 }
 
 impl RaftLeader {
@@ -109,12 +110,13 @@ impl RaftLeader {
             confirmation: None,
             report_due: None,
             invitation_due: None,
-            gathering: None,
+            gathering_end: None,
+            was_gathering: false,
         }
     }
 
     pub(super) fn next_deadline(&self) -> Option<Moment> {
-        let gathering = self.gathering.and_then(|(end, waits)| waits.then_some(end));
+        let gathering = self.gathering_end.filter(|_| self.was_gathering);
         [self.hand_over.map(|(_, end)| end), self.commit_due, self.report_due, self.invitation_due, gathering]
             .into_iter()
             .flatten()
@@ -125,6 +127,8 @@ impl RaftLeader {
         context.is_live(member.server) && !self.absent.contains(&member.peer)
     }
 
+    /// Whether the leader can still commit. One that is cut off may have a successor already. If it continued to deliver, two
+    /// workers would get the same message, and the acknowledgement of one of them could never be stored.
     pub(super) fn has_quorum(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
         Bug::ServesWithoutQuorum.is_on() || driver.membership.has_quorum(|member| self.is_reachable(member, context))
     }
@@ -147,7 +151,8 @@ impl RaftLeader {
 
     /// Whether the group must be ticked: it waits for a commit, a read, a transfer, or a member that lags.
     pub(super) fn is_waiting(&self, driver: &Driver, context: RaftContext<'_>) -> bool {
-        let (committed, last) = (driver.committed(), driver.last());
+        let committed = driver.committed();
+        let last = driver.last();
         committed < last
             || driver.node.raft.pending_read_count() > 0
             || self.hand_over.is_some()
@@ -175,7 +180,8 @@ impl RaftLeader {
 
     /// Whether the followers that are ahead of a voter form a quorum with the leader.
     pub(super) fn is_spare(&self, driver: &Driver, peer: PeerId, context: RaftContext<'_>) -> bool {
-        let (membership, raft) = (&driver.membership, &driver.node.raft);
+        let membership = &driver.membership;
+        let raft = &driver.node.raft;
         let rank = |member: &Member| {
             let progress = raft.prs().get(member.peer.0).filter(|it| it.state == ProgressState::Replicate)?;
             let rank = (progress.matched, member.peer == self.quickest.1, member.peer);
@@ -198,7 +204,8 @@ impl RaftLeader {
 
     pub(super) fn handle_idle(&mut self, driver: &Driver) {
         self.recent_commits = [driver.committed(); 2];
-        (self.late_goal, self.late_goal_ticks) = (driver.committed(), 0);
+        self.late_goal = driver.committed();
+        self.late_goal_ticks = 0;
     }
 
     pub(super) fn handle_appended(&mut self, peer: PeerId, index: LogIndex) {
@@ -265,13 +272,19 @@ impl RaftLeader {
         &mut self,
         driver: &mut Driver,
         assignment: &Assignment,
-        (last_copy, is_taking_over): (LastCopy, bool),
+        last_copy: LastCopy,
+        is_taking_over: bool,
         context: RaftContext<'_>,
     ) {
         debug_assert!(driver.is_leader() && self.term == driver.node.raft.term, "this state ends with its term");
         if !self.has_quorum(driver, context) {
             return driver.forget_leader();
         }
+        // A new leader has all committed entries, but knows which they are only when one of its own term is applied. Before
+        // that, its store may lack messages that its predecessor has acknowledged, and it would assign their sequences again.
+        //
+        // A new group also waits until the meta group has recorded its members. Quorum recovery takes a group without such a
+        // record for one that has acknowledged nothing, and could replace it with an empty one.
         let has_own_term = driver.node.raft.apply_to_current_term();
         if !self.is_serving
             && (has_own_term || Bug::ServesBeforeOwnTerm.is_on())
@@ -345,10 +358,10 @@ impl RaftLeader {
                 && context.is_live(server)
                 && self.joiners.iter().all(|it| it.server != server)
         };
-        let end = self.gathering.map_or(context.now + GATHERING_MAX, |(end, _)| end);
+        let end = *self.gathering_end.get_or_insert(context.now + GATHERING_MAX);
         let is_new = driver.membership.index == 0 && assignment.reported_membership().is_none();
         let waits = is_new && context.now < end && assignment.voters.iter().any(is_expected);
-        self.gathering = Some((end, waits));
+        self.was_gathering = waits;
         waits
     }
 
@@ -377,12 +390,14 @@ impl RaftLeader {
         let is_caught_up =
             |member: &Member| driver.node.raft.prs().get(member.peer.0).is_some_and(|it| it.matched >= goal);
         let is_reachable = |member: &Member| self.is_reachable(member, context);
-        let next = next_membership(membership, assignment, (&self.joiners, &self.ended), is_reachable, is_caught_up);
+        let next = next_membership(membership, assignment, &self.joiners, &self.ended, is_reachable, is_caught_up);
         debug_assert!(next.as_ref().is_none_or(|next| next.has_quorum(|_| true)), "a change leaves voters");
         debug_assert!(
             next.as_ref().is_none_or(|next| next.version >= membership.version),
             "no older assignment is followed"
         );
+        // A change that leaves one voter deletes all other copies. That voter must first lead and read all its blocks, while
+        // the others can still repair a damaged one.
         match next.as_ref().and_then(last_voter).filter(|_| last_copy != LastCopy::Trusted) {
             Some(last) if last.peer != driver.peer() => {
                 is_caught_up(&last) && self.hand_over(driver, context, |server| server == last.server).is_ok()
@@ -427,7 +442,9 @@ impl RaftLeader {
     }
 
     fn send_commit(&mut self, driver: &mut Driver, context: RaftContext<'_>) {
-        let (mut commits, mut is_news, mut is_wanted) = (0_u64, false, false);
+        let mut commits = 0_u64;
+        let mut is_news = false;
+        let mut is_wanted = false;
         for (_, progress) in self.followers(driver, context) {
             let commit = progress.matched.min(driver.committed());
             commits = commits.wrapping_add(commit);
@@ -437,7 +454,8 @@ impl RaftLeader {
         if !is_news || commits == self.commits_sent {
             self.commit_due = None;
         } else if is_wanted || context.now >= *self.commit_due.get_or_insert(context.now + COMMIT_DELAY) {
-            (self.commit_due, self.commits_sent) = (None, commits);
+            self.commit_due = None;
+            self.commits_sent = commits;
             driver.node.ping();
         }
     }

@@ -162,6 +162,9 @@ impl RaftGroup {
 
     /// Checks whether the caller may accept new messages, that is, assign sequences to them.
     ///
+    /// It may not during a transfer of the leadership. The successor would fall behind again with each new entry, and could
+    /// not win its election.
+    ///
     /// # Errors
     /// As [`Self::check_serving`], and [`Refusal::Transferring`], [`Refusal::Busy`].
     pub fn check_accepting(&self, context: RaftContext<'_>) -> Result<(), Refusal> {
@@ -198,12 +201,17 @@ impl RaftGroup {
 
     /// Returns the lowest term above `term` of which the log has an entry, or at which it starts.
     pub fn term_after(&self, term: Term) -> Option<Term> {
-        let (log, mut found) = (&self.driver.node.raft.raft_log, None);
-        let (mut low, mut high) = (log.first_index() - 1, log.last_index() + 1);
+        let log = &self.driver.node.raft.raft_log;
+        let mut found = None;
+        let mut low = log.first_index() - 1;
+        let mut high = log.last_index() + 1;
         while low < high {
             let middle = low + (high - low) / 2;
             match log.term(middle).ok().filter(|other| *other > term) {
-                Some(later) => (found, high) = (Some(later), middle),
+                Some(later) => {
+                    found = Some(later);
+                    high = middle;
+                }
                 None => low = middle + 1,
             }
         }
@@ -233,7 +241,9 @@ impl RaftGroup {
     /// Lets a leader send the commit of the entries so far without waiting for another entry: a follower needs it for a read.
     pub fn request_commit(&mut self) {
         let last = self.driver.last();
-        self.leader.iter_mut().for_each(|leader| leader.commit_wanted = last);
+        if let Some(leader) = &mut self.leader {
+            leader.commit_wanted = last;
+        }
     }
 
     /// Sets whether the previous leader still passes messages on. A leader then keeps its leadership and its members.
@@ -248,7 +258,8 @@ impl RaftGroup {
 
     /// Whether this server and a quorum have the disk space for new messages. Deletions need none.
     pub fn has_space(&self, context: RaftContext<'_>) -> bool {
-        let (servers, membership) = (context.servers, &self.driver.membership);
+        let servers = context.servers;
+        let membership = &self.driver.membership;
         let is_low = |member: &Member| servers.lacks_space(member.server);
         !membership.members.iter().any(is_low)
             || !servers.lacks_space(servers.server())
@@ -280,11 +291,16 @@ impl RaftGroup {
         if self.driver.node.raft.lead_transferee.is_some() {
             return Err(Refusal::Transferring);
         }
-        self.leader.iter_mut().for_each(|leader| leader.handle_proposed());
+        if let Some(leader) = &mut self.leader {
+            leader.handle_proposed();
+        }
         Ok(LogPoint { term, index: self.driver.append(Payload::Data(data)) })
     }
 
     /// Begins a linearizable read, which [`Output::ReadReady`] ends. It asks a quorum and relies on no lease.
+    ///
+    /// Followers elect a successor as soon as they take this server for offline, which can be before it notices anything. A
+    /// read without their confirmation could then miss a message that the successor has acknowledged.
     ///
     /// # Errors
     /// As [`Self::check_serving`], and [`Refusal::Busy`].
@@ -346,12 +362,16 @@ impl RaftGroup {
     /// Keeps up to this many bytes of entries in memory while members catch up from snapshots. It is for a group
     /// without a log on disk.
     pub fn widen_window(&mut self, bytes: u64) {
-        self.leader.iter_mut().for_each(|leader| leader.catch_up.window_bytes = bytes);
+        if let Some(leader) = &mut self.leader {
+            leader.catch_up.window_bytes = bytes;
+        }
     }
 
     /// Counts bytes of a snapshot's data that `peer` has received, or has turned out to have.
     pub fn handle_snapshot_progress(&mut self, peer: PeerId, bytes: u64) {
-        self.leader.iter_mut().for_each(|leader| leader.catch_up.handle_received(peer, bytes));
+        if let Some(leader) = &mut self.leader {
+            leader.catch_up.handle_received(peer, bytes);
+        }
     }
 
     /// Whether so much was written during the transfer to `peer` that it must restart from a newer snapshot.
@@ -384,7 +404,8 @@ impl RaftGroup {
 
     /// Describes the group.
     pub fn status(&self, context: RaftContext<'_>) -> GroupStatus {
-        let (driver, leader) = (&self.driver, self.leader.as_ref());
+        let driver = &self.driver;
+        let leader = self.leader.as_ref();
         let status = |member: &Member| MemberStatus {
             member: *member,
             is_reachable: leader.map_or(context.is_live(member.server), |leader| leader.is_reachable(member, context)),
@@ -474,7 +495,8 @@ impl RaftGroup {
         if is_shed || !self.is_plausible(&message) || !self.driver.record_sender(message.from, server) {
             return;
         }
-        let (from, is_current) = (message.from, message.term >= self.driver.node.raft.term);
+        let from = message.from;
+        let is_current = message.term >= self.driver.node.raft.term;
         if is_current && self.handle_conflict(server, &message) {
             return;
         }
@@ -545,7 +567,8 @@ impl RaftGroup {
 
     /// Whether the raft crate can step the message. It trusts its input, and panics on some that no trusted peer sends.
     fn is_plausible(&self, message: &RaftMessage) -> bool {
-        let (driver, term) = (&self.driver, message.term);
+        let driver = &self.driver;
+        let term = message.term;
         let is_sane = match &message.body {
             Body::Append { previous, entries, .. } => {
                 let mut last = *previous;
@@ -640,6 +663,8 @@ impl RaftGroup {
 
     pub(crate) fn handle_snapshot_durable(&mut self, snapshot: &RaftSnapshot, retention: Retention) {
         let driver = &mut self.driver;
+        // The log is compacted only up to the snapshot. Later entries are applied too, but the store is not synced, so after
+        // a crash the log is their only copy on this server.
         let snapshotted = if Bug::CompactsBeyondSnapshot.is_on() { driver.applied() } else { snapshot.point.index };
         if snapshot.group != driver.identity().group || snapshotted > driver.applied() {
             return;
@@ -720,7 +745,7 @@ impl RaftGroup {
         let driver = &mut self.driver;
         let (is_waiting, needed) = match &mut self.leader {
             Some(leader) => {
-                leader.review(driver, &self.assignment, (self.last_copy, self.is_taking_over), context);
+                leader.review(driver, &self.assignment, self.last_copy, self.is_taking_over, context);
                 leader.timeline.review(driver, context.now);
                 leader.needed = leader.first_needed(driver, context);
                 (leader.is_waiting(driver, context), leader.needed)
@@ -731,7 +756,8 @@ impl RaftGroup {
             }
         };
         let held_bytes = self.leader.as_ref().map_or(0, |leader| leader.catch_up.window_bytes());
-        let (applied, bytes_max) = (driver.applied(), driver.settings.window_bytes_max.max(held_bytes));
+        let applied = driver.applied();
+        let bytes_max = driver.settings.window_bytes_max.max(held_bytes);
         debug_assert!(
             [driver.node.store().start().index, applied, driver.committed(), driver.last()].is_sorted(),
             "an entry is appended, committed, applied and compacted in this order"
@@ -740,7 +766,9 @@ impl RaftGroup {
         debug_assert!(driver.node.store().first_in_memory() <= applied + 1, "entries stay in memory until applied");
         if !is_waiting {
             self.tick_due = None;
-            self.leader.iter_mut().for_each(|leader| leader.handle_idle(driver));
+            if let Some(leader) = &mut self.leader {
+                leader.handle_idle(driver);
+            }
             return;
         }
         if self.tick_due.is_none() {

@@ -13,7 +13,8 @@ use crate::membership::{MEMBERS_MAX, Member, Membership, Role};
 pub(super) fn next_membership(
     current: &Membership,
     assignment: &Assignment,
-    (joiners, ended): (&[Member], &[PeerId]),
+    joiners: &[Member],
+    ended: &[PeerId],
     is_reachable: impl Fn(&Member) -> bool,
     is_caught_up: impl Fn(&Member) -> bool,
 ) -> Option<Membership> {

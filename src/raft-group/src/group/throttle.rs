@@ -83,7 +83,8 @@ impl CatchUpThrottle {
             return;
         }
         if was_outrun {
-            (self.halvings, self.failures) = (HALVINGS_MAX.min(self.halvings + 1), 0);
+            self.halvings = HALVINGS_MAX.min(self.halvings + 1);
+            self.failures = 0;
         } else {
             self.failures = self.failures.saturating_add(1);
         }
@@ -92,13 +93,16 @@ impl CatchUpThrottle {
     /// Counts what has happened since the last call. `log_bytes` are those of all entries so far.
     pub(super) fn review(&mut self, log_bytes: u64, settings: &Settings, now: Moment) {
         let written = log_bytes.saturating_sub(std::mem::replace(&mut self.log_bytes, log_bytes));
-        let (received, was_receiving) = (std::mem::take(&mut self.news_bytes), self.has_received(STALL_MAX, now));
+        let received = std::mem::take(&mut self.news_bytes);
+        let was_receiving = self.has_received(STALL_MAX, now);
         if received > 0 {
             self.received_at = Some(now);
             self.pass_bytes.get_or_insert(log_bytes);
         }
         if !was_receiving {
-            (self.period, self.balance, self.gate) = (None, 0, Gate::Open);
+            self.period = None;
+            self.balance = 0;
+            self.gate = Gate::Open;
             return;
         }
         let end = now + settings.catch_up_period;

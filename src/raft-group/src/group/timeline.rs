@@ -53,9 +53,11 @@ struct Sample {
 impl Timeline {
     /// Notes what was appended and committed since the last call.
     pub(super) fn review(&mut self, driver: &Driver, now: Moment) {
-        let (last, committed) = (driver.last(), driver.committed());
+        let last = driver.last();
+        let committed = driver.committed();
         if let Some((_, appended)) = self.timed.take_if(|(index, _)| *index <= committed) {
-            let (took, Commits { count, latency }) = (now.since(appended), self.commits);
+            let took = now.since(appended);
+            let Commits { count, latency } = self.commits;
             driver.settings.commit_latency.record(now, took);
             self.commits =
                 Commits { count: count + 1, latency: if count == 0 { took } else { (latency * 3 + took) / 4 } };
@@ -82,7 +84,8 @@ impl Timeline {
 
     /// Returns the lag of a member that has the entries up to `matched`.
     pub(super) fn lag(&self, driver: &Driver, matched: LogIndex, now: Moment) -> Lag {
-        let (window, committed) = (driver.node.store(), driver.committed());
+        let window = driver.node.store();
+        let committed = driver.committed();
         let Some(sample) = self.samples.get(self.position(matched)).filter(|_| matched < committed) else {
             return Lag::default();
         };

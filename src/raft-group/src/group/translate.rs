@@ -83,7 +83,8 @@ pub(super) fn to_snapshot(ours: &RaftSnapshot) -> eraftpb::Snapshot {
     ours.encode(&mut data);
     let mut snapshot = eraftpb::Snapshot { data: data.into(), ..Default::default() };
     let metadata = snapshot.mut_metadata();
-    (metadata.index, metadata.term) = (ours.point.index, ours.point.term);
+    metadata.index = ours.point.index;
+    metadata.term = ours.point.term;
     metadata.set_conf_state(to_conf_state(&ours.membership));
     snapshot
 }
@@ -108,36 +109,50 @@ pub(super) fn to_raft(message: RaftMessage) -> eraftpb::Message {
     let mut out = eraftpb::Message { from: message.from.0, to: message.to.0, term: message.term, ..Default::default() };
     out.msg_type = match message.body {
         Body::Append { previous, commit, entries } => {
-            (out.log_term, out.index, out.commit) = (previous.term, previous.index, commit);
+            out.log_term = previous.term;
+            out.index = previous.index;
+            out.commit = commit;
             out.entries = entries.iter().map(Entry::to_raft).collect();
             MessageType::MsgAppend
         }
         Body::Appended { index, commit } => {
-            (out.index, out.commit) = (index, commit);
+            out.index = index;
+            out.commit = commit;
             MessageType::MsgAppendResponse
         }
         Body::Rejected { index, hint, commit, needs_snapshot } => {
-            (out.reject, out.index, out.commit, out.request_snapshot) = (true, index, commit, needs_snapshot.into());
-            (out.log_term, out.reject_hint) = (hint.term, hint.index);
+            out.reject = true;
+            out.index = index;
+            out.commit = commit;
+            out.request_snapshot = needs_snapshot.into();
+            out.log_term = hint.term;
+            out.reject_hint = hint.index;
             MessageType::MsgAppendResponse
         }
         Body::Heartbeat { commit, read } => {
-            (out.commit, out.context) = (commit, to_context(read));
+            out.commit = commit;
+            out.context = to_context(read);
             MessageType::MsgHeartbeat
         }
         Body::HeartbeatResponse { commit, read } => {
-            (out.commit, out.context) = (commit, to_context(read));
+            out.commit = commit;
+            out.context = to_context(read);
             MessageType::MsgHeartbeatResponse
         }
         Body::VoteRequest { is_pre_vote, is_transfer, last, commit } => {
-            (out.log_term, out.index, out.commit_term, out.commit) = (last.term, last.index, commit.term, commit.index);
+            out.log_term = last.term;
+            out.index = last.index;
+            out.commit_term = commit.term;
+            out.commit = commit.index;
             if is_transfer {
                 out.context = Bytes::from_static(raft::CAMPAIGN_TRANSFER);
             }
             if is_pre_vote { MessageType::MsgRequestPreVote } else { MessageType::MsgRequestVote }
         }
         Body::Vote { is_pre_vote, is_granted, commit } => {
-            (out.reject, out.commit_term, out.commit) = (!is_granted, commit.term, commit.index);
+            out.reject = !is_granted;
+            out.commit_term = commit.term;
+            out.commit = commit.index;
             if is_pre_vote { MessageType::MsgRequestPreVoteResponse } else { MessageType::MsgRequestVoteResponse }
         }
         Body::Install(ours) => {
@@ -151,7 +166,8 @@ pub(super) fn to_raft(message: RaftMessage) -> eraftpb::Message {
 
 /// Returns `None` for the kinds that never leave a server.
 pub(super) fn from_raft(group: GroupId, mut message: eraftpb::Message) -> Option<RaftMessage> {
-    let (index, commit) = (message.index, message.commit);
+    let index = message.index;
+    let commit = message.commit;
     let point = LogPoint { term: message.log_term, index };
     let committed = LogPoint { term: message.commit_term, index: commit };
     let body = match message.msg_type {

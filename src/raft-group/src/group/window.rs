@@ -110,7 +110,8 @@ impl Window {
         while self.last >= first {
             let (entry, before) = self.recent.pop_back().expect("the assertion above holds");
             self.budget.release(entry.cost_bytes());
-            (self.total_bytes, self.last) = (before, self.last - 1);
+            self.total_bytes = before;
+            self.last -= 1;
         }
         debug_assert!(self.last + 1 == first, "new entries follow the last one that stays");
         self.terms.retain(|run| run.index < first);
@@ -167,7 +168,8 @@ impl Window {
         self.evict(self.last, LogIndex::MAX, 0);
         self.samples.clear();
         self.terms.clear();
-        (self.start, self.last) = (start, start.index);
+        self.start = start;
+        self.last = start.index;
     }
 }
 
@@ -178,7 +180,8 @@ impl Drop for Window {
 }
 
 fn limited<'a>(entries: impl Iterator<Item = &'a Entry>, end: LogIndex, bytes_max: u64) -> Vec<eraftpb::Entry> {
-    let (mut taken, mut bytes) = (Vec::new(), 0);
+    let mut taken = Vec::new();
+    let mut bytes = 0;
     for entry in entries.take_while(|entry| entry.point.index < end) {
         bytes += entry.cost_bytes();
         if bytes > bytes_max && !taken.is_empty() {

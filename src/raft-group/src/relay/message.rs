@@ -80,7 +80,9 @@ impl RelayMessage {
                 put(&mut fields, &[3, servers.len().min(MEMBERS_MAX) as u64]);
                 for Reachable { server, attachment, path, name, nats_id, cluster } in servers.iter().take(MEMBERS_MAX) {
                     put(&mut fields, &[server.0, *path, attachment.is_some().into()]);
-                    attachment.iter().for_each(|(incarnation, number)| put(&mut fields, &[incarnation.0, *number]));
+                    if let Some((incarnation, number)) = attachment {
+                        put(&mut fields, &[incarnation.0, *number]);
+                    }
                     [name, nats_id, cluster].into_iter().for_each(|text| put_text(&mut fields, text));
                 }
             }
@@ -103,7 +105,8 @@ impl RelayMessage {
     /// The bytes are malformed; the caller closes the connection.
     pub fn decode(bytes: &Bytes) -> Result<Self, WireError> {
         let mut whole = Reader::new(bytes);
-        let (head, content) = (whole.bytes()?, whole.into_rest());
+        let head = whole.bytes()?;
+        let content = whole.into_rest();
         let message = decode_all(checked(&head)?, |reader| {
             Ok(match reader.number()? {
                 1 => Self::Attach {
@@ -115,7 +118,8 @@ impl RelayMessage {
                 3 => Self::Servers(reader.list(MEMBERS_MAX, read_reachable)?),
                 4 => Self::RepeatLeaderships,
                 5 => {
-                    let (from, to) = (ServerId(reader.number()?), ServerId(reader.number()?));
+                    let from = ServerId(reader.number()?);
+                    let to = ServerId(reader.number()?);
                     Self::Frame { from, to, content: content.clone() }
                 }
                 _ => return Err(WireError::UnknownKind("relayed message")),

@@ -114,7 +114,8 @@ impl RelayTable {
     /// # Errors
     /// Why it cannot, with the remedy.
     pub fn add_leafnode(&mut self, carrier: CarrierId, leafnode: Reachable, has_hub: bool) -> Result<(), String> {
-        let (own, id) = (&self.own.name, leafnode.server);
+        let own = &self.own.name;
+        let id = leafnode.server;
         if has_hub || !self.hubs.is_empty() {
             return Err(format!("server {own} extends the JetStream of a hub itself; connect to that hub"));
         }
@@ -155,7 +156,9 @@ impl RelayTable {
 
     /// Returns the request that a leafnode sends periodically, until its hub relays for it.
     pub fn attach_request(&self) -> Option<(CarrierId, RelayMessage)> {
-        let (server, incarnation, number) = (self.own.server, self.incarnation, self.attachments);
+        let server = self.own.server;
+        let incarnation = self.incarnation;
+        let number = self.attachments;
         let hub = self.hubs.first().filter(|_| self.listed.is_none())?;
         Some((*hub, RelayMessage::Attach { server, incarnation, number }))
     }

@@ -59,7 +59,7 @@ fn step_down(call: &mut Call<'_>, cluster: &Cluster, owner: &StreamOwner) -> Res
     let metadata = cluster.metadata();
     let record = metadata.find(owner.account().name(), owner.name()).ok_or_else(not_found)?;
     let placement = || call.decode_optional().map(|StepDownRequest { placement }| placement);
-    let Some(successors) = successors((cluster, &metadata), record, placement)? else { return Ok(()) };
+    let Some(successors) = successors(cluster, &metadata, record, placement)? else { return Ok(()) };
     let begun = owner.command(call.batch, |runner, shell| runner.step_down(&successors, shell));
     begun.unwrap_or(Err(Refusal::NoSuccessor)).map(drop).map_err(|refusal| call.envelope.state.step_down_error(refusal))
 }

@@ -36,7 +36,7 @@ pub(super) fn remember(
         return;
     };
     let (stream, now) = (visible(&cluster.metadata(), account.name(), stream).map(|it| it.id), context.clock.mono());
-    let pull = stream.and_then(|stream| Pull::read((message.reply, message.payload), stream, holder, now));
+    let pull = stream.and_then(|stream| Pull::read(message.reply, message.payload, stream, holder, now));
     let (Some(pull), Some(from)) = (pull, message.from) else { return };
     let subject_hash = BuildHasherDefault::<DefaultHasher>::default().hash_one(message.subject);
     let puller = Puller { connection: from.id.0, is_peer: from.kind.peer_index().is_some(), subject_hash };

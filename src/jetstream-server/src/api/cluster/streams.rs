@@ -47,7 +47,7 @@ impl Call<'_> {
     /// The same for a request that continues on a server of its stream, see [`jetstream_node::Submission`].
     pub(in crate::api) fn submit_in_stages<T: ResponseBody>(&mut self, cluster: &Cluster, mut request: Request) {
         let (deferred, mut state) = (self.defer(), self.envelope.state);
-        let submission = state.submit(&mut request, (cluster, &cluster.metadata()), self.batch.now.wall);
+        let submission = state.submit(&mut request, cluster, &cluster.metadata(), self.batch.now.wall);
         let done = move |response: Result<Done, ApiError>, batch: &mut Batch| match response {
             Ok(done) => deferred.pass_on(batch, submission.next(&done)),
             Err(error) if state.is_repeated_after(&error) => deferred.hold(state),
