@@ -327,6 +327,7 @@ impl World {
     pub(crate) fn take_image(&mut self, slot: usize) {
         let Files { log, disk } = &self.servers[slot].files;
         self.servers[slot].image = Some(Files { log: log.clone(), disk: disk.after_crash(CrashOutcome::Kept) });
+        self.servers[slot].image_run = self.servers[slot].run;
     }
 
     fn destroy(&mut self, slot: usize) -> &'static str {
@@ -336,6 +337,7 @@ impl World {
         if kind >= 7 && self.slots().all(|other| other == slot || !self.servers[other].is_disk_bad) {
             return self.damage_file(slot);
         }
+        let has_restarted = self.servers[slot].run != self.servers[slot].image_run;
         self.kill(slot);
         match (kind, self.servers[slot].image.take(), log) {
             (0 | 1, Some(image), _) if is_remembered => {
@@ -344,6 +346,12 @@ impl World {
                 self.oracle.revisions.remove(&id);
                 self.servers[slot].files = image;
                 self.distrust(slot, |_| true, true);
+                // With a clock that is behind, it then gets a lower incarnation than the other servers know.
+                if has_restarted && !self.profile.is_short {
+                    self.count("images with a clock that is behind");
+                    self.servers[slot].clock_error = -3_600_000_000_000;
+                    self.servers[slot].has_clock_jumped = true;
+                }
                 // Only the memory of a peer reveals an old image, so nothing else happens until they have talked.
                 self.chaos.start = self.now + 200 * MS;
                 self.servers.iter().for_each(|server| server.files.disk.crash_at(u64::MAX));

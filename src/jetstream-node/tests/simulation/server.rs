@@ -74,8 +74,9 @@ pub(crate) struct Server {
     /// The highest level that its build supports.
     pub(crate) level: Level,
     pub(crate) files: Files,
-    /// An older copy of the files.
+    /// An older copy of the files, and the run in which it was made.
     pub(crate) image: Option<Files>,
+    pub(crate) image_run: u64,
     /// Until the cluster adopts it.
     pub(crate) brought: Option<Brought>,
     pub(crate) is_disk_slow: bool,
@@ -248,6 +249,7 @@ impl Server {
             level: Level::SUPPORTED,
             files: Files::empty(),
             image: None,
+            image_run: 0,
             brought: None,
             is_disk_slow: false,
             hang: None,
