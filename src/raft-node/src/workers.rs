@@ -1,7 +1,7 @@
 //! Two threads for what would delay a network thread or the server heartbeats: events for many groups, and the
 //! maintenance of the log.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -39,7 +39,7 @@ pub(crate) struct Workers {
 struct ServerEvent {
     /// The owners that have received events. The inputs are in their inboxes already, in order with all others.
     batch: Batch,
-    /// Evidence that the logs are an old image. It is recorded before groups may start.
+    /// Evidence that the logs are an old image.
     contradiction: Option<ServerHeartbeat>,
     is_ready: bool,
     have_servers_changed: bool,
@@ -125,7 +125,7 @@ impl Node {
     }
 
     /// The same for the owners of some streams.
-    pub(crate) fn notify_some(&self, streams: BTreeSet<StreamId>, input: impl Fn() -> HostInput) {
+    pub(crate) fn notify_some(&self, streams: impl IntoIterator<Item = StreamId>, input: impl Fn() -> HostInput) {
         let owners: Vec<_> = streams.into_iter().filter_map(|stream| self.owners.get(stream)).collect();
         self.notify_aside(&owners, input);
     }
@@ -147,15 +147,15 @@ impl Node {
         });
         if let Some(heartbeat) = events.contradiction.take() {
             drop(events);
-            self.distrust_logs(&heartbeat);
+            self.record_loss(&heartbeat);
             return true;
         }
         // One stream that waits for the disk must not delay the elections of all others.
         let _diskless = disk::Diskless::begin();
         let mut touched = Touched::default();
         events.batch.move_touched(&mut touched);
-        let (is_ready, have_changed) =
-            (std::mem::take(&mut events.is_ready), std::mem::take(&mut events.have_servers_changed));
+        let is_ready = std::mem::take(&mut events.is_ready);
+        let have_changed = std::mem::take(&mut events.have_servers_changed);
         if events.has_stopped {
             drop(events);
             return false;
@@ -182,7 +182,9 @@ impl Node {
         if maintenance.reads.is_empty() && !maintenance.has_stopped {
             self.workers.has_reads.wait_for(&mut maintenance, wait);
         }
-        let (now, has_stopped, read) = (self.clock.mono(), maintenance.has_stopped, maintenance.reads.pop_front());
+        let now = self.clock.mono();
+        let has_stopped = maintenance.has_stopped;
+        let read = maintenance.reads.pop_front();
         let is_due = now >= maintenance.due;
         if is_due {
             maintenance.due = now + MAINTENANCE_INTERVAL;
@@ -207,7 +209,8 @@ impl Node {
     }
 
     fn maintain_log(&self, space: DiskSpace, now: Moment, is_last: bool, batch: &mut Batch) -> raft_group::Result<()> {
-        let (writer, writes) = (&self.logs.disk, self.logs.disk.status().writes);
+        let writer = &self.logs.disk;
+        let writes = self.logs.disk.status().writes;
         let mut maintenance = self.workers.maintenance.lock();
         let (synced_at, synced_writes) = maintenance.lazy_sync;
         let syncs =
@@ -262,7 +265,8 @@ impl Node {
         is_last: bool,
         batch: &mut Batch,
     ) -> raft_group::Result<()> {
-        let (writer, log) = (&self.logs.disk, self.logs.disk.log());
+        let writer = &self.logs.disk;
+        let log = self.logs.disk.log();
         let stream_of = |peer| log.state(peer).map(|state| state.identity.stream);
         let mut between_writes = |operation: &mut dyn FnMut()| {
             batch.begin(self.clock.now());
@@ -276,7 +280,7 @@ impl Node {
         match outcome {
             Ok(wanted) => {
                 for (peer, retention) in wanted {
-                    self.notify_some(stream_of(peer).into_iter().collect(), || match retention {
+                    self.notify_some(stream_of(peer), || match retention {
                         Retention::Nothing => HostInput::SnapshotWanted,
                         Retention::ForMembers => HostInput::SnapshotSuggested,
                     });
@@ -287,7 +291,7 @@ impl Node {
                 let error = || Error::Unreadable { peer, index };
                 tracing::error!("JetStream: {}; its replica will be restored from other servers", error());
                 let read = LogRead { peer, first: index, last: index, bytes_max: 0 };
-                self.notify_some(stream_of(peer).into_iter().collect(), || HostInput::Read(read, Err(error())));
+                self.notify_some(stream_of(peer), || HostInput::Read(read, Err(error())));
             }
             Err(error) => return Err(error),
         }

@@ -39,6 +39,9 @@ pub enum RelayEffect {
     Close(ServerId),
     /// Begin a link to a server, and greet it.
     Open(CarrierId, Reachable),
+    /// The server with this `server_id` is out of reach. A leafnode waits before it connects again, so no attempt is needed to
+    /// know that.
+    Lost(String),
 }
 
 /// The carriers of one server, which is a leafnode or a part of a hub.
@@ -111,7 +114,8 @@ impl RelayTable {
     /// # Errors
     /// Why it cannot, with the remedy.
     pub fn add_leafnode(&mut self, carrier: CarrierId, leafnode: Reachable, has_hub: bool) -> Result<(), String> {
-        let (own, id) = (&self.own.name, leafnode.server);
+        let own = &self.own.name;
+        let id = leafnode.server;
         if has_hub || !self.hubs.is_empty() {
             return Err(format!("server {own} extends the JetStream of a hub itself; connect to that hub"));
         }
@@ -152,7 +156,9 @@ impl RelayTable {
 
     /// Returns the request that a leafnode sends periodically, until its hub relays for it.
     pub fn attach_request(&self) -> Option<(CarrierId, RelayMessage)> {
-        let (server, incarnation, number) = (self.own.server, self.incarnation, self.attachments);
+        let server = self.own.server;
+        let incarnation = self.incarnation;
+        let number = self.attachments;
         let hub = self.hubs.first().filter(|_| self.listed.is_none())?;
         Some((*hub, RelayMessage::Attach { server, incarnation, number }))
     }
@@ -165,6 +171,13 @@ impl RelayTable {
     /// Whether frames of `from` are expected on a carrier.
     pub fn leads_to(&self, carrier: CarrierId, from: ServerId) -> bool {
         self.links.get(&from).is_some_and(|(known, _)| *known == carrier)
+    }
+
+    /// Whether the failure of a link of this kind closes its carrier, which is how the link begins again.
+    ///
+    /// The carrier of another server's leafnode belongs to other servers too, so that leafnode must not be able to close it.
+    pub fn fails_with_link(&self, carrier: CarrierId, kind: LinkKind) -> bool {
+        kind != LinkKind::Leafnode || self.leafnodes.contains_key(&carrier)
     }
 
     /// Returns the carrier for a frame that has arrived on `from` and is for another server. Only frames from and to the
@@ -195,7 +208,10 @@ impl RelayTable {
         effects.extend(ended.map(|(server, _)| RelayEffect::Close(*server)));
         let begun = links.iter().filter(|(server, link)| self.links.get(server) != Some(link));
         effects.extend(begun.map(|(_, (carrier, server))| RelayEffect::Open(*carrier, server.clone())));
-        (self.sent, self.links) = (sent, links);
+        let lost = self.links.iter().filter(|(server, _)| !links.contains_key(server));
+        effects.extend(lost.map(|(_, (_, server))| RelayEffect::Lost(server.nats_id.clone())));
+        self.sent = sent;
+        self.links = links;
         effects
     }
 
