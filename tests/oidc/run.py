@@ -54,8 +54,9 @@ def issuer_keys(server):
 
 
 def tool(server, *arguments):
+    """Returns the output of a command in one line."""
     command = [program("NATS_RS_BIN"), *arguments, "--server", f"{HOST}:{server.nats_port}", "--timeout", "60s"]
-    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout
+    return " ".join(subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout.split())
 
 
 def doctor(server):

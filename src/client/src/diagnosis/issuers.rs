@@ -11,7 +11,7 @@ pub(super) fn find(now: &Observation, found: &mut Vec<Finding>) {
                 None => (Severity::Critical, "no keys".to_owned(), "all tokens of this issuer are refused"),
                 Some(loaded) => (
                     Severity::Warning,
-                    format!("old keys ({})", span(varz.process.now.since(loaded))),
+                    format!("old keys (loaded {} ago)", span(varz.process.now.since(loaded))),
                     "tokens with newer keys are refused, and those with withdrawn keys are accepted",
                 ),
             };

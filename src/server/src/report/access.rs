@@ -36,6 +36,16 @@ pub(super) fn access(options: &Options) -> BTreeMap<String, String> {
         ("auth_callout", auth.callout.as_ref().map(|it| format!("issuer {} in account {}", it.issuer, it.account))),
     ];
     access.extend(logins.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?))));
+    for issuer in &auth.oidc {
+        access
+            .insert(format!("OIDC issuer {}", issuer.issuer), format!("audience {}", sorted(issuer.audiences.clone())));
+        for (number, rule) in (1..).zip(&issuer.rules) {
+            let claims = rule.claims.iter().map(|(name, values)| format!("{name} {}", sorted(values.clone())));
+            let mut parts = vec![format!("claims {}", sorted(claims)), format!("account {}", rule.account)];
+            parts.extend(rule.permissions.iter().flat_map(permissions));
+            access.insert(format!("rule {number} of the OIDC issuer {}", issuer.issuer), parts.join("; "));
+        }
+    }
     for account in accounts.values() {
         access.extend(shared(account));
     }
@@ -91,5 +101,12 @@ mod tests {
         assert_eq!(one["user u"], "account A; publish allow [a, b]");
         assert_eq!(one, access("user: u, password: two, permissions: { publish: { allow: [b, a] } }"));
         assert_ne!(one, access("user: u, password: one, permissions: { publish: [a] }"));
+    }
+
+    #[test]
+    fn the_rules_of_oidc_issuers_count() {
+        let issuer = "issuer: \"https://i\", audience: a, rules: [{ claims { team: [b, a] } }]";
+        let access = super::access(&loaded(&format!("authorization {{ oidc: [{{ {issuer} }}] }}")).options);
+        assert_eq!(access["rule 1 of the OIDC issuer https://i"], "claims [team [a, b]]; account $G");
     }
 }
