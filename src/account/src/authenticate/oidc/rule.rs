@@ -44,9 +44,9 @@ impl OidcRule {
         expand_pattern(entry, |call| claim_of(call).map(|_| vec!["x"]))?.pop()
     }
 
-    /// The permissions with a valid value for each template.
+    /// The permissions with `CLAIM` for each template, for `config check`.
     pub fn example_permissions(&self) -> Option<PermissionsConfig> {
-        fill(self.permissions.as_ref()?, |_| Some(vec!["x"]))
+        fill(self.permissions.as_ref()?, |_| Some(vec!["CLAIM"]))
     }
 }
 
