@@ -216,7 +216,7 @@ fn check_page(path: &str, generated: &str) {
 #[test]
 fn the_symptoms_reference_is_current() {
     let cell = |threshold: Option<Threshold>| {
-        let Some(Threshold { count, seconds, peak, age_max }) = threshold else { return String::new() };
+        let Some(Threshold { count, seconds, peak, age_max, .. }) = threshold else { return String::new() };
         let seconds = if seconds > 0 { format!(" in {seconds} s") } else { String::new() };
         let peak = if peak > 0 { format!(", {peak}/s") } else { String::new() };
         format!("{count}{seconds}{peak}; {} s", age_max.as_secs())

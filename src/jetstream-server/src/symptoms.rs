@@ -36,7 +36,9 @@ pub(crate) fn record_of_stream(
 
 /// Returns an error with the advice of its row in the catalogue.
 pub(crate) fn explained(error: &ApiError) -> String {
-    match error.error_code().and_then(ErrorCode::help) {
+    // The advice for this code is about faults, and not about the limits that have the same code.
+    let fits = !error.is(ErrorCode::StreamStoreFailed) || error.leaves_outcome_open();
+    match error.error_code().and_then(ErrorCode::help).filter(|_| fits) {
         Some(help) => format!("{error}. {help}"),
         None => error.to_string(),
     }

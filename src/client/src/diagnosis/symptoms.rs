@@ -8,13 +8,18 @@ use std::time::Duration;
 
 use monitor_api::{
     ConnectionInfo, ConnectionState, Connz, ConnzOptions, NextReport, RecentCount, SortKey, Symptom, SymptomCount,
-    SymptomHistory, SymptomReport, Varz,
+    SymptomHistory, SymptomReport, Threshold, Varz,
 };
 use protocol::ClosedReason;
 
 use super::{Finding, Observation, Rule, ServerReports, Severity};
 use crate::quantity::{counted, listed, one_line, span};
 use crate::shell::Command;
+
+/// The time after the start of a server in which its streams and clients come back.
+const RECOVERY: Duration = Duration::from_secs(10);
+/// Servers that have started within this time of each other were started together.
+const COMMON_START: Duration = Duration::from_secs(3);
 
 /// One reason in one account, on all servers.
 #[derive(Default)]
@@ -70,13 +75,25 @@ impl<'a> Joined<'a> {
     }
 }
 
+/// Returns the time since a server has last started while others were running.
+fn since_restart(now: &Observation) -> Option<Duration> {
+    let reports = now.servers.iter().filter_map(|server| server.varz.as_ref());
+    let uptimes = reports.map(|varz| varz.process.now.since(varz.process.start));
+    let (shortest, longest) = (uptimes.clone().min()?, uptimes.max()?);
+    (longest - shortest > COMMON_START).then_some(shortest)
+}
+
 /// Returns one finding for all accounts that reach a threshold.
 fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Joined<'_>>) -> Option<Finding> {
     let levels = [(Severity::Warning, report.warning), (Severity::Notice, report.notice)];
-    let mut affected = Vec::new();
+    let (mut affected, since_restart) = (Vec::new(), since_restart(now));
     for (account, joined) in accounts {
         let Some(latest) = joined.latest else { continue };
-        let reached = levels.iter().find(|(_, level)| level.is_some_and(|it| it.is_reached(joined.recent, latest.age)));
+        let is_of_restart = since_restart.is_some_and(|since| latest.age.saturating_add(RECOVERY) >= since);
+        let is_reached = |level: Threshold| {
+            level.is_reached(joined.recent, latest.age) && !(level.follows_restarts && is_of_restart)
+        };
+        let reached = levels.iter().find(|(_, level)| level.is_some_and(is_reached));
         if let Some((severity, _)) = reached {
             affected.push((*severity, *account, joined, latest));
         }
@@ -180,8 +197,11 @@ fn symptom_of(varz: &Varz, connection: &ConnectionInfo) -> Option<Symptom> {
     let lifetime = identity.stop?.since(identity.start);
     let symptom = Symptom::of_closed(reason, lifetime, has_logged_in, activity.in_msgs)?;
     let limit = u64::try_from(varz.limits.max_connections).unwrap_or(0);
+    let clients = &varz.traffic.connections;
+    // nats-server also gives this reason for its TLS rate limit, and earlier releases of nats-rs while they are drained.
+    let may_be_drained = !varz.implementation.implementation.is_empty() && clients.connections < limit / 2;
     let is_doubtful = (symptom == Symptom::LoginFailed && !has_introduced)
-        || (symptom == Symptom::MaxConnections && varz.traffic.connections.connections < limit / 2)
+        || (symptom == Symptom::MaxConnections && (clients.total_connections < limit || may_be_drained))
         || symptom == Symptom::TlsFailed;
     (!is_doubtful).then_some(symptom)
 }
@@ -278,6 +298,16 @@ mod tests {
         assert_eq!(judged(Symptom::NoResponders, counted("A", 5000, 2, 0)), 0);
         assert_eq!(judged(Symptom::NoResponders, counted("A", 5000, 50, 20)), 0);
         assert_eq!(judged(Symptom::NoResponders, counted("A", 5000, 50, 0)), 1);
+    }
+
+    #[test]
+    fn what_has_ended_with_a_restart_is_no_finding() {
+        for (started, count) in [(5, 0), (60, 1)] {
+            let mut restarted = server("b", Some(Vec::new()));
+            restarted.varz.as_mut().unwrap().process.start = ago(started);
+            let other = server("a", Some(vec![Symptom::NoResponders.report(vec![counted("A", 500, 50, 2)])]));
+            assert_eq!(findings(vec![other, restarted]).len(), count);
+        }
     }
 
     #[test]

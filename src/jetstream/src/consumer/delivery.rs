@@ -226,7 +226,12 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) {
         match &mut self.keys {
-            _ if count > 1 => self.redelivery.pop(),
+            _ if count > 1 => {
+                self.redelivery.pop();
+                context
+                    .environment
+                    .record(crate::Occurrence::Redelivered { consumer: &self.config.name, seq: message.seq });
+            }
             Some(keys) => keys.record_delivered(message.seq),
             None => self.cursor.record_delivered(message.seq),
         }

@@ -183,6 +183,7 @@ impl Consumer {
                     self.note(given_up);
                 }
             }
+            context.environment.record(crate::Occurrence::Exhausted { consumer: &self.config.name, seq });
             let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
             let domain = advisory_domain(upstream);
             self.advise(Event::MaxDeliver { stream, consumer, stream_seq: seq, deliveries, domain }, context);

@@ -12,27 +12,27 @@ const NEVER: Option<Threshold> = None;
 
 /// So many, the last of them within five minutes.
 const fn times(count: u64) -> Option<Threshold> {
-    Some(Threshold { count, seconds: 0, peak: 0, age_max: Duration::from_mins(5) })
+    Some(Threshold { count, seconds: 0, peak: 0, age_max: Duration::from_mins(5), follows_restarts: false })
 }
 
 /// For what several servers count of one event: one of them has seen it in so many seconds.
 const fn occasions(seconds: u64) -> Option<Threshold> {
-    Some(Threshold { count: seconds, seconds, peak: 0, age_max: Duration::from_mins(5) })
+    Some(Threshold { count: seconds, seconds, peak: 0, age_max: Duration::from_mins(5), follows_restarts: false })
 }
 
 /// For what a restart or an election also causes for a moment: it has occurred in so many seconds, and has not stopped.
 const fn lasting(count: u64, seconds: u64) -> Option<Threshold> {
-    Some(Threshold { count, seconds, peak: 0, age_max: Duration::from_secs(10) })
+    Some(Threshold { count, seconds, peak: 0, age_max: Duration::from_secs(10), follows_restarts: true })
 }
 
 /// For what a peer repeats after a delay of up to 30 s.
 const fn retried(count: u64, seconds: u64) -> Option<Threshold> {
-    Some(Threshold { count, seconds, peak: 0, age_max: Duration::from_mins(1) })
+    Some(Threshold { count, seconds, peak: 0, age_max: Duration::from_mins(1), follows_restarts: false })
 }
 
 /// For what is normal at a low rate: `peak` of them were in one second.
 const fn burst(count: u64, peak: u64) -> Option<Threshold> {
-    Some(Threshold { count, seconds: 0, peak, age_max: Duration::from_mins(1) })
+    Some(Threshold { count, seconds: 0, peak, age_max: Duration::from_mins(1), follows_restarts: false })
 }
 
 macro_rules! catalogue {
@@ -79,7 +79,7 @@ catalogue! {
         "This is a bug. Report it with the lines of the log that begin with \"Internal fault\".";
     ReloadRejected = "reload_rejected", NEVER, times(1), Log,
         "a reload was rejected, so the previous configuration stays in force",
-        "Correct the file and reload, or restart the server if the setting needs that. 'nats-rs server config check' tests a file.";
+        "Correct the file and reload, or restart the server if the setting needs that. 'nats-rs config check' tests a file.";
     TlsFilesRejected = "tls_files_rejected", NEVER, times(1), Log,
         "changed TLS files cannot be used, so the previous ones stay in force",
         "Check that the files are complete and readable, and that the key belongs to the certificate.";

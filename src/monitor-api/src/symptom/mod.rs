@@ -106,6 +106,8 @@ pub struct Threshold {
     /// The finding ends this long after the last occurrence.
     #[serde(with = "nanos")]
     pub age_max: Duration,
+    /// A restart causes it too, so it is no finding if it has ended with one.
+    pub follows_restarts: bool,
 }
 
 impl Threshold {

@@ -10,7 +10,7 @@ use super::Symptom;
 /// A connection that ends sooner after its start is short.
 const SHORT_CONNECTION: Duration = Duration::from_secs(5);
 /// Two MQTT clients with one ID replace each other at the pace of their reconnects.
-const SHORT_MQTT_SESSION: Duration = Duration::from_secs(30);
+const SHORT_MQTT_SESSION: Duration = Duration::from_secs(10);
 
 const CONFLICTS: [ErrorCode; 6] = [
     ErrorCode::StreamWrongLastSequence,

@@ -66,8 +66,7 @@ impl ClientSession {
     }
 
     pub(super) fn record_mapping_dropped(&self, batch: &Batch) {
-        self.connection
-            .record(Symptom::MappingDropped, batch.now.mono, || "a message that it has published".to_owned());
+        self.connection.record(Symptom::MappingDropped, batch.now.mono, || "one of its messages".to_owned());
     }
 
     pub(super) fn record_no_responders(&self, batch: &Batch, subject: &[u8]) {
