@@ -130,7 +130,7 @@ impl World {
     ) -> T {
         let server = &mut self.servers[slot];
         let (now, changes) = (server.clock(self.now), server.files.disk.changes());
-        let Process { owners, settings, liveness, log_trust, found_logs, metadata, .. } =
+        let Process { owners, settings, node, log_trust, found_logs, metadata, .. } =
             server.process.as_mut().expect("the server runs");
         let owner = &mut owners[id.0];
         let mut shell = Shell {
@@ -140,7 +140,7 @@ impl World {
             is_sharing_known: self.now > owner.shared.changed_at + WAY_MAX,
             settings,
             metadata,
-            liveness,
+            liveness: node.core.liveness(),
             log_trust,
             log: &server.files.log,
             found_logs,
@@ -179,7 +179,10 @@ impl World {
     fn perform_effect(&mut self, slot: usize, id: OwnerId, effect: Effect) -> Option<Event> {
         let stream = self.owner(slot, id).record.id;
         let is_frequent = matches!(effect, Effect::Raft(_) | Effect::Publish | Effect::WakeAt(_) | Effect::Withdraw(_));
-        if self.is_verbose && !is_frequent && !matches!(effect, Effect::Show(it) if it == self.owner(slot, id).shown) {
+        if self.is_verbose
+            && !is_frequent
+            && !matches!(effect, Effect::Availability(it) if it == self.owner(slot, id).shown)
+        {
             self.log_line(format_args!("s{slot} {} {:.150}", self.oracle.name(stream), format!("{effect:?}")));
         }
         let is_registered = self.process(slot).registered.get(&stream) == Some(&id);
@@ -192,8 +195,8 @@ impl World {
                 owner.shared.subscribe(now);
             }
             Effect::Unsubscribe => owner.is_subscribed = false,
-            Effect::Show(availability) => owner.shown = availability,
-            Effect::Tenure(tenure) => owner.tenure = tenure,
+            Effect::Availability(availability) => owner.shown = availability,
+            Effect::Generation(generation) => owner.generation = generation,
             Effect::Subscription(jetstream::SubscriptionChange::Listen { listener, .. }) => {
                 owner.listener = Some(listener)
             }
@@ -208,6 +211,8 @@ impl World {
                 if self.process(slot).has_log_failed {
                     self.pass(slot, stream, HostInput::LogFailed);
                 }
+                let requests = self.process(slot).node.early.take_for_owner(stream);
+                self.deliver_early(slot, stream, requests);
             }
             Effect::Unregister if is_registered => self.unregister(slot, stream),
             Effect::Raft(effect) if is_registered => self.perform(slot, stream, effect),
