@@ -411,7 +411,7 @@ fn server_reports(is_detailed: bool) -> Vec<ServerReport> {
         ServerReport { request, artifact, details, rows }
     };
     vec![
-        report(ServerRequest::Varz, artifact::VARIABLES, "", json!({"symptoms": true})),
+        report(ServerRequest::Varz, artifact::VARIABLES, "", json!({})),
         report(ServerRequest::Expvarz, artifact::PROCESS_VARIABLES, "", json!({})),
         report(
             ServerRequest::Connz,

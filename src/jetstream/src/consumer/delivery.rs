@@ -228,9 +228,8 @@ impl Consumer {
         match &mut self.keys {
             _ if count > 1 => {
                 self.redelivery.pop();
-                context
-                    .environment
-                    .record(crate::Occurrence::Redelivered { consumer: &self.config.name, seq: message.seq });
+                let occurrence = crate::Occurrence::Redelivered { consumer: &self.config.name, seq: message.seq };
+                context.environment.record(occurrence);
             }
             Some(keys) => keys.record_delivered(message.seq),
             None => self.cursor.record_delivered(message.seq),
