@@ -8,7 +8,7 @@ use clap::{Arg, Args, Command, CommandFactory, FromArgMatches, Parser};
 use cmd_base::global::{GlobalArgs, hidden_options};
 use cmd_base::personality::Personality;
 
-use crate::{commands, help, numbers};
+use crate::{commands, examples, help, mistakes, numbers};
 
 /// The version of nats-server whose behaviour this program follows.
 const EMULATED_VERSION: &str = "2.15.1";
@@ -67,12 +67,17 @@ const SHARED_OPTIONS_OFFLINE: &str = "Options of all commands, such as --output:
 
 /// Returns all commands and flags. Building them takes most of the time of a short command, so the program does it once.
 pub(crate) fn definition() -> Command {
-    Cli::command()
+    mistakes::with_synonyms(Cli::command())
 }
 
 /// The command line as people see it: the help of a command lists its own options and refers to the shared ones.
 pub(crate) fn command() -> Command {
     with_references(definition())
+}
+
+/// The same with examples, and with the commands by topic. It serves only to print help.
+pub(crate) fn for_help() -> Command {
+    help::by_topic(examples::in_help(command()))
 }
 
 fn with_references(definition: Command) -> Command {
@@ -120,7 +125,7 @@ pub(crate) fn parse_with(definition: Command, arguments: &[OsString]) -> Result<
         if ![ErrorKind::DisplayHelp, ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand].contains(&error.kind()) {
             return error;
         }
-        numbers::matches(&mut help::by_topic(self::command()), arguments).err().unwrap_or(error)
+        numbers::matches(&mut for_help(), arguments).err().unwrap_or(error)
     })?;
     let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))?;
     cli.global.record_typed(&matches);

@@ -7,7 +7,7 @@ use std::path::Path;
 use clap::Command;
 use clap_complete::Shell;
 
-use crate::{cli, completion};
+use crate::{cli, completion, examples};
 
 /// The shells that have a completion script.
 const SHELLS: [Shell; 5] = [Shell::Bash, Shell::Zsh, Shell::Fish, Shell::PowerShell, Shell::Elvish];
@@ -28,7 +28,7 @@ pub(crate) fn manual_pages() -> io::Result<Vec<Generated>> {
     let mut root = cli::command();
     root.build();
     let mut pages = Vec::new();
-    collect_pages(&root, "nats-rs", &mut pages)?;
+    collect_pages(&root, &[], &mut pages)?;
     Ok(pages)
 }
 
@@ -36,40 +36,48 @@ pub(crate) fn manual_pages() -> io::Result<Vec<Generated>> {
 pub(crate) fn manual_page(words: &[String]) -> io::Result<Option<Vec<u8>>> {
     let mut root = cli::command();
     root.build();
-    find(&mut root, words).map(|(command, name)| render(command, &name)).transpose()
+    find(&mut root, words)
+        .map(|(command, path)| render(command, &Vec::from_iter(path.iter().map(String::as_str))))
+        .transpose()
 }
 
 /// The help of one command; empty when there is no such command.
 pub(crate) fn help(words: &[String]) -> String {
-    let mut root = cli::command();
+    let mut root = examples::in_help(cli::command());
     root.build();
     find(&mut root, words).map_or_else(String::new, |(command, _)| command.render_long_help().to_string())
 }
 
-/// The command that is called by these words, and the name of its page.
-fn find<'a>(root: &'a mut Command, words: &[String]) -> Option<(&'a mut Command, String)> {
-    words.iter().try_fold((root, "nats-rs".to_owned()), |(command, name), word| {
+/// The command that is called by these words, which can be aliases, and the names that lead to it.
+fn find<'a>(root: &'a mut Command, words: &[String]) -> Option<(&'a mut Command, Vec<String>)> {
+    words.iter().try_fold((root, Vec::new()), |(command, mut path), word| {
         let found = command.find_subcommand_mut(word)?;
-        let name = format!("{name}-{}", found.get_name());
-        Some((found, name))
+        path.push(found.get_name().to_owned());
+        Some((found, path))
     })
 }
 
-fn collect_pages(command: &Command, name: &str, pages: &mut Vec<Generated>) -> io::Result<()> {
-    pages.push((format!("{name}.1"), render(command, name)?));
+fn collect_pages(command: &Command, path: &[&str], pages: &mut Vec<Generated>) -> io::Result<()> {
+    pages.push((format!("{}.1", page_name(path)), render(command, path)?));
     for child in command.get_subcommands().filter(|child| !child.is_hide_set()) {
-        collect_pages(child, &format!("{name}-{}", child.get_name()), pages)?;
+        collect_pages(child, &[path, &[child.get_name()]].concat(), pages)?;
     }
     Ok(())
 }
 
-fn render(command: &Command, name: &str) -> io::Result<Vec<u8>> {
+fn page_name(path: &[&str]) -> String {
+    [&["nats-rs"], path].concat().join("-")
+}
+
+fn render(command: &Command, path: &[&str]) -> io::Result<Vec<u8>> {
+    /// The section that every page has after its options and subcommands.
+    const EXTRA: &str = ".SH EXTRA\n";
     let mut page = Vec::new();
     // The generator leaves out the descriptions of options that a short help omits.
-    let named = command.clone().name(name.to_owned()).version(env!("CARGO_PKG_VERSION"));
+    let named = command.clone().name(page_name(path)).version(env!("CARGO_PKG_VERSION"));
     let named = named.mut_args(|argument| argument.hide_short_help(false));
     clap_mangen::Man::new(named).date("").render(&mut page)?;
-    Ok(page)
+    Ok(String::from_utf8_lossy(&page).replacen(EXTRA, &(examples::in_roff(path) + EXTRA), 1).into_bytes())
 }
 
 /// Makes a folder hold exactly these files; other files in it are removed.

@@ -10,12 +10,15 @@ mod commands;
 mod completion;
 mod dialog;
 mod early_flags;
+mod examples;
+mod explanation;
 mod generate;
 mod help;
 #[cfg(target_os = "linux")]
 mod hidden_arguments;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod host_names;
+mod mistakes;
 mod names;
 mod nats_top;
 mod numbers;
@@ -87,7 +90,7 @@ fn is_check(arguments: &[OsString]) -> bool {
 
 /// The command that was called without the verb that it needs.
 fn named_command(arguments: &[OsString]) -> Command {
-    let mut root = help::by_topic(cli::command());
+    let mut root = cli::for_help();
     root.build();
     let words = arguments.iter().skip(1);
     words.fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command)).clone()
@@ -104,7 +107,13 @@ fn usage_status(arguments: &[OsString]) -> u8 {
 
 fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
     let personality = cli::personality(arguments);
-    let cli = match cli::parse_with(definition, arguments) {
+    let parsed = cli::parse_with(definition, arguments);
+    if parsed.as_ref().is_err_and(clap::Error::use_stderr)
+        && let Some(error) = mistakes::server_flags(arguments, &cli::definition())
+    {
+        return end_with(&error, personality);
+    }
+    let cli = match parsed {
         Ok(cli) => cli,
         Err(error) if error.kind() == ErrorKind::MissingSubcommand => {
             let help = named_command(arguments).render_help();
@@ -118,6 +127,7 @@ fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
             return ExitCode::SUCCESS;
         }
         Err(error) => {
+            let error = if error.use_stderr() { mistakes::with_tips(error, arguments, &cli::command()) } else { error };
             // A closed pipe while printing help is nobody's problem.
             error.print().ok();
             return match u8::try_from(error.exit_code()).unwrap_or(USAGE) {
@@ -127,7 +137,7 @@ fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
         }
     };
     let format = cli.global.format();
-    match run_command(cli) {
+    match run_command(cli, arguments) {
         Ok(status) => status,
         Err(error) => {
             if let CommandErrorKind::Interrupted(signal) = error.kind() {
@@ -140,9 +150,12 @@ fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
     }
 }
 
-fn run_command(cli: Cli) -> Result<ExitCode, CommandError> {
+fn run_command(cli: Cli, arguments: &[OsString]) -> Result<ExitCode, CommandError> {
     let needs_threads = cli.command.needs_threads();
-    runtime::run(cli.global, needs_threads, async |invocation| commands::run(cli.command, invocation).await)?;
+    runtime::run(cli.global, needs_threads, async |invocation| match commands::run(cli.command, invocation).await {
+        Ok(()) => Ok(()),
+        Err(error) => Err(explanation::explained(error, arguments, invocation).await),
+    })?;
     Ok(ExitCode::SUCCESS)
 }
 

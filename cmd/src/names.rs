@@ -2,7 +2,8 @@
 
 use std::ffi::OsString;
 
-use clap::{ArgMatches, FromArgMatches};
+use clap::parser::ValueSource;
+use clap::{Arg, ArgMatches, Command, FromArgMatches};
 use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::global::GlobalArgs;
@@ -84,20 +85,23 @@ impl Named {
     }
 }
 
-fn buckets(streams: &[String], bucket_of: fn(&str) -> Option<BucketName>) -> Vec<String> {
+/// Returns the buckets of one kind that these streams hold.
+pub(crate) fn buckets(streams: &[String], bucket_of: fn(&str) -> Option<BucketName>) -> Vec<String> {
     streams.iter().filter_map(|stream| bucket_of(stream)).map(|bucket| bucket.as_str().to_owned()).collect()
 }
 
 /// A command line that need not be complete.
 pub(crate) struct Line {
+    root: Command,
     matches: ArgMatches,
 }
 
 impl Line {
     /// Reads as much as makes sense.
     pub(crate) fn read(arguments: &[OsString]) -> Option<Self> {
-        let matches = cli::command().ignore_errors(true).try_get_matches_from(arguments).ok()?;
-        Some(Self { matches })
+        let mut root = cli::command().ignore_errors(true);
+        let matches = root.try_get_matches_from_mut(arguments).ok()?;
+        Some(Self { root, matches })
     }
 
     /// The words of the command, as `["stream", "info"]`.
@@ -123,6 +127,38 @@ impl Line {
     /// The value of an argument that is text.
     pub(crate) fn text(&self, id: &str) -> Option<String> {
         self.own().try_get_one::<String>(id).ok().flatten().cloned()
+    }
+
+    /// The values that were typed for an argument of any type.
+    pub(crate) fn values(&self, id: &str) -> Vec<String> {
+        let Ok(Some(values)) = self.own().try_get_raw(id) else { return Vec::new() };
+        let is_typed = self.own().value_source(id) == Some(ValueSource::CommandLine);
+        values.filter(|_| is_typed).map(|value| value.to_string_lossy().into_owned()).collect()
+    }
+
+    pub(crate) fn has(&self, id: &str) -> bool {
+        !self.values(id).is_empty()
+    }
+
+    /// Whether the command has an argument with this id.
+    pub(crate) fn accepts(&self, id: &str) -> bool {
+        self.arguments().any(|argument| argument.get_id() == id)
+    }
+
+    pub(crate) fn positionals(&self) -> Vec<String> {
+        self.arguments().filter(|it| it.is_positional()).flat_map(|it| self.values(it.get_id().as_str())).collect()
+    }
+
+    /// The names of one kind that the arguments have.
+    pub(crate) fn names(&self, kind: Named) -> Vec<String> {
+        let command = self.command();
+        let ids = self.arguments().map(|argument| argument.get_id().as_str());
+        ids.filter(|id| Named::of(&command, id) == Some(kind)).flat_map(|id| self.values(id)).collect()
+    }
+
+    fn arguments(&self) -> impl Iterator<Item = &Arg> {
+        let words = self.command().into_iter();
+        words.fold(&self.root, |command, word| command.find_subcommand(word).unwrap_or(command)).get_arguments()
     }
 
     /// The flags that every command knows.

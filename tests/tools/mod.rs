@@ -8,6 +8,7 @@ mod domains;
 mod files;
 mod jetstream;
 mod migration;
+mod mistakes;
 mod network;
 mod official;
 mod releases;

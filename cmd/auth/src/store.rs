@@ -41,7 +41,10 @@ impl Entity {
     pub(crate) fn read(parent: &Path, kind: KeyKind, name: &str) -> Result<Self> {
         let path = path_of(parent, kind, name)?;
         if !path.exists() {
-            return Err(not_found(&format!("{kind} {name:?}"), parent));
+            let others = read_all(parent, kind).unwrap_or_default();
+            return Err(
+                not_found(&format!("{kind} {name:?}"), parent).did_you_mean(name, others.iter().map(Self::name))
+            );
         }
         let token = read_token(&path)?;
         let claims = decode(&token, kind).map_err(|error| failure(&path, error))?;

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
+use crate::lookup::Lookup;
 use crate::shell;
 use crate::system_account::system_error;
 
@@ -28,6 +29,7 @@ impl AccountFlag {
                 CommandErrorKind::NotFound,
                 format!("no server has JetStream for an account {name:?}"),
             )
+            .look_up(Lookup::Account(name.clone()))
             .hint("list the streams of all accounts with 'nats-rs stream ls --all-accounts'")
         })
     }

@@ -5,6 +5,7 @@ use bytes::Bytes;
 use jetstream_api::api_subjects::AckSubject;
 
 use crate::error::{CommandError, CommandErrorKind};
+use crate::lookup::Lookup;
 use crate::shell;
 
 /// The request of an unknown consumer has no subscriber.
@@ -12,6 +13,7 @@ pub fn unheard(stream: &str, consumer: &str, error: client::Error) -> CommandErr
     if matches!(error, client::Error::NoResponders { .. }) {
         let text = format!("the stream {stream} has no pull consumer {consumer}");
         return CommandError::message(CommandErrorKind::NotFound, text)
+            .look_up(Lookup::StreamOrConsumer)
             .hint_command("list the consumers", shell::Command::new(["consumer", "ls"]).name(stream));
     }
     error.into()

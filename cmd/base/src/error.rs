@@ -8,7 +8,9 @@ use client::{LoginKind, NoticeKind};
 use jetstream_api::{ApiError, ErrorCode};
 use serde::Serialize;
 
+use crate::connection_flags::ConnectionFlags;
 use crate::interrupt::Signal;
+use crate::lookup::{Lookup, did_you_mean};
 use crate::output::escaped_line;
 use crate::personality::Personality;
 use crate::shell;
@@ -98,6 +100,7 @@ pub struct CommandError {
     number: Option<u16>,
     /// Whether the official tool fails, too.
     is_official: bool,
+    lookup: Option<Box<Lookup>>,
 }
 
 /// The error as programs see it.
@@ -120,7 +123,7 @@ struct ErrorBody {
 impl CommandError {
     /// Makes an error of a kind from a sentence or another error.
     pub fn new(kind: CommandErrorKind, source: impl Into<anyhow::Error>) -> Self {
-        Self { kind, source: source.into(), hints: Vec::new(), number: None, is_official: true }
+        Self { kind, source: source.into(), hints: Vec::new(), number: None, is_official: true, lookup: None }
     }
 
     /// Makes an error of a kind from a sentence.
@@ -192,7 +195,8 @@ impl CommandError {
         let hints = if is_common { last.hints } else { Vec::new() };
         let number = last.number.filter(|_| is_common);
         let is_official = last.is_official || !is_common;
-        Err(Self { kind, source: last.source.context(nothing.to_owned()), hints, number, is_official })
+        let lookup = last.lookup.filter(|_| is_common);
+        Err(Self { kind, source: last.source.context(nothing.to_owned()), hints, number, is_official, lookup })
     }
 
     /// Adds a sentence that tells what to do next.
@@ -213,6 +217,52 @@ impl CommandError {
     #[must_use]
     pub fn hint_command(self, purpose: &str, command: impl Into<shell::Command>) -> Self {
         self.hint(format!("{purpose}: {}", command.into()))
+    }
+
+    /// Proposes the known name that a wrong one may stand for, before all other hints.
+    #[must_use]
+    pub fn did_you_mean(self, wrong: &str, known: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let known: Vec<_> = known.into_iter().collect();
+        self.first_hints(did_you_mean(wrong, &known))
+    }
+
+    /// Puts hints before all others.
+    #[must_use]
+    pub fn first_hints(mut self, hints: impl IntoIterator<Item = String>) -> Self {
+        self.hints.splice(..0, hints);
+        self
+    }
+
+    /// Notes what the program should look up if it reports this error.
+    #[must_use]
+    pub fn look_up(mut self, lookup: Lookup) -> Self {
+        self.lookup = Some(Box::new(lookup));
+        self
+    }
+
+    pub fn lookup(&self) -> Option<&Lookup> {
+        self.lookup.as_deref()
+    }
+
+    /// Whether this is a response of JetStream with this code, to which no command has added a sentence.
+    pub fn is_plain_response(&self, code: ErrorCode) -> bool {
+        self.number == Some(code.number()) && self.source.chain().count() == 1
+    }
+
+    /// Appends what the error is about. The server's text stays in one piece, since scripts search for it.
+    #[must_use]
+    pub fn about(mut self, what: &str) -> Self {
+        self.source = anyhow::Error::msg(format!("{}: {what}", self.source));
+        self
+    }
+
+    /// Lets the commands in the hints connect as the failed one did.
+    #[must_use]
+    pub fn with_connection_flags(mut self, flags: &ConnectionFlags) -> Self {
+        for hint in &mut self.hints {
+            *hint = flags.added_to(hint);
+        }
+        self
     }
 
     /// The class of the failure.
@@ -338,13 +388,40 @@ impl From<client::Error> for CommandError {
         let (kind, hint) = classify(&error);
         let number = if let client::Error::Api { error } = &error { Some(error.err_code) } else { None };
         let command = command_for(&error);
-        let made = Self { number, ..Self::new(kind, error) };
+        let lookup = lookup_for(&error).map(Box::new);
+        let made = Self { number, lookup, ..Self::new(kind, error) };
         match (command, hint) {
             (Some(command), _) => made.hint(command),
             (None, Some(hint)) => made.hint(hint),
             (None, None) => made,
         }
     }
+}
+
+fn lookup_for(error: &client::Error) -> Option<Lookup> {
+    use client::Error;
+    if let Error::ContextUnknown { name } = error {
+        Some(Lookup::Context(name.clone()))
+    } else if let Error::BucketUnknown { bucket } = error {
+        Some(Lookup::Bucket(bucket.clone()))
+    } else if let Error::ObjectUnknown { bucket, object } = error {
+        Some(Lookup::Object { bucket: bucket.clone(), object: object.clone() })
+    } else if let Error::Api { error } = error {
+        if error.is(ErrorCode::StreamNotFound) || error.is(ErrorCode::ConsumerNotFound) {
+            Some(Lookup::StreamOrConsumer)
+        } else if is_unplaced(error) {
+            Some(Lookup::Placement)
+        } else {
+            error.is(ErrorCode::NotEnabledForAccount).then_some(Lookup::NoJetStream)
+        }
+    } else {
+        None
+    }
+}
+
+/// Whether too few servers can take the replicas of a stream. The same code reports other problems of groups, too.
+fn is_unplaced(error: &ApiError) -> bool {
+    error.is(ErrorCode::ClusterNoPeers) && error.description.contains("no suitable peers")
 }
 
 /// The command that helps with an error, if it needs a name that the error knows.
@@ -425,8 +502,18 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         }
         Error::Api { error } if error.is(ErrorCode::NotEnabledForAccount) => (
             api_kind(error),
-            Some("use an account with 'jetstream: enabled'; a system user adds --account to the commands that have it"),
+            Some(
+                "log in to an account with 'jetstream: enabled', for example with another --context; the system account has no JetStream",
+            ),
         ),
+        Error::Api { error } if error.is(ErrorCode::ClusterNoPeers) && !error.description.contains("miscellaneous") => {
+            (
+                api_kind(error),
+                is_unplaced(error).then_some(
+                    "each replica needs a server of its own, with the wanted cluster and tags, and with room",
+                ),
+            )
+        }
         Error::Api { error } => (api_kind(error), error.error_code().and_then(ErrorCode::help)),
         Error::JetStreamUnavailable { .. } => (
             CommandErrorKind::Unavailable,
@@ -436,7 +523,7 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         ),
         Error::Unsupported { .. } | Error::SettingsDropped { .. } => (CommandErrorKind::Failed, None),
         Error::SwitchIgnored { needs_upgrade: true, .. } => {
-            (CommandErrorKind::Refused, Some("upgrade all servers, then run 'nats-rs meta upgrade' as a system user"))
+            (CommandErrorKind::Refused, Some("upgrade all servers, then run 'meta upgrade' as a system user"))
         }
         Error::SwitchIgnored { needs_upgrade: false, .. } => {
             (CommandErrorKind::Refused, Some("order by key and dead letters need a current nats-rs as the server"))

@@ -7,6 +7,7 @@ use std::time::Duration;
 use client::secret::Environment;
 use client::{Connection, ConnectionSettings, Context, ContextFiles, JetStream, TraceSink};
 
+use crate::connection_flags::ConnectionFlags;
 use crate::editor::edit_text;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::global::GlobalArgs;
@@ -68,6 +69,16 @@ impl Invocation {
     /// Whether a context was named by flag or variable, whatever is selected.
     pub fn is_context_asked_for(&self) -> bool {
         self.global.server.context.as_ref().is_some_and(|name| !name.is_empty())
+    }
+
+    /// Returns a text in which each suggested command connects as this run does. Hints and remarks get that by themselves.
+    pub fn suggesting(&self, text: &str) -> String {
+        self.connection_flags().added_to(text)
+    }
+
+    /// The flags that [`Invocation::suggesting`] adds.
+    pub fn connection_flags(&self) -> ConnectionFlags {
+        ConnectionFlags::of(&self.global)
     }
 
     /// The tool that this run behaves as.
@@ -280,7 +291,7 @@ impl Invocation {
 
     /// Prints one line beside the output, on standard error. Line breaks in it are shown as escapes.
     pub fn remark(&self, text: &str) {
-        self.remark_lines(&output::escaped_line(text));
+        self.remark_lines(&output::escaped_line(&self.suggesting(text)));
     }
 
     /// Prints several lines beside the output. The caller escapes line breaks in the texts of users.

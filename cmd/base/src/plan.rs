@@ -70,8 +70,11 @@ impl Plan {
         invocation: &mut Invocation,
     ) -> Result<bool, CommandError> {
         if invocation.output.is_table() {
-            let steps = self.steps.iter().map(|step| format!("  - {}\n", escaped_line(step)));
-            let warnings = self.warnings.iter().map(|warning| format!("Warning: {}\n", escaped_line(warning)));
+            let steps = self.steps.iter().map(|step| format!("  - {}\n", escaped_line(&invocation.suggesting(step))));
+            let warnings = self
+                .warnings
+                .iter()
+                .map(|warning| format!("Warning: {}\n", escaped_line(&invocation.suggesting(warning))));
             let text: String = steps.chain(warnings).collect();
             invocation.output.blocks(&[Block::Text(format!("Plan:\n{text}\n"))])?;
             invocation.output.flush()?;

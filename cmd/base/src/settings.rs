@@ -3,6 +3,7 @@
 //! The API takes nanoseconds, bytes and words in small letters. Files may hold `24h`, `1GB`, `250,000` and `File` too. Values
 //! that already have the API's form stay as they are.
 
+use human_input::nearest;
 use jetstream_api::json::{self, Strictness};
 use jetstream_api::time::WrittenTime;
 use jetstream_api::{
@@ -12,7 +13,6 @@ use jetstream_api::{
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use crate::nearest::nearest;
 use crate::quantity;
 
 /// Numbers below this are not the nanoseconds of the API: 1 ms.
@@ -286,6 +286,10 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
         (Form::Text | Form::Name, _) => return text(value),
         (Form::Notes, Value::Object(_)) => return notes(value),
         (Form::Block, _) => return to_api_form(value),
+        (Form::Notes, _) => return Err("it takes names with values, such as {team: shop}".to_owned()),
+        (Form::List, _) => return Err("it takes a list, such as [a, b]".to_owned()),
+        (_, Value::Array(_)) => return Err("it takes one value, not a list".to_owned()),
+        (_, Value::Object(_)) => return Err("it takes one value, not names with values".to_owned()),
         (_, _) => return Ok(()),
     };
     *value = converted;
@@ -312,7 +316,9 @@ fn text(value: &mut Value) -> Result<(), String> {
             *value = Value::String(value.to_string());
             Ok(())
         }
-        Value::Null | Value::String(_) | Value::Array(_) | Value::Object(_) => Ok(()),
+        Value::Array(_) => Err("it takes text, not a list; put the value in quotes".to_owned()),
+        Value::Object(_) => Err("it takes text, not names with values; put the value in quotes".to_owned()),
+        Value::Null | Value::String(_) => Ok(()),
     }
 }
 
@@ -386,6 +392,12 @@ mod tests {
             (json!({"storage": "disk"}), "storage: \"disk\" is not one of file, memory"),
             (json!({"max_age": "30"}), "max_age: \"30\" has no unit; write 30s for seconds or 30m for minutes"),
             (json!({"metadata": {"version": 1.1}}), "metadata: version: put 1.1 in quotes"),
+            (
+                json!({"metadata": {"teams": ["a"]}}),
+                "metadata: teams: it takes text, not a list; put the value in quotes",
+            ),
+            (json!({"metadata": ["a"]}), "metadata: it takes names with values, such as {team: shop}"),
+            (json!({"max_msgs": [1]}), "max_msgs: it takes one value, not a list"),
             (json!({"ack_wait": 30}), "ack_wait: 30 has no unit, and would be nanoseconds; write 30s for seconds"),
             (json!({"max_msgs": 250.0}), "max_msgs: 250.0 is not a whole number; write it without a point"),
             (json!({"max_mgs": 1}), "unknown setting \"max_mgs\" (did you mean \"max_msgs\"?)"),

@@ -1,11 +1,12 @@
 //! A connection of the system account, and the cluster that it leads to.
 
 use client::survey::{MetaGroup, PlacedStream, Survey};
-use client::{JetStream, ServerSource};
+use client::{Connection, JetStream, ServerSource};
 use monitor_api::JszOptions;
 
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
+use crate::lookup::Lookup;
 
 /// What to do if the system account's services do not respond.
 const SYSTEM_HINT: &str = "this needs a system account user (--user, --creds or --context)";
@@ -20,6 +21,14 @@ pub fn system_error(error: client::Error) -> CommandError {
     let is_unheard = is_outside(&error);
     let made = CommandError::from(error);
     if is_unheard { made.hint(SYSTEM_HINT) } else { made }
+}
+
+/// Returns the ID of the server with this name or ID.
+pub async fn server_id(connection: &Connection, name: &str) -> Result<String, CommandError> {
+    client::server_id(connection, name).await.map_err(|error| {
+        let is_unknown = matches!(error, client::Error::Setting { .. });
+        if is_unknown { system_error(error).look_up(Lookup::Server(name.to_owned())) } else { system_error(error) }
+    })
 }
 
 /// Returns the error for a request to which no server responded.

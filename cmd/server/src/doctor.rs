@@ -165,7 +165,11 @@ impl View for Report {
 /// # Errors
 /// No server can be queried; there are problems.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let diagnosis = args.examination.diagnose(invocation).await?;
+    let mut diagnosis = args.examination.diagnose(invocation).await?;
+    for finding in &mut diagnosis.findings {
+        finding.advice = invocation.suggesting(&finding.advice);
+        finding.command = invocation.suggesting(&finding.command);
+    }
     let (critical, warnings) = (diagnosis.count(Severity::Critical), diagnosis.count(Severity::Warning));
     let healthy = critical + warnings == 0;
     invocation.output.show(&Report { healthy, diagnosis, is_complete: args.all })?;

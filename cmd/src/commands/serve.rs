@@ -126,7 +126,7 @@ fn dispatch(invocation: Invocation) -> ExitCode {
             ExitCode::SUCCESS
         }
         Invocation::Help => {
-            print(USAGE);
+            print(&format!("{USAGE}\nExamples:\n{}", crate::examples::indented(&["serve"])));
             ExitCode::SUCCESS
         }
         Invocation::TlsHelp => {

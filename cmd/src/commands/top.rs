@@ -410,7 +410,10 @@ fn top_error(error: tui::Error) -> CommandError {
         Error::Unreachable { .. } => CommandErrorKind::Unreachable,
         Error::TimedOut { .. } => CommandErrorKind::Timeout,
         Error::BadAddress { .. } | Error::Filter { .. } => CommandErrorKind::Usage,
-        Error::UnknownServer { .. } => CommandErrorKind::NotFound,
+        Error::UnknownServer { ref name } => {
+            let lookup = cmd_base::lookup::Lookup::Server(name.clone());
+            return CommandError::new(CommandErrorKind::NotFound, error).look_up(lookup).hint(hint.unwrap_or_default());
+        }
         Error::Refused { .. }
         | Error::Http { .. }
         | Error::TooLarge { .. }

@@ -122,7 +122,10 @@ impl JetStream {
         let config: StreamConfig = serde_json::from_value(head.config.clone()).unwrap_or_default();
         self.require_for_stream(&config).await?;
         let request = json!({"config": head.config, "state": head.state}).to_string();
-        let started: RestoreStarted = self.ask_text(&path, request.into_bytes()).await?;
+        let started: RestoreStarted = match self.ask_text(&path, request.into_bytes()).await {
+            Err(error) => return Err(self.name_overlap(&config, error).await),
+            Ok(started) => started,
+        };
         let connection = self.connection();
         let chunk_len = connection.client().server_info().max_payload.clamp(1024, CHUNK_LEN_MAX);
         let mut interest_waits = INTEREST_WAITS;
@@ -150,7 +153,7 @@ impl JetStream {
                     if error.description.contains("invalid tar header") {
                         self.require([crate::MESSAGE_BACKUP]).await?;
                     }
-                    Err(Error::Api { error })
+                    Err(self.name_overlap(&config, Error::Api { error }).await)
                 }
                 Err(source) => Err(Error::ApiAnswer { subject: subject(), source }),
             };

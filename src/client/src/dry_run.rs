@@ -308,13 +308,22 @@ impl DryRun {
     }
 
     fn check_overlap(&self, config: &StreamConfig) -> Result<(), ApiError> {
-        let others = self.streams.iter().filter(|stream| stream.name != config.name);
-        let mut taken = others.flat_map(|stream| &stream.subjects);
-        let overlaps = |taken: &String| {
-            config.subjects.iter().any(|subject| filters_overlap(subject.as_bytes(), taken.as_bytes()))
-        };
-        if taken.any(overlaps) { Err(ErrorCode::StreamSubjectOverlap.error()) } else { Ok(()) }
+        overlap(config, &self.streams).map_or(Ok(()), Err)
     }
+}
+
+/// Returns the error for a stream whose subjects overlap with those of another. Unlike that of servers, it names the other.
+pub(crate) fn overlap(config: &StreamConfig, streams: &[StreamConfig]) -> Option<ApiError> {
+    // A stream that has no other input stores the subject that is its name.
+    let has_input = !config.subjects.is_empty() || config.mirror.is_some() || !config.sources.is_empty();
+    let subjects = if has_input { &config.subjects } else { std::slice::from_ref(&config.name) };
+    let (other, taken) = streams.iter().filter(|other| other.name != config.name).find_map(|other| {
+        let taken = other.subjects.iter().find(|taken| subjects.iter().any(|subject| filters_overlap(subject, taken)));
+        Some((&other.name, taken?))
+    })?;
+    let mut error = ErrorCode::StreamSubjectOverlap.error();
+    error.description = format!("{}: {other} stores {taken}", error.description);
+    Some(error)
 }
 
 /// Checks a consumer beside the others of its stream, and completes it.

@@ -70,7 +70,8 @@ pub fn with_global_option(line: &str, flag: &'static str, value: &str) -> String
     }
 }
 
-fn option_words(flag: &str, value: &str) -> Vec<String> {
+/// Returns a flag with its value, which is not taken for another flag; nothing if the value is empty.
+pub fn option_words(flag: &str, value: &str) -> Vec<String> {
     match value {
         "" => Vec::new(),
         _ if value.starts_with('-') => vec![format!("{flag}={value}")],

@@ -94,7 +94,10 @@ impl JetStream {
         let path = format!("{}.{}", StreamVerb::Create.as_str(), stream_name(&config.name)?);
         self.require_for_stream(config).await?;
         let request = StreamConfigRequest { config: config.clone(), pedantic: false };
-        let answer: StreamCreated = self.ask(&path, &request).await?;
+        let answer: StreamCreated = match self.ask(&path, &request).await {
+            Err(error) => return Err(self.name_overlap(config, error).await),
+            Ok(answer) => answer,
+        };
         let info = answer.info.unwrap_or_default();
         check_kept(format!("the stream {}", config.name), config, &info.config)?;
         Ok((info, answer.did_create))
@@ -110,7 +113,8 @@ impl JetStream {
                 self.require([MIRROR_PROMOTION]).await?;
                 return Err(Error::Api { error });
             }
-            answer => answer?,
+            Err(error) => return Err(self.name_overlap(config, error).await),
+            Ok(answer) => answer,
         };
         let info = answer.info.unwrap_or_default();
         // Sealing a stream also takes away what no longer makes sense, such as rollups.
@@ -118,6 +122,16 @@ impl JetStream {
             check_kept(format!("the stream {}", config.name), config, &info.config)?;
         }
         Ok(info)
+    }
+
+    /// Adds the other stream to the error of an overlap, if the user may list it.
+    pub(crate) async fn name_overlap(&self, config: &StreamConfig, error: Error) -> Error {
+        if !matches!(&error, Error::Api { error } if error.is(ErrorCode::StreamSubjectOverlap)) {
+            return error;
+        }
+        let Ok(listed) = Box::pin(self.streams("")).await else { return error };
+        let streams: Vec<StreamConfig> = listed.items.into_iter().map(|info| info.config).collect();
+        crate::dry_run::overlap(config, &streams).map_or(error, |error| Error::Api { error })
     }
 
     /// Deletes a stream with all its messages and consumers.

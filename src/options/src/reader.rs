@@ -10,7 +10,7 @@ use human_input::LetterUnits;
 
 use crate::address::{self, Address, Port};
 use crate::error::{Problem, ProblemKind, Warning};
-use crate::field::{Field, FieldKind, find, nearest};
+use crate::field::{Field, FieldKind, find};
 use crate::origin::Origins;
 
 /// After so many problems the rest of a file is not worth reporting.
@@ -439,7 +439,7 @@ impl<'a> Reader<'a> {
         if self.problems.len() >= PROBLEMS_MAX {
             return;
         }
-        let hint = match nearest(names.copied(), &entry.key) {
+        let hint = match human_input::nearest(names.copied(), &entry.key) {
             Some(name) => Some(format!("did you mean {name:?}?")),
             None if entry.key.contains('{') => Some("put a space between the key and '{'".to_owned()),
             None => None,

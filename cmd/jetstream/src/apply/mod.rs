@@ -21,9 +21,8 @@ use self::plan::{Action, Step};
 /// Arguments of `apply`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// YAML or JSON file; -: standard input. Settings that it omits stay unchanged
-    #[arg(short, long, value_name = "FILE")]
-    file: PathBuf,
+    #[command(flatten)]
+    file: FileArgument,
     /// Delete streams that the file omits, and consumers that it omits of streams it contains
     #[arg(long)]
     prune: bool,
@@ -35,12 +34,28 @@ pub struct Args {
 /// Arguments of `diff`.
 #[derive(Debug, clap::Args)]
 pub struct DiffArgs {
-    /// YAML or JSON file; -: standard input
-    #[arg(short, long, value_name = "FILE")]
-    file: PathBuf,
+    #[command(flatten)]
+    file: FileArgument,
     /// Also report streams and consumers that the file omits
     #[arg(long)]
     prune: bool,
+}
+
+#[derive(Debug, clap::Args)]
+#[group(required = true, multiple = false)]
+struct FileArgument {
+    /// YAML or JSON file; -: standard input. Settings that it omits stay unchanged
+    #[arg(value_name = "FILE")]
+    path: Option<PathBuf>,
+    /// The same as FILE
+    #[arg(short, long, value_name = "FILE")]
+    file: Option<PathBuf>,
+}
+
+impl FileArgument {
+    fn path(&self) -> PathBuf {
+        self.path.clone().or_else(|| self.file.clone()).expect("the group requires one of them")
+    }
 }
 
 /// What was or would be done to one thing.
@@ -55,7 +70,7 @@ struct Outcome {
 
 /// Makes everything as the file says; doing it again changes nothing.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let document = Document::read(args.file.clone()).await?;
+    let document = Document::read(args.file.path()).await?;
     let jetstream = invocation.jetstream().await?;
     let steps = plan::plan(&document, &jetstream, args.prune).await?;
     plan::check_supported(&steps, &jetstream).await?;
@@ -90,7 +105,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     }
     invocation.output.show_list(&outcomes, |outcomes| blocks(outcomes.iter().map(Row::of), "Applied"))?;
     // The changes are made, so a failure to list the streams only costs the warnings.
-    if outcomes.iter().any(|outcome| outcome.step.has_dead_letters())
+    if outcomes.iter().any(|outcome| outcome.step.can_have_warnings())
         && let Ok(listed) = jetstream.streams("").await
     {
         warn(&outcomes, &listed.items.into_iter().map(|info| info.config).collect::<Vec<_>>(), invocation);
@@ -100,7 +115,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
 
 /// Shows what `apply` would do.
 pub async fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let document = Document::read(args.file.clone()).await?;
+    let document = Document::read(args.file.path()).await?;
     let jetstream = invocation.jetstream().await?;
     let steps = plan::plan(&document, &jetstream, args.prune).await?;
     let outcomes: Vec<Outcome> = steps.into_iter().map(|step| Outcome { step, is_done: false, error: None }).collect();
@@ -124,7 +139,7 @@ async fn dry_run(steps: Vec<Step>, jetstream: &JetStream, invocation: &mut Invoc
     status_of(&outcomes)
 }
 
-/// Warns of consumers whose dead letters these streams would not keep.
+/// Warns of consumers whose dead letters these streams would not keep, or whose filters do not fit them.
 fn warn(outcomes: &[Outcome], streams: &[StreamConfig], invocation: &Invocation) {
     let steps = outcomes.iter().filter(|outcome| outcome.error.is_none()).map(|outcome| &outcome.step);
     steps.flat_map(|step| step.warnings(streams)).for_each(|warning| invocation.remark(&warning));

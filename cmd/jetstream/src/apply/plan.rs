@@ -16,6 +16,7 @@ use serde_json::{Map, Value};
 
 use super::document::{Document, WantedStream, consumer_name};
 use crate::consumer::dead_letter_stream::{has_dead_letters, warnings};
+use crate::consumer::filter_check::filter_warning;
 
 /// What is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -84,16 +85,16 @@ impl Step {
         }
     }
 
-    /// Whether it is about a consumer with dead letters that exists afterwards.
-    pub(super) fn has_dead_letters(&self) -> bool {
-        matches!(&self.target, Target::Consumer { config, .. } if has_dead_letters(config))
+    /// Whether [`Step::warnings`] needs the streams.
+    pub(super) fn can_have_warnings(&self) -> bool {
+        matches!(&self.target, Target::Consumer { config, .. } if has_dead_letters(config) || !config.filters().is_empty())
     }
 
-    /// Returns the warnings about the dead letters of its consumer, beside these streams.
+    /// Returns the warnings about the dead letters and filters of its consumer, beside these streams.
     pub(super) fn warnings(&self, streams: &[StreamConfig]) -> Vec<String> {
         let Target::Consumer { stream, config } = &self.target else { return Vec::new() };
-        let origin = self.has_dead_letters().then(|| streams.iter().find(|it| it.name == *stream)).flatten();
-        origin.map(|origin| warnings(origin, name_of(config), config, streams)).unwrap_or_default()
+        let Some(origin) = streams.iter().find(|it| it.name == *stream) else { return Vec::new() };
+        warnings(origin, name_of(config), config, streams).into_iter().chain(filter_warning(config, origin)).collect()
     }
 
     /// Finds out whether the server would do it.

@@ -14,6 +14,7 @@ use jetstream_api::{
 
 use super::config_flags::ConfigFlags;
 use super::dead_letter_stream::TargetFlag;
+use super::filter_check::warn_of_filters;
 use super::info::{config_block, show};
 use crate::stream::refused;
 
@@ -72,6 +73,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         ));
     }
     show(info.clone(), invocation)?;
+    warn_of_filters(&info, &jetstream, invocation).await;
     args.target.provide(&info, true, &jetstream, invocation).await
 }
 

@@ -80,7 +80,7 @@ struct DeliveryFlags {
     #[arg(long, value_name = "POLICY", value_parser = one_of(&["explicit", "all", "none", "flow_control"], ack_policy))]
     ack: Option<AckPolicy>,
     /// Redeliver messages not acknowledged within this time
-    #[arg(long, value_name = "DURATION", value_parser = span)]
+    #[arg(long, visible_alias = "ack-wait", value_name = "DURATION", value_parser = span)]
     wait: Option<Nanos>,
     /// Replay policy: instant or original
     #[arg(long, value_name = "POLICY", value_parser = one_of(&["instant", "original"], replay_policy))]
@@ -92,7 +92,7 @@ struct DeliveryFlags {
     #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
     max_deliver: Option<i64>,
     /// Maximum number of messages awaiting acknowledgement
-    #[arg(long, alias = "max-outstanding", value_name = "COUNT", allow_hyphen_values = true)]
+    #[arg(long, aliases = ["max-outstanding", "max-ack-pending"], value_name = "COUNT", allow_hyphen_values = true)]
     max_pending: Option<i64>,
     /// Deliver only headers
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]

@@ -6,6 +6,7 @@ use jetstream_api::request::ConsumerAction;
 
 use super::config_flags::ConfigFlags;
 use super::dead_letter_stream::TargetFlag;
+use super::filter_check::warn_of_filters;
 use super::info::show;
 
 /// Arguments of the command.
@@ -38,5 +39,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     args.target.check(&config)?;
     let info = jetstream.create_consumer(&args.stream, &config, ConsumerAction::Create).await?;
     show(info.clone(), invocation)?;
+    warn_of_filters(&info, &jetstream, invocation).await;
     args.target.provide(&info, true, &jetstream, invocation).await
 }

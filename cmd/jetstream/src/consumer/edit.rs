@@ -13,6 +13,7 @@ use jetstream_api::switches::{ACTIVE_KEY, name_removed, resolve};
 
 use super::config_flags::ConfigFlags;
 use super::dead_letter_stream::{TargetFlag, has_dead_letters};
+use super::filter_check::warn_of_filters;
 use super::info::ConsumerView;
 
 /// Arguments of the command.
@@ -77,5 +78,6 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if args.edit.is_dry() {
         return Ok(());
     }
+    warn_of_filters(&current, &jetstream, invocation).await;
     args.target.provide(&current, !args.force, &jetstream, invocation).await
 }

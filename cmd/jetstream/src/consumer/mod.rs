@@ -6,6 +6,7 @@ mod config_flags;
 mod copy;
 pub(crate) mod dead_letter_stream;
 mod edit;
+pub(crate) mod filter_check;
 mod find;
 mod graph;
 mod info;

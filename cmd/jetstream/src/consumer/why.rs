@@ -7,9 +7,11 @@ use client::diagnosis::{Cause, Reason, RollCall, reasons};
 use client::survey::PeerState;
 use clock::Clock;
 use cmd_base::argument;
+use cmd_base::connection_flags::ConnectionFlags;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity::{self, listed};
 use cmd_base::system_account::{no_answer, system_error};
@@ -43,6 +45,8 @@ struct Explanation<'a> {
     /// The main one first.
     reasons: Vec<Reason>,
     info: Option<ConsumerInfo>,
+    #[serde(skip)]
+    flags: ConnectionFlags,
 }
 
 /// What a query has found.
@@ -72,7 +76,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     };
     let stuck = reasons.iter().any(|reason| reason.cause.is_obstacle());
     let is_partly = reasons.iter().any(|reason| reason.cause == Cause::Advancing);
-    invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info })?;
+    let flags = invocation.connection_flags();
+    invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info, flags })?;
     if stuck {
         let text =
             if is_partly { "a part of the consumer's messages is stuck" } else { "the consumer does not advance" };
@@ -122,7 +127,7 @@ async fn query_servers(args: &Args, account: &str, jetstream: &JetStream) -> Res
         None if placed.is_some_and(|placed| placed.leader.is_empty()) => Ok(leaderless),
         None => {
             let text = format!("no server that responded has the consumer {account} > {} > {}", args.stream, args.name);
-            Err(CommandError::message(CommandErrorKind::NotFound, text))
+            Err(CommandError::message(CommandErrorKind::NotFound, text).look_up(Lookup::StreamOrConsumer))
         }
     }
 }
@@ -166,7 +171,11 @@ impl View for Explanation<'_> {
             } else {
                 "It also".to_owned()
             };
-            let advice = if reason.advice.is_empty() { String::new() } else { wrapped("  ", reason.advice) };
+            let advice = if reason.advice.is_empty() {
+                String::new()
+            } else {
+                wrapped("  ", &self.flags.added_to(reason.advice))
+            };
             blocks.push(Block::Text(wrapped("", &format!("{subject} {}.", reason.text)) + &advice));
         }
         if let Some(info) = &self.info {

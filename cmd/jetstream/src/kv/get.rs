@@ -3,6 +3,7 @@
 use client::KeyValue;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::shell;
 use jetstream_api::key_value::Operation;
 
@@ -50,6 +51,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 /// There is no such value.
 pub(super) fn unknown(bucket: &str, key: &str) -> CommandError {
     CommandError::message(CommandErrorKind::NotFound, format!("the bucket {bucket} has no value for {key}"))
+        .look_up(Lookup::Key { bucket: bucket.to_owned(), key: key.to_owned() })
         .hint_command("list the keys", shell::Command::new(["kv", "ls"]).name(bucket))
         .hint_command("list earlier values", shell::Command::new(["kv", "history"]).name(bucket).name(key))
 }

@@ -4,6 +4,7 @@ use client::ObjectStore;
 use clock::plain_duration;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity;
 use cmd_base::shell;
@@ -53,6 +54,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 /// There is no such object.
 pub(super) fn unknown(bucket: &str, object: &str) -> CommandError {
     CommandError::message(CommandErrorKind::NotFound, format!("the store {bucket} has no object {object:?}"))
+        .look_up(Lookup::Object { bucket: bucket.to_owned(), object: object.to_owned() })
         .hint_command("list the objects", shell::Command::new(["object", "ls"]).name(bucket))
 }
 

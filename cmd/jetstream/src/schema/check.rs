@@ -1,7 +1,7 @@
 //! Comparing a document with a shape.
 
 use clock::Timestamp;
-use cmd_base::nearest::nearest;
+use human_input::nearest;
 use serde_json::Value;
 
 use super::shape::Shape;

@@ -13,8 +13,8 @@ mod validate;
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::nearest::nearest;
 use cmd_base::output::{Block, View};
+use human_input::nearest;
 use serde::Serialize;
 use serde_json::Value;
 

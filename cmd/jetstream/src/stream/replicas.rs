@@ -252,7 +252,7 @@ async fn follow(
 ) -> Result<String, CommandError> {
     let Some(limit) = limit else {
         let command = with_account(shell::Command::new(["stream", "info"]).name(stream), jetstream);
-        return Ok(format!("; '{command}' shows the progress"));
+        return Ok(format!("; '{}' shows the progress", invocation.suggesting(&command.to_string())));
     };
     until(limit, invocation, async || {
         let cluster = jetstream.stream(stream).await?.cluster.unwrap_or_default();

@@ -47,6 +47,11 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         invocation.remark(&format!("warning: no response from {}", listed(&missing)));
     }
     let Some(name) = &args.deleted else { return Ok(invocation.output.show_list(&rows, view)?) };
+    if rows.is_empty() {
+        // The list only serves the suggestion.
+        let others = jetstream.deleted_streams(None).await.map(|all| all.streams).unwrap_or_default();
+        return Err(not_kept(name).did_you_mean(name, others.iter().map(|other| &other.stream)));
+    }
     rows.retain(|row| args.id.as_ref().is_none_or(|id| *id == row.id));
     let deleted = only(name, &rows)?;
     let refuse = |text: String| CommandError::message(CommandErrorKind::Refused, text);
@@ -125,11 +130,15 @@ async fn until_lasting<F: Future<Output = bool>>(pause: Duration, mut is_missing
 fn only<'a>(name: &str, rows: &'a [Row]) -> Result<&'a Leftover, CommandError> {
     match rows {
         [row] => Ok(&row.stream),
-        [] => Err(CommandError::message(CommandErrorKind::NotFound, format!("no server keeps such a stream {name}"))
-            .hint("'nats-rs stream undelete' lists those that the setting keep_deleted has kept")),
+        [] => Err(not_kept(name)),
         _ => Err(CommandError::usage(format!("{} deleted streams have the name {name}", rows.len()))
             .hint("list them with 'nats-rs stream undelete', and choose one with --id")),
     }
+}
+
+fn not_kept(name: &str) -> CommandError {
+    CommandError::message(CommandErrorKind::NotFound, format!("no server keeps such a stream {name}"))
+        .hint("'nats-rs stream undelete' lists those that the setting keep_deleted has kept")
 }
 
 fn view(rows: &[Row]) -> Vec<Block> {

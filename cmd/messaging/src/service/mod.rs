@@ -12,6 +12,7 @@ mod stats;
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 
 /// Service subcommands.
 #[derive(Debug, Subcommand)]
@@ -52,5 +53,6 @@ fn service_error(error: client::Error) -> CommandError {
 
 fn none_found() -> CommandError {
     CommandError::message(CommandErrorKind::NotFound, "no service responded")
+        .look_up(Lookup::Service)
         .hint("list the services that this user can reach with 'nats-rs service ls'")
 }

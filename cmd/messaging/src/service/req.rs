@@ -53,5 +53,5 @@ fn subject_of(info: &ServiceInfo, name: &str) -> Result<String, CommandError> {
     let names: Vec<&str> = info.endpoints.iter().map(|endpoint| endpoint.name.as_str()).collect();
     let message = format!("the service {:?} has no endpoint {name:?}", info.identity.name);
     let hint = if names.is_empty() { "it has no endpoints".to_owned() } else { format!("it has {}", names.join(", ")) };
-    Err(CommandError::message(CommandErrorKind::NotFound, message).hint(hint))
+    Err(CommandError::message(CommandErrorKind::NotFound, message).hint(hint).did_you_mean(name, &names))
 }

@@ -6,6 +6,7 @@ use client::survey::{MetaGroup, MetaPeer, PeerState, PlacedStream, Survey};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::plan::{Plan, listed};
 use cmd_base::quantity;
 use cmd_base::question::Question;
@@ -53,6 +54,7 @@ impl Leaving {
         let peer = meta.peer(name).cloned().ok_or_else(|| {
             CommandError::message(CommandErrorKind::NotFound, format!("the meta group has no server {name:?}"))
                 .hint(format!("its servers are {}", listed(meta.peers.iter().map(|peer| &peer.name))))
+                .did_you_mean(name, meta.peers.iter().map(|peer| &peer.name))
         })?;
         let mut streams = cluster.streams(&meta);
         streams.retain(|stream| stream.replica(&peer.name).is_some());
@@ -146,7 +148,8 @@ pub(super) async fn evacuate(args: &Args, invocation: &mut Invocation) -> Result
     plan.step(format!("{name} deletes each replica when the new one has caught up, and stays in the meta group"));
     leaving.streams.retain(|stream| !plan.staying.contains(&stream.title()));
     let replicas = if plan.staying.is_empty() { "all replicas" } else { "the replicas that have another place" };
-    let mut sentence = format!("started to move {replicas} off {name}; 'nats-rs meta assignments' shows the progress");
+    let progress = invocation.suggesting("'nats-rs meta assignments' shows the progress");
+    let mut sentence = format!("started to move {replicas} off {name}; {progress}");
     if plan.is_approved(args.guard, Question::of_ours(format!("Move all replicas off {name}?")), invocation).await? {
         leaving.cluster.jetstream.evacuate_server(&leaving.request()).await?;
         if let Some(limit) = args.wait.wait {
@@ -164,7 +167,9 @@ pub(super) async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) 
     let stream =
         streams.iter().find(|stream| stream.account == *account && stream.name == *moving).ok_or_else(|| {
             CommandError::message(CommandErrorKind::NotFound, format!("the account {account} has no stream {moving:?}"))
+                .look_up(Lookup::Account(account.clone()))
                 .hint("list the streams with 'nats-rs meta assignments'")
+                .did_you_mean(moving, streams.iter().filter(|it| it.account == *account).map(|it| &it.name))
         })?;
     if stream.desired.is_empty() && !stream.leader.is_empty() {
         return Err(not_moving());

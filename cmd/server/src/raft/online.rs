@@ -6,6 +6,7 @@ use clap::Subcommand;
 use client::survey::{RaftGroup, RaftMember, Survey};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::plan::listed;
 use cmd_base::quantity;
@@ -38,6 +39,7 @@ pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
     let (Command::Info(args) | Command::Peers(args)) = command;
     let (cluster, mut groups) = query(args.account.as_deref(), invocation).await?;
     let domain = cluster.meta()?.domain;
+    let names: Vec<String> = groups.iter().flat_map(|group| [&group.stream, &group.group]).cloned().collect();
     groups.retain(|group| {
         let is_named = group.group == args.group || (group.stream == args.group && group.consumer.is_empty());
         is_named && group.domain == domain
@@ -47,8 +49,15 @@ pub(super) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
         ([group], Command::Peers(_)) => {
             Ok(invocation.output.show_list(&group.members, |all| vec![member_table(all)])?)
         }
-        ([], _) => Err(CommandError::message(CommandErrorKind::NotFound, format!("no Raft group {:?}", args.group))
-            .hint("list the groups with 'nats-rs raft ls'; a stream with one replica has none")),
+        ([], _) => {
+            let error = CommandError::message(CommandErrorKind::NotFound, format!("no Raft group {:?}", args.group))
+                .hint("list the groups with 'nats-rs raft ls'; a stream with one replica has none")
+                .did_you_mean(&args.group, names);
+            Err(match &args.account {
+                Some(account) => error.look_up(Lookup::Account(account.clone())),
+                None => error,
+            })
+        }
         (several, _) => Err(CommandError::usage(format!("several accounts have a stream {:?}", args.group))
             .hint(format!("choose one with --account: {}", listed(several.iter().map(|group| &group.account))))),
     }

@@ -5,6 +5,7 @@ use client::{ServerAnswer, ServerSelection, ServerSource};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
 use monitor_api::server_subject::ServerRequest;
@@ -68,6 +69,7 @@ async fn find(name: &str, source: &ServerSource, servers: &ServerSelection) -> R
     let answer = answers.into_iter().next().ok_or_else(no_answer)?;
     let unknown = |reason: &str| {
         CommandError::message(CommandErrorKind::NotFound, format!("no account {name:?}: {reason}"))
+            .look_up(Lookup::Account(name.to_owned()))
             .hint("'nats-rs server request accounts' lists them")
     };
     let report = answer.report.map_err(|error| unknown(&error.description))?;

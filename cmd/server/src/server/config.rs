@@ -2,10 +2,11 @@
 
 use clap::Subcommand;
 use client::diagnosis::RollCall;
-use client::{Connection, order_server, server_id};
+use client::{Connection, order_server};
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::system_account::server_id;
 use cmd_base::output::{Block, View};
 use cmd_base::plan::{Plan, listed};
 use cmd_base::quantity::counted;
@@ -53,7 +54,7 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
     let Some(name) = name else { return reload_all(guard, invocation).await };
     let reloaded = guard.allows(invocation, &format!("Reload the configuration of {name}?")).await?;
     let connection = invocation.connect().await?;
-    let server_id = server_id(&connection, &name).await.map_err(system_error)?;
+    let server_id = server_id(&connection, &name).await?;
     let server = if reloaded { reload(&connection, &server_id).await? } else { name };
     Ok(invocation.output.show(&Reloaded { server, server_id, reloaded })?)
 }

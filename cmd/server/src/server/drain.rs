@@ -157,7 +157,9 @@ impl Target {
             return Err(if servers.is_empty() {
                 no_answer()
             } else {
-                error.hint_command("list the servers", ["server", "ls"])
+                error
+                    .hint_command("list the servers", ["server", "ls"])
+                    .did_you_mean(name, servers.iter().map(|it| &it.server.name))
             });
         };
         let info = found.server.clone();

@@ -7,6 +7,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::graph::Charts;
 use cmd_base::invocation::Invocation;
 use cmd_base::live::{LiveFlags, Sample, follow};
+use cmd_base::lookup::Lookup;
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{NoOptions, ServerStats};
 use serde::Serialize;
@@ -71,6 +72,7 @@ async fn stats(connection: &Connection, name: &str) -> Result<ServerStats, Comma
     let answer: Option<ServerAnswer<ServerStats>> = answers.map_err(system_error)?.into_iter().next();
     let answer = answer.ok_or_else(|| {
         CommandError::message(CommandErrorKind::NotFound, format!("no server named {name:?} responded"))
+            .look_up(Lookup::Server(name.to_owned()))
             .hint("list the servers with 'nats-rs server ls'")
     })?;
     answer.report.map_err(|error| CommandError::message(CommandErrorKind::Failed, error.description))

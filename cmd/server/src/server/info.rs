@@ -3,6 +3,7 @@
 use client::{ServerAnswer, ServerSelection, ServerSource};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity;
 use monitor_api::server_subject::ServerRequest;
@@ -50,6 +51,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let Some(answer): Option<ServerAnswer<OrderedJson>> = answers.map_err(system_error)?.into_iter().next() else {
         let message = format!("no server named {name:?} responded");
         return Err(CommandError::message(CommandErrorKind::NotFound, message)
+            .look_up(Lookup::Server(name))
             .hint("list the servers with 'nats-rs server ls'"));
     };
     let raw = answer.report.map_err(|error| CommandError::message(CommandErrorKind::Failed, error.description))?;

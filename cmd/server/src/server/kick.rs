@@ -1,8 +1,9 @@
 //! `nats-rs server request kick`: closes the connection of a client.
 
-use client::{order_server, server_id};
+use client::order_server;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::system_account::server_id;
 use cmd_base::output::{Block, View};
 use cmd_base::question::Question;
 use monitor_api::ConnectionRequest;
@@ -38,7 +39,7 @@ impl View for Kicked {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     invocation.confirm(Question::of_ours(format!("Disconnect client {} of {}?", args.client, args.at))).await?;
     let connection = invocation.connect().await?;
-    let id = server_id(&connection, &args.at).await.map_err(system_error)?;
+    let id = server_id(&connection, &args.at).await?;
     let request = ConnectionRequest { cid: args.client };
     let answer = order_server(&connection, &kick_request(&id), &request).await.map_err(system_error)?;
     if let Err(error) = answer.report {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use client::survey::Levels;
 use client::{ServerRow, ServerSelection, server_rows};
+use cmd_base::connection_flags::ConnectionFlags;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::official;
@@ -77,7 +78,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     warn_of_missing_servers(&source, invocation);
     sort(&mut rows, args.sort, args.reverse);
-    invocation.output.show_list_as(&rows, view, || official::server::servers(&rows))?;
+    let flags = invocation.connection_flags();
+    invocation.output.show_list_as(&rows, |rows| view(rows, &flags), || official::server::servers(&rows))?;
     expect_servers(args.expected, rows.len())
 }
 
@@ -101,7 +103,7 @@ fn sort(rows: &mut [ServerRow], order: Order, is_reversed: bool) {
     }
 }
 
-fn view(rows: &[ServerRow]) -> Vec<Block> {
+fn view(rows: &[ServerRow], flags: &ConnectionFlags) -> Vec<Block> {
     let mut table = Table::titled("Server Overview")
         .text("Name")
         .text("Cluster")
@@ -141,7 +143,7 @@ fn view(rows: &[ServerRow]) -> Vec<Block> {
     let mut blocks = vec![Block::Table(table), Block::sentence(totals(rows))];
     for (domain, levels) in &levels {
         let of = if domain.is_empty() { String::new() } else { format!(" of the domain {domain}") };
-        let advice = levels.advice().map(|advice| format!("; {advice}")).unwrap_or_default();
+        let advice = levels.advice().map(|advice| format!("; {}", flags.added_to(&advice))).unwrap_or_default();
         blocks.push(Block::sentence(format!("the JetStream cluster{of} has format level {}{advice}", levels.cluster)));
     }
     blocks.extend(clusters(rows).map(Block::Table));

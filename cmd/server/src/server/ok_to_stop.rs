@@ -73,6 +73,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let observation = roll_call.observe_jetstream(&connection).await;
         if let Some(name) = stopped.iter().find(|name| !observation.knows(name)) {
             let error = CommandError::message(CommandErrorKind::NotFound, format!("no server named {name:?} is known"));
+            let error = error.did_you_mean(name, roll_call.servers().map(|server| &server.name));
             return Err(error.hint_command("list the servers", ["server", "ls"]));
         }
         let mut obstacles = obstacles_to_stopping(&observation, &stopped);

@@ -8,6 +8,7 @@ use client::survey::Survey;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Table};
 use cmd_base::plan::{Plan, listed, require_nats_rs};
 use cmd_base::quantity::{self, counted};
@@ -120,7 +121,8 @@ async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>
         online.retain(|name| name == host);
         offline.retain(|name| name == host);
         if online.is_empty() && offline.is_empty() {
-            return Err(CommandError::message(CommandErrorKind::NotFound, format!("there is no server {host:?}")));
+            return Err(CommandError::message(CommandErrorKind::NotFound, format!("there is no server {host:?}"))
+                .look_up(Lookup::Server(host.clone())));
         }
     }
     let (mut found, mut unread) = (Vec::new(), Vec::from_iter(offline.iter().map(|name| format!("{name} (offline)"))));

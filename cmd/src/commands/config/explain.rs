@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::nearest::nearest;
 use cmd_base::output::{Block, Fields, Table};
+use human_input::nearest;
 use options::KeyHelp;
 use serde::Serialize;
 

@@ -201,7 +201,7 @@ impl<'a> Consumers<'a> {
 
     fn read(&self, entry: &StreamEntry, name: &str) -> Result<(ConsumerReader, StateFile), CommandError> {
         let Place { root, keys, .. } = &self.replayed;
-        let reader = ConsumerReader::open(root, entry, name, keys).map_err(inspect_error)?;
+        let reader = ConsumerReader::open(root, entry, name, keys).map_err(|error| self.replayed.error(error))?;
         let has = |key: &&str| reader.meta().json().is_some_and(|meta| meta["metadata"].get(*key).is_some());
         let exact = [ORDER_BY_KEY, DEAD_LETTER_KEY].iter().any(has).then(|| {
             let states = self.switch_states.get_or_init(|| cluster::switch_states(&self.stored, self.streams));

@@ -83,9 +83,10 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     let entry = place.stream(args.stream.as_ref())?;
     let meta: AssetMeta = match &args.consumer {
         None => StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?.meta().clone(),
-        Some(name) => {
-            ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?.meta().clone()
-        }
+        Some(name) => ConsumerReader::open(&place.root, &entry, name, &place.keys)
+            .map_err(|error| place.error(error))?
+            .meta()
+            .clone(),
     };
     let checksum = match meta.sum {
         Sum::Fits => "fits",
@@ -154,7 +155,7 @@ async fn fix(args: &FixArgs, invocation: &mut Invocation) -> Result<(), CommandE
     };
     let asset = AssetRef { consumer: args.consumer.clone(), ..AssetRef::stream(&entry.account, &entry.name) };
     if let Some(name) = &args.consumer {
-        ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
+        ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(|error| place.error(error))?;
     }
     if config.is_some() {
         refuse_new_config(&place.root, &entry, args.consumer.is_some(), &place.keys).map_err(inspect_error)?;

@@ -126,12 +126,12 @@ impl Place {
     /// The streams that are meant: those named, else all of the scope.
     pub(crate) fn streams(&self, names: &[String]) -> Result<Vec<StreamEntry>, CommandError> {
         if names.is_empty() {
-            return self.root.streams(&self.scope).map_err(inspect_error);
+            return self.root.streams(&self.scope).map_err(|error| self.error(error));
         }
         let mut streams = Vec::new();
         for name in names {
             let scope = Scope { stream: Some(name.clone()), ..self.scope.clone() };
-            streams.extend(self.root.streams(&scope).map_err(inspect_error)?);
+            streams.extend(self.root.streams(&scope).map_err(|error| self.error(error))?);
         }
         Ok(streams)
     }
@@ -175,7 +175,21 @@ impl Place {
     /// The one stream that is meant.
     pub(crate) fn stream(&self, name: Option<&String>) -> Result<StreamEntry, CommandError> {
         let stream = name.cloned().or_else(|| self.scope.stream.clone());
-        self.root.stream(&Scope { stream, ..self.scope.clone() }).map_err(inspect_error)
+        self.root.stream(&Scope { stream, ..self.scope.clone() }).map_err(|error| self.error(error))
+    }
+
+    /// As [`inspect_error`], with the nearest name if an account, stream or consumer is missing.
+    pub(crate) fn error(&self, error: InspectError) -> CommandError {
+        let InspectError::NotFound { what, name } = &error else { return inspect_error(error) };
+        let streams = self.root.streams(&Scope::default()).unwrap_or_default().into_iter();
+        let known: Vec<String> = match *what {
+            "account" => streams.map(|entry| entry.account).collect(),
+            "stream" => streams.map(|entry| entry.name).collect(),
+            "consumer" => streams.flat_map(|entry| entry.consumers).collect(),
+            _ => Vec::new(),
+        };
+        let hint = cmd_base::lookup::did_you_mean(name, &known);
+        inspect_error(error).first_hints(hint)
     }
 }
 

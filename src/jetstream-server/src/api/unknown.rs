@@ -46,18 +46,7 @@ fn token_distance(token: &str, other: &str) -> usize {
     if other == "*" || other == ">" {
         return 0;
     }
-    // The number of letters to put in, take out or exchange, row by row.
-    let other: Vec<char> = other.chars().collect();
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (number, letter) in token.chars().take(TOKEN_LETTERS_MAX).enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], number + 1);
-        for (at, expected) in other.iter().enumerate() {
-            let exchanged = diagonal + usize::from(letter != *expected);
-            diagonal = row[at + 1];
-            row[at + 1] = exchanged.min(row[at] + 1).min(diagonal + 1);
-        }
-    }
-    row.last().copied().unwrap_or_default()
+    strsim::levenshtein(&token.chars().take(TOKEN_LETTERS_MAX).collect::<String>(), other)
 }
 
 /// Letters of a token that are looked at; no verb is longer.

@@ -6,6 +6,7 @@ use clap::ValueEnum;
 use client::{AccountRow, Connection, ConnectionRow, ServerSource, account_rows, ask_about_accounts, connection_rows};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::official;
 use cmd_base::output::{Block, Table};
 use cmd_base::quantity;
@@ -117,9 +118,13 @@ fn from_connections(connections: &[ConnectionRow]) -> Vec<AccountRow> {
 async fn by_connections(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
     let rows = connections(args, source).await?;
     let mut accounts = official::server::accounts(&rows);
-    if args.account.is_some() {
+    if let Some(name) = &args.account {
         let account = accounts.pop().ok_or_else(|| {
-            CommandError::message(CommandErrorKind::NotFound, "no server has connections of this account")
+            CommandError::message(
+                CommandErrorKind::NotFound,
+                format!("no server has connections of the account {name:?}"),
+            )
+            .look_up(Lookup::Account(name.clone()))
         })?;
         return Ok(invocation.output.show_official(&account)?);
     }

@@ -8,6 +8,7 @@ use client::survey::Survey;
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Table, View};
 use cmd_base::quantity::{bytes, count, limit, span};
 use cmd_base::system_account::{no_answer, system_error};
@@ -65,7 +66,8 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
             return Err(CommandError::message(
                 CommandErrorKind::NotFound,
                 format!("no stream of the account {account:?} was found"),
-            ));
+            )
+            .look_up(Lookup::Account(account.clone())));
         }
     }
     let streams_total = storage.streams.len();
