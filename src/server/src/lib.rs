@@ -8,6 +8,7 @@ mod client_port;
 mod connection;
 mod events;
 
+mod held_input;
 mod hub;
 mod identity;
 
@@ -39,7 +40,7 @@ mod websocket;
 mod withheld;
 
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
-pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+pub use identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 pub use jetstream_server::JetStreamError;
 pub use log::LogError;
 pub use monitor_http::MonitorError;
