@@ -3,9 +3,9 @@
 use client::order_server;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::system_account::server_id;
 use cmd_base::output::{Block, View};
 use cmd_base::question::Question;
+use cmd_base::system_account::server_id;
 use monitor_api::ConnectionRequest;
 use monitor_api::server_subject::kick_request;
 use serde::Serialize;
