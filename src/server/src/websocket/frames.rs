@@ -5,6 +5,7 @@
 
 use std::io::ErrorKind;
 
+use monitor_api::Symptom;
 use protocol::ClosedReason;
 use server_core::{LogLine, Stall};
 use websocket::{Close, Event, FrameError, FrameReader, Framing, MessageLimits, Status};
@@ -163,6 +164,8 @@ impl Driver {
                 Event::Failed(error) => {
                     self.log(&LogLine::Error(format!("read error: {error}")));
                     let is_too_large = matches!(error, FrameError::TooLarge(_));
+                    let symptom = if is_too_large { Symptom::MaxPayload } else { Symptom::ProtocolViolation };
+                    self.record_end(symptom, error);
                     (
                         if is_too_large { ClosedReason::MaxPayloadExceeded } else { ClosedReason::ReadError },
                         Some(error.close()),
