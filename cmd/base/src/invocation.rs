@@ -78,7 +78,7 @@ impl Invocation {
 
     /// The flags that [`Invocation::suggesting`] adds.
     pub fn connection_flags(&self) -> ConnectionFlags {
-        ConnectionFlags::of(&self.global)
+        crate::connection_flags::of(&self.global)
     }
 
     /// The tool that this run behaves as.

@@ -115,14 +115,7 @@ async fn port_of_open_server(connection: &Connection) -> Option<HttpSource> {
 }
 
 fn port_error(error: tui::Error) -> CommandError {
-    let kind = if matches!(error, tui::Error::Unreachable { .. }) {
-        CommandErrorKind::Unreachable
-    } else if matches!(error, tui::Error::TimedOut { .. }) {
-        CommandErrorKind::Timeout
-    } else {
-        CommandErrorKind::Failed
-    };
-    CommandError::new(kind, error)
+    crate::monitoring_error(error)
         .hint("--http takes the monitoring port, which `http: 8222` in the configuration opens")
 }
 
@@ -166,10 +159,7 @@ impl View for Report {
 /// No server can be queried; there are problems.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut diagnosis = args.examination.diagnose(invocation).await?;
-    for finding in &mut diagnosis.findings {
-        finding.advice = invocation.suggesting(&finding.advice);
-        finding.command = invocation.suggesting(&finding.command);
-    }
+    invocation.connection_flags().add_to_findings(&mut diagnosis.findings);
     let (critical, warnings) = (diagnosis.count(Severity::Critical), diagnosis.count(Severity::Warning));
     let healthy = critical + warnings == 0;
     invocation.output.show(&Report { healthy, diagnosis, is_complete: args.all })?;

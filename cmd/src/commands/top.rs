@@ -10,7 +10,7 @@ use std::time::Duration;
 use clap::ValueEnum;
 use client::TlsFiles;
 use cmd_base::argument;
-use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::error::CommandError;
 use cmd_base::interrupt::Signal;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{self, OutputFormat};
@@ -324,6 +324,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
         has_lookup: look.lookup,
         is_raw: look.is_raw,
         is_read_only: args.read_only,
+        connection_flags: invocation.connection_flags(),
         has_subscriptions: look.subscriptions,
         filter: look.filter.clone(),
         view: match look.view {
@@ -402,27 +403,12 @@ fn host_of(server: &str) -> Result<String, CommandError> {
 }
 
 fn top_error(error: tui::Error) -> CommandError {
-    use tui::Error;
     let hint = error.hint();
-    let kind = match error {
-        Error::TlsFiles { source } => return CommandError::from(source),
-        Error::Request { source } => return CommandError::from(source).hint(hint.unwrap_or_default()),
-        Error::Unreachable { .. } => CommandErrorKind::Unreachable,
-        Error::TimedOut { .. } => CommandErrorKind::Timeout,
-        Error::BadAddress { .. } | Error::Filter { .. } => CommandErrorKind::Usage,
-        Error::UnknownServer { ref name } => {
-            let lookup = cmd_base::lookup::Lookup::Server(name.clone());
-            return CommandError::new(CommandErrorKind::NotFound, error).look_up(lookup).hint(hint.unwrap_or_default());
-        }
-        Error::Refused { .. }
-        | Error::Http { .. }
-        | Error::TooLarge { .. }
-        | Error::Malformed { .. }
-        | Error::Tls { .. }
-        | Error::Declined { .. }
-        | Error::Terminal { .. } => CommandErrorKind::Failed,
-    };
-    let made = CommandError::new(kind, error);
+    let unknown = if let tui::Error::UnknownServer { name } = &error { Some(name.clone()) } else { None };
+    let mut made = cmd_server::monitoring_error(error);
+    if let Some(name) = unknown {
+        made = made.look_up(cmd_base::lookup::Lookup::Server(name));
+    }
     match hint {
         Some(hint) => made.hint(hint),
         None => made,

@@ -12,6 +12,7 @@ mod bench;
 mod check;
 mod connect;
 mod connection;
+mod connection_flags;
 mod consumer;
 mod context;
 mod context_files;
@@ -63,6 +64,7 @@ pub use check::{
     Bounds, Check, CheckStatus, Limits, Metric, ServerDemands, ServerFacts, judge_certificate, judge_server,
 };
 pub use connection::{Connection, ConnectionSettings, Notice, NoticeKind, TraceSink};
+pub use connection_flags::ConnectionFlags;
 pub use consumer::{Pull, Pulled};
 pub use context::{Context, ContextJetStream, ContextLogin, ContextTls, ContextWindows, redact_servers};
 pub use context_files::{ContextFiles, validate_context_name};

@@ -23,6 +23,7 @@ mod go_quote;
 mod go_time;
 mod healthz;
 mod index_page;
+mod inventory;
 mod ipqueuesz;
 mod jsz;
 mod latency;
@@ -67,6 +68,7 @@ pub use healthz::{
     HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions, HealthzSource, JetStreamHealth, healthz,
 };
 pub use index_page::index_page;
+pub use inventory::{CertificateEnd, Inventory, LimitUse, UserJwt};
 pub use ipqueuesz::{Ipqueuesz, IpqueueszOptions, QueueStatus, ipqueuesz};
 pub use jsz::{
     AccountDetail, FormatLevels, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats,
@@ -102,8 +104,8 @@ pub use symptom::{
 };
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
 pub use varz::{
-    ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, LeafnodeVarz, MqttRefusals, MqttVarz, OcspCacheVarz,
-    PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
+    ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, IssuerVarz, LeafnodeVarz, MqttRefusals, MqttVarz,
+    OcspCacheVarz, PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
     VarzConnections, VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess,
     VarzStatistics, VarzTraffic, WebsocketVarz,
 };

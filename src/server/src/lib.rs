@@ -11,6 +11,7 @@ mod events;
 mod held_input;
 mod hub;
 mod identity;
+mod issuers;
 
 mod listen;
 mod log;

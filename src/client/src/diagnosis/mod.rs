@@ -8,8 +8,16 @@
 
 mod consumers;
 mod examiner;
+mod expiries;
+mod flows;
 mod groups;
+mod history;
+#[cfg(test)]
+mod incident_tests;
+mod issuers;
 mod latency;
+mod leaks;
+mod limits;
 mod links;
 mod mqtt;
 mod observation;
@@ -29,6 +37,7 @@ pub use self::consumers::{Cause, Reason, is_at_ack_limit, reasons};
 pub(crate) use self::examiner::report;
 pub use self::examiner::{Examiner, RollCall, observe_account, report_options};
 pub use self::groups::{MemberTrouble, member_trouble};
+pub use self::leaks::{largest_subscriber, subjects_options, subscribers_options};
 pub use self::observation::{Observation, Scope, ServerReports};
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
@@ -88,6 +97,8 @@ pub enum Rule {
     MetaLeader,
     /// A stream or consumer has no leader.
     NoLeader,
+    /// Streams republish their messages to each other without end.
+    Loop,
     /// A disk is nearly full, or will be soon.
     Disk,
     /// A server is near its limit of storage or memory.
@@ -104,8 +115,10 @@ pub enum Rule {
     Clock,
     /// A TLS certificate expires.
     Certificate,
-    /// The JWT of an operator or account expires.
+    /// The JWT of an operator, account, user or import expires.
     Jwt,
+    /// A server cannot load the keys of an OIDC issuer.
+    IssuerKeys,
     /// A replica lags, recovers or moves, or is missing.
     Replica,
     /// Replicas store different messages.
@@ -114,6 +127,8 @@ pub enum Rule {
     LostMessages,
     /// A stream on a disk is unknown to the meta group.
     Orphan,
+    /// An application leaves consumers or subscriptions behind.
+    Leak,
     /// An account, a stream or the connections of a server are near their limit, or MQTT subscriptions were refused.
     Limit,
     /// Servers have recently refused, dropped, cut off or repeated something.
@@ -221,6 +236,9 @@ impl Diagnosis {
 /// Applies all rules.
 pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
     let mut findings = Vec::new();
+    for rules in [expiries::find, flows::find, leaks::find, limits::find] {
+        rules(now, earlier, &mut findings);
+    }
     for rules in [groups::find, storage::find, links::find, streams::find, consumers::find, mqtt::find, servers::find] {
         rules(now, earlier, &mut findings);
     }

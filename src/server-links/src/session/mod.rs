@@ -295,7 +295,7 @@ impl PeerSession {
     pub fn handle_password_checked(&mut self, batch: &mut Batch, decision: Decision) {
         if self.failure.is_none() {
             // The account may be new, or may have changed since the decision.
-            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some());
+            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.has_claims());
             if has_jwt {
                 self.wire.view = self.published.view();
             }
@@ -317,7 +317,7 @@ impl PeerSession {
                 wire.pause_for(SessionOutput::CheckPassword(check));
                 return Ok(());
             }
-            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
                 wire.pause_for(SessionOutput::FinishLogin(Box::new(decision)));
                 return Ok(());
             }
@@ -330,7 +330,7 @@ impl PeerSession {
         };
         if let Some(old) = &mut self.login.grant {
             // A leafnode learns its account and its permissions when it connects.
-            let is_same = grant.jwt_user.is_none()
+            let is_same = !grant.has_claims()
                 && old.account == grant.account
                 && old.permissions.config() == grant.permissions.config();
             if !is_same {
@@ -350,12 +350,14 @@ impl PeerSession {
                 // First, so that a leafnode at its limit still replaces its own stale connection, for its next attempt.
                 leafnode.handle_connect(wire, batch, connect, grant)?;
                 let Some(allowance) = self.login.allowance(wire) else { return Ok(()) };
-                self.throttle.log_in(&wire.connection, allowance, batch.now.mono).map_err(|refusal| Failure {
-                    logged: refusal.to_string(),
-                    ..Failure::sent(
-                        ClosedReason::MaxAccountConnectionsExceeded,
-                        ServerError::MaximumAccountConnectionsExceeded,
-                    )
+                self.throttle.log_in(&wire.connection, allowance, batch.now.mono).map_err(|refusal| {
+                    let symptom = monitor_api::Symptom::UserMaxConnections;
+                    wire.connection.record_end(symptom, batch.now.mono, || refusal.to_string());
+                    let error = ServerError::MaximumAccountConnectionsExceeded;
+                    Failure {
+                        logged: refusal.to_string(),
+                        ..Failure::sent(ClosedReason::MaxAccountConnectionsExceeded, error)
+                    }
                 })
             }
             Role::ReplicationLink(_) => Ok(()),
