@@ -52,11 +52,18 @@ fn main() -> ExitCode {
         Some(serve) => commands::serve::run(&serve),
         None => {
             let definition = cli::definition();
+            // The translation moves flags, so this looks at them as they were typed.
+            let misplaced = mistakes::server_flags(&arguments, &definition);
             let arguments = spelling::translate(arguments, &definition);
             if completion::answer(&arguments) {
                 return ExitCode::SUCCESS;
             }
             let personality = cli::personality(&arguments);
+            if let Some(error) = misplaced
+                && cli::parse(&arguments).is_err_and(|error| error.use_stderr())
+            {
+                return end_with(&error, personality);
+            }
             match dialog::complete(arguments) {
                 Ok(arguments) => run_tool(definition, &arguments),
                 Err(error) => end_with(&error, personality),
@@ -108,13 +115,7 @@ fn usage_status(arguments: &[OsString]) -> u8 {
 
 fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
     let personality = cli::personality(arguments);
-    let parsed = cli::parse_with(definition, arguments);
-    if parsed.as_ref().is_err_and(clap::Error::use_stderr)
-        && let Some(error) = mistakes::server_flags(arguments, &cli::definition())
-    {
-        return end_with(&error, personality);
-    }
-    let cli = match parsed {
+    let cli = match cli::parse_with(definition, arguments) {
         Ok(cli) => cli,
         Err(error) if error.kind() == ErrorKind::MissingSubcommand => {
             let help = named_command(arguments).render_help();

@@ -36,11 +36,15 @@ pub(crate) fn with_synonyms(group: Command) -> Command {
     })
 }
 
-/// Returns the error for flags of nats-server that were given without `serve`.
+/// Returns the error for flags of nats-server that were given without `serve`. It applies if the tools cannot read them either.
 pub(crate) fn server_flags(arguments: &[OsString], root: &Command) -> Option<CommandError> {
     let words = arguments.iter().skip(1).map(|word| word.to_string_lossy().into_owned());
     let words: Vec<String> = words.filter(|word| word != "serve").collect();
     let flags = || words.iter().filter(|word| word.starts_with('-'));
+    // Called as nats-top, the program has that tool's flags.
+    if std::path::Path::new(arguments.first()?).ends_with("nats-top") {
+        return None;
+    }
     // The two programs share flags such as `-s` and `--user`.
     flags().find(|word| !root.get_arguments().any(|flag| early_flags::is(flag, word)))?;
     if let Err(

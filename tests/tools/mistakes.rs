@@ -69,5 +69,5 @@ fn an_error_names_the_mistake_and_its_commands_connect_in_the_same_way() {
     let url = format!("nats://{}", server.address());
     let report = tool.run(&format!("doctor --expect 2 --interval 0 -s {url} --user admin --password SECRET"), &[]);
     assert!(report.stdout.contains(&format!("nats-rs server ls --server {url} --user admin\n")), "{report:?}");
-    tool.run("-js", &[]).fails(2, "nats-rs serve -js");
+    tool.run("-p 1 -sd data -js", &[]).fails(2, "nats-rs serve -p 1 -sd data -js");
 }
