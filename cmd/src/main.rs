@@ -11,12 +11,15 @@ mod commands;
 mod completion;
 mod dialog;
 mod early_flags;
+mod examples;
+mod explanation;
 mod generate;
 mod help;
 #[cfg(target_os = "linux")]
 mod hidden_arguments;
 #[cfg(all(target_os = "linux", target_env = "gnu"))]
 mod host_names;
+mod mistakes;
 mod names;
 mod nats_top;
 mod numbers;
@@ -49,11 +52,18 @@ fn main() -> ExitCode {
         Some(serve) => commands::serve::run(&serve),
         None => {
             let definition = cli::definition();
+            // The translation moves flags, so this looks at them as they were typed.
+            let misplaced = mistakes::server_flags(&arguments, &definition);
             let arguments = spelling::translate(arguments, &definition);
             if completion::answer(&arguments) {
                 return ExitCode::SUCCESS;
             }
             let personality = cli::personality(&arguments);
+            if let Some(error) = misplaced
+                && cli::parse(&arguments).is_err_and(|error| error.use_stderr())
+            {
+                return end_with(&error, personality);
+            }
             match dialog::complete(arguments) {
                 Ok(arguments) => run_tool(definition, &arguments),
                 Err(error) => end_with(&error, personality),
@@ -88,7 +98,7 @@ fn is_check(arguments: &[OsString]) -> bool {
 
 /// The command that was called without the verb that it needs.
 fn named_command(arguments: &[OsString]) -> Command {
-    let mut root = help::by_topic(cli::command());
+    let mut root = cli::for_help();
     root.build();
     let words = arguments.iter().skip(1);
     words.fold(&root, |command, word| command.find_subcommand(word).unwrap_or(command)).clone()
@@ -119,6 +129,7 @@ fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
             return ExitCode::SUCCESS;
         }
         Err(error) => {
+            let error = if error.use_stderr() { mistakes::with_tips(error, arguments, &cli::command()) } else { error };
             // A closed pipe while printing help is nobody's problem.
             error.print().ok();
             return match u8::try_from(error.exit_code()).unwrap_or(USAGE) {
@@ -128,7 +139,7 @@ fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
         }
     };
     let format = cli.global.format();
-    match run_command(cli) {
+    match run_command(cli, arguments) {
         Ok(status) => status,
         Err(error) => {
             if let CommandErrorKind::Interrupted(signal) = error.kind() {
@@ -141,9 +152,12 @@ fn run_tool(definition: Command, arguments: &[OsString]) -> ExitCode {
     }
 }
 
-fn run_command(cli: Cli) -> Result<ExitCode, CommandError> {
+fn run_command(cli: Cli, arguments: &[OsString]) -> Result<ExitCode, CommandError> {
     let needs_threads = cli.command.needs_threads();
-    runtime::run(cli.global, needs_threads, async |invocation| commands::run(cli.command, invocation).await)?;
+    runtime::run(cli.global, needs_threads, async |invocation| match commands::run(cli.command, invocation).await {
+        Ok(()) => Ok(()),
+        Err(error) => Err(explanation::explained(error, arguments, invocation).await),
+    })?;
     Ok(ExitCode::SUCCESS)
 }
 

@@ -49,6 +49,8 @@ pub struct Options {
     pub color: ColorChoice,
     /// Forbids pauses, resumes and step-downs.
     pub is_read_only: bool,
+    /// What the commands in findings need to reach the same servers.
+    pub connection_flags: client::ConnectionFlags,
 }
 
 impl Default for Options {
@@ -71,6 +73,7 @@ impl Default for Options {
             view: StartView::Overview,
             color: ColorChoice::Auto,
             is_read_only: false,
+            connection_flags: client::ConnectionFlags::default(),
         }
     }
 }

@@ -7,9 +7,11 @@ use client::diagnosis::{Cause, Reason, RollCall, reasons};
 use client::survey::PeerState;
 use clock::Clock;
 use cmd_base::argument;
+use cmd_base::connection_flags::ConnectionFlags;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
+use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity::{self, listed};
 use cmd_base::system_account::{no_answer, system_error};
@@ -43,6 +45,8 @@ struct Explanation<'a> {
     /// The main one first.
     reasons: Vec<Reason>,
     info: Option<ConsumerInfo>,
+    #[serde(skip)]
+    flags: ConnectionFlags,
 }
 
 /// What a query has found.
@@ -79,7 +83,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     } else {
         "the consumer does not advance"
     };
-    invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info })?;
+    let flags = invocation.connection_flags();
+    invocation.output.show(&Explanation { stream: &args.stream, consumer: &args.name, stuck, reasons, info, flags })?;
     if stuck {
         return Err(CommandError::message(CommandErrorKind::Findings, text).of_ours());
     }
@@ -127,7 +132,7 @@ async fn query_servers(args: &Args, account: &str, jetstream: &JetStream) -> Res
         None if placed.is_some_and(|placed| placed.leader.is_empty()) => Ok(leaderless),
         None => {
             let text = format!("no server that responded has the consumer {account} > {} > {}", args.stream, args.name);
-            Err(CommandError::message(CommandErrorKind::NotFound, text))
+            Err(CommandError::message(CommandErrorKind::NotFound, text).look_up(Lookup::StreamOrConsumer))
         }
     }
 }
@@ -171,7 +176,11 @@ impl View for Explanation<'_> {
             } else {
                 "It also".to_owned()
             };
-            let advice = if reason.advice.is_empty() { String::new() } else { wrapped("  ", reason.advice) };
+            let advice = if reason.advice.is_empty() {
+                String::new()
+            } else {
+                wrapped("  ", &self.flags.added_to(reason.advice))
+            };
             blocks.push(Block::Text(wrapped("", &format!("{subject} {}.", reason.text)) + &advice));
         }
         if let Some(info) = &self.info {

@@ -135,6 +135,7 @@ pub struct App {
     lists: Lists,
     steering: Steering,
     hosts: HashMap<String, Host>,
+    connection_flags: client::ConnectionFlags,
     refreshes_max: Option<u32>,
     columns_visible: u16,
     rows_visible: u16,
@@ -153,6 +154,7 @@ impl App {
         Ok(Self {
             live: Board::default(),
             frozen: None,
+            connection_flags: options.connection_flags.clone(),
             link: Link { source, ..Link::default() },
             query: Query {
                 assets: screen.depth(),
@@ -230,7 +232,10 @@ impl App {
     }
 
     /// Takes in a new diagnosis.
-    pub fn handle_findings(&mut self, findings: Findings) {
+    pub fn handle_findings(&mut self, mut findings: Findings) {
+        if let Ok(diagnosis) = &mut findings.diagnosis {
+            self.connection_flags.add_to_findings(&mut diagnosis.findings);
+        }
         self.live.findings = Some(findings);
     }
 

@@ -1,0 +1,117 @@
+//! The connection flags of a run, for the commands that it suggests. Without them, a pasted command would go to the servers of
+//! the selected context.
+
+use crate::diagnosis::Finding;
+use crate::shell;
+
+const PROGRAM: &str = "nats-rs ";
+
+/// The commands that use the connection flags, by their first words.
+const CONNECTING: [&str; 35] = [
+    "account",
+    "apply",
+    "audit gather",
+    "auth account pull",
+    "auth account push",
+    "auth account query",
+    "backup create",
+    "backup restore",
+    "bench",
+    "consumer",
+    "context info",
+    "counter",
+    "diff",
+    "doctor",
+    "events",
+    "export-config",
+    "kv",
+    "latency",
+    "meta",
+    "object",
+    "pub",
+    "raft info",
+    "raft ls",
+    "raft peers",
+    "reply",
+    "req",
+    "rtt",
+    "server",
+    "service",
+    "stream",
+    "sub",
+    "top",
+    "trace",
+    "traffic",
+    "wait",
+];
+
+/// Flags with their values, none of which is a secret.
+#[derive(Clone, Debug, Default)]
+pub struct ConnectionFlags(pub Vec<(&'static str, Option<String>)>);
+
+impl ConnectionFlags {
+    pub fn add_to_findings(&self, findings: &mut [Finding]) {
+        for finding in findings {
+            finding.advice = self.added_to(&finding.advice);
+            finding.command = self.added_to(&finding.command);
+        }
+    }
+
+    /// Adds the flags to each command that a text suggests.
+    ///
+    /// A command stands in quotes within a sentence. Or it follows a colon, or nothing, and runs to the end of the text. Only the
+    /// latter can have names with spaces, so the search ends there, and no name is taken for a command.
+    pub fn added_to(&self, text: &str) -> String {
+        let mut result = String::new();
+        let mut rest = text;
+        while let Some(start) = rest.find(PROGRAM) {
+            let (before, from_command) = rest.split_at(start);
+            result += before;
+            let end = match result.chars().next_back() {
+                Some(quote @ ('\'' | '`')) => closing_quote(from_command, quote),
+                _ if result.is_empty() || result.ends_with(": ") => Some(from_command.len()),
+                _ => None,
+            };
+            let (command, after) = from_command.split_at(end.unwrap_or(PROGRAM.len()));
+            result += &self.added_to_command(command);
+            rest = after;
+        }
+        result + rest
+    }
+
+    fn added_to_command(&self, command: &str) -> String {
+        let words = command.strip_prefix(PROGRAM).unwrap_or(command);
+        // A finding in another JetStream domain starts with that flag if it has names after `--`.
+        let verbs = words.strip_prefix("--js-domain ").and_then(|rest| Some(rest.split_once(' ')?.1)).unwrap_or(words);
+        if !CONNECTING.iter().any(|known| format!("{verbs} ").starts_with(&format!("{known} "))) {
+            return command.to_owned();
+        }
+        let own: Vec<&str> = words.split(' ').take_while(|word| *word != "--").collect();
+        let mut added = Vec::new();
+        for (flag, value) in self.0.iter().filter(|(flag, _)| !own.contains(flag)) {
+            match value {
+                Some(value) => added.extend(shell::option_words(flag, value)),
+                None => added.push((*flag).to_owned()),
+            }
+        }
+        // At the end, they would be names after `--`, or the value that the reader is to give to the last flag.
+        let is_end_taken = words.contains(" -- ") || own.last().is_some_and(|word| word.starts_with("--"));
+        match shell::words(added) {
+            added if added.is_empty() => command.to_owned(),
+            added if is_end_taken => format!("{PROGRAM}{added} {words}"),
+            added => format!("{command} {added}"),
+        }
+    }
+}
+
+/// Finds the quote that ends a command in a sentence. A quoted name within the command has quotes of its own.
+fn closing_quote(text: &str, quote: char) -> Option<usize> {
+    let mut is_in_name = false;
+    for (at, _) in text.match_indices(quote) {
+        if !is_in_name && !text.split_at(at).0.ends_with([' ', '\\', '$']) {
+            return Some(at);
+        }
+        is_in_name = !is_in_name;
+    }
+    None
+}
