@@ -189,6 +189,8 @@ fn a_waiting_client_is_shown_and_follows_reloads_and_lame_duck_mode() -> Result<
     let url = format!("nats://sys:sys@{}", server.address());
     let shown = tool(&server, &["doctor", "-s", &url, "--interval", "0"]);
     assert!(shown.contains("\"noisy\"") && shown.contains("the user's bytes_per_second of 10"), "{shown}");
+    let shown = tool(&server, &["server", "report", "connections", "-s", &url]);
+    assert!(shown.contains("Rate Wait") && shown.matches("s now").count() == 1, "{shown}");
     let (store, config) = (server.folder().join("js/jetstream"), server.config_path().to_str().unwrap());
     fs::create_dir_all(&store).unwrap();
     let shown = tool(&server, &["store", "prepare-for-go", store.to_str().unwrap(), "--dry-run", "--config", config]);

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use clap::ValueEnum;
 use client::{ConnectionRow, Expression};
@@ -170,6 +171,7 @@ fn view(rows: &[ConnectionRow], total: usize, per_server: &BTreeMap<(String, Str
         return vec![Block::sentence("No matching connections.")];
     }
     let has_reasons = rows.iter().any(|row| !row.connection.identity.reason.is_empty());
+    let has_waits = rows.iter().any(|row| !rate_wait(row).is_empty());
     let mut table = Table::titled(format!("Top {} Connections out of {total}", rows.len()))
         .number("CID")
         .text("Name")
@@ -188,11 +190,16 @@ fn view(rows: &[ConnectionRow], total: usize, per_server: &BTreeMap<(String, Str
         .number("Out Bytes")
         .minor()
         .number("Subs");
+    if has_waits {
+        table = table.number("Rate Wait");
+    }
     if has_reasons {
         table = table.text("Reason");
     }
     for row in rows {
-        table.push(cells(row).into_iter().chain(has_reasons.then(|| row.connection.identity.reason.clone())));
+        let wait = has_waits.then(|| rate_wait(row));
+        let reason = has_reasons.then(|| row.connection.identity.reason.clone());
+        table.push(cells(row).into_iter().chain(wait).chain(reason));
     }
     let mut blocks = vec![Block::Table(table)];
     if per_server.len() > 1 {
@@ -203,6 +210,19 @@ fn view(rows: &[ConnectionRow], total: usize, per_server: &BTreeMap<(String, Str
         blocks.push(Block::Table(servers));
     }
     blocks
+}
+
+/// The time that a connection has waited for a rate limit, and whether it still does.
+fn rate_wait(row: &ConnectionRow) -> String {
+    let activity = &row.connection.activity;
+    let seconds = Duration::from_millis(activity.rate_wait_ms).as_secs_f64();
+    if activity.rate_limited {
+        format!("{seconds:.1}s now")
+    } else if activity.rate_wait_ms == 0 {
+        String::new()
+    } else {
+        format!("{seconds:.1}s")
+    }
 }
 
 fn cells(row: &ConnectionRow) -> [String; 12] {

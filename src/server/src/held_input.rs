@@ -19,7 +19,8 @@ impl Driver {
         if std::mem::replace(&mut self.read_bytes, LIMITED_READ_BYTES) != LIMITED_READ_BYTES {
             self.log(&LogLine::Info(format!("Rate Limit Reached: the connection is slowed to {wait}")));
         }
-        self.set_timer_to(self.next_deadline().map_or(wait.until, |at| at.min(wait.until)));
+        let check_at = wait.check_at();
+        self.set_timer_to(self.next_deadline().map_or(check_at, |at| at.min(check_at)));
         match self.next_event(false).await {
             Event::Read(_) | Event::FramesLeft => None,
             Event::Writable => {

@@ -55,6 +55,12 @@ impl Buckets {
         }
     }
 
+    /// When the buckets have room for all messages that have been charged.
+    pub(super) fn paid_at(&self) -> Moment {
+        let [messages, bytes] = self.0.each_ref().map(|full_at| full_at.load(Ordering::Relaxed));
+        Moment::from_nanos(messages.max(bytes).saturating_sub(BURST_NANOS))
+    }
+
     pub(super) fn are_full(&self, now: Moment) -> bool {
         self.0.iter().all(|full_at| full_at.load(Ordering::Relaxed) <= now.nanos())
     }

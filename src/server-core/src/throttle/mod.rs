@@ -32,6 +32,9 @@ use users::{Place, Users};
 /// no finer, so with shorter turns the connection that wakes first would take most of a high rate.
 const TURN: Duration = Duration::from_millis(1);
 
+/// How often a long wait is counted for monitoring, and checked for whether it is still needed.
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
 /// What the connections of an account share.
 #[derive(Debug, Default)]
 pub struct AccountThrottle {
@@ -66,7 +69,7 @@ pub struct TooManyConnections {
 /// Until when a connection waits, and for which rate.
 #[derive(Clone, Copy, Debug)]
 pub struct RateWait {
-    pub until: Moment,
+    until: Moment,
     /// The time before this has been counted.
     since: Moment,
     /// `user` or `account`.
@@ -76,6 +79,11 @@ pub struct RateWait {
 }
 
 impl RateWait {
+    /// When the shell must call [`Throttle::end_wait`].
+    pub fn check_at(&self) -> Moment {
+        self.until.min(self.since + CHECK_INTERVAL)
+    }
+
     fn record(&self, connection: &Connection, now: Moment) {
         connection.record(Symptom::RateLimited, now, || format!("it waits for {self}"));
     }
@@ -179,7 +187,10 @@ impl Throttle {
     /// Counts the time that has been waited, and returns whether the wait has ended now.
     pub fn end_wait(&mut self, now: Moment) -> bool {
         let Some(limited) = &mut self.0 else { return false };
+        let paid_at = limited.shares().map(|(_, buckets, _)| buckets.paid_at()).fold(now, Moment::max);
         let Some(wait) = &mut limited.wait else { return false };
+        // A connection with an earlier turn may have been closed, and its message refunded.
+        wait.until = wait.until.min(paid_at);
         let (counters, nanos) = (&limited.connection.counters, now.nanos().saturating_sub(wait.since.nanos()));
         counters.rate_wait.fetch_add(nanos, Ordering::Relaxed);
         limited.account.throttle.waited_nanos.fetch_add(nanos, Ordering::Relaxed);

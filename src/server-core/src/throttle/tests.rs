@@ -76,7 +76,7 @@ fn flood(clients: &mut [Client], size: usize, millis: Range<u64>) -> Vec<u64> {
     let mut counts = vec![0; clients.len()];
     for now in millis.map(at) {
         for (client, count) in clients.iter_mut().zip(&mut counts) {
-            if client.throttle.wait().is_none_or(|wait| wait.until <= now) {
+            if client.throttle.wait().is_none_or(|wait| wait.check_at() <= now) {
                 client.throttle.end_wait(now);
                 while client.throttle.admits(size, now) {
                     *count += 1;
@@ -149,6 +149,19 @@ fn a_large_message_waits_for_its_bytes_unless_the_limit_changes_or_its_client_go
         client.throttle.renew(&client.connection, account.allowance(&new), at(5));
         assert!(client.throttle.end_wait(at(6)) && client.throttle.admits(100_000, at(6)));
     }
+}
+
+#[test]
+fn no_connection_waits_for_the_message_of_one_that_has_been_closed() {
+    let mut clients = Account::new(rates(0, 1000)).connect_many(&None, 3);
+    for (client, size) in clients.iter_mut().zip([500_000, 1000, 1000]) {
+        assert!(!client.throttle.admits(size, at(0)));
+    }
+    assert_eq!(flood(&mut clients[1..], 1000, 0..5000), [0, 0]);
+    assert_eq!(clients[1].connection.counters.rate_wait.load(Ordering::Relaxed), at(4000).nanos());
+    clients.remove(0);
+    let counts = flood(&mut clients, 1000, 5000..25_000);
+    assert!(counts.iter().all(|count| (10..=12).contains(count)), "{counts:?}");
 }
 
 #[test]
