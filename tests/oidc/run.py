@@ -200,7 +200,10 @@ def service_accounts_use_every_port(workspace):
 
     assert_refused(server, token(name="a.b"), "rule 3 has a template for a claim that is empty or contains a dot")
     assert 'claim "kubernetes.io.serviceaccount.name"' in server.log()
-    assert response(server, user=token()).startswith("-ERR")
+    assert_refused(server, "opaque", "the token is not a JWT")
+    for misplaced in [{"user": token()}, {"user": f"Bearer {token()}"}, {"nkey": token()}]:
+        assert response(server, **misplaced).startswith("-ERR")
+    assert "the server's log names the check" in tool(server, "rtt", "--token", token(exp=1))
 
     # Each subject is one user, whichever token it has.
     limited = server.nats(auth_token=token("batch", "one"))
@@ -251,6 +254,21 @@ def connections_end_with_their_tokens_also_in_lame_duck_mode(workspace):
     server = Pods(workspace)
     server.configure(others="lame_duck_grace_period: 10m, lame_duck_duration: 20m")
     server.start()
+
+    async def reconnect():
+        is_back = asyncio.Event()
+
+        async def notice():
+            is_back.set()
+
+        options = {"reconnected_cb": notice, "closed_cb": notice, "reconnect_time_wait": 0.1, "connect_timeout": PATIENCE_SECONDS}
+        url = f"nats://{HOST}:{server.nats_port}"
+        client = await nats.connect(url, token=lambda: server.key.token(exp=int(time.time()) + 4), **options)
+        await asyncio.wait_for(is_back.wait(), PATIENCE_SECONDS)
+        assert client.is_connected, client.last_error
+        await client.close()
+
+    asyncio.run(reconnect())
     lasting, end = server.nats(auth_token=server.key.token()), int(time.time()) + 4
     client = server.nats(auth_token=server.key.token(exp=end))
     server.process.send_signal(signal.SIGUSR2)

@@ -374,6 +374,9 @@ fn login_hint(login: LoginKind) -> &'static str {
         LoginKind::Token => {
             "the server does not accept this token; a user name without a password is sent as a token: add --password"
         }
+        LoginKind::OidcToken => {
+            "the server does not accept this token, which may have expired; the server's log names the check or the rule"
+        }
         LoginKind::Nkey => "the server does not know this nkey, or not for this kind of connection",
         LoginKind::Jwt => {
             "the server does not accept these credentials; 'nats-rs server check credential' shows if they have expired"

@@ -273,6 +273,8 @@ pub enum LoginKind {
     /// A user name and a password.
     Password,
     Token,
+    /// A token that is a JWT.
+    OidcToken,
     /// The signature of an nkey.
     Nkey,
     /// A user JWT, such as that of a credentials file.

@@ -71,6 +71,7 @@ impl Login {
             (Identity::Jwt { .. }, _) => LoginKind::Jwt,
             (Identity::Address, Some((_, None))) => LoginKind::Token,
             (Identity::Address, None) if self.token.is_empty() => LoginKind::None,
+            (Identity::Address, None) if self.token.starts_with(jwt::TOKEN_PREFIX) => LoginKind::OidcToken,
             (Identity::Address, None) => LoginKind::Token,
         }
     }

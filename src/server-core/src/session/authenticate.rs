@@ -322,9 +322,9 @@ pub(super) fn shown_user(user: &str) -> &str {
     if account::looks_like_token(user) { REDACTED } else { user }
 }
 
-/// The key that the client names; a seed, which somebody took for it, never shows.
+/// The key that the client names; a seed or a token, which somebody took for it, never shows.
 fn claimed_key(options: &ConnectOptions) -> String {
-    if options.nkey.starts_with('S') { REDACTED.to_owned() } else { options.nkey.clone() }
+    if options.nkey.starts_with('S') { REDACTED.to_owned() } else { shown_user(&options.nkey).to_owned() }
 }
 
 /// Whether the start of an HTTP request is that of a WebSocket client, and not that of a health check.

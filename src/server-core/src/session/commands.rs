@@ -119,6 +119,10 @@ impl ClientSession {
             Renewal::Stays(grant) => self.take_over_grant(batch, grant),
             Renewal::Moved => self.close(ClosedReason::AuthenticationFailure),
             Renewal::Denied(reason) => match expiry_error(reason) {
+                // Observed: nats-py 2.16 never reconnects after this error. Without it, it asks for a new token.
+                Some((_, closed)) if grant.token_expires().is_some() && self.options.lang == "python3" => {
+                    self.close(closed);
+                }
                 Some((error, closed)) => self.fail(batch, Some(error), closed),
                 None => self.deny(batch, reason),
             },

@@ -60,6 +60,8 @@ pub enum KeySource {
 /// The check or the rule that has refused a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OidcProblem {
+    #[error("the token is not a JWT with an issuer; it may be opaque or encrypted, or begin with \"Bearer\"")]
+    NotJwt,
     #[error("the token's issuer is not configured")]
     IssuerUnknown,
     #[error("the token has no signature, or one with an algorithm that is not supported")]
@@ -204,8 +206,15 @@ impl Authenticator {
 
     /// Takes the token of a configured issuer, and leaves every other client to `usual_way`.
     pub(super) fn by_token_or(&self, evidence: &Evidence<'_>, usual_way: impl FnOnce() -> Decision) -> Decision {
-        let token = self.takes_oidc_tokens().then(|| self.find_token(evidence.token, evidence.password)).flatten();
-        let Some(token) = token else { return usual_way() };
+        if !self.takes_oidc_tokens() || (evidence.token.is_empty() && evidence.password.is_empty()) {
+            return usual_way();
+        }
+        let Some(token) = self.find_token(evidence.token, evidence.password) else {
+            let decision = usual_way();
+            // No user or token of the configuration was compared with it, so it is meant for an issuer.
+            let is_unused = matches!(decision, Decision::Denied(DenyReason::CredentialsMissing));
+            return if is_unused { Decision::Denied(DenyReason::Oidc(OidcProblem::NotJwt)) } else { decision };
+        };
         if self.issuer_of(&token.claims).is_none() {
             // If nothing else accepts it, the issuer is a more likely mistake than a user or a password.
             let reason = DenyReason::Oidc(OidcProblem::IssuerUnknown);

@@ -244,6 +244,9 @@ fn only_the_tokens_of_other_issuers_go_the_usual_way() {
     assert_eq!(log_in(&authenticator, &foreign).unwrap().login, Login::Token);
     let alone = compile(&config(vec![rule(&[], "A")]));
     assert!(matches!(decide(&alone, ""), Decision::Denied(DenyReason::CredentialsMissing)));
+    for other in ["opaque".to_owned(), format!("Bearer {foreign}"), "e30.e30.e30.e30.e30".to_owned()] {
+        assert_eq!(log_in(&alone, &other).err(), Some(OidcProblem::NotJwt));
+    }
     let behind_proxy = compile(&AuthConfig { proxy_required: true, ..config(vec![rule(&[], "A")]) });
     assert!(matches!(decide(&behind_proxy, &token(json!({}))), Decision::Denied(DenyReason::ProxyRequired)));
 }

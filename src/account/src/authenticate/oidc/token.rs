@@ -17,9 +17,10 @@ const SPACE_SEPARATED: [&str; 2] = ["scope", "scp"];
 /// The characters of a claim that a line of the log shows.
 const SHOWN_CHARS_MAX: usize = 200;
 
-/// Whether a text may be a token, so that logs and reports must not show it. A token in a URL is also sent as the user.
+/// Whether a text may be a token, so that logs and reports must not show it. A token in a URL is also sent as the user, and
+/// one from an HTTP header begins with `Bearer`.
 pub fn looks_like_token(text: &str) -> bool {
-    text.starts_with(jwt::TOKEN_PREFIX) && text.contains('.')
+    text.split_ascii_whitespace().any(|word| word.starts_with(jwt::TOKEN_PREFIX) && word.contains('.'))
 }
 
 /// A token whose signature has not been verified.
