@@ -76,7 +76,7 @@ fn the_dashboard_lives_in_a_real_terminal() {
     terminal.press("subs\r");
     terminal.wait_for(&["sort: subs", "SUBS*"]);
     terminal.press("?");
-    terminal.wait_for(&["Keys", "Press any key to return."]);
+    terminal.wait_for(&["Keys", "Esc close"]);
     terminal.press("x");
     terminal.wait_for(&["sort: subs"]);
     terminal.resize(20, 4);
@@ -215,6 +215,7 @@ fn the_system_user_steers_and_only_the_accounts_user_reads_messages() {
     own.press("mL");
     own.wait_for(&["only the account APP", "apple", "berry", "started with --read-only"]);
 
+    // The dashboards are connected to the first server.
     let host = (0..100).find_map(|number| {
         let name = format!("ALONE{number}");
         cluster.create_stream(&json!({"name": name})).ok().filter(|host| *host != 0).map(|host| (name, host))
@@ -223,7 +224,7 @@ fn the_system_user_steers_and_only_the_accounts_user_reads_messages() {
     cluster.kill(host).expect("it runs");
     for terminal in [&mut system, &mut own] {
         terminal.press(&format!("33/{name}\r"));
-        terminal.wait_for(&["STATE", "  offline"]);
+        terminal.wait_for(&["shown: 1 ", "STATE", "  offline"]);
     }
 }
 

@@ -42,7 +42,12 @@ impl AccountSource {
         let account = self.jetstream.account_info().await?;
         let (listed, has_consumers) = (self.jetstream.streams("").await?, depth == AssetDepth::Consumers);
         let mut streams = Vec::new();
-        for info in listed.items {
+        let mut offline = listed.offline;
+        for name in listed.missing {
+            offline.entry(name).or_insert_with(|| "no leader responded".to_owned());
+        }
+        // nats-rs also lists those, with their configurations and no figures.
+        for info in listed.items.into_iter().filter(|info| !offline.contains_key(&info.config.name)) {
             let mut consumers = Vec::new();
             // The diagnosis reports consumers that cannot be listed.
             if has_consumers
@@ -71,10 +76,6 @@ impl AccountSource {
             let (account, account_name) = (self.id.clone().unwrap_or_default(), self.name.clone());
             let is_clustered = !cluster.name.is_empty();
             assets.add(LedStream { account, account_name, is_clustered, leader: cluster.leader, ..stream }, None);
-        }
-        let mut offline = listed.offline;
-        for name in listed.missing {
-            offline.entry(name).or_insert_with(|| "no leader responded".to_owned());
         }
         for (name, reason) in offline {
             let id = StreamId { account: self.name.clone(), name, account_id: self.id.clone().unwrap_or_default() };

@@ -154,7 +154,7 @@ impl ObjectStore {
         };
         if let Err(error) = stored {
             // In a cluster, the purge could overtake chunks that are still on their way.
-            while let Ok(Some(_)) = window.take().await {}
+            while !matches!(error, Error::RequestTimeout { .. }) && matches!(window.take().await, Ok(Some(_))) {}
             // What is left of a failed attempt is garbage that nobody refers to.
             self.purge_chunks(&nuid).await.ok();
             return Err(error);

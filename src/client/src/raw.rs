@@ -43,6 +43,8 @@ pub struct RawDialer {
     tls: TlsConnector,
     is_tls_first: bool,
     is_leaf: bool,
+    /// Whether the server is asked for further `INFO` lines.
+    takes_info: bool,
     name: String,
     timeout: Duration,
 }
@@ -72,6 +74,7 @@ impl RawDialer {
             tls: TlsConnector::from(Arc::new(TlsFiles::of(&settings.context.tls)?.client_config()?)),
             is_tls_first: settings.context.tls_first,
             is_leaf: leaf.is_some(),
+            takes_info: false,
             name: settings.name.clone(),
             timeout: settings.timeout,
         })
@@ -95,13 +98,14 @@ impl RawDialer {
         Err(failure)
     }
 
-    /// Connects, and returns the `max_payload` of this login if it differs from the server's.
+    /// Connects, and returns the `max_payload` of this login, if the server announces it.
     ///
     /// Servers announce the limit of an account or user in a second `INFO`, after the first `PONG`. The client library ignores it.
     ///
     /// # Errors
     /// The connection fails, or the server does not respond in time.
-    pub async fn payload_max(&mut self) -> io::Result<Option<usize>> {
+    pub async fn payload_max(mut self) -> io::Result<Option<usize>> {
+        self.takes_info = true;
         let mut stream = self.dial().await?;
         let asked = async {
             stream.write_all(b"PING\r\nPING\r\n").await?;
@@ -149,6 +153,9 @@ impl RawDialer {
             if let Some(value) = value {
                 connect[key] = json!(value);
             }
+        }
+        if self.takes_info {
+            connect["protocol"] = json!(1);
         }
         // Servers tell clients from leafnodes by `lang`.
         if !self.is_leaf {

@@ -94,7 +94,9 @@ fn draw_warnings(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
         lines.extend(rows.into_iter().map(|row| Line::styled(row, theme.severity(warning.severity))));
     }
     if shown < warnings.len() {
-        lines.push(Line::from(format!("… and {} more; press ! to list all", warnings.len() - shown)));
+        let rest = warnings.len() - shown;
+        let count = if shown == 0 { format!("{rest} problems") } else { format!("… and {rest} more") };
+        lines.push(Line::from(format!("{count}; press ! to list all")));
     }
     frame.render_widget(Paragraph::new(lines), area);
 }

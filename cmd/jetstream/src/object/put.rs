@@ -93,7 +93,7 @@ pub(super) async fn open_to_put(
 ) -> Result<ObjectStore, CommandError> {
     let mut store = ObjectStore::open(jetstream, bucket).await?;
     // Where no second connection is possible, as over WebSocket, only the limit of the server is known.
-    if let Ok(mut dialer) = RawDialer::new(&invocation.connection_settings()?, None, &Environment).await
+    if let Ok(dialer) = RawDialer::new(&invocation.connection_settings()?, None, &Environment).await
         && let Ok(Some(payload_max)) = dialer.payload_max().await
     {
         store.limit_payload(payload_max);
