@@ -504,21 +504,7 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         Error::Connect { failure: ConnectFailure::Unreachable, .. } | Error::ConnectTimeout { .. } => {
             (CommandErrorKind::Unreachable, Some("check that the server is running, or choose another with --server"))
         }
-        Error::Api { error } if error.is(ErrorCode::NotEnabledForAccount) => (
-            api_kind(error),
-            Some(
-                "log in to an account with 'jetstream: enabled', for example with another --context; the system account has no JetStream",
-            ),
-        ),
-        Error::Api { error } if error.is(ErrorCode::ClusterNoPeers) && !error.description.contains("miscellaneous") => {
-            (
-                api_kind(error),
-                is_unplaced(error).then_some(
-                    "each replica needs a server of its own, with the wanted cluster and tags, and with room",
-                ),
-            )
-        }
-        Error::Api { error } => (api_kind(error), error.error_code().and_then(ErrorCode::help)),
+        Error::Api { error } => (api_kind(error), api_hint(error)),
         Error::JetStreamUnavailable { .. } => (
             CommandErrorKind::Unavailable,
             Some(
@@ -561,6 +547,20 @@ fn classify(error: &client::Error) -> (CommandErrorKind, Option<&'static str>) {
         Error::Send { .. } | Error::Refused { .. } | Error::ConnectionLost | Error::BatchGap { .. } => {
             (CommandErrorKind::Failed, None)
         }
+    }
+}
+
+fn api_hint(error: &ApiError) -> Option<&'static str> {
+    if error.is(ErrorCode::NotEnabledForAccount) {
+        Some(
+            "log in to an account with 'jetstream: enabled', for example with another --context; the system account has no JetStream",
+        )
+    } else if error.is(ErrorCode::ClusterNoPeers) && !error.description.contains("miscellaneous") {
+        // The catalogue's help explains that word.
+        is_unplaced(error)
+            .then_some("each replica needs a server of its own, with the wanted cluster and tags, and with room")
+    } else {
+        error.error_code().and_then(ErrorCode::help)
     }
 }
 
