@@ -129,6 +129,32 @@ fn self_signed_until(year: i32) -> (Certificate, Vec<u8>) {
 }
 
 #[test]
+fn certificates_of_authorities_and_remotes_are_reported_before_they_expire() {
+    let ((authority, _), (remote, _)) = (self_signed_until(2001), self_signed_until(2002));
+    let (own, _) = self_signed_until(2200);
+    let config = r#"http: "127.0.0.1:@HTTP_PORT@"
+        tls { cert_file: "@DIR@/own.pem", key_file: "@DIR@/own-key.pem", ca_file: "@DIR@/ca.pem", verify: true }
+        leafnodes { remotes: [{
+            url: "tls://127.0.0.1:@HTTP_PORT@"
+            tls { cert_file: "@DIR@/remote.pem", key_file: "@DIR@/remote-key.pem", ca_file: "@DIR@/own.pem" }
+        }] }"#;
+    let server = Launch::new(Implementation::NatsRs)
+        .config(config)
+        .file("ca.pem", authority.certificate_pem)
+        .file("own.pem", own.certificate_pem)
+        .file("own-key.pem", own.key_pem)
+        .file("remote.pem", remote.certificate_pem)
+        .file("remote-key.pem", remote.key_pem)
+        .ready_when_listening()
+        .start()
+        .expect("a server");
+    let varz = server.monitor("/varz").expect("an answer").json().expect("JSON");
+    let listed = varz["expiring_certificates"].as_array().expect("a list");
+    let files: Vec<_> = listed.iter().filter_map(|it| it["file"].as_str()?.rsplit('/').next()).collect();
+    assert_eq!(files, ["ca.pem", "remote.pem"]);
+}
+
+#[test]
 fn changed_certificates_are_used_without_a_reload_unless_they_are_bad() {
     let credentials = Credentials::new();
     let server = credentials.start(Implementation::NatsRs, "}");

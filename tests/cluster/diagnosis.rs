@@ -83,7 +83,11 @@ fn faults_of_our_servers_are_named() {
 fn losses_delays_and_different_users_are_named() {
     let extra = "authorization { users: [{ user: extra, password: hidden }] }";
     let extra = if support::is_operator_mode() { "" } else { extra };
-    let cluster = Cluster::launch(Implementation::NatsRs, 3).config_of(2, extra).start().unwrap();
+    let launch = Cluster::launch(Implementation::NatsRs, 3).jetstream("keep_deleted: \"1h\"");
+    let cluster = launch.config_of(2, extra).start().unwrap();
+    // A failed creation leaves the same files.
+    cluster.create_stream(&json!({"name": "EMPTY", "num_replicas": 3})).unwrap();
+    cluster.api("STREAM.DELETE.EMPTY", &Value::Null).unwrap();
     cluster.create_stream(&json!({"name": "S", "subjects": ["s"], "num_replicas": 3, "max_msgs": 3})).unwrap();
     let config = json!({"durable_name": "c", "ack_policy": "explicit", "max_ack_pending": 1});
     cluster.api("CONSUMER.CREATE.S.c", &json!({"stream_name": "S", "config": config})).unwrap();
@@ -100,6 +104,7 @@ fn losses_delays_and_different_users_are_named() {
         until(&cluster, user, "doctor --interval 1ms", 4, |report| {
             has_finding(report, "consumer", "max_msgs of 3 has removed 2 messages")
                 && has_finding(report, "consumer", "delayed NAKs")
+                && !has_finding(report, "deleted", "EMPTY")
         });
     }
     until(&cluster, "app", "consumer why S c --interval 1ms", 4, |why| why["reasons"][0]["cause"] == "delayed_naks");

@@ -36,7 +36,7 @@ pub(super) fn troubles(
     if config.is_durable() || config.ack_policy != AckPolicy::None {
         troubles.extend(losses(stream, info, earlier, now));
     }
-    troubles.extend(late_acks(config, history, now).or_else(|| repetitions(info, config)));
+    troubles.extend(late_acks(config, history, now).or_else(|| repetitions(info, earlier, config)));
     if let Some((severity, when)) = recent(history.given_up, now) {
         let (messages, attempts) = (counted(history.given_up.count, "message"), config.max_deliver);
         let text = format!("has given up on {messages} at its max_deliver of {attempts}, {when}");
@@ -151,11 +151,17 @@ fn late_acks(config: &ConsumerConfig, history: &ConsumerHistory, now: Timestamp)
 }
 
 /// NAKs and timeouts look the same here, and some applications retry by NAK on purpose.
-fn repetitions(info: &ConsumerInfo, config: &ConsumerConfig) -> Option<(Severity, Reason)> {
+fn repetitions(
+    info: &ConsumerInfo,
+    earlier: Option<&ConsumerInfo>,
+    config: &ConsumerConfig,
+) -> Option<(Severity, Reason)> {
     let (deliveries, messages) = (info.delivered.consumer_seq, info.delivered.stream_seq);
-    let is_frequent = deliveries >= DELIVERIES_MIN && deliveries.saturating_sub(messages) >= messages / 2;
+    let repeated = |info: &ConsumerInfo| info.delivered.consumer_seq.saturating_sub(info.delivered.stream_seq);
+    let is_frequent = deliveries >= DELIVERIES_MIN && repeated(info) >= messages / 2;
+    let continues = info.num_redelivered > 0 || earlier.is_some_and(|earlier| repeated(info) > repeated(earlier));
     // Without acknowledgements, the consumer is stuck, which is another reason.
-    if !is_frequent || info.num_redelivered == 0 || info.ack_floor.consumer_seq == 0 {
+    if !is_frequent || !continues || info.ack_floor.consumer_seq == 0 {
         return None;
     }
     let (messages, ack_wait) = (counted(messages, "message"), plain_duration(config.ack_wait.to_duration()));
