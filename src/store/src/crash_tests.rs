@@ -367,6 +367,8 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     }
     // The lengths of a block are the first file in our directory, and a power cut interrupts a later purge.
     crash_everywhere(&plain(), None, 39, &mut count);
+    // Both slots of the high-water mark are torn after a purge.
+    crash_everywhere(&plain(), None, 52, &mut count);
     count.tell("streams", 1400);
 }
 

@@ -197,6 +197,13 @@ impl<B: Backing> BlockStore<B> {
         for _ in 0..whole {
             self.discard_block(0)?;
         }
+        // Later marks are not synced, and a power cut may tear both slots. By then the files must be gone for good.
+        if !B::IS_VOLATILE && !self.is_applying() {
+            match self.sync_now() {
+                Err(error) if !error.is_disk_full() => return Err(error),
+                Ok(_) | Err(_) => {}
+            }
+        }
         self.drop_if_empty(seq)
     }
 
