@@ -2,7 +2,7 @@
 //!
 //! The unit tests of `Throttle` check accuracy and fairness in virtual time; a long run measures them here.
 
-use std::io::{BufRead, BufReader, Write};
+use std::io::Write;
 use std::net::TcpStream;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -120,10 +120,8 @@ fn no_protocol_exceeds_its_rate_or_loses_a_message() -> Result<()> {
     socket.info()?;
     let stream = Stream::Plain(socket.stream().unwrap().socket().try_clone().unwrap());
     let Stream::Tls(mut tls) = stream.into_tls(&authority.client(None)?, "localhost")? else { panic!("it has TLS") };
-    tls.write_all(&[connect_line("tls"), b"PING\r\n".to_vec()].concat()).unwrap();
-    assert!(BufReader::new(&mut tls).lines().any(|line| line.unwrap() == "PONG"));
-    // The end of TLS arrives together with the last messages.
-    tls.conn.writer().write_all(&messages("tls")).unwrap();
+    // The end of TLS arrives together with the messages, and often with the end of the handshake.
+    tls.conn.writer().write_all(&all("tls")).unwrap();
     tls.conn.send_close_notify();
     tls.flush().unwrap();
     let mut framed = Peer::over(Stream::connect(websocket)?.into_websocket("/", OFFERS_DEFLATE)?, websocket);

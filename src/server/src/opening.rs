@@ -298,6 +298,8 @@ impl Driver {
             match self.take_records(&mut ahead, &mut plain) {
                 Ok(Progress::Open) if ahead.is_empty() => return Ok(plain),
                 Ok(Progress::Open | Progress::Handshaking) => {}
+                // With TLS 1.3, one read can have the end of the handshake, messages and the end of the connection.
+                Ok(Progress::PeerClosed) if self.link.end_reading_after_handshake() => return Ok(plain),
                 Ok(Progress::PeerClosed) => return Err(self.handshake_failed("the client has closed it")),
                 Err(error) => return Err(self.handshake_failed(&error.to_string())),
             }

@@ -161,6 +161,17 @@ impl SocketLink {
         Some((stream.agreement()?, look(&stream)))
     }
 
+    /// Makes the next read report the end of the connection, if the handshake has succeeded. Returns whether it has.
+    pub(crate) fn end_reading_after_handshake(&self) -> bool {
+        let is_open = self.tls.get().is_some_and(|side| side.stream.lock().is_open());
+        if is_open && let Some(socket) = self.socket.read().as_ref() {
+            let stream: &tokio::net::TcpStream = socket.as_ref();
+            // It fails only if the connection has ended already.
+            let _ = rustix::net::shutdown(stream, rustix::net::Shutdown::Read);
+        }
+        is_open
+    }
+
     /// Whether frames or records wait until the socket takes bytes.
     pub(crate) fn has_waiting(&self) -> bool {
         self.frames.get().is_some_and(|frames| {
@@ -238,8 +249,9 @@ impl SocketLink {
         let socket = self.socket.read();
         let socket = socket.as_ref().ok_or(io::ErrorKind::BrokenPipe)?;
         let stream: &tokio::net::TcpStream = socket.as_ref();
+        // Rust programs ignore SIGPIPE, so a closed socket is only an error.
         let written = match parts {
-            [one] => rustix::net::send(stream, one, SendFlags::DONTWAIT | SendFlags::NOSIGNAL),
+            [one] => rustix::net::send(stream, one, SendFlags::DONTWAIT),
             _ => rustix::io::writev(stream, parts),
         };
         Ok(written?)

@@ -156,7 +156,11 @@ impl TlsStream {
                 Ok((taken, progress)) => {
                     at += taken;
                     if let Some(progress) = progress {
-                        self.is_open |= progress == Progress::Open;
+                        self.is_open |= match progress {
+                            Progress::Handshaking => false,
+                            Progress::Open => true,
+                            Progress::PeerClosed => !self.connection.state().is_handshaking(),
+                        };
                         break Ok(progress);
                     }
                 }
@@ -185,6 +189,11 @@ impl TlsStream {
             self.incoming.extend_from_slice(rest);
         }
         result
+    }
+
+    /// Whether the handshake has succeeded.
+    pub(crate) fn is_open(&self) -> bool {
+        self.is_open
     }
 
     /// After an error: puts up the alert that tells the peer.
