@@ -211,7 +211,7 @@ fn a_copied_store_is_refused_while_the_original_runs() {
 
     server.connect(&remote("b", 2, 6)).unwrap();
     assert!(!original.link.is_open(), "that is a restart");
-    assert_eq!(server.take_effects(), "Restarted((2)) Connected((2))");
+    assert_eq!(server.take_effects(), "Connected((2)) Restarted((2)) Connected((2))");
 }
 
 #[test]
@@ -220,7 +220,7 @@ fn a_server_that_returns_with_a_lower_incarnation_is_told_what_it_has_forgotten(
     server.call(|core, _| core.handle_closed(&before.link, ServerId(2)));
     server.sent.clear();
     server.connect(&remote("b", 2, 4)).unwrap();
-    assert_eq!(server.take_effects(), "Restarted((2)) Connected((2))");
+    assert_eq!(server.take_effects(), "Connected((2)) Restarted((2)) Connected((2))");
     server.round(&[], idle());
     let remembered = Vec::from_iter(server.sent.iter().map(|heartbeat| heartbeat.remembered));
     assert_eq!(remembered, [Some((Incarnation(5), 100)), Some((Incarnation(5), 100)), None]);
