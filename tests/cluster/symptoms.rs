@@ -96,7 +96,8 @@ fn refusals_are_findings_and_normal_life_is_not() {
     // The consumer gives a message up when it would deliver it again.
     app.send_request("$JS.API.CONSUMER.MSG.NEXT.S.c", &[], b"1").unwrap();
     let leader = cluster.stream_leader("S").unwrap();
-    for reason in ["duplicate", "redelivered", "deliveries_exhausted"] {
+    app.send_request("$JS.API.CONSUMER.MSG.NEXT.S.gone", &[], b"1").unwrap();
+    for reason in ["publish_repeated", "redelivered", "deliveries_exhausted", "consumer_missing"] {
         retry(reason, || Ok((counted(&cluster, leader, reason, "total") == 1).then_some(()).ok_or("not counted")?))
             .unwrap();
     }

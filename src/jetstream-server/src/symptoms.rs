@@ -1,7 +1,7 @@
 //! Counts what streams and the API reject, drop or repeat.
 
 use clock::Moment;
-use jetstream::Occurrence;
+use jetstream::{Content, Occurrence};
 use jetstream_api::{ApiError, ErrorCode};
 use monitor_api::{Symptom, without_quoted};
 use server_core::Symptoms;
@@ -23,7 +23,24 @@ pub(crate) fn record_of_stream(
         Occurrence::Rejected(error) => {
             record(Symptom::of_rejected_publish(error), &|| without_quoted(&explained(error)))
         }
-        Occurrence::Duplicate { seq } => record(Symptom::Duplicate, &|| format!("a duplicate of message {seq}")),
+        Occurrence::Duplicate { seq, content } => {
+            let symptom = match content {
+                Content::Same => Symptom::PublishRepeated,
+                Content::Different => Symptom::MessageIdReused,
+                Content::Unknown => Symptom::Duplicate,
+            };
+            record(symptom, &|| format!("the ID of message {seq}"));
+        }
+        Occurrence::NoConsumer { consumer } => record(Symptom::ConsumerMissing, &|| format!("consumer {consumer}")),
+        Occurrence::PullRefused { consumer, status } => {
+            record(Symptom::PullRefused, &|| format!("consumer {consumer}: {}", without_quoted(status)));
+        }
+        Occurrence::TooManyPulls { consumer } => record(Symptom::MaxWaiting, &|| format!("consumer {consumer}")),
+        Occurrence::PullTooSmall { consumer, message_bytes, max_bytes } => {
+            let detail =
+                || format!("consumer {consumer}: the message has {message_bytes} bytes, max_bytes is {max_bytes}");
+            record(Symptom::PullTooSmall, &detail);
+        }
         Occurrence::WentBack { origin } => record(Symptom::SourceWentBack, &|| format!("its origin {origin}")),
         Occurrence::Redelivered { consumer, seq } => {
             record(Symptom::Redelivered, &|| format!("consumer {consumer}, message {seq}"));

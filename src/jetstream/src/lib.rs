@@ -25,7 +25,7 @@ pub use consumer::{
 pub use environment::{BatchKind, Environment, Footprint, InterestWatch, PublishLimits, StreamContext};
 pub use input::{Input, InputKind};
 pub use log_clock::LogClock;
-pub use occurrence::Occurrence;
+pub use occurrence::{Content, Occurrence};
 pub use outputs::{OutputMessage, Outputs};
 pub use stream::{
     BATCH_BYTES_MAX, ConsumerBackup, ConsumerCounts, ConsumerId, DirectGets, FastBatchProgress, FastBatches,

@@ -11,10 +11,30 @@ pub enum Occurrence<'a> {
     /// A published message has the ID of the one with this sequence.
     Duplicate {
         seq: u64,
+        content: Content,
     },
     /// A mirror or source continues at an earlier position of its origin.
     WentBack {
         origin: &'a str,
+    },
+    /// A pull request names a consumer that does not exist.
+    NoConsumer {
+        consumer: &'a str,
+    },
+    /// A pull request does not fit its consumer, which responds with this status.
+    PullRefused {
+        consumer: &'a str,
+        status: &'a str,
+    },
+    /// A pull request finds no room among those that wait.
+    TooManyPulls {
+        consumer: &'a str,
+    },
+    /// Once more, the next message is larger than the `max_bytes` of a whole pull request.
+    PullTooSmall {
+        consumer: &'a str,
+        message_bytes: i64,
+        max_bytes: i64,
     },
     Redelivered {
         consumer: &'a str,
@@ -25,4 +45,14 @@ pub enum Occurrence<'a> {
         consumer: &'a str,
         seq: u64,
     },
+}
+
+/// How the subject and payload of a duplicate compare with those of the stored message.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Content {
+    Same,
+    Different,
+    /// They were not compared, for example because the stored message is gone.
+    #[default]
+    Unknown,
 }

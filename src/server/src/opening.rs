@@ -266,7 +266,7 @@ impl Driver {
         let start = self.now();
         let stream = new_stream().map_err(|error| self.handshake_failed(&error.to_string()))?;
         self.link.begin_tls(stream).map_err(|error| self.handshake_failed(&error.to_string()))?;
-        let early = self.shake_hands(ahead, start + tls.timeout).await?;
+        let early = self.shake_hands(greeting, ahead, start + tls.timeout).await?;
         if let Err(reason) = self.check_peer(tls, start + tls.timeout).await {
             new_stream().into_iter().for_each(|unused| self.link.refuse_certificate(unused));
             return Err(reason);
@@ -277,14 +277,27 @@ impl Driver {
         Ok(early)
     }
 
-    async fn shake_hands(&mut self, mut ahead: Vec<u8>, until: Moment) -> Result<Vec<u8>, ClosedReason> {
+    async fn shake_hands(
+        &mut self,
+        greeting: Greeting,
+        mut ahead: Vec<u8>,
+        until: Moment,
+    ) -> Result<Vec<u8>, ClosedReason> {
         let mut plain = Vec::new();
         let mut is_first = true;
         if self.session.peer().is_some_and(|peer| peer.dial().is_some()) {
             self.take_records(&mut ahead, &mut plain).map_err(|error| self.handshake_failed(&error.to_string()))?;
         }
+        // Probes also leave in the middle of a handshake, but they do not read an INFO before it.
+        let has_read_info = !greeting.is_handshake_first && ClientPort::of(&self.connection) == ClientPort::Standard;
+        let is_client = has_read_info && self.session.peer().is_none();
         loop {
-            if ahead.is_empty() && !self.fill(&mut ahead, 1, until).await? {
+            let filled = self.fill(&mut ahead, 1, until).await;
+            if is_client && !is_first && matches!(filled, Err(ClosedReason::ClientClosed | ClosedReason::ReadError)) {
+                let detail = "it has left during the handshake, as clients do that reject the server's certificate";
+                self.record_end(Symptom::TlsFailed, detail);
+            }
+            if !filled? {
                 self.log(&LogLine::Error("TLS handshake timeout".to_owned()));
                 self.record_end(Symptom::TlsTimeout, "TLS handshake timeout");
                 return Err(ClosedReason::TlsHandshakeError);

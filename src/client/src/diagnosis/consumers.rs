@@ -512,6 +512,10 @@ fn stuck(now: &Observation, stream: &LedStream, info: &ConsumerInfo, before: Opt
         Cause::NoPullRequests | Cause::NoSubscriber => without_clients(stream, info, idle),
         Cause::Backoff if info.num_redelivered == 0 && may_be_working => None,
         Cause::MaxAckPending | Cause::Backoff | Cause::Redelivering => by_idle_time(idle),
+        // A position that was kept from an earlier stream of the same name.
+        Cause::StartsLater if config.opt_start_seq > 0 && info.delivered.consumer_seq == 0 => {
+            by_idle_time(idle).map(|_| Severity::Notice)
+        }
         // A backlog that has just arrived cannot be told from one that is held back.
         Cause::HeldBack | Cause::StartsLater | Cause::AwaitingAcks | Cause::Advancing | Cause::CaughtUp => None,
         // These are findings of their own.

@@ -57,6 +57,7 @@ fn each_symptom_gives_one_finding() {
             Rule::Consumer,
             "at least 6 messages",
         ),
+        (vec![("a", "$c/config", json!({"opt_start_seq": 99}))], Rule::Consumer, "starts at sequence 99"),
         (vec![history(&late)], Rule::Consumer, "ack_wait of 30s, which is shorter"),
         (vec![("a", "$c", repeating)], Rule::Consumer, "30 deliveries for 10"),
         (vec![history(&json!({"given_up": lately(2)}))], Rule::Consumer, "given up on 2"),
@@ -144,6 +145,18 @@ fn a_loop_is_a_way_on_which_a_message_returns() {
 fn a_stream_shows_dead_letters_that_no_consumer_remembers() {
     let target = streams(&[json!({"name": "D", "subjects": ["$DLQ.>"]})]);
     assert_only(&target, &target, Rule::Consumer, "D has 1 dead letter");
+}
+
+#[test]
+fn a_full_work_queue_shows_the_messages_that_no_consumer_takes() {
+    let evidence = |pending: u64| {
+        let queue = config(json!({"retention": "workqueue", "discard": "new", "max_msgs": 10}));
+        let consumer = ("a", "$c", json!({"num_pending": pending, "num_waiting": 1}));
+        let now = observed("abc", &[queue, ("a", "$/state", json!({"consumer_count": 1})), consumer]);
+        diagnose(&now, Some(&now)).findings[0].evidence.concat()
+    };
+    assert!(evidence(1).starts_with("no consumer will take 9 messages"));
+    assert_eq!(evidence(10), "");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use jetstream_api::{DiscardPolicy, StreamConfig, StreamSourceInfo, StreamState};
+use jetstream_api::{ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamConfig, StreamSourceInfo, StreamState};
 
 use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
 use crate::quantity::{counted, span};
@@ -48,6 +48,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             let advice = "Consume or purge its messages, or raise its limits.";
             found.push(
                 Finding::new(Severity::Warning, Rule::Limit, summary)
+                    .because(without_consumer(stream))
                     .advise(advice)
                     .run(next())
                     .in_domain(now, now.domain_of(stream)),
@@ -67,6 +68,24 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             }
         }
     }
+}
+
+/// Describes the messages of a work queue that no consumer will remove.
+fn without_consumer(stream: &LedStream) -> Option<String> {
+    let (config, state) = (&stream.info.config, &stream.info.state);
+    let has_all = stream.consumers.iter().filter(|it| it.is_led).count() as u64 == state.consumer_count;
+    if config.retention != RetentionPolicy::WorkQueue || config.allow_msg_schedules || !has_all {
+        return None;
+    }
+    let open = |info: &ConsumerInfo| info.num_pending.saturating_add(info.num_ack_pending);
+    let left = stream.consumers.iter().fold(state.messages, |left, it| left.saturating_sub(open(&it.info)));
+    // The stream and its consumers are not read at the same moment, so a few say nothing.
+    (left > state.messages / 2).then(|| {
+        format!(
+            "no consumer will take {}: no filter matches them, or they have had max_deliver deliveries",
+            counted(left, "message")
+        )
+    })
 }
 
 fn upstreams(stream: &LedStream) -> impl Iterator<Item = (&'static str, &StreamSourceInfo)> {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use clock::Moment;
-use jetstream_api::{ApiError, ErrorCode};
+use jetstream_api::ApiError;
 use monitor_api::{Symptom, shown_subject};
 use server_core::{InternalDelivery, InternalMessage};
 
@@ -33,9 +33,7 @@ impl Api {
         } else if answer.noted == Noted::Refused
             && let Ok(Refusal { error }) = serde_json::from_slice(&answer.payload)
         {
-            // Libraries and tools ask this to learn whether the account has JetStream.
-            let is_probe = error.is(ErrorCode::NotEnabledForAccount) && request.subject.ends_with("API.INFO");
-            record(if is_probe { Symptom::ApiExpected } else { Symptom::of_api_error(&error) }, &|| explained(&error));
+            record(Symptom::of_api_error(&request.subject, &error), &|| explained(&error));
         }
     }
 }

@@ -35,6 +35,8 @@ struct Events {
     counted: ConsumerHistory,
     /// When the delays of NAKs end, by stream sequence.
     delays: BTreeMap<u64, Moment>,
+    /// The last delivery when a message was too large for a whole pull request.
+    too_large_after: Option<u64>,
 }
 
 impl History {
@@ -52,6 +54,11 @@ impl History {
         if pause >= PULL_PAUSE_MIN {
             self.pull_pauses = [self.pull_pauses[1], u32::try_from(pause.as_secs()).unwrap_or(u32::MAX)];
         }
+    }
+
+    /// Returns whether this has happened before, without a delivery since.
+    pub(super) fn record_too_large(&mut self, consumer_seq: u64) -> bool {
+        self.events.get_or_insert_default().too_large_after.replace(consumer_seq) == Some(consumer_seq)
     }
 
     pub(super) fn record_backlog(&mut self, has_backlog: bool, now: Moment) {

@@ -9,10 +9,13 @@ use super::status::{self, Heartbeat};
 use super::waiting::{GroupRequest, Request};
 use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
+use crate::occurrence::Occurrence;
 use std::time::Duration;
 
 /// While there is no room, requests without a listener are looked for this often.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);
+
+const WRONG_PIN: &str = "423 Nats-Pin-Id mismatch";
 
 /// The name of a field in requests.
 const NO_WAIT: &[u8] = b"no_wait";
@@ -67,15 +70,13 @@ impl Consumer {
         now: Moment,
         context: &mut StreamContext<'_>,
     ) -> Result<(), String> {
-        if !self.settings.is_pull {
-            return Err("409 Consumer is push based".to_owned());
-        }
         let has_group = body.trim_ascii_start().first() == Some(&b'{');
-        let request = decode_next(body).map_err(|why| format!("400 Bad Request - {why}"))?;
-        self.check_limits(&request)?;
-        if has_group {
-            self.check_group(&request, now)?;
-        }
+        let request = self.check_request(body, has_group, now).inspect_err(|status| {
+            // Clients learn from this status that another one has been pinned.
+            if status != WRONG_PIN {
+                context.environment.record(Occurrence::PullRefused { consumer: &self.config.name, status });
+            }
+        })?;
         if self.is_full() && self.waiting.swept_at.is_none_or(|at| now.since(at) > SWEEP_PAUSE) {
             self.waiting.swept_at = Some(now);
             self.check_waiting(false, now, context);
@@ -85,6 +86,7 @@ impl Consumer {
             self.check_no_wait(&request, now, context)?;
         }
         if self.is_full() {
+            context.environment.record(Occurrence::TooManyPulls { consumer: &self.config.name });
             // A client that expects heartbeats notices their absence; telling it would make it ask again at once.
             let is_told = request.idle_heartbeat <= Nanos::ZERO;
             return Err(if is_told { "409 Exceeded MaxWaiting".to_owned() } else { String::new() });
@@ -106,6 +108,18 @@ impl Consumer {
         debug_assert!(!reply.is_empty(), "an empty reply subject would republish the messages");
         self.waiting.add(waiting, self.settings.priority);
         Ok(())
+    }
+
+    fn check_request(&mut self, body: &[u8], has_group: bool, now: Moment) -> Result<NextRequest, String> {
+        if !self.settings.is_pull {
+            return Err("409 Consumer is push based".to_owned());
+        }
+        let request = decode_next(body).map_err(|why| format!("400 Bad Request - {why}"))?;
+        self.check_limits(&request)?;
+        if has_group {
+            self.check_group(&request, now)?;
+        }
+        Ok(request)
     }
 
     fn is_full(&self) -> bool {
@@ -151,7 +165,7 @@ impl Consumer {
         if self.pin.renew(&request.id, now + self.config.priority_timeout.to_duration()) {
             Ok(())
         } else {
-            Err("423 Nats-Pin-Id mismatch".to_owned())
+            Err(WRONG_PIN.to_owned())
         }
     }
 
@@ -244,6 +258,11 @@ impl Consumer {
                 continue;
             }
             if request.bytes > 0 && next.size > request.bytes {
+                // Clients also ask for what is left of their buffer, and then again for more.
+                if request.delivered == 0 && self.history.record_too_large(self.store.state().delivered.consumer_seq) {
+                    let (consumer, message_bytes, max_bytes) = (&self.config.name, next.size, request.bytes);
+                    context.environment.record(Occurrence::PullTooSmall { consumer, message_bytes, max_bytes });
+                }
                 self.end_front(|request| status::message_too_large(context.outputs, request));
                 continue;
             }

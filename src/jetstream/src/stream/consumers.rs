@@ -379,6 +379,7 @@ impl Stream {
                     take_pull_request(consumer, input, context);
                 });
                 if handled.is_none() {
+                    context.environment.record(crate::Occurrence::NoConsumer { consumer: name });
                     send_no_responders(input, context);
                 }
             }

@@ -374,7 +374,7 @@ impl FastBatches {
             batch.check_flow(batches, reply, context.outputs);
         }
         if let (Refused::Duplicate(seq), None) = (&refused, &fast.commit) {
-            context.environment.record(crate::Occurrence::Duplicate { seq: *seq });
+            context.environment.record(crate::Occurrence::Duplicate { seq: *seq, content: crate::Content::Unknown });
             return None;
         }
         // A batch that fails at once is answered like a single message.

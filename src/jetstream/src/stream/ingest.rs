@@ -182,7 +182,7 @@ impl Stream {
         tail: &[u8],
         context: &mut StreamContext<'_>,
     ) {
-        context.environment.record(Occurrence::Duplicate { seq });
+        context.environment.record(Occurrence::Duplicate { seq, content: self.duplicate_sample.content() });
         if reply.is_empty() || self.config.no_ack {
             return;
         }
@@ -210,7 +210,15 @@ impl Stream {
             // As they came: the rollup that a schedule is given on the way needs no permission.
             let fields = message.fields;
             increment = self.checks().before_id(message, context.now.wall)?;
-            self.check_duplicate(&fields, context)?;
+            let checked = self.check_duplicate(&fields, context);
+            // A counter stores its total, and not what was published.
+            if let Err(Refused::Duplicate(seq)) = checked
+                && !self.config.allow_msg_counter
+            {
+                let now = context.now.mono;
+                self.duplicate_sample.compare(self.store.as_mut(), seq, &message.subject, &message.payload, now);
+            }
+            checked?;
             self.checks().after_id(&fields)?;
             remove_transport_headers(message);
         }

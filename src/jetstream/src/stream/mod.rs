@@ -11,6 +11,7 @@ mod dead_letters;
 mod deadlines;
 mod dedupe;
 mod direct_get;
+mod duplicate_sample;
 mod durable;
 mod fast_batch;
 mod filter_index;
@@ -50,6 +51,7 @@ use consumers::Consumers;
 use counter::{Running, RunningCounters};
 use dead_letters::CopyInbox;
 use dedupe::Dedupe;
+use duplicate_sample::DuplicateSample;
 use in_flight::{AckText, HeldAcks, InFlight};
 use left_ids::LeftIds;
 use marker::Markers;
@@ -115,6 +117,7 @@ pub struct Stream {
     held_acks: HeldAcks,
     postponed: PostponedRequests,
     dedupe: Dedupe,
+    duplicate_sample: DuplicateSample,
     left_ids: LeftIds,
     counters: RunningCounters,
     publishing: Publishing,
@@ -184,6 +187,7 @@ impl Stream {
             held_acks: HeldAcks::default(),
             postponed: PostponedRequests::default(),
             dedupe: Dedupe::new(config.duplicate_window.to_duration()),
+            duplicate_sample: DuplicateSample::default(),
             left_ids: LeftIds::default(),
             counters: RunningCounters::new(),
             publishing: Publishing::default(),

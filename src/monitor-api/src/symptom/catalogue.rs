@@ -189,7 +189,7 @@ catalogue! {
         "requests on $SYS are denied or have no responder, as when tools test their rights", "";
     NoResponders = "no_responders", lasting(20, 3), lasting(30, 30), Connections,
         "requests have no responders",
-        "Start the service, or check the subject, the account and its imports. A publish to JetStream also gets this if no stream has its subject.";
+        "Start the service, or check the subject, the account and its imports. A publish to JetStream also gets this if no stream has its subject. The client's error has the subject, and 'nats-rs trace SUBJECT' as its user shows where it ends.";
     MappingDropped = "mapping_dropped", NEVER, NEVER, Account,
         "messages are dropped by a subject mapping", "";
 
@@ -260,6 +260,11 @@ catalogue! {
         "Correct the publisher, or change the stream.";
     PublishConflict = "publish_conflict", NEVER, NEVER, Streams,
         "publishes are rejected because their condition does not hold, as in buckets", "";
+    PublishRepeated = "publish_repeated", NEVER, NEVER, Streams,
+        "publishes are dropped as duplicates of a message with the same subject and payload", "";
+    MessageIdReused = "message_id_reused", lasting(10, 5), NEVER, Streams,
+        "publishes are dropped as duplicates, although their subject or payload differs",
+        "Their publishers receive an acknowledgement. Unless that is intended, give each message its own Nats-Msg-Id.";
     Duplicate = "duplicate", lasting(100, 5), NEVER, Streams,
         "publishes are dropped as duplicates",
         "Unless the publisher repeats them on purpose, check that each message has its own Nats-Msg-Id.";
@@ -267,7 +272,21 @@ catalogue! {
         "a mirror or source has gone back, because its origin was created again or has lost messages",
         "Check the origin. The copy may have messages that the origin no longer has, or some twice.";
 
-    // Consumers. `doctor` judges each of them by its own history.
+    // Pull requests.
+    ConsumerMissing = "consumer_missing", lasting(5, 5), lasting(30, 20), Consumers,
+        "workers pull from a consumer that does not exist",
+        "Create it again, or restart the workers if they create it. If its inactive_threshold has removed it, raise that.";
+    PullRefused = "pull_refused", lasting(5, 5), lasting(30, 20), Consumers,
+        "pull requests are refused by the settings of a consumer",
+        "Correct the worker, or change the consumer with 'nats-rs consumer edit'.";
+    PullTooSmall = "pull_too_small", NEVER, lasting(5, 5), Consumers,
+        "a consumer is stuck: its next message is larger than the max_bytes of the pull requests",
+        "Raise max_bytes in the workers, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'.";
+    MaxWaiting = "max_waiting", lasting(20, 10), NEVER, Consumers,
+        "pull requests are refused: too many wait for a consumer",
+        "Unless that is intended, use fewer workers, or create the consumer again with a higher max_waiting.";
+
+    // Deliveries. `doctor` judges each consumer by its own history.
     Redelivered = "redelivered", NEVER, NEVER, Consumers,
         "messages are delivered again", "";
     DeliveriesExhausted = "deliveries_exhausted", NEVER, NEVER, Consumers,
@@ -286,6 +305,9 @@ catalogue! {
     ApiResponseLost = "api_response_lost", times(20), lasting(20, 20), Routes,
         "relayed JetStream API requests get no response: their reply subject has no subscriber on this server",
         "Unless their clients have gone, check that the permissions of routes and leafnodes pass the inboxes of clients.";
+    StreamMissing = "stream_missing", lasting(5, 5), lasting(30, 20), JetStream,
+        "consumers cannot be created: their stream does not exist",
+        "Check the name of the stream, and the account and JetStream domain of the client. On a leafnode, a client must name the domain of the hub.";
     ApiInvalid = "api_invalid", times(5), times(10), Streams,
         "JetStream API requests are rejected again and again",
         "Correct the application that sends them.";

@@ -146,8 +146,13 @@ impl Symptom {
     }
 
     /// Judges the error in a response of the JetStream API.
-    pub fn of_api_error(error: &ApiError) -> Self {
-        if error.code == 404 || is_among(error, &EXPECTED) {
+    pub fn of_api_error(subject: &str, error: &ApiError) -> Self {
+        // Libraries and tools ask this to learn whether the account has JetStream.
+        let is_probe = error.is(ErrorCode::NotEnabledForAccount) && subject.ends_with("API.INFO");
+        let creates_consumer = subject.contains("API.CONSUMER.CREATE.") || subject.contains("API.CONSUMER.DURABLE.");
+        if creates_consumer && error.is(ErrorCode::StreamNotFound) {
+            Self::StreamMissing
+        } else if is_probe || error.code == 404 || is_among(error, &EXPECTED) {
             Self::ApiExpected
         } else if is_among(error, &LIMITS) || is_among(error, &NO_STORAGE) {
             Self::ApiLimit

@@ -33,14 +33,16 @@ fn a_history_forgets_what_is_older_than_its_span() {
 fn the_ordinary_errors_of_applications_are_no_findings() {
     let is_normal = |symptom: Symptom| symptom.report(Vec::new()).advice.is_empty();
     for code in [ErrorCode::StreamNotFound, ErrorCode::NoMessageFound, ErrorCode::StreamNameExist] {
-        assert!(is_normal(Symptom::of_api_error(&code.error())), "{code:?}");
+        assert!(is_normal(Symptom::of_api_error("$JS.API.STREAM.INFO.S", &code.error())), "{code:?}");
     }
     let full = |text| Symptom::of_rejected_publish(&ErrorCode::StreamStoreFailed.because(text));
     assert!(is_normal(Symptom::of_rejected_publish(&ErrorCode::StreamWrongLastSequence.error())));
     assert!(is_normal(full("maximum messages per subject exceeded")));
     assert_eq!(full("maximum messages exceeded"), Symptom::StreamFull);
     assert_eq!(full("input/output error"), Symptom::PublishFailed);
-    assert_eq!(Symptom::of_api_error(&ErrorCode::MaximumConsumersLimit.error()), Symptom::ApiLimit);
+    let of_creation = |code: ErrorCode| Symptom::of_api_error("$JS.API.CONSUMER.CREATE.S.c", &code.error());
+    assert_eq!(of_creation(ErrorCode::MaximumConsumersLimit), Symptom::ApiLimit);
+    assert_eq!(of_creation(ErrorCode::StreamNotFound), Symptom::StreamMissing);
 }
 
 #[test]

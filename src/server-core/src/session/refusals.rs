@@ -71,6 +71,11 @@ impl ClientSession {
 
     pub(super) fn record_no_responders(&self, batch: &Batch, subject: &[u8]) {
         let symptom = if subject.starts_with(b"$SYS.") { Symptom::SystemRequestRefused } else { Symptom::NoResponders };
-        self.connection.record(symptom, batch.now.mono, || format!("a request to {}", shown_subject(subject)));
+        self.connection.record(symptom, batch.now.mono, || {
+            let entry = self.identity.account.as_ref().and_then(|account| self.view.accounts.get(&account.name));
+            let import = entry.and_then(|entry| entry.view.services_for(subject).first().copied());
+            let origin = import.map(|it| format!(", which it imports from account {}", it.account.as_str()));
+            format!("a request to {}{}", shown_subject(subject), origin.unwrap_or_default())
+        });
     }
 }

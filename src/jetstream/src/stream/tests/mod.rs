@@ -27,6 +27,7 @@ mod failing_reads;
 mod keys;
 mod large;
 mod limits;
+mod occurrences;
 mod queues;
 mod schedules;
 
