@@ -55,7 +55,7 @@ fn an_error_names_the_mistake_and_its_commands_connect_in_the_same_way() {
     ] {
         shop(line).fails(3, text);
     }
-    shop("stream add PAID --subjects *.paid --subjects x").fails(1, "existing stream: ORDERS stores orders.>");
+    shop("stream add PAID --subjects orders.paid").fails(1, "existing stream: ORDERS stores orders.>");
 
     admin("server info nort --timeout 1s").fails(3, "did you mean \"north\"?");
     admin("stream ls --account SHOPP").fails(3, "did you mean \"SHOP\"?");

@@ -136,6 +136,7 @@ mod tests {
     #[test]
     fn every_example_can_be_called() {
         let root = cli::definition();
+        let mut parser = cli::command();
         for sheet in SHEETS {
             // Help indents them, and a terminal of 80 columns would break longer ones.
             assert_eq!(sheet.examples.lines().find(|line| line.len() > 77), None);
@@ -149,7 +150,7 @@ mod tests {
                     continue;
                 }
                 let arguments = crate::spelling::translate(words.iter().map(OsString::from).collect(), &root);
-                if let Err(error) = cli::parse_with(root.clone(), &arguments) {
+                if let Err(error) = crate::numbers::matches(&mut parser, &arguments) {
                     panic!("{line}: {error}");
                 }
             }
