@@ -36,7 +36,18 @@ const WITHOUT_GUARD: &[&str] = &[
 
 /// Flags that select nothing, by the start of their commands.
 const MAY_BE_BLANK: &[(&str, &str)] = &[
+    ("audit analyze", "load"),
+    ("audit analyze", "save"),
+    ("audit analyze", "skip"),
+    ("consumer cluster step-down", "preferred"),
+    ("stream cluster step-down", "preferred"),
+    ("meta step-down", "cluster"),
+    ("meta step-down", "host"),
+    ("meta step-down", "tags"),
     ("object put", "description"),
+    ("backup restore", "tag"),
+    ("stream restore", "tag"),
+    ("account restore", "tag"),
     ("backup restore", "cluster"),
     ("stream restore", "cluster"),
     ("account restore", "cluster"),
@@ -47,7 +58,7 @@ const MAY_BE_BLANK: &[(&str, &str)] = &[
 /// The other flags of `add` and `edit` are settings, which a blank value removes.
 const SELECTORS_OF_EDITS: &[&str] = &["operator", "source"];
 
-/// Checks the command that was called, and returns whether it deletes or replaces something.
+/// Checks the command that was called, and returns whether it deletes or disrupts something.
 ///
 /// The flags that all commands share are left to [`Invocation::context`](cmd_base::invocation::Invocation::context), which knows
 /// what would apply instead.
@@ -71,7 +82,7 @@ pub(crate) fn check(root: &Command, matches: &ArgMatches) -> Result<bool, clap::
             && matches.value_source(id) == Some(ValueSource::CommandLine)
     };
     let Some(blank) = command.get_arguments().filter(is_blank).find(|argument| is_selector(&path, argument)) else {
-        return Ok(true);
+        return Ok(!is_declaration(&path, matches));
     };
     let text = format!(
         "the value of '{blank}' is empty, so nothing was changed\n\n  tip: if it comes from a variable, check that the variable is set\n"
@@ -83,6 +94,15 @@ fn is_destructive(path: &str, command: &Command) -> bool {
     // A hidden `--force` is only accepted for scripts of the official tool.
     let is_guard = |flag: &Arg| matches!(flag.get_long(), Some("force" | "dry-run")) && !flag.is_hide_set();
     WITHOUT_GUARD.contains(&path) || command.get_arguments().any(is_guard)
+}
+
+/// Scripts run these at each start, with optional flags such as `--js-domain "$DOMAIN"`.
+fn is_declaration(path: &str, matches: &ArgMatches) -> bool {
+    match path {
+        "apply" => !matches.get_flag("prune"),
+        "object get" | "object put" => true,
+        _ => path.ends_with(" add") || path.ends_with(" edit"),
+    }
 }
 
 fn is_selector(path: &str, argument: &Arg) -> bool {
@@ -216,9 +236,13 @@ mod tests {
     fn blank_values_stay_possible_where_they_select_nothing_or_nothing_is_changed() {
         let parse = |line: &str| cli::parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>());
         assert!(parse("x stream purge S --subject=").is_err_and(|error| error.to_string().contains("--subject")));
-        for line in
-            ["x stream purge S", "x stream ls --subject=", "x stream edit S --tag= --description=", "x kv put B k "]
-        {
+        for line in [
+            "x stream purge S",
+            "x stream ls --subject=",
+            "x stream edit S --tag= --description=",
+            "x kv put B k ",
+            "x stream cluster step-down S --preferred=",
+        ] {
             assert!(parse(line).is_ok(), "{line}");
         }
     }

@@ -13,20 +13,20 @@ fn a_blank_selector_or_target_deletes_nothing() {
     js.json(&["stream", "add", "S", "--subjects", "s.*"]);
     js.publish("s.a", "x", "3");
     let tool = Tool::with_url(&format!("nats://a:a@{}", js.server.address()));
-    assert_eq!(tool.run("context add saved --user a --password a --select", &[]).status, 0);
+    let address = js.server.address().to_string();
+    assert_eq!(tool.run("context add saved --user a --password a --select --server {}", &[&address]).status, 0);
     for flag in ["--subject=", "--seq=0", "--server=", "--context=", "--js-domain=", "--creds="] {
         let run = tool.run("stream purge S --force {}", &[flag]);
         assert!(run.status == 2 && run.stderr.contains(flag.split('=').next().expect("a name")), "{run:?}");
     }
-    let with_blank = |variable: &str, line: &str| {
-        let mut command = tool.command(line, &[]);
+    for variable in ["NATS_URL", "NATS_CONTEXT", "NATS_CREDS"] {
+        let mut command = tool.command("stream purge S --force --seq 1", &[]);
         command.env(variable, "");
-        finish(command)
-    };
-    let run = with_blank("NATS_URL", "stream purge S --force");
-    assert!(run.status == 2 && run.stderr.contains("NATS_URL is empty"), "{run:?}");
-    assert_eq!(with_blank("NATS_CONTEXT", "stream purge S --force --seq 1").status, 0, "NATS_URL names the server");
-    assert_eq!(with_blank("NATS_CREDS", "stream info S").status, 0, "it changes nothing");
+        assert_eq!(finish(command).status, 0, "an empty {variable} is one that is not set");
+    }
+    for line in ["stream edit S --force --js-domain=", "stream purge S --force --seq 1 --context saved --server="] {
+        assert_eq!(tool.run(line, &[]).status, 0, "{line}");
+    }
     assert_eq!(js.json(&["stream", "info", "S"])["state"]["messages"], 3);
     assert_eq!(js.run(&["export-config", "T"]).status, 3, "an empty file would prune everything");
 }
@@ -43,6 +43,10 @@ fn a_bucket_keeps_the_settings_that_a_file_omits() {
     assert_eq!([&bucket["history"], &bucket["ttl"], &bucket["marker_ttl"]], [5, 2 * hour, hour]);
     assert_eq!(bucket["stream"]["config"]["description"], json!(null));
     js.json(&["kv", "put", "NEW", "key", "value"]);
+    let file = b"object_stores:\n- bucket: O\n  history: 5\n  description: files #of users";
+    let run = js.run_with_input(&["apply", "-", "--yes", "--js-domain="], file);
+    assert!(run.status == 0 && run.stderr.matches("warning: ").count() == 2, "{run:?}");
+    assert_eq!(js.run_with_input(&["apply", "-", "--yes", "--js-domain=", "--prune"], file).status, 2);
 }
 
 #[test]

@@ -96,6 +96,7 @@ mod tests {
             "correct it with 'nats-rs{} consumer edit --filter'.",
             "'nats-rs stream info S --account '$G'{}' shows it",
             "nats-rs{} kv ls -- --context",
+            "did you mean \"a: nats-rs kv ls B\"?",
             "earlier values: nats-rs kv history B 'a: nats-rs kv ls'{}",
             "'nats-rs context ls' and 'nats-rs store verify' need none, nor do nats-rs servers: nats-rs serve",
         ] {

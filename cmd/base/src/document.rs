@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::error::{CommandError, CommandErrorKind};
-use crate::yaml_slips;
+use crate::{output, yaml_slips};
 
 /// The longest file.
 const FILE_LEN_MAX: u64 = 64 * 1024 * 1024;
@@ -50,7 +50,12 @@ pub fn wrong_file(path: &Path, problem: impl std::fmt::Display) -> CommandError 
     CommandError::message(CommandErrorKind::Usage, format!("{}: {problem}", path.display()))
 }
 
-/// Reads a document in JSON or YAML.
+/// Prints a warning about a part of a document that has no effect.
+pub fn warn(problem: &str) {
+    output::tell(&format!("warning: {}\n", output::escaped_line(problem)));
+}
+
+/// Reads a document in JSON or YAML, and prints a warning for each place that may be a slip.
 ///
 /// # Errors
 /// A sentence with the place of the mistake; an empty document is one, too, and so is one that would lose a part.
@@ -64,7 +69,12 @@ pub fn parse(text: &str) -> Result<Value, String> {
     };
     match read {
         Ok(Value::Null) => Err("the file is empty".to_owned()),
-        Ok(value) => yaml_slips::check(text).map(|()| value),
+        Ok(value) => {
+            for problem in yaml_slips::check(text)? {
+                warn(&problem);
+            }
+            Ok(value)
+        }
         Err(problem) => Err(with_cause(problem, text)),
     }
 }

@@ -34,7 +34,7 @@ pub struct GlobalArgs {
     /// The tool that this run behaves as.
     #[arg(skip)]
     pub personality: Personality,
-    /// Whether the command deletes or replaces something.
+    /// Whether the command deletes or disrupts something.
     #[arg(skip)]
     pub is_destructive: bool,
 }
@@ -48,37 +48,34 @@ impl GlobalArgs {
         self.typed = ids.filter(is_typed).map(str::to_owned).collect();
     }
 
-    /// Returns a flag or variable that is blank, so that the command would reach another server, account or domain than it names.
-    /// `context` is the saved one in use.
+    /// Returns a flag that is blank, so that the command would reach another server, account or domain than it names. `context`
+    /// is the saved one in use.
     ///
-    /// Scripts clear a variable to switch it off, and pass blank logins to servers that need none. So those count only if
-    /// something that the command does not name would apply instead.
+    /// Scripts clear a variable to switch it off, so only typed flags count. They also pass blank logins to servers that need
+    /// none, so those count only if the login of the context would apply instead.
     pub(crate) fn blank_target(&self, context: &Context) -> Option<&'static str> {
         let Self { server, login, jetstream, .. } = self;
-        let is_blank = |value: &Option<String>| value.as_ref().is_some_and(|value| value.trim().is_empty());
-        let is_given = |value: &Option<String>| value.is_some() && !is_blank(value);
-        let is_typed = |id: &str| self.typed.iter().any(|typed| typed == id);
-        let has_place = is_given(&server.server) || is_given(&server.context);
-        let places = [
-            ("server", "--server", "NATS_URL", &server.server),
-            ("context", "--context", "NATS_CONTEXT", &server.context),
-            ("js_domain", "--js-domain", "", &jetstream.js_domain),
-            ("js_api_prefix", "--js-api-prefix", "", &jetstream.js_api_prefix),
-        ];
+        let is_given = |value: &Option<String>| value.as_ref().is_some_and(|value| !value.trim().is_empty());
+        let is_typed = |flag: &str| self.typed.contains(&flag.trim_start_matches('-').replace('-', "_"));
+        let mut flags = vec![("--js-domain", &jetstream.js_domain), ("--js-api-prefix", &jetstream.js_api_prefix)];
+        let places = [("--server", &server.server), ("--context", &server.context)];
+        if !places.iter().any(|(flag, value)| is_typed(flag) && is_given(value)) {
+            flags.extend(places);
+        }
         let logins = [
-            ("user", "--user", "NATS_USER", &login.user),
-            ("token", "--token", "NATS_TOKEN", &login.token),
-            ("creds", "--creds", "NATS_CREDS", &login.creds),
-            ("nkey", "--nkey", "NATS_NKEY", &login.nkey),
-            ("jwt", "--jwt", "NATS_JWT", &login.jwt),
+            ("--user", &login.user),
+            ("--token", &login.token),
+            ("--creds", &login.creds),
+            ("--nkey", &login.nkey),
+            ("--jwt", &login.jwt),
         ];
         let has_saved_login = context.login != ContextLogin::default() || !context.user_jwt.is_empty();
-        let takes_saved_login = has_saved_login && !logins.iter().any(|(.., value)| is_given(value));
-        let place = places.into_iter().find(|(id, .., value)| is_blank(value) && (is_typed(id) || !has_place));
-        let login = logins.into_iter().find(|(id, .., value)| {
-            is_blank(value) && takes_saved_login && (is_typed(id) || !is_given(&server.context))
-        });
-        place.or(login).map(|(id, flag, variable, _)| if is_typed(id) { flag } else { variable })
+        if has_saved_login && !logins.iter().any(|(_, value)| is_given(value)) {
+            flags.extend(logins);
+        }
+        let (flag, _) =
+            flags.into_iter().find(|(flag, value)| is_typed(flag) && value.is_some() && !is_given(value))?;
+        Some(flag)
     }
 
     /// Replaces everything that says how to connect by a saved context.

@@ -154,7 +154,7 @@ impl Invocation {
             && let Some(blank) = self.global.blank_target(&context)
         {
             return Err(CommandError::usage(format!("{blank} is empty, so nothing was changed"))
-                .hint("give it a value; to use the default, leave the flag out or unset the variable"));
+                .hint("give it a value; to use the default, leave the flag out"));
         }
         self.apply_flags(&mut context);
         Ok(context)

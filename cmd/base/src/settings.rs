@@ -207,9 +207,10 @@ pub fn to_api_form(value: &mut Value) -> Result<(), String> {
             for (name, mut value) in std::mem::take(fields) {
                 let (known, form) = setting(&name).ok_or_else(|| unknown(&name))?;
                 convert(form, &mut value).map_err(|problem| format!("{name}: {problem}"))?;
-                if fields.insert(known.to_owned(), value).is_some() {
+                if fields.get(known).is_some_and(|other| *other != value) {
                     return Err(format!("{known} is given twice, in different spellings"));
                 }
+                fields.insert(known.to_owned(), value);
             }
             Ok(())
         }
@@ -330,9 +331,6 @@ fn each(value: &mut Value, convert: impl FnMut(&mut Value) -> Result<(), String>
 fn notes(value: &mut Value) -> Result<(), String> {
     let fields = value.as_object_mut().into_iter().flat_map(Map::iter_mut);
     for (name, value) in fields {
-        if value.is_null() {
-            return Err(format!("{name}: put null in quotes, or remove the entry"));
-        }
         text(value).map_err(|problem| format!("{name}: {problem}"))?;
     }
     Ok(())
@@ -433,7 +431,6 @@ mod tests {
             (json!({"max_mgs": 1}), "unknown setting \"max_mgs\" (did you mean \"max_msgs\"?)"),
             (json!({"name": "“S”"}), "name: “S”: the typographic quotes are part of this text; write \" instead"),
             (json!({"max_msgs": 1, "maxMsgs": 2}), "max_msgs is given twice, in different spellings"),
-            (json!({"metadata": {"a": null}}), "metadata: a: put null in quotes, or remove the entry"),
             (json!({"no_ack": "maybe"}), "no_ack: \"maybe\" is neither true nor false"),
         ] {
             assert_eq!(to_api_form(&mut value), Err(wanted.to_owned()));

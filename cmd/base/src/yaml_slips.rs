@@ -1,6 +1,7 @@
 //! Finds the places where valid YAML or JSON loses a part of what its author wrote.
 //!
 //! The parsed value no longer shows them, so this reads the events of the parser, which have the spelling and the position.
+//! What can also be meant, such as a comment, only gets a warning, so that such files keep working.
 //!
 //! Source: YAML 1.2.2, chapters 6.6 (comments), 6.9 (tags and anchors), 7.3.3 (plain style), 7.4 (flow collections).
 
@@ -40,11 +41,12 @@ impl Scalar<'_> {
     }
 }
 
-/// Checks a document that was parsed without an error.
+/// Checks a document that was parsed without an error, and returns the warnings.
 ///
 /// # Errors
 /// A sentence with the line, what would be lost, and what to write instead.
-pub(crate) fn check(text: &str) -> Result<(), String> {
+pub(crate) fn check(text: &str) -> Result<Vec<String>, String> {
+    let mut warnings = Vec::new();
     let mut open: Vec<Collection<'_>> = Vec::new();
     // The lines of the texts that start with an anchor to which no alias refers yet.
     let mut unused_anchors = BTreeMap::new();
@@ -66,7 +68,7 @@ pub(crate) fn check(text: &str) -> Result<(), String> {
         }
         let mut name = String::new();
         if let Some(parent) = open.last_mut() {
-            name = parent.add(scalar(&event, &span, text))?;
+            name = parent.add(scalar(&event, &span, text), &mut warnings)?;
             let is_text = event.scalar().is_some() && parent.holds(&name) == Holds::Text;
             unused_anchors.extend(event.anchor_id().filter(|_| is_text).map(|anchor| (anchor, line)));
         }
@@ -80,12 +82,10 @@ pub(crate) fn check(text: &str) -> Result<(), String> {
             });
         }
     }
-    match unused_anchors.values().next() {
-        Some(line) => {
-            Err(format!("line {line}: YAML drops the word after &, an unused anchor; put the value in quotes"))
-        }
-        None => Ok(()),
+    for line in unused_anchors.values() {
+        warnings.push(format!("line {line}: YAML drops the word after &, an unused anchor; put the value in quotes"));
     }
+    Ok(warnings)
 }
 
 fn scalar<'a>(event: &Event<'_>, span: &Span, document: &'a str) -> Scalar<'a> {
@@ -102,25 +102,25 @@ fn scalar<'a>(event: &Event<'_>, span: &Span, document: &'a str) -> Scalar<'a> {
 
 impl<'a> Collection<'a> {
     /// Takes the next key, value or item. Returns the setting that a value or item belongs to.
-    fn add(&mut self, node: Scalar<'a>) -> Result<String, String> {
+    fn add(&mut self, node: Scalar<'a>, warnings: &mut Vec<String>) -> Result<String, String> {
         if !self.is_map {
             if node.is_omitted() {
                 return Err(format!("line {}: the list {} has an empty entry", node.line, self.name));
             }
-            check_plain(&node, self.holds(&self.name))?;
+            warnings.extend(check_plain(&node, self.holds(&self.name))?);
             return Ok(self.name.clone());
         }
         let Some(key) = self.key.take() else {
             if !["", "<<"].contains(&node.text.as_str()) && !self.keys.insert(node.text.clone()) {
-                return Err(format!("line {}: {:?} is given twice", node.line, node.text));
+                warnings.push(format!("line {}: {:?} is given twice, and the last one counts", node.line, node.text));
             }
             self.key = Some(node);
             return Ok(String::new());
         };
         if node.is_omitted() {
-            self.check_omitted(&key)?;
+            warnings.extend(self.check_omitted(&key)?);
         } else {
-            check_plain(&node, self.holds(&key.text))?;
+            warnings.extend(check_plain(&node, self.holds(&key.text))?);
         }
         Ok(key.text)
     }
@@ -129,37 +129,42 @@ impl<'a> Collection<'a> {
         if self.is_map && self.name.eq_ignore_ascii_case("metadata") { Holds::Text } else { settings::holds(name) }
     }
 
-    /// A setting without a value would be reset, as when the variable of a template is not set.
-    fn check_omitted(&self, key: &Scalar<'_>) -> Result<(), String> {
+    /// A setting without a value is reset, as when the variable of a template is not set. Returns the warning.
+    ///
+    /// It is an error where a stream would lose its subjects or replicas, or a consumer its filter.
+    fn check_omitted(&self, key: &Scalar<'_>) -> Result<Option<String>, String> {
         let Scalar { text, line, .. } = key;
+        let holds = self.holds(text);
         match key.after.trim_start().strip_prefix(':') {
             None if self.is_flow => Err(format!(
                 "line {line}: YAML reads {text:?} as a key without a value; inside {{ }}, put a value with a comma in quotes, \
                  and a space after each colon"
             )),
-            _ if self.holds(text) == Holds::Other => Ok(()),
-            Some(after) if starts_comment_with_word(after) => Err(cut_by_comment(*line)),
-            Some(_) | None => Err(format!("line {line}: {text} has no value; give it one, or remove it")),
+            _ if holds == Holds::Other => Ok(None),
+            _ if holds == Holds::Names || text.to_lowercase().ends_with("replicas") => {
+                Err(format!("line {line}: {text} has no value; give it one, or remove it"))
+            }
+            Some(after) if starts_comment_with_word(after) => Ok(Some(cut_by_comment(*line))),
+            Some(_) | None => {
+                Ok(Some(format!("line {line}: {text} has no value, so it is reset; give it one, or remove it")))
+            }
         }
     }
 }
 
-/// Checks that a value without quotes is read as it is written.
-fn check_plain(value: &Scalar<'_>, holds: Holds) -> Result<(), String> {
+/// Checks that a value without quotes is read as it is written. Returns the warning.
+fn check_plain(value: &Scalar<'_>, holds: Holds) -> Result<Option<String>, String> {
     let Scalar { text, line, .. } = value;
     if !value.is_plain || !matches!(holds, Holds::Text | Holds::Names) {
-        return Ok(());
+        return Ok(None);
     }
     if holds == Holds::Text && starts_comment_with_word(value.after) {
-        return Err(cut_by_comment(*line));
+        return Ok(Some(cut_by_comment(*line)));
     }
     if holds == Holds::Names && value.written.lines().skip(1).any(|next| next.trim_start().starts_with("- ")) {
         return Err(format!("line {line}: the next entry is indented more, so YAML joins it to this one"));
     }
-    match respelled(text) {
-        Some(read) => Err(format!("line {line}: YAML reads {text} as {read}; put it in quotes")),
-        None => Ok(()),
-    }
+    Ok(respelled(text).map(|read| format!("line {line}: YAML reads {text} as {read}; put it in quotes")))
 }
 
 /// Whether the line continues as in `issue #5` or `color: #fff`. A comment usually has a space after its `#`.
@@ -186,6 +191,7 @@ fn respelled(text: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use super::check;
     use crate::document::parse;
 
     #[test]
@@ -196,15 +202,25 @@ mod tests {
             ("metadata: {a:b}", "reads \"a:b\" as a key"),
             ("sources: [{name: A, filter_subject: a,b}]", "reads \"b\" as a key"),
             ("placement: {cluster: a,tags}", "reads \"tags\" as a key"),
-            ("streams:\n- name: S\n  maxAge:\n  storage: file", "line 3: maxAge has no value"),
+            ("streams:\n- name: S\n  numReplicas:\n  storage: file", "line 3: numReplicas has no value"),
             ("filter_subject: # later", "filter_subject has no value"),
-            ("metadata: {a: }", "a has no value"),
             ("subjects:\n  - a\n  -\n  - b", "subjects has an empty entry"),
             ("subjects:\n  - a\n   - b", "line 2: the next entry is indented more"),
-            ("description: Fixes issue #5", "drops #"),
-            ("metadata:\n  color: #fff", "line 2: YAML drops #"),
             ("description: !important orders", "drops !important"),
             ("subjects: !Ref [a]", "drops !Ref"),
+        ] {
+            let problem = parse(text).expect_err(text);
+            assert!(problem.contains(wanted), "{text:?}: {problem}");
+        }
+    }
+
+    #[test]
+    fn what_can_be_meant_gets_a_warning() {
+        for (text, wanted) in [
+            ("streams:\n- name: S\n  maxAge:\n  storage: file", "line 3: maxAge has no value"),
+            ("metadata: {a: }", "a has no value"),
+            ("description: Fixes issue #5", "drops #"),
+            ("metadata:\n  color: #fff", "line 2: YAML drops #"),
             ("description: &co ltd", "unused anchor"),
             ("metadata: {phone: +4912345}", "reads +4912345 as 4912345"),
             ("metadata: {version: 1.10}", "reads 1.10 as 1.1"),
@@ -212,8 +228,8 @@ mod tests {
             ("metadata: {1: a, \"1\": b}", "\"1\" is given twice"),
             ("{\"max_msgs\": 1,\n \"max_msgs\": 2}", "line 2: \"max_msgs\" is given twice"),
         ] {
-            let problem = parse(text).expect_err(text);
-            assert!(problem.contains(wanted), "{text:?}: {problem}");
+            let warnings = check(text).expect(text);
+            assert!(warnings.concat().contains(wanted), "{text:?}: {warnings:?}");
         }
     }
 
@@ -228,6 +244,7 @@ mod tests {
             "{\"description\": \"\\ud83d\\ude00\", \"sources\": [{\"name\": \"A\"}, {\"name\": \"B\"}]}",
         ] {
             assert!(parse(text).is_ok(), "{text:?}: {:?}", parse(text));
+            assert_eq!(check(text), Ok(Vec::new()), "{text:?}");
         }
     }
 }

@@ -62,6 +62,10 @@ impl ConnectionFlags {
     /// A command stands in quotes within a sentence. Or it follows a colon, or nothing, and runs to the end of the text. Only the
     /// latter can have names with spaces, so the search ends there, and no name is taken for a command.
     pub fn added_to(&self, text: &str) -> String {
+        // "Did you mean" quotes a name, which can look like a command.
+        if text.ends_with("\"?") {
+            return text.to_owned();
+        }
         let mut result = String::new();
         let mut rest = text;
         while let Some(start) = rest.find(PROGRAM) {

@@ -196,10 +196,12 @@ fn key_value(fields: Map<String, Value>) -> Result<WantedStream, String> {
     wanted("kv", &config.to_stream(&name).map_err(|error| error.to_string())?, &fields)
 }
 
-fn object_store(fields: Map<String, Value>) -> Result<WantedStream, String> {
+fn object_store(mut fields: Map<String, Value>) -> Result<WantedStream, String> {
     let (name, bucket) = bucket_of(&fields)?;
-    if let Some(other) = ["history", "marker_ttl", "max_value_size"].into_iter().find(|key| fields.contains_key(*key)) {
-        return Err(format!("{}: object stores have no setting {other:?}", bucket.bucket));
+    for other in ["history", "marker_ttl", "max_value_size"] {
+        if fields.remove(other).is_some() {
+            document::warn(&format!("{}: object stores have no setting {other:?}, so it is ignored", bucket.bucket));
+        }
     }
     let config = ObjectStoreConfig {
         description: bucket.description,
@@ -254,7 +256,6 @@ mod tests {
             json!({"streams": [{"name": "S", "max_ages": 1}]}),
             json!({"streams": [{"name": "S", "consumers": [{"ack_policy": "none"}]}]}),
             json!({"kv": [{"bucket": "a b"}]}),
-            json!({"object_stores": [{"bucket": "O", "history": 5}]}),
             json!({"streams": [{"name": "S", "max_age": "soon"}]}),
         ] {
             assert!(Document::of(&mut wrong.clone()).is_err(), "{}", wrong.take());

@@ -209,7 +209,7 @@ async fn stream_step(
     };
     let new: StreamConfig = over(&unlimited, &wanted.defaults, "StreamConfig")?;
     let mut config: StreamConfig = over(old.unwrap_or(&new), &wanted.settings, "StreamConfig")?;
-    if !wanted.settings.contains_key("allow_msg_ttl") {
+    if wanted.kind == "kv" {
         config.allow_msg_ttl |= copied_ttls::are_missing(&config, jetstream).await;
     }
     if let Some(old) = old {
