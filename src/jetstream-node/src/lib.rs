@@ -40,8 +40,9 @@ pub use losses::describe_loss;
 pub use open_pulls::{Holder, OpenPulls, Pull, Puller, end_lost_pulls};
 pub use quorum_watch::QuorumWatch;
 pub use reconciler::{
-    Action, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound, Reconciler, Reconciliation,
-    RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of, retires,
+    Action, AnnouncedRevision, COMMIT_DELAY, ChosenConsumers, Idle, LocalState, MemoryStream, ReconcileRound,
+    Reconciler, Reconciliation, RoundEnd, RunningStream, StaleLogs, StreamName, TakeOver, creation_report, name_of,
+    retires,
 };
 pub use request::{
     HOLD_TIMEOUT, RequestState, Submission, UpdateCheck, UpdateStep, check_consumers, pause_after, pause_for_interest,

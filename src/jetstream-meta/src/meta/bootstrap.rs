@@ -16,6 +16,13 @@ use crate::settings::MetaContext;
 /// A rescue raises all counters by this much, above any that the lost part of the log may have reached.
 const RESCUE_GAP: u64 = 1 << 24;
 
+impl ClusterMetadata {
+    /// Whether metadata with this revision may come from a rescue of this cluster, which may have started from an older one.
+    pub fn may_be_rescued_as(&self, revision: u64) -> bool {
+        revision > self.revision().saturating_add(RESCUE_GAP / 2)
+    }
+}
+
 /// Returns the number of a new meta group, from which streams and their groups are numbered.
 ///
 /// It is random, so that logs which remain from another cluster match no stream, and above those of `old`. It is also

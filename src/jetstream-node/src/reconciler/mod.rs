@@ -49,6 +49,15 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a server that was away waits for the latest metadata.
 const CATCH_UP_WAIT_MAX: Duration = Duration::from_secs(5);
 
+/// The revision of the metadata in the last server heartbeat of another server.
+#[derive(Clone, Copy, Debug)]
+pub struct AnnouncedRevision {
+    pub revision: u64,
+    pub is_live: bool,
+    /// A server of another JetStream cluster can be linked, but is never live.
+    pub is_linked: bool,
+}
+
 /// How long the files of new replicas may wait for their sync. Their log rebuilds them after a crash.
 pub const COMMIT_DELAY: Duration = Duration::from_millis(50);
 
@@ -250,15 +259,27 @@ impl Reconciler {
         self.retry_at
     }
 
-    /// Whether the first round must wait. `newest_elsewhere` is the highest revision that a live server has announced.
+    /// Whether the first round must wait, given what the `others` have announced.
     ///
     /// A server that was away starts from the metadata on its disk. A standalone stream that was deleted meanwhile would serve
     /// again, and acknowledge messages that are deleted with it a moment later. The wait is bounded, because the newer metadata
     /// may never arrive while the meta group has no quorum.
-    pub fn waits_for_metadata(&mut self, metadata: &ClusterMetadata, newest_elsewhere: u64, now: Moment) -> bool {
+    ///
+    /// After a rescue, the other servers are not live until this one has joined their new cluster, but they count too. Servers
+    /// that return together would otherwise form the old quorum of a stream again, and acknowledge messages that it loses.
+    pub fn waits_for_metadata(
+        &mut self,
+        metadata: &ClusterMetadata,
+        others: &[AnnouncedRevision],
+        now: Moment,
+    ) -> bool {
+        let is_newer = |other: &AnnouncedRevision| {
+            (other.is_live && other.revision > metadata.revision())
+                || (other.is_linked && metadata.may_be_rescued_as(other.revision))
+        };
         !self.has_started
             && now < *self.waits_until.get_or_insert(now + CATCH_UP_WAIT_MAX)
-            && newest_elsewhere > metadata.revision()
+            && others.iter().any(is_newer)
     }
 
     /// Begins a round on server `own`. `metadata` has all changes that [`Self::handle_metadata`] has got.

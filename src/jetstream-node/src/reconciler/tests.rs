@@ -379,11 +379,16 @@ fn an_offer_is_repeated_until_the_cluster_refuses_it() {
 #[test]
 fn only_the_first_round_waits_for_newer_metadata_and_not_for_ever() {
     let (mut reconciler, metadata, start) = (Reconciler::default(), ClusterMetadata::default(), Moment::default());
-    assert!(!reconciler.waits_for_metadata(&metadata, 0, start));
-    assert!(reconciler.waits_for_metadata(&metadata, 1, start));
-    assert!(!reconciler.waits_for_metadata(&metadata, 1, start + CATCH_UP_WAIT_MAX));
+    let live = |revision| [AnnouncedRevision { revision, is_live: true, is_linked: true }];
+    let foreign = |revision, is_linked| [AnnouncedRevision { revision, is_live: false, is_linked }];
+    assert!(!reconciler.waits_for_metadata(&metadata, &foreign(1000, true), start), "it is an unrelated cluster");
+    assert!(!reconciler.waits_for_metadata(&metadata, &foreign(1 << 24, false), start));
+    assert!(reconciler.waits_for_metadata(&metadata, &foreign(1 << 24, true), start), "it has been rescued");
+    assert!(!reconciler.waits_for_metadata(&metadata, &live(0), start));
+    assert!(reconciler.waits_for_metadata(&metadata, &live(1), start));
+    assert!(!reconciler.waits_for_metadata(&metadata, &live(1), start + CATCH_UP_WAIT_MAX));
     reconciler.finish_round(false);
-    assert!(!reconciler.waits_for_metadata(&metadata, 1, start));
+    assert!(!reconciler.waits_for_metadata(&metadata, &live(1), start));
 }
 
 #[test]

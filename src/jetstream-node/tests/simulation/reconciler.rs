@@ -11,8 +11,8 @@ use jetstream_api::{ErrorCode, StorageType, StreamConfig};
 use jetstream_meta::take_over::Inventories;
 use jetstream_meta::{ClusterMetadata, Request, StoredStream, StreamRecord, StreamReport};
 use jetstream_node::{
-    Action, Availability, COMMIT_DELAY, EndKind, LocalState, Progress, Reconciler, Reconciliation, RunningStream,
-    StaleLogs, StreamName, StreamRunner, TakeOver, creation_report, name_of,
+    Action, AnnouncedRevision, Availability, COMMIT_DELAY, EndKind, LocalState, Progress, Reconciler, Reconciliation,
+    RunningStream, StaleLogs, StreamName, StreamRunner, TakeOver, creation_report, name_of,
 };
 use raft_group::{Assignment, HostEffect, Incarnation, LogChange, RaftLog, ServerId, StreamId, TrustRecord};
 use store_backup::Prepared;
@@ -197,9 +197,13 @@ impl World {
         let found =
             if process.reconciler.core.has_started() { Vec::new() } else { storage(&process.settings).stream_names() };
         let Process { reconciler: Driver { core, .. }, owners, node, .. } = self.process(slot);
-        let live = node.core.servers().filter(|server| node.core.liveness().is_live(server.id, now));
-        let newest = live.map(|server| node.revision_of(server.id)).max();
-        let waits_until = if core.waits_for_metadata(&metadata, newest.unwrap_or(0), now) {
+        let announced = node.core.servers().map(|server| AnnouncedRevision {
+            revision: node.revision_of(server.id),
+            is_live: node.core.liveness().is_live(server.id, now),
+            is_linked: server.is_linked,
+        });
+        let others: Vec<_> = announced.collect();
+        let waits_until = if core.waits_for_metadata(&metadata, &others, now) {
             now + std::time::Duration::from_millis(10)
         } else if core.has_work() {
             now

@@ -281,8 +281,8 @@ impl Driver {
         let is_first = !reconciler.core().has_started();
         let must_wait = || {
             cluster.exchange_usage(context, &self.accounts.read());
-            let (newest, now) = (cluster.newest_revision(), context.clock.mono());
-            reconciler.core().waits_for_metadata(&cluster.metadata(), newest, now)
+            let others = cluster.announced_revisions();
+            reconciler.core().waits_for_metadata(&cluster.metadata(), &others, context.clock.mono())
         };
         if is_first {
             while !reconciler.has_stopped() && must_wait() {

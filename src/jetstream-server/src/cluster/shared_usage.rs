@@ -8,6 +8,7 @@ use arc_swap::ArcSwap;
 use bytes::Bytes;
 use jetstream_api::StorageType;
 use jetstream_meta::StreamRecord;
+use jetstream_node::AnnouncedRevision;
 use raft_group::ServerId;
 use serde::{Deserialize, Serialize};
 
@@ -108,9 +109,15 @@ impl Cluster {
         self.reconciler.usage.servers.store(Arc::new(servers));
     }
 
-    /// Returns the highest revision of the metadata that a live server has announced.
-    pub(super) fn newest_revision(&self) -> u64 {
-        self.reconciler.usage.servers.load().values().map(|(_, held)| held.revision).max().unwrap_or(0)
+    /// Returns what the other servers have announced about their metadata.
+    pub(super) fn announced_revisions(&self) -> Vec<AnnouncedRevision> {
+        let servers = self.node.servers();
+        let announced = servers.iter().map(|server| AnnouncedRevision {
+            revision: self.announced_revision(server.id),
+            is_live: self.node.is_live(server.id),
+            is_linked: server.is_linked,
+        });
+        announced.collect()
     }
 
     /// Returns the revision in the last server heartbeat of a server, without waiting for the next exchange.
