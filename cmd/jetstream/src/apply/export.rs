@@ -31,15 +31,24 @@ impl View for Described {
     }
 }
 
+impl Args {
+    fn selects(&self, stream: &str) -> bool {
+        if self.streams.is_empty() {
+            self.all || kind_of(stream) == "stream"
+        } else {
+            self.streams.iter().any(|name| name == stream)
+        }
+    }
+}
+
 /// Describes what is there.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let listed = jetstream.streams("").await?;
     // `apply --prune` would delete what the file lacks.
-    let is_wanted = |name: &&String| args.streams.is_empty() || args.streams.contains(name);
-    if let Some(name) = listed.missing.iter().chain(listed.offline.keys()).find(is_wanted) {
+    if let Some(name) = listed.missing.iter().chain(listed.offline.keys()).find(|name| args.selects(name)) {
         let text = format!("the stream {name} does not respond, so it cannot be exported");
-        return Err(CommandError::message(CommandErrorKind::Unavailable, text).hint("name the streams to export"));
+        return Err(CommandError::message(CommandErrorKind::Failed, text).hint("name the streams to export"));
     }
     let mut streams = listed.items;
     for name in &args.streams {
@@ -51,8 +60,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let mut described = Vec::new();
     for mut info in streams {
         let name = info.config.name.clone();
-        let is_named = args.streams.contains(&name);
-        if !is_named && (!args.streams.is_empty() || (kind_of(&name) != "stream" && !args.all)) {
+        if !args.selects(&name) {
             continue;
         }
         // Mirrors that became streams of their own may still have it, and no stream can be made so.
@@ -91,4 +99,19 @@ fn described_fields(config: &impl serde::Serialize) -> Result<Map<String, Value>
         }
     }
     Ok(fields)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bucket_counts_only_if_it_is_asked_for() {
+        let mut args = Args { streams: Vec::new(), no_consumers: false, all: false };
+        assert!(args.selects("S") && !args.selects("KV_B"));
+        args.all = true;
+        assert!(args.selects("S") && args.selects("KV_B"));
+        args.streams.push("KV_B".to_owned());
+        assert!(!args.selects("S") && args.selects("KV_B"));
+    }
 }

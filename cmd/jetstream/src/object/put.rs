@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use client::secret::Environment;
 use client::{JetStream, NewObject, ObjectStore, RawDialer};
 use cmd_base::argument::{self, Header};
-use cmd_base::error::CommandError;
+use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use jetstream_api::object_store::ObjectInfo;
 use tokio::io::AsyncRead;
@@ -128,7 +128,13 @@ async fn put_from(
     let bar = progress.byte_bar("put", len);
     let info = store.put(object, from, |bytes| bar.inc(bytes)).await;
     progress.clear();
-    Ok(info?)
+    info.map_err(|error| match CommandError::from(error) {
+        // The server closes the connection, so no acknowledgement arrives. See `open_to_put`.
+        error if error.kind() == CommandErrorKind::Timeout => {
+            error.hint("over WebSocket, a max_payload of the account or user needs 'object put --chunk-size'")
+        }
+        error => error,
+    })
 }
 
 /// A file that is read and written where it is asked to, like standard input in a pipe.
