@@ -12,6 +12,7 @@ use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
 
+use crate::agreement_tests::disagreement;
 use crate::fixtures::{CrashCount, seeds};
 use crate::stream_store::StreamStore;
 use crate::{
@@ -298,6 +299,11 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
             let mut witness = witness_copy(&witness);
             if is_lazy && outcome != CrashOutcome::Killed {
                 witness.forget_unsynced();
+            }
+            // The comparison takes as long as the rest, so it has every fourth crash.
+            if crash_at % 4 == seed % 4 {
+                let StoreLocation { dir, keys, .. } = location(&after, cipher);
+                assert_eq!(disagreement(&after, &dir, keys.as_ref()), None, "{what}");
             }
             recover(&after, config, cipher, witness, &what);
             count.outcomes += 1;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use clock::Timestamp;
+use clock::{Rng, Timestamp};
 use disk::{Disk, RealDisk, SimDisk};
 use flate2::read::GzDecoder;
 use serde_json::Value;
@@ -96,6 +96,42 @@ pub(crate) fn config_from_json(json: &Value, is_encrypted: bool) -> StoreConfig 
 pub(crate) fn time_after(truth: &Value) -> Timestamp {
     let times = truth["messages"].as_array().into_iter().flatten().filter_map(|message| message["ts"].as_i64());
     Timestamp::from_nanos(times.max().unwrap_or(0) + 1)
+}
+
+/// Does something bad to one file; returns what.
+pub(crate) fn mutilate(disk: &SimDisk, path: &Path, rng: &mut Rng) -> String {
+    let mut bytes = disk.read(path, 1 << 30).expect("reads");
+    let len = bytes.len() as u64;
+    let at = usize::try_from(rng.below(len.max(1))).expect("small");
+    let until = (at + usize::try_from(rng.below(5000)).expect("small")).min(bytes.len());
+    let what = match rng.below(7) {
+        0 | 1 if len > 0 => {
+            bytes[at] ^= 1 << rng.below(8);
+            format!("flip at {at}")
+        }
+        2 => {
+            bytes[at.min(until)..until].fill(0);
+            format!("zeros {at}..{until}")
+        }
+        3 => {
+            bytes[at.min(until)..until].iter_mut().for_each(|byte| *byte = rng.below(256) as u8);
+            format!("noise {at}..{until}")
+        }
+        4 => {
+            bytes.truncate(at);
+            format!("cut at {at}")
+        }
+        5 => {
+            bytes.extend((0..rng.below(300)).map(|_| rng.below(256) as u8));
+            "noise behind".to_owned()
+        }
+        _ => {
+            disk.remove_file(path).expect("it is there");
+            return format!("removed {}", path.display());
+        }
+    };
+    disk.insert(path, &bytes);
+    format!("{what} of {}", path.display())
 }
 
 /// How many seeds a test of crashes runs, of which a sample has `usual`.

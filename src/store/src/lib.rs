@@ -15,6 +15,8 @@
 //! **Maintenance** that a server calls from time to time: [`StreamStore::maintain`] (blocks, state), and
 //! [`StreamStore::scrub`] as [`ScrubPace`] allows.
 
+#[cfg(test)]
+mod agreement_tests;
 mod blocks;
 mod config;
 mod consumer;

@@ -26,7 +26,7 @@ use super::{
 use crate::InspectError;
 use crate::consumer::ConsumerReader;
 use crate::finding::{FindingKind, Severity, messages_text};
-use crate::fixtures::Fixture;
+use crate::fixtures::{Fixture, mutilate};
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::messages::{Selection, for_each};
@@ -266,42 +266,6 @@ fn brute_force(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> BTreeMa
     }
     found.retain(|seq, _| !dead.contains(seq));
     found
-}
-
-/// Does something bad to one file; returns what.
-fn mutilate(disk: &SimDisk, path: &Path, rng: &mut Rng) -> String {
-    let mut bytes = disk.read(path, 1 << 30).expect("reads");
-    let len = bytes.len() as u64;
-    let at = usize::try_from(rng.below(len.max(1))).expect("small");
-    let until = (at + usize::try_from(rng.below(5000)).expect("small")).min(bytes.len());
-    let what = match rng.below(7) {
-        0 | 1 if len > 0 => {
-            bytes[at] ^= 1 << rng.below(8);
-            format!("flip at {at}")
-        }
-        2 => {
-            bytes[at.min(until)..until].fill(0);
-            format!("zeros {at}..{until}")
-        }
-        3 => {
-            bytes[at.min(until)..until].iter_mut().for_each(|byte| *byte = rng.below(256) as u8);
-            format!("noise {at}..{until}")
-        }
-        4 => {
-            bytes.truncate(at);
-            format!("cut at {at}")
-        }
-        5 => {
-            bytes.extend((0..rng.below(300)).map(|_| rng.below(256) as u8));
-            "noise behind".to_owned()
-        }
-        _ => {
-            disk.remove_file(path).expect("it is there");
-            return format!("removed {}", path.display());
-        }
-    };
-    disk.insert(path, &bytes);
-    format!("{what} of {}", path.display())
 }
 
 /// Mutilates a stream of a fixture `count` times, each time from the good store.
