@@ -30,6 +30,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("http-client", 0),
     ("store-format", 0),
     ("conf", 1),
+    ("store-scan", 1),
     ("store", 1),
     ("account", 1),
     ("certificates", 1),
@@ -69,6 +70,7 @@ const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
     ("human-input", "clock", "durations and times are its types"),
     ("store-format", "clock", "records and states contain timestamps"),
+    ("store", "store-scan", "the engine opens a store with the scan that the tools use"),
 ];
 
 /// Large types: the crate, the type's name and aliases, and its number of methods. A new feature gets a struct of its own.

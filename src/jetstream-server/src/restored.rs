@@ -7,17 +7,16 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use jetstream::{ConsumerCounts, ConsumerParts, Stream, StreamParts, consumer_store_config};
-use jetstream_api::json;
 use jetstream_api::{
-    ApiError, ConsumerConfig, ConsumerContext, ErrorCode, StorageType, StreamConfig, check_restored_consumer,
+    ApiError, ConsumerConfig, ConsumerContext, ErrorCode, StorageType, StreamConfig, check_restored_consumer, json,
     read_stored_consumer,
 };
 use server_core::Batch;
 use store::{ConsumerStore, KeptStream, MemoryConsumerStore, MemoryStore, StoreDirectory};
-use store_backup::reader::InspectError;
-use store_backup::reader::backup::Backup;
-use store_backup::reader::messages::Selection;
+use store_backup::reader::Backup;
 use store_backup::{Prepared, Restore, RestoredConsumer};
+use store_scan::InspectError;
+use store_scan::messages::Selection;
 
 use super::account::JsAccount;
 use super::assets::stream_meta;

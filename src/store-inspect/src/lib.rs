@@ -1,6 +1,6 @@
 //! Stores that no server has open: finding what is wrong with them, and repairing it.
 //!
-//! Everything is read through `store_backup::reader`, whose modules this crate exports too, so a store that no server opens can
+//! Everything is read through `store-scan`, whose modules this crate exports too, so a store that no server opens can
 //! still be read. **Invariants:** files are reached only through `disk`. Only [`change`] writes to a store, and always
 //! through its journal. The server does not depend on this crate.
 //!
@@ -37,7 +37,6 @@ pub use missing::{missing_consumers, missing_streams};
 pub use replica::{is_replicated, refuse_cluster_for_go, refuse_if_clustered, refuse_new_config};
 #[cfg(test)]
 use store::{Limits, StoreConfig, StoreKeys, StoreLocation};
-use store_backup::reader::survey;
-pub use store_backup::reader::{
-    InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream,
-};
+pub use store_backup::store_error;
+use store_scan::survey;
+pub use store_scan::{InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream};

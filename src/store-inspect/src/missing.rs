@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use store::StoreDirectory;
-use store::rules::{CONSUMER_META, OWN_CONSUMERS, OWN_META};
+use store_scan::paths::{CONSUMER_META, OWN_CONSUMERS, OWN_META};
 
+use super::Result;
 use super::finding::{Finding, FindingKind, FindingPlace, Severity};
 use super::layout::{Scope, StoreRoot, StreamEntry, list_or_none};
-use super::{InspectError, Result};
+use crate::store_error;
 
 /// The streams whose directories are missing.
 pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
@@ -15,7 +16,7 @@ pub fn missing_streams(root: &StoreRoot) -> Result<Vec<Finding>> {
     let mut findings = Vec::new();
     for account in list_or_none(root.disk.as_ref(), &root.own_dir())?.into_iter().filter(|entry| entry.is_dir) {
         let missing = directory.missing_streams(&account.name);
-        let missing = missing.map_err(InspectError::of_store(root.relative(&root.own_dir().join(&account.name))))?;
+        let missing = missing.map_err(store_error(root.relative(&root.own_dir().join(&account.name))))?;
         for stream in missing {
             let file = root.own_dir().join(&account.name).join("streams").join(&stream).join(OWN_META);
             let place =
@@ -38,7 +39,7 @@ pub fn missing_consumers(root: &StoreRoot) -> Result<Vec<Finding>> {
     for StreamEntry { account, name: stream, .. } in root.streams(&Scope::default())? {
         let own = root.own_dir().join(&account).join("streams").join(&stream).join(OWN_CONSUMERS);
         let missing = directory.missing_consumers(&account, &stream);
-        for consumer in missing.map_err(InspectError::of_store(root.relative(&own)))? {
+        for consumer in missing.map_err(store_error(root.relative(&own)))? {
             let file = root.relative(&own.join(format!("{consumer}{CONSUMER_META}")));
             let place = FindingPlace { account: &account, stream: &stream, consumer: Some(&consumer), file };
             let message =

@@ -10,7 +10,7 @@ use crate::asset::Sum;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
 use crate::stream::StreamReader;
-use crate::{InspectError, Result};
+use crate::{InspectError, Result, store_error};
 
 /// Where the snapshot of a stream is, if it has one.
 pub(crate) fn snapshot_path(root: &StoreRoot, entry: &StreamEntry) -> PathBuf {
@@ -94,7 +94,7 @@ pub fn refuse_cluster_for_go(root: &StoreRoot) -> Result<()> {
 
 /// Returns the files that keep a clustered nats-server from starting on the store.
 pub(crate) fn guards(root: &StoreRoot) -> Result<Vec<PathBuf>> {
-    directory(root).guards().map_err(InspectError::of_store(root.relative(&root.jetstream)))
+    directory(root).guards().map_err(store_error(root.relative(&root.jetstream)))
 }
 
 /// Refuses to change the key of a whole store whose Raft log and table of streams would keep the old one.

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use store_format::record::RECORD_LEN_MAX;
+use store_scan::consumer::Durability;
 
 /// The configuration of one stream, as far as its store is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,15 +35,6 @@ pub struct StoreConfig {
     /// After how many messages the high-water mark is written at the latest, by which a cut tail is noticed. It costs one small
     /// write and no sync.
     pub high_water_interval: u64,
-}
-
-/// When a change counts as durable.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Durability {
-    /// When the device has it. The default.
-    Synced,
-    /// When the operating system has it: it survives the death of the process, not of the machine.
-    Written,
 }
 
 /// Limits that drop the oldest messages, or refuse new ones.

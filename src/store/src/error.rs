@@ -1,9 +1,9 @@
 //! What can go wrong in a store.
 
 use store_format::FormatError;
-
-use crate::consumer_store::ConsumerRefusal;
-use crate::meta_pair::MetaProblem;
+use store_scan::FileError;
+use store_scan::consumer::ConsumerRefusal;
+use store_scan::meta_files::MetaProblem;
 
 /// The result of a store operation.
 pub type Result<T> = std::result::Result<T, Error>;
@@ -114,6 +114,15 @@ pub enum Refusal {
     /// The number of messages on the subject.
     #[error("maximum messages per subject exceeded")]
     MaxMsgsPerSubject,
+}
+
+impl From<FileError> for Error {
+    fn from(error: FileError) -> Self {
+        match error {
+            FileError::Disk(error) => Self::Disk(error),
+            FileError::Format { file, source } => Self::Format { file, source },
+        }
+    }
 }
 
 impl Error {

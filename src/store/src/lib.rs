@@ -1,5 +1,5 @@
 //! Messages and consumer state, on disk and in memory. The crate `store-format` has the bytes of the files, and
-//! `store-backup` reads them without this engine.
+//! `store-scan` reads them without this engine.
 //!
 //! **Invariants:** files are reached only through `disk`; time is an input; what other servers wrote is read byte for
 //! byte, and what is written here they can read. Nothing acknowledged is lost by a crash, what was deleted stays
@@ -27,23 +27,19 @@ mod directory;
 mod error;
 mod expiry;
 mod file;
-mod filter;
 #[cfg(test)]
 mod fixtures;
 mod held_snapshot;
 mod journal;
-mod key_copy;
 mod ledger;
 mod memory;
 mod message;
 mod meta_pair;
 #[cfg(test)]
 mod model_tests;
-mod own_name;
 mod per_subject;
 mod permit;
 mod replica_store;
-pub mod rules;
 mod scrub_pace;
 mod snapshot_write;
 mod staged;
@@ -53,33 +49,34 @@ mod store_level;
 mod stream_store;
 mod sync_request;
 mod usage;
-mod witness;
 
 pub use blocks::{Backing, BlockStore, MessageReader, NoBacking, ScrubStep, SideFiles, supersedes};
-pub use config::{Durability, Limits, StoreConfig};
-pub use consumer::{
-    ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore, StateWrite, SwitchChange,
-};
-pub use consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, LastActive};
+pub use config::{Limits, StoreConfig};
+pub use consumer::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore, StateWrite};
+pub use consumer_store::{ConsumerStore, LastActive};
 pub use directory::{
-    CLUSTER_DIRECTORIES, Deletion, DirectoryKeys, FoundAsset, KeptStream, Label, StoreDirectory, sync_names,
+    CLUSTER_DIRECTORIES, Deletion, FoundAsset, KeptStream, Label, StoreDirectory, check_name, is_unmade, sync_names,
 };
 pub use error::{Error, Refusal, Result};
-pub use expiry::message_ttl;
-pub use file::{CATCH_UP, FileBacking, FileStore, SOURCES_SINCE, StoreKeys, StoreLocation};
-pub use filter::Filter;
+pub use expiry::{is_told_right, message_ttl, own_expiry};
+pub use file::{CATCH_UP, Evidence, FileBacking, FileStore, SOURCES_SINCE, StoreKeys, StoreLocation, before_damage};
 pub use held_snapshot::{HeldSnapshot, Hold};
 pub use journal::CreationJournal;
 pub use ledger::Position;
 pub use memory::MemoryStore;
 pub use message::{NewMessage, StoredMessage, header_value};
-pub use meta_pair::MetaProblem;
 pub use replica_store::{Ahead, ReplicaStore};
 pub use scrub_pace::ScrubPace;
 pub use snapshot_write::{SnapshotOutcome, SnapshotWrite};
 pub use staging::{Base, Fetch, Staging, StagingAccess};
 pub use state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};
 pub use store_level::{LevelError, check_level, raise_level, read_level};
+pub use store_scan::consumer::{
+    AckPolicy, ConsumerRecovery, ConsumerRefusal, ConsumerStoreConfig, Delivery, Durability, SwitchChange,
+};
+pub use store_scan::filter::Filter;
+pub use store_scan::key_ring::DirectoryKeys;
+pub use store_scan::meta_files::MetaProblem;
 pub use stream_store::StreamStore;
 pub use sync_request::{SyncOutcome, SyncRequest};
 pub use usage::{RemovedMessage, UsageChange};

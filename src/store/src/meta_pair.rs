@@ -6,30 +6,26 @@
 //! So a change has to sync the copy's bytes only; of the two it is enough that their names are. Nothing is ever removed
 //! because metadata is missing.
 //!
-//! The copy holds the checksum of what follows (8 bytes), that of the `meta.inf` that it takes the place of (8 bytes,
-//! zeros for none), and the bytes of `meta.inf`. That of `meta.key` is a file of its own, see [`crate::key_copy`].
+//! [`MetaFiles`] reads the files, and has the format of the copy.
 
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{DirEntry, Disk, OpenMode};
-use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::checksum::{Checksum, Hasher};
 use store_format::cipher::{AssetKey, Cipher};
-use store_format::meta::{checksum_text, is_sum, sum_fits, sum_text};
+use store_format::meta::sum_text;
+use store_scan::consumer::Durability;
+use store_scan::key_copy::{is_damaged, key_copy_path};
+use store_scan::meta_files::{META_LEN_MAX, MetaFiles, MetaProblem, is_json};
+use store_scan::paths::{META, SUM};
 
-use crate::config::Durability;
 use crate::error::{Error, Result};
 use crate::file::StoreKeys;
 use crate::journal::{Creation, CreationJournal, LateFile};
-use crate::key_copy::{is_damaged, key_copy_path};
 use crate::sync_request::staging_path;
 
-pub(crate) const META: &str = "meta.inf";
-pub(crate) const SUM: &str = "meta.sum";
 const KEY: &str = "meta.key";
-/// Far more than any configuration takes; longer files are none.
-pub(crate) const META_LEN_MAX: u64 = 16 << 20;
 const KEY_LEN_MAX: u64 = 1024;
 
 /// The metadata files of one stream or consumer.
@@ -48,13 +44,6 @@ pub(crate) struct MetaPair {
     pub(crate) keys: Option<StoreKeys>,
     /// What is there when [`MetaPair::write`] returns.
     pub(crate) durability: Durability,
-}
-
-/// What the second copy says.
-struct SecondCopy {
-    inf: Vec<u8>,
-    /// The checksum of `meta.inf` before it.
-    follows: Checksum,
 }
 
 /// The key that was found.
@@ -76,29 +65,6 @@ pub(crate) struct Meta {
     pub(crate) is_plain: bool,
 }
 
-/// Why metadata cannot be used. The files are as they were.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum MetaProblem {
-    /// A file is missing.
-    #[error("{file} is missing")]
-    Missing { file: &'static str },
-    /// The disk fails, or something else is in the place of a file.
-    #[error("it can't be read: {reason}")]
-    Unreadable { reason: String },
-    /// `meta.sum` does not fit `meta.inf`, and there is no second copy that would show which is right.
-    #[error("meta.sum does not fit meta.inf")]
-    Mismatch,
-    /// There is a `meta.key`, so that the store is encrypted, and no key is configured.
-    #[error("it is encrypted, and no key is configured")]
-    NoKey,
-    /// The configured keys do not open `meta.key`.
-    #[error("meta.key cannot be opened with the configured key")]
-    Key,
-    /// The sealed bytes do not open with the key in `meta.key`.
-    #[error("meta.inf does not decrypt")]
-    Sealed,
-}
-
 impl MetaPair {
     fn path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
@@ -108,25 +74,17 @@ impl MetaPair {
         Hasher::named(&self.hash_name)
     }
 
+    fn files(&self) -> MetaFiles<'_> {
+        MetaFiles { disk: &*self.disk, dir: &self.dir, copy: &self.copy, hasher: self.hasher() }
+    }
+
     fn read_file(&self, path: &Path, len_max: u64) -> Result<Option<Vec<u8>>> {
-        match self.disk.read_past_damage(path, len_max) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.is_not_found() => Ok(None),
-            // A file that is longer than any fits nothing.
-            Err(error) if error.source.kind() == ErrorKind::FileTooLarge => Ok(Some(Vec::new())),
-            Err(error) => Err(error.into()),
-        }
+        Ok(self.files().read_file(path, len_max)?)
     }
 
     /// The checksum of `meta.inf` as it is on disk.
     pub(crate) fn checksum(&self) -> Result<Option<Checksum>> {
-        let bytes = self.read_file(&self.path(META), META_LEN_MAX)?;
-        Ok(bytes.map(|bytes| self.hasher().checksum(&[&bytes])))
-    }
-
-    /// The checksum that `meta.inf` has after [`MetaPair::repair`].
-    pub(crate) fn checksum_if_repaired(&self) -> Result<Option<Checksum>> {
-        self.read_fitting()?.map_or_else(|_| self.checksum(), |(inf, _)| Ok(Some(self.hasher().checksum(&[&inf]))))
+        Ok(self.files().checksum()?)
     }
 
     /// Reads the metadata, from the second copy if the files do not fit each other. Writes nothing.
@@ -156,35 +114,19 @@ impl MetaPair {
         Ok(Ok(Meta { json, key, is_restored, is_plain }))
     }
 
-    /// The bytes of `meta.inf` if its checksum fits, else those of the second copy if it fits either of the two.
+    /// See [`MetaFiles::read_fitting`].
     fn read_fitting(&self) -> Result<std::result::Result<(Vec<u8>, bool), MetaProblem>> {
-        let inf = self.read_file(&self.path(META), META_LEN_MAX)?;
-        let sum = self.read_file(&self.path(SUM), META_LEN_MAX)?;
-        if let (Some(inf), Some(sum)) = (&inf, &sum)
-            && sum_fits(&self.hasher(), inf, sum)
-        {
-            return Ok(Ok((inf.clone(), false)));
-        }
-        let problem = match (&inf, &sum) {
-            (None, _) => MetaProblem::Missing { file: META },
-            (Some(_), None) => MetaProblem::Missing { file: SUM },
-            (Some(_), Some(_)) => MetaProblem::Mismatch,
-        };
-        let Some(copy) = self.read_copy()? else { return Ok(Err(problem)) };
-        let is_known = |sum: Checksum| sum == self.hasher().checksum(&[&copy.inf]) || sum == copy.follows;
-        let fits_inf = inf.as_ref().is_some_and(|inf| is_known(self.hasher().checksum(&[inf])));
-        let fits_sum = sum.as_ref().is_some_and(|sum| {
-            sum_fits(&self.hasher(), &copy.inf, sum) || checksum_text(copy.follows).as_bytes() == sum.as_slice()
-        });
-        // One of the two has to vouch for the copy, unless a power cut has left nothing of either.
-        let is_lost = !sum.is_some_and(|sum| is_sum(&sum)) && !inf.is_some_and(|inf| self.is_whole(&inf));
-        if fits_inf || fits_sum || is_lost { Ok(Ok((copy.inf, true))) } else { Ok(Err(problem)) }
+        Ok(self.files().read_fitting(|inf| self.opens(inf))?)
     }
 
-    /// Whether these bytes are a configuration, whatever `meta.sum` says.
-    fn is_whole(&self, inf: &[u8]) -> bool {
-        let is_sealed = || matches!(self.open_key(), Ok(Ok(Some(found))) if found.key.unseal(inf).is_ok());
-        is_json(inf) || is_sealed()
+    /// The checksum that `meta.inf` has after [`MetaPair::repair`].
+    pub(crate) fn checksum_if_repaired(&self) -> Result<Option<Checksum>> {
+        Ok(self.files().checksum_if_repaired(|inf| self.opens(inf))?)
+    }
+
+    /// Whether these bytes are sealed with the key.
+    fn opens(&self, inf: &[u8]) -> bool {
+        matches!(self.open_key(), Ok(Ok(Some(found))) if found.key.unseal(inf).is_ok())
     }
 
     /// Puts the files right from the second copies if some are damaged or missing; returns whether it did.
@@ -221,7 +163,7 @@ impl MetaPair {
     pub(crate) fn keep_copy(&self) -> Result<()> {
         self.keep_key_copy()?;
         let Ok((inf, false)) = self.read_fitting()? else { return Ok(()) };
-        if self.read_copy()?.is_some_and(|copy| copy.inf == inf) {
+        if self.files().read_copy()?.is_some_and(|copy| copy.inf == inf) {
             return Ok(());
         }
         self.write_copy(&inf, Checksum::default(), false)
@@ -235,14 +177,6 @@ impl MetaPair {
             return Ok(());
         }
         self.write_unsynced(&copy, &file)
-    }
-
-    fn read_copy(&self) -> Result<Option<SecondCopy>> {
-        let Some(file) = self.read_file(&self.copy, META_LEN_MAX)? else { return Ok(None) };
-        let whole =
-            file.split_first_chunk::<CHECKSUM_LEN>().filter(|(sum, rest)| self.hasher().checksum(&[rest]) == **sum);
-        let parts = whole.and_then(|(_, rest)| rest.split_first_chunk::<CHECKSUM_LEN>());
-        Ok(parts.map(|(follows, inf)| SecondCopy { inf: inf.to_vec(), follows: *follows }))
     }
 
     /// Brings what was read under the current server key: a plain pair is sealed, a key under the previous server key
@@ -444,10 +378,6 @@ pub(crate) fn create_dir_durably(disk: &dyn Disk, dir: &Path) -> Result<()> {
     disk.create_dir_all(dir)?;
     let synced = parent.map_or(Ok(()), |parent| disk.sync_dir(parent));
     Ok(synced.inspect_err(|_| _ = disk.remove_dir(dir))?)
-}
-
-fn is_json(bytes: &[u8]) -> bool {
-    bytes.trim_ascii_start().starts_with(b"{") && serde_json::from_slice::<serde::de::IgnoredAny>(bytes).is_ok()
 }
 
 #[cfg(test)]

@@ -3,9 +3,8 @@
 use std::num::NonZeroU32;
 use std::ops::ControlFlow;
 
+use store_scan::filter::Filter;
 use subject::SubjectTree;
-
-use crate::filter::Filter;
 
 /// What a stream holds on one subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -7,9 +7,9 @@ use disk::{Disk, OpenMode};
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::snapshot::StoreSnapshot;
+use store_scan::paths::{META, SUM};
 
 use crate::error::{Error, Result};
-use crate::meta_pair::{META, SUM};
 use crate::permit::Permit;
 use crate::sync_request::SyncRequest;
 

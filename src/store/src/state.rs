@@ -3,6 +3,7 @@
 use clock::Timestamp;
 use store_format::SequenceSet;
 use store_format::record::FIRST_SEQUENCE_MAX;
+use store_scan::filter::Filter;
 
 use crate::error::{Error, Result};
 use crate::ledger::Position;
@@ -127,13 +128,13 @@ pub enum Purge {
     Below(u64),
     /// What a filter stands for, below a sequence if one is given.
     Matching {
-        filter: crate::filter::Filter,
+        filter: Filter,
         /// Messages from here on stay.
         below: Option<u64>,
     },
     /// What a filter stands for, but for the newest.
     Keeping {
-        filter: crate::filter::Filter,
+        filter: Filter,
         /// How many stay.
         keep: u64,
     },

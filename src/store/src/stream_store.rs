@@ -5,11 +5,11 @@ use store_format::SequenceSet;
 use store_format::message_ids::{KeptMessageIds, MessageId};
 use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::sources::{SourceEntry, Sources};
+use store_scan::filter::Filter;
 
 use crate::blocks::{Backing, BlockStore, ScrubStep};
 use crate::config::StoreConfig;
 use crate::error::Result;
-use crate::filter::Filter;
 use crate::ledger::Position;
 use crate::message::{NewMessage, StoredMessage};
 use crate::state::{Appended, FilteredState, Lost, Purge, Purged, Removal, StreamState, SubjectState};

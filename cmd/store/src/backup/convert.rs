@@ -17,12 +17,12 @@ use serde_json::{Value, json};
 use store::{StoreConfig, StoreDirectory};
 use store_backup::{BackupWriter, Restore, write_files_backup};
 use store_format::record::Record;
-use store_inspect::InspectError;
 use store_inspect::backup::{Backup, archive_state, consumer_value};
 use store_inspect::consumer::ConsumerReader;
 use store_inspect::messages::{Selection, for_each};
 use store_inspect::picture::{Picture, Totals};
 use store_inspect::stream::StreamReader;
+use store_inspect::{InspectError, store_error};
 
 use super::{PartialArgs, known_config, read};
 use crate::cluster::{Replayed, replay};
@@ -194,7 +194,7 @@ fn write(
     create_target(target)?;
     let file = File::create_new(target.join(ARCHIVE))?;
     let text = target.join(ARCHIVE).display().to_string();
-    let failed = || InspectError::of_store(text.clone());
+    let failed = || store_error(text.clone());
     let mut writer =
         BackupWriter::begin(file, state.to_string().as_bytes(), now()).map_err(failed()).map_err(inspect_error)?;
     for (name, value) in consumers {
@@ -242,7 +242,7 @@ fn write_files(target: &Path, backup: &Backup) -> Result<Written, CommandError> 
 
 fn pack(target: &Path, scratch: &Path, backup: &Backup, mut config: Value) -> Result<Written, CommandError> {
     let text = target.display().to_string();
-    let failed = |error| inspect_error(InspectError::of_store(text.clone())(error));
+    let failed = |error| inspect_error(store_error(text.clone())(error));
     let name = config.get("name").and_then(Value::as_str).unwrap_or_default().to_owned();
     let mut meta = config.clone();
     if let Some(fields) = meta.as_object_mut() {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use store::{DirectoryKeys, StoreConfig, StoreDirectory};
 use store_backup::Restore;
 use store_format::cipher::{Cipher, ServerKey};
-use store_inspect::InspectError;
+use store_inspect::store_error;
 use subject::overlap::filters_overlap;
 
 use super::{PartialArgs, known_config};
@@ -97,7 +97,7 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     }
     let name = config["name"].as_str().unwrap_or_default().to_owned();
     let store_dir = std::path::absolute(&args.store_dir)?;
-    let failed = |error| inspect_error(InspectError::of_store(store_dir.display().to_string())(error));
+    let failed = |error| inspect_error(store_error(store_dir.display().to_string())(error));
     let summary = backup.summary().map_err(inspect_error)?;
     let keys = args.directory_keys()?;
     let is_encrypted = keys.is_some();

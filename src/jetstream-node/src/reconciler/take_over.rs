@@ -272,7 +272,7 @@ impl ChosenConsumers {
         (account, stream): &StreamName,
     ) -> Result<(), Box<dyn std::error::Error>> {
         let location = |name: &str| -> Outcome<_> {
-            store::rules::check_name(name)?;
+            store::check_name(name)?;
             Ok(directory.consumer_location(account, stream, name))
         };
         for name in &self.deleted {

@@ -66,7 +66,7 @@ impl Backup {
     ) -> store::Result<Prepared> {
         let (upload, path) = (SimDisk::new(0), Path::new("/backup"));
         upload.insert(path, &self.bytes);
-        let backup = store_backup::reader::backup::Backup::read(Arc::new(upload), path).expect("it is valid");
+        let backup = store_backup::reader::Backup::read(Arc::new(upload), path).expect("it is valid");
         let (meta, config) = (&stream_meta(config, created), store_config(config, false, Durability::Synced));
         Restore { directory, account: ACCOUNT, meta, config, now }.prepare(&backup)
     }

@@ -7,10 +7,10 @@ use jetstream_meta::{Phase, Request, StoredStream, StreamRecord};
 use jetstream_node::{keep_identity, latest_replicas};
 use raft_group::StreamId;
 use store::KeptStream;
-use store_backup::reader::key_ring::KeyRing;
-use store_backup::reader::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
-use store_backup::reader::picture::Picture;
-use store_backup::reader::stream::StreamReader;
+use store_scan::key_ring::KeyRing;
+use store_scan::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
+use store_scan::picture::Picture;
+use store_scan::stream::StreamReader;
 
 use crate::api::Command;
 use crate::backups::Backup;

@@ -6,12 +6,12 @@ use std::sync::Arc;
 use jetstream_api::leftovers::{Leftover, LeftoverKind, LeftoverState, MessageStamp};
 use jetstream_meta::StoredStream;
 use store::StoreDirectory;
-use store_backup::reader::InspectError;
-use store_backup::reader::key_ring::KeyRing;
-use store_backup::reader::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
-use store_backup::reader::messages::{Selection, for_each};
-use store_backup::reader::picture::{Picture, Totals};
-use store_backup::reader::stream::StreamReader;
+use store_scan::InspectError;
+use store_scan::key_ring::KeyRing;
+use store_scan::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
+use store_scan::messages::{Selection, for_each};
+use store_scan::picture::{Picture, Totals};
+use store_scan::stream::StreamReader;
 
 /// Where such a stream is.
 #[derive(Clone, Debug)]

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 
 use jetstream_api::leftovers::{Leftover, LeftoverKind};
 use serde_json::Value;
-use store::rules::{QUARANTINE, own_place};
 use store::{CLUSTER_DIRECTORIES, StoreDirectory};
+use store_scan::paths::{QUARANTINE, own_place};
 
 use super::orphans::Outcome;
 

@@ -139,7 +139,7 @@ fn item_of(entry: ArchiveEntry) -> Result<BackupItem> {
         return Err(invalid("an entry is of an unknown kind"));
     };
     let name = std::str::from_utf8(consumer).map_err(|_| invalid("a consumer's name is no text"))?;
-    store::rules::check_name(name)?;
+    store::check_name(name)?;
     Ok(BackupItem::Consumer { name: name.to_owned(), json: payload })
 }
 
@@ -153,7 +153,7 @@ fn read_files(plain: impl Read, visit: &mut ItemVisitor<'_>) -> Result<ControlFl
         }
         let raw_path = entry.path_bytes().into_owned();
         let path = String::from_utf8(raw_path).map_err(|_| invalid("a path is no text"))?;
-        path.split('/').try_for_each(store::rules::check_name)?;
+        path.split('/').try_for_each(store::check_name)?;
         let mut bytes = Vec::new();
         let len = entry.size();
         if len > FILE_LEN_MAX {

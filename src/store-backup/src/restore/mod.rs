@@ -15,11 +15,11 @@ use store::{
 use store_format::checksum::{Checksum, Hasher};
 use store_format::consumer::{ConsumerState, Pending, SequencePair};
 use store_format::record::Record;
+use store_scan::InspectError;
+use store_scan::messages::Selection;
 
 use crate::backup::invalid;
-use crate::reader::InspectError;
-use crate::reader::backup::{Backup, CREATED, HAS_STATE};
-use crate::reader::messages::Selection;
+use crate::reader::{Backup, CREATED, HAS_STATE};
 
 /// After as many bytes what was restored is synced.
 const SYNC_AFTER: usize = 8 << 20;
@@ -254,7 +254,7 @@ impl Restore<'_> {
         let meta: Value = serde_json::from_slice(self.meta).unwrap_or(Value::Null);
         let replicas = meta.get("num_replicas").and_then(Value::as_u64).unwrap_or(1);
         for RestoredConsumer { name, config, created, state } in self.consumers(backup)? {
-            store::rules::check_name(&name)?;
+            store::check_name(&name)?;
             let location = staged.consumer_location(self.account, &self.config.name, &name);
             let config = serde_json::from_slice(&config).unwrap_or(Value::Null);
             let meta = consumer_meta(&config, &name, created, replicas)?;

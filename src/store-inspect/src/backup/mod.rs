@@ -3,9 +3,7 @@
 mod faults;
 
 use store_backup::BackupDamage;
-pub use store_backup::reader::backup::{
-    Backup, BackupFormat, BackupSummary, archive_state, consumer_value, raise_floor,
-};
+pub use store_backup::reader::{Backup, BackupFormat, BackupSummary, archive_state, consumer_value, raise_floor};
 
 use self::faults::Faults;
 use crate::Result;

@@ -5,7 +5,7 @@ use std::path::Path;
 use clock::Timestamp;
 use serde_json::{Value, json};
 use store::Label;
-use store::rules::check_name;
+use store::check_name;
 use subject::overlap::filters_overlap;
 
 use super::detach::ClusterState;

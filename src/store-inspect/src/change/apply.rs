@@ -7,7 +7,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
-use store::rules::Evidence;
+use store::Evidence;
 use store_format::checksum::Hasher;
 use store_format::cipher::{AssetKey, ServerKey};
 use store_format::consumer::{ConsumerState, SequencePair};
@@ -31,7 +31,7 @@ use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::picture::Picture;
 use crate::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
-use crate::{InspectError, Result};
+use crate::{InspectError, Result, store_error};
 
 /// What actions are done with.
 #[derive(Clone, Debug)]
@@ -164,9 +164,9 @@ impl Changer {
             }
             Action::MoveDir { from, to } => journal.move_path(&self.root.absolute(from)?, &self.root.absolute(to)?),
             Action::RemoveDir { dir } => journal.remove_dir(&self.root.absolute(dir)?),
-            Action::Guard { account } => crate::replica::directory(&self.root)
-                .place_guard(account)
-                .map_err(InspectError::of_store(account.clone())),
+            Action::Guard { account } => {
+                crate::replica::directory(&self.root).place_guard(account).map_err(store_error(account.clone()))
+            }
             Action::CopyStream { from, asset } => self.copy_stream(Path::new(from), asset, journal),
         }
     }

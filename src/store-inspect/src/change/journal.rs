@@ -19,7 +19,7 @@ use crate::digest::sha256_text;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity};
 use crate::layout::{StoreRoot, list_or_none, read_or_none};
 use crate::stream::BLOCK_FILE_LEN_MAX;
-use crate::{InspectError, Result};
+use crate::{InspectError, Result, store_error};
 
 const JOURNAL: &str = "journal.jsonl";
 const JOURNAL_LEN_MAX: u64 = 256 << 20;
@@ -303,7 +303,7 @@ pub fn undo(root: &StoreRoot, id: &str) -> Result<u64> {
         record_undoing(root, &dir, len)?;
     }
     if later_use::restores_nats_server(&steps) {
-        crate::replica::directory(root).lift_guard().map_err(InspectError::of_store(root.relative(&root.jetstream)))?;
+        crate::replica::directory(root).lift_guard().map_err(store_error(root.relative(&root.jetstream)))?;
     }
     for step in steps.iter().rev() {
         take_back(root, &dir, step)?;

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use clock::Timestamp;
-use store::rules::key_copy_path;
 use store_format::checksum::Hasher;
 use store_format::cipher::ServerKey;
 use store_format::index::Index;
 use store_format::meta;
+use store_scan::key_copy::key_copy_path;
 
 use super::journal::{Journal, invalid};
 use super::plan::{Action, AssetRef, Plan};

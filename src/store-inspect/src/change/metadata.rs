@@ -12,7 +12,7 @@ use crate::consumer::ConsumerReader;
 use crate::key_ring::KeyRing;
 use crate::layout::{JETSTREAM_DIR, Scope, StoreRoot, StreamEntry};
 use crate::stream::StreamReader;
-use crate::{InspectError, Result};
+use crate::{InspectError, Result, store_error};
 
 /// Plans to write the metadata of a stream or consumer: all of it from a configuration, or without one from our second copy, or
 /// else its checksum.
@@ -183,7 +183,5 @@ pub(super) fn second_copies(
         None => directory.stream_location(account, stream).dir,
         Some(consumer) => directory.consumer_location(account, stream, consumer).dir,
     };
-    directory
-        .restorable_meta(account, stream, consumer)
-        .map_err(InspectError::of_store(root.relative(&dir.join("meta.inf"))))
+    directory.restorable_meta(account, stream, consumer).map_err(store_error(root.relative(&dir.join("meta.inf"))))
 }

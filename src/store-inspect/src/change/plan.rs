@@ -6,7 +6,7 @@ use std::path::Path;
 use clock::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use store::rules::check_name;
+use store::check_name;
 
 use crate::finding::Finding;
 use crate::layout::StoreRoot;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clock::Timestamp;
 use serde_json::Value;
-use store::rules::is_told_right;
+use store::is_told_right;
 use store_format::SequenceSet;
 use store_format::index::IndexBlock;
 use store_format::record::RECORD_LEN_MIN;
@@ -76,7 +76,7 @@ impl Check<'_> {
         let reader = self.reader.clone();
         self.subject_check = SubjectCheck::new(&picture);
         let hasher = self.subject_check.hasher.clone();
-        reader.survey(&descending, Some(&hasher), |number, survey| {
+        reader.survey(&descending, Some((&hasher, store::own_expiry)), |number, survey| {
             let seen = self.block(&mut picture, number, survey, &mut walk.highest, on_bytes)?;
             walk.blocks.push(seen);
             Ok::<(), InspectError>(())
@@ -306,7 +306,7 @@ impl Check<'_> {
                     seen.copy_of = Some(home);
                     return Ok(seen);
                 }
-                let hasher = Some(&self.subject_check.hasher);
+                let hasher = Some((&self.subject_check.hasher, store::own_expiry as fn(&[u8], _) -> _));
                 (seen.number, survey) = (home, self.reader.survey_block_as(file, home, hasher)?);
             }
         }

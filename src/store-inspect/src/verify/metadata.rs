@@ -4,13 +4,13 @@ use std::path::Path;
 
 use disk::Disk;
 use serde_json::Value;
-use store::CATCH_UP;
-use store::rules::{before_damage, is_unmade, meta_copy_path};
+use store::{CATCH_UP, before_damage, is_unmade};
 use store_format::checksum::Hasher;
 use store_format::schedule::Schedules;
 use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
+use store_scan::key_copy::meta_copy_path;
 
 use super::{Check, Depth, runs_of};
 use crate::Result;

@@ -8,9 +8,9 @@
 //! Source: ADR-50, batch publishing.
 
 use store_format::SequenceSet;
+use store_scan::consumer::Durability;
 
 use super::{Backing, BlockStore};
-use crate::config::Durability;
 use crate::error::Result;
 use crate::message::header_value;
 use crate::state::Removal;

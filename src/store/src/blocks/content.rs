@@ -5,13 +5,13 @@ use store_format::SequenceSet;
 use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::record::{Record, RecordKind, SEQUENCE_MAX};
 use store_format::scan::{BlockPart, Scanner};
+use store_scan::filter::{Filter, any_matches};
 
 use super::block::Edge;
 use super::chains::Chains;
 use super::places::Places;
 use super::side_state::side_counts;
 use super::subject_hashes::SubjectHashes;
-use crate::filter::{Filter, any_matches};
 
 /// Where a message lies in its block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

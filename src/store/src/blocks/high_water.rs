@@ -6,9 +6,9 @@
 //! blocks, but must never claim more than they have: that would be reported as a loss.
 
 use store_format::high_water::{ANCHORS_MAX, HighWater};
+use store_scan::consumer::Durability;
 
 use super::{Backing, BlockStore, Catalog, Edge};
-use crate::config::Durability;
 use crate::error::Result;
 use crate::ledger::Ledger;
 

@@ -38,8 +38,19 @@ mod truncate;
 use std::collections::VecDeque;
 
 use clock::Timestamp;
+use store_format::SequenceSet;
+use store_format::index::IndexBlock;
+use store_format::schedule::Schedules;
+use store_format::sources::Sources;
+use store_scan::filter::Filter;
 
-use crate::filter::Filter;
+use crate::config::StoreConfig;
+use crate::error::Result;
+use crate::expiry::ExpiryQueue;
+use crate::ledger::{Ledger, Position};
+use crate::per_subject::SubjectIndex;
+use crate::state::{Lost, StreamState};
+use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 pub use backing::{Backing, NoBacking};
 pub(crate) use batches::remove_torn_batches;
@@ -53,19 +64,6 @@ pub use side_state::SideFiles;
 pub(crate) use side_state::{SideState, side_counts};
 pub use source_book::supersedes;
 pub(crate) use tally::Tally;
-
-use store_format::SequenceSet;
-use store_format::index::IndexBlock;
-use store_format::schedule::Schedules;
-use store_format::sources::Sources;
-
-use crate::config::StoreConfig;
-use crate::error::Result;
-use crate::expiry::ExpiryQueue;
-use crate::ledger::{Ledger, Position};
-use crate::per_subject::SubjectIndex;
-use crate::state::{Lost, StreamState};
-use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 /// The messages of one stream.
 #[derive(Debug)]

@@ -3,12 +3,13 @@
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::Record;
+use store_scan::consumer::Durability;
+use store_scan::filter::Filter;
 
 use super::{Backing, Block, BlockStore, Content, Debts, Edge};
-use crate::config::{Durability, StoreConfig};
+use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::lives_for_ever;
-use crate::filter::Filter;
 use crate::ledger::Position;
 use crate::message::StoredMessage;
 use crate::state::{Purge, Purged};

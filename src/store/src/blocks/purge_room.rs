@@ -1,10 +1,10 @@
 //! Purges on a full disk: files that go whole free space for the tombstones of the rest; what needs more is refused.
 
 use store_format::record::RECORD_LEN_MIN;
+use store_scan::filter::Filter;
 
 use super::{Backing, BlockStore};
 use crate::error::Result;
-use crate::filter::Filter;
 use crate::state::{Purge, Purged};
 
 /// What a file system may take beside the tombstones themselves.

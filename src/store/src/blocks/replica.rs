@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use store_format::SequenceSet;
+use store_scan::consumer::Durability;
 
 use super::compaction::is_mostly_dead;
 use super::snapshot::Snapshotted;
 use super::{Backing, BlockStore};
-use crate::config::{Durability, Limits};
+use crate::config::Limits;
 use crate::error::Result;
 use crate::held_snapshot::{HeldSnapshot, Hold};
 use crate::message::{NewMessage, StoredMessage};

@@ -15,12 +15,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use store_format::index::Index;
 use store_format::snapshot::StoreSnapshot;
+use store_scan::consumer::Durability;
 
 use super::compaction::is_mostly_dead;
 use super::hold::Holds;
 use super::repair::Repair;
 use super::{Backing, Block, BlockStore, Catalog, Doomed, SideState};
-use crate::config::Durability;
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::permit::{Permit, Permits};

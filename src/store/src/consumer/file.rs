@@ -1,7 +1,7 @@
 //! [`FileConsumerStore`]: a consumer's state in `o.dat`, and in a log of ours between two writes of it.
 //!
 //! `obs/NAME/` holds `meta.inf`, `meta.sum`, `meta.key` in an encrypted store, and `o.dat`. Beside it, where other
-//! servers do not look, [`ConsumerLocation::own_dir`] holds `NAME.log` (see [`super::log`]), `NAME.meta` and `NAME.key`; a name that
+//! servers do not look, [`ConsumerLocation::own_dir`] holds `NAME.log` (see [`store_scan::consumer::log`]), `NAME.meta` and `NAME.key`; a name that
 //! leaves no room for the ending is cut, see [`own_name`]. The log is
 //! self-contained: it also serves as second copy of `o.dat`, which has no checksum.
 
@@ -15,31 +15,28 @@ use store_format::FormatError;
 use store_format::checksum::Checksum;
 use store_format::cipher::AssetKey;
 use store_format::consumer::ConsumerState;
+use store_scan::consumer::change::{Change, beside_refusal, check, check_follows};
+use store_scan::consumer::log::{FileStamp, Head, LogCodec, Tail};
+use store_scan::consumer::recovery::{STATE, recover, stamp, state_hasher};
+use store_scan::consumer::{ConsumerFiles, ConsumerRecovery, ConsumerStoreConfig, Delivery, Durability};
+use store_scan::key_copy::key_copy_path;
+use store_scan::meta_files::MetaProblem;
+use store_scan::own_name::own_name;
+use store_scan::paths::CONSUMER_META;
 
-use super::change::{Change, beside_refusal, check, check_follows};
 use super::fold_pace::FoldPace;
-use super::log::{FileStamp, Head, LogCodec, Tail};
 use super::memory::DELETED;
-use super::recovery::{recover, stamp, state_hasher};
 use super::state_write::StateWrite;
-use crate::config::Durability;
-use crate::consumer_store::{ConsumerStore, ConsumerStoreConfig, Delivery};
+use crate::consumer_store::ConsumerStore;
 use crate::error::{Error, Result};
 use crate::file::StoreKeys;
 use crate::journal::CreationJournal;
-use crate::key_copy::key_copy_path;
 use crate::ledger::{Ledger, Position};
-use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir_durably};
-use crate::own_name::own_name;
+use crate::meta_pair::{Meta, MetaPair, create_dir_durably};
 use crate::sync_request::{SyncOutcome, SyncRequest, staging_path};
 
-pub(super) const STATE: &str = "o.dat";
-/// What the name of the second copy of a consumer's `meta.inf` ends with.
-pub const CONSUMER_META: &str = ".meta";
 /// What the name of a consumer's directory ends with while it is removed.
 pub(crate) const REMOVED_CONSUMER: &str = ".removed";
-/// Longer files are not read.
-const FILE_LEN_MAX: u64 = 1 << 30;
 /// Maintenance replaces a log that is longer than this and than four times the state.
 const LOG_LEN_LONG: u64 = 64 << 10;
 /// How long a log is left alone after it was to be made shorter.
@@ -80,27 +77,18 @@ impl ConsumerLocation {
 
     /// The path of the log of changes since `o.dat` was written.
     pub fn log_path(&self) -> PathBuf {
-        self.own_dir.join(own_name(&self.name, ".log"))
+        self.files().log_path()
     }
 
-    pub(super) fn read(&self, path: &Path) -> Result<Option<Vec<u8>>> {
-        match self.disk.read_past_damage(path, FILE_LEN_MAX) {
-            Ok(bytes) => Ok(Some(bytes)),
-            Err(error) if error.is_not_found() => Ok(None),
-            Err(error) => Err(error.into()),
+    fn files(&self) -> ConsumerFiles<'_> {
+        ConsumerFiles {
+            disk: &*self.disk,
+            stream: &self.stream,
+            name: &self.name,
+            dir: &self.dir,
+            own_dir: &self.own_dir,
         }
     }
-}
-
-/// Where the state of an opened consumer came from.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ConsumerRecovery {
-    /// From `o.dat`, or from nothing in a consumer that never delivered.
-    StateFile,
-    /// From the log that continues `o.dat`.
-    Log,
-    /// From the log as second copy: `o.dat` is damaged or missing.
-    SecondCopy,
 }
 
 /// A consumer's state in files.
@@ -159,19 +147,6 @@ struct Log {
     lacks_state_file_time: bool,
     /// Whether the file that was found cannot be continued, and has changes that `o.dat` lacks.
     is_only_copy: bool,
-}
-
-/// Reads a consumer's state without changing anything, and where it came from. `key` opens what is sealed.
-///
-/// # Errors
-/// The disk fails; [`Error::Format`] if `o.dat` is damaged and there is no second copy.
-pub fn read_consumer_state(
-    location: &ConsumerLocation,
-    key: Option<&AssetKey>,
-) -> Result<(ConsumerState, ConsumerRecovery, bool)> {
-    let codec = LogCodec::new(&location.stream, &location.name, key.cloned());
-    let found = recover(location, &codec, key, location.meta_pair().checksum_if_repaired()?)?;
-    Ok((found.state, found.recovery, found.is_state_file_old))
 }
 
 impl FileConsumerStore {
@@ -245,7 +220,7 @@ impl FileConsumerStore {
             return Err(error);
         }
         let codec = LogCodec::new(&location.stream, &location.name, meta.key.clone());
-        let found = recover(&location, &codec, meta.key.as_ref(), pair.checksum_if_repaired()?)?;
+        let found = recover(&location.files(), &codec, meta.key.as_ref(), pair.checksum_if_repaired()?)?;
         create_dir_durably(&*location.disk, &location.own_dir)?;
         let is_sealing = location.keys.is_some() && meta.is_plain;
         let mut store = Self::with_state(location, config, meta.key.clone(), found.state);
@@ -428,9 +403,9 @@ impl FileConsumerStore {
         self.writing = None;
         self.is_name_unsynced |= std::mem::take(&mut self.is_name_inherited);
         self.sync_name()?;
-        let state_file = self.location.read(&self.location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
+        let state_file = self.location.files().read(&self.location.dir.join(STATE))?.filter(|bytes| !bytes.is_empty());
         let head = Head {
-            state_file: state_file.map(|bytes| stamp(&self.location, &bytes)).transpose()?,
+            state_file: state_file.map(|bytes| stamp(&self.location.files(), &bytes)).transpose()?,
             meta: self.location.meta_pair().checksum_if_repaired()?,
             config: self.config,
             has_wall_times: true,
@@ -477,7 +452,7 @@ impl FileConsumerStore {
     /// Writes a log that fits both the present `o.dat` and the next one, then that one.
     fn fold_log_first(&mut self) -> Result<()> {
         let (path, state_file) = (self.location.dir.join(STATE), self.state_file()?);
-        let checksum = state_hasher(&self.location).checksum(&[&state_file]);
+        let checksum = state_hasher(&self.location.files()).checksum(&[&state_file]);
         let ((head, tail), mut body) = (self.new_log()?, Vec::new());
         Change::StateFile(FileStamp { checksum, modified: FileStamp::NOT_THERE }).encode(&mut body);
         let (frame, tail) = self.codec.frame(tail, &body).map_err(|source| self.log_error(source))?;
@@ -534,7 +509,7 @@ impl FileConsumerStore {
             self.begin_log()?;
         }
         let bytes = self.state_file()?;
-        let checksum = state_hasher(&self.location).checksum(&[&bytes]);
+        let checksum = state_hasher(&self.location.files()).checksum(&[&bytes]);
         self.record_state_file(FileStamp { checksum, modified: FileStamp::NOT_THERE })?;
         self.writing = Some(Writing { position: self.ledger.assigned(), checksum });
         Ok(Some(StateWrite::new(Arc::clone(&self.location.disk), self.location.dir.join(STATE), bytes)))

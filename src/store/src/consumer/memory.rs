@@ -2,10 +2,11 @@
 
 use clock::Timestamp;
 use store_format::consumer::ConsumerState;
+use store_scan::consumer::change::{Change, beside_refusal, check, check_follows};
+use store_scan::consumer::{ConsumerStoreConfig, Delivery};
 
-use super::change::{Change, beside_refusal, check, check_follows};
 use super::state_write::StateWrite;
-use crate::consumer_store::{ConsumerStore, ConsumerStoreConfig, Delivery};
+use crate::consumer_store::ConsumerStore;
 use crate::error::Result;
 use crate::ledger::{Ledger, Position};
 use crate::sync_request::{SyncOutcome, SyncRequest};

@@ -1,6 +1,6 @@
-//! Consumer stores: the rules of their state, and the two that keep it, in files and in memory.
+//! Consumer stores: in files and in memory. `store_scan::consumer` has the rules of their state.
 
-/// The methods of [`crate::ConsumerStore`] that are the same wherever the state is kept: each is one [`change::Change`],
+/// The methods of [`crate::ConsumerStore`] that are the same wherever the state is kept: each is one `Change`,
 /// which `commit` checks, notes and applies.
 macro_rules! changes_by_commit {
     () => {
@@ -51,21 +51,16 @@ macro_rules! changes_by_commit {
     };
 }
 
-mod change;
 #[cfg(test)]
 mod crash_tests;
 mod file;
 mod fold_pace;
-mod log;
 mod memory;
-mod recovery;
 mod state_write;
-mod switch_change;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use file::REMOVED_CONSUMER;
-pub use file::{CONSUMER_META, ConsumerLocation, ConsumerRecovery, FileConsumerStore, read_consumer_state};
+pub use file::{ConsumerLocation, FileConsumerStore};
 pub use memory::MemoryConsumerStore;
 pub use state_write::StateWrite;
-pub use switch_change::SwitchChange;

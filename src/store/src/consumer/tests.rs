@@ -9,9 +9,10 @@ use proptest::collection::vec;
 use proptest::prelude::{Strategy, any, prop_assert, prop_assert_eq, prop_oneof, proptest};
 use store_format::cipher::{Cipher, ServerKey};
 use store_format::consumer::{ConsumerState, Pending, SequencePair};
+use store_scan::consumer::ConsumerRecovery;
+use store_scan::consumer::log::{Head, LogCodec, Replayed};
 
-use super::log::{Head, LogCodec, Replayed};
-use super::{ConsumerLocation, ConsumerRecovery, FileConsumerStore, MemoryConsumerStore};
+use super::{ConsumerLocation, FileConsumerStore, MemoryConsumerStore};
 use crate::fixtures::Fixture;
 use crate::{AckPolicy, ConsumerRefusal, ConsumerStore, ConsumerStoreConfig, Delivery, Error, StateWrite, StoreKeys};
 

@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use store_scan::meta_files::MetaProblem;
+
 use super::{FoundAsset, StoreDirectory, check_name, found, own_stream_dir};
 use crate::error::Result;
-use crate::meta_pair::{MetaProblem, create_dir_durably};
+use crate::meta_pair::create_dir_durably;
 use crate::snapshot_write::SNAPSHOT;
 
 /// Where a server of a cluster has its Raft log, and its copy of the cluster's table, relative to `store_dir`.

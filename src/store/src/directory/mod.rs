@@ -25,19 +25,18 @@ use std::sync::Arc;
 
 use disk::Disk;
 use parking_lot::Mutex;
-use store_format::cipher::{Cipher, ServerKey};
+use store_scan::consumer::{ConsumerStoreConfig, Durability};
+use store_scan::key_copy::STREAM_KEY;
+use store_scan::key_ring::DirectoryKeys;
+use store_scan::meta_files::MetaProblem;
+use store_scan::own_name::own_name;
+use store_scan::paths::{CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MSGS, OWN_CONSUMERS, OWN_META};
 
-use crate::config::Durability;
-use crate::consumer::{CONSUMER_META, ConsumerLocation, FileConsumerStore};
-use crate::consumer_store::ConsumerStoreConfig;
+use crate::consumer::{ConsumerLocation, FileConsumerStore};
 use crate::error::{Error, Result};
-use crate::file::{
-    Evidence, HIGH_WATER, LENGTHS, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation,
-};
+use crate::file::{Evidence, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation};
 use crate::journal::CreationJournal;
-use crate::key_copy::STREAM_KEY;
-use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
-use crate::own_name::own_name;
+use crate::meta_pair::{Meta, MetaPair, create_dir, create_dir_durably};
 use crate::snapshot_write::SNAPSHOT;
 
 const JETSTREAM: &str = "jetstream";
@@ -46,21 +45,6 @@ const OWN: &str = "nats-rs";
 const REMOVED: &str = ".removed";
 const RESTORING: &str = ".restoring";
 const STREAMS: &str = "streams";
-pub(crate) const CONSUMERS: &str = "obs";
-/// The directory with our own files of a stream's consumers.
-pub const OWN_CONSUMERS: &str = "consumers";
-/// The name of the second copy of a stream's `meta.inf`.
-pub const OWN_META: &str = "stream.meta";
-
-/// The configured keys of a server, before an account's name makes them [`StoreKeys`].
-#[derive(Clone, Debug)]
-pub struct DirectoryKeys {
-    /// The cipher of new files.
-    pub cipher: Cipher,
-    pub current: ServerKey,
-    /// The key before.
-    pub previous: Option<ServerKey>,
-}
 
 /// Everything under one `store_dir`.
 #[derive(Clone, Debug)]
@@ -471,22 +455,6 @@ fn own_stream_dir(store_dir: &Path, account: &str, stream: &str) -> PathBuf {
     store_dir.join(OWN).join(account).join(STREAMS).join(stream)
 }
 
-/// Where a consumer is in a store directory, without keys: for reading what needs none.
-pub fn consumer_place(
-    disk: Arc<dyn Disk>,
-    (store_dir, dir): (&Path, &Path),
-    (account, stream, consumer): (&str, &str, &str),
-) -> ConsumerLocation {
-    ConsumerLocation {
-        disk,
-        stream: stream.to_owned(),
-        name: consumer.to_owned(),
-        dir: dir.to_owned(),
-        own_dir: own_stream_dir(store_dir, account, stream).join(OWN_CONSUMERS),
-        keys: None,
-    }
-}
-
 /// Checks the name of an account, stream or consumer. It becomes a directory, which must not be elsewhere or hidden.
 ///
 /// # Errors
@@ -500,6 +468,7 @@ pub fn check_name(name: &str) -> Result<()> {
 mod tests {
     use clock::Timestamp;
     use disk::{CrashOutcome, Operation, SimDisk};
+    use store_format::cipher::{Cipher, ServerKey};
 
     use super::*;
     use crate::fixtures::Fixture;

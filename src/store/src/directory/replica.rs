@@ -1,9 +1,10 @@
 //! The directory of a replica, whose metadata follows from its snapshot or its leader.
 
+use store_scan::key_copy::STREAM_KEY;
+use store_scan::paths::{MSGS, QUARANTINE};
+
 use super::{StoreDirectory, check_name};
 use crate::error::Result;
-use crate::file::{MSGS, QUARANTINE};
-use crate::key_copy::STREAM_KEY;
 use crate::meta_pair::create_dir_durably;
 use crate::snapshot_write::SNAPSHOT;
 

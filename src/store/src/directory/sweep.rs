@@ -4,11 +4,13 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use disk::Disk;
+use store_scan::meta_files::MetaProblem;
+use store_scan::paths::{CONSUMERS, OWN_CONSUMERS};
 
-use super::{CONSUMERS, JETSTREAM, OWN, OWN_CONSUMERS, REMOVED, RESTORING, STREAMS, StoreDirectory, hidden_name};
+use super::{JETSTREAM, OWN, REMOVED, RESTORING, STREAMS, StoreDirectory, hidden_name};
 use crate::consumer::{FileConsumerStore, REMOVED_CONSUMER};
 use crate::error::{Error, Result};
-use crate::meta_pair::{MetaPair, MetaProblem, is_half_named};
+use crate::meta_pair::{MetaPair, is_half_named};
 
 /// What the files begin with that backups come to before they are restored.
 const UPLOAD: &str = ".upload-";

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::{Buffers, Disk, File, IdleFile, OpenFiles, OpenMode};
 use store_format::block_file::BlockFile;
-use store_format::block_stamps::BlockStamp;
 use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::cipher::AssetKey;
 use store_format::high_water::HighWater;
@@ -16,6 +15,8 @@ use store_format::schedule::Schedules;
 use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
+use store_scan::files::{FILE_LEN_MAX, StreamFiles};
+use store_scan::paths::{INDEX, MSGS};
 
 use super::StoreLocation;
 use super::chunk_tables::ChunkTables;
@@ -33,8 +34,6 @@ use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
 
 /// Key files are short; anything longer is none.
 pub(super) const KEY_FILE_LEN_MAX: u64 = 1024;
-/// The longest file that is read whole.
-pub(super) const FILE_LEN_MAX: u64 = 1 << 30;
 
 /// At most this many files that wait for a sync stay open in a store that is synced seldom.
 const LAZY_FILES_MAX: usize = 8;
@@ -52,21 +51,16 @@ const BUFFER_LEN_MAX: usize = 16 << 20;
 /// A file with a higher number is no block.
 const BLOCK_NUMBER_MAX: u64 = 1 << 62;
 
-pub(super) const INDEX: &str = "index.db";
 const META_KEY: &str = "meta.key";
 pub(super) const EXPIRIES: &str = "thw.db";
 pub(super) const SCHEDULES: &str = "sched.db";
 pub(super) const SOURCES: &str = "sources.db";
-/// Where the blocks are.
-pub(crate) const MSGS: &str = "msgs";
 /// A file that is written for a moment, to see whether there is room.
 const ROOM: &str = "room.tmp";
 /// More is not tried, since it is written.
 const ROOM_LEN_MAX: usize = 4 << 20;
 /// With so much free space beside what is needed, nothing is tried.
 const ROOM_PLENTY: u64 = 256 << 20;
-/// How far above a stream's directory that of all accounts is at least.
-const ACCOUNTS_DEPTH: usize = 3;
 const MSGS_NEW: &str = "__new_msgs__";
 const MSGS_OLD: &str = "__msgs__";
 
@@ -132,16 +126,20 @@ impl FileBacking {
         &self.stream
     }
 
+    pub(super) fn files(&self) -> StreamFiles<'_> {
+        StreamFiles { disk: self.disk(), dir: &self.location.dir, name: &self.stream }
+    }
+
     pub(super) fn msgs_dir(&self) -> PathBuf {
         self.location.dir.join(MSGS)
     }
 
     pub(super) fn block_path(&self, number: u64) -> PathBuf {
-        self.msgs_dir().join(format!("{number}.blk"))
+        self.files().block_path(number)
     }
 
     pub(super) fn key_path(&self, number: u64) -> PathBuf {
-        self.msgs_dir().join(format!("{number}.key"))
+        self.files().key_path(number)
     }
 
     pub(super) fn key_context(&self, number: u64) -> String {
@@ -250,24 +248,6 @@ impl FileBacking {
         let index = Index::decode(&file, &hasher, self.stream_key.as_deref());
         // A store that is being encrypted may still have a plain one.
         index.or_else(|_| Index::decode(&file, &hasher, None)).ok()
-    }
-
-    /// When the state was written.
-    pub(super) fn index_time(&self) -> Result<Timestamp> {
-        Ok(self.disk().metadata(&self.msgs_dir().join(INDEX))?.modified)
-    }
-
-    /// How the file system knows a block's file.
-    pub(super) fn block_stamp(&self, number: u64) -> Result<BlockStamp> {
-        let found = self.disk().metadata(&self.block_path(number))?;
-        Ok(BlockStamp { number, inode: found.inode, len: found.len, modified: found.modified.nanos() })
-    }
-
-    /// What the blocks looked like when the state that is there was written; `None` if that was not noted, or if
-    /// another server has written the state.
-    pub(super) fn read_stamps(&self) -> Option<Vec<BlockStamp>> {
-        let file = self.disk().read(&self.msgs_dir().join(INDEX), FILE_LEN_MAX).ok()?;
-        self.evidence.read_stamps(self.disk(), *file.last_chunk::<CHECKSUM_LEN>()?)
     }
 
     /// How far the store had come, if that is known and the store is still the same.
@@ -665,7 +645,7 @@ impl Backing for FileBacking {
     }
 
     fn record_high_water(&mut self, mark: HighWater, blocks: &[u64], is_synced: bool) -> Result<()> {
-        let stamps = blocks.iter().filter_map(|number| self.block_stamp(*number).ok());
+        let stamps = blocks.iter().filter_map(|number| self.files().block_stamp(*number).ok());
         let anchors = stamps.map(|stamp| (stamp.number, stamp.inode)).collect();
         let Self { location, evidence, .. } = self;
         Ok(evidence.write_high_water(&*location.disk, HighWater { anchors, ..mark }, is_synced)?)
@@ -747,15 +727,4 @@ impl Backing for FileBacking {
         self.is_dir_unsynced = true;
         Ok(())
     }
-}
-
-/// Where what is ours alone about a stream is kept: beside `jetstream`, where no other server looks.
-pub fn own_place(dir: &Path) -> Option<PathBuf> {
-    let jetstream = jetstream_above(dir)?;
-    Some(jetstream.parent()?.join("nats-rs").join(dir.strip_prefix(jetstream).ok()?))
-}
-
-/// The directory of all accounts, above that of a stream. Accounts and streams may be called the same.
-pub(super) fn jetstream_above(dir: &Path) -> Option<&Path> {
-    dir.ancestors().skip(ACCOUNTS_DEPTH).find(|above| above.file_name().is_some_and(|name| name == "jetstream"))
 }

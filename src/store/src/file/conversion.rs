@@ -11,8 +11,10 @@ use store_format::block_file::BlockFile;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::scan::{BlockPart, Scanner};
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::{jetstream_above, own_place};
 
-use super::backing::{FILE_LEN_MAX, FileBacking, KEY_FILE_LEN_MAX, jetstream_above, own_place};
+use super::backing::{FileBacking, KEY_FILE_LEN_MAX};
 use crate::error::{Error, Result};
 
 const CONVERT: &str = "convert";

@@ -10,15 +10,10 @@ use disk::{Disk, OpenMode};
 use store_format::block_stamps::{self, BlockStamp};
 use store_format::checksum::{Checksum, Hasher};
 use store_format::high_water::{self, HighWater, SLOT_LEN};
+use store_scan::files::{BLOCK_STAMPS_LEN_MAX, StreamFiles};
+use store_scan::paths::{BLOCK_STAMPS, HIGH_WATER, own_place};
 
-use super::backing::{MSGS, own_place};
 use crate::error::Error;
-
-pub(crate) const HIGH_WATER: &str = "high-water";
-const BLOCK_STAMPS: &str = "block-stamps";
-const META: &str = "meta.inf";
-/// Stamps of more blocks than any store has are not read.
-const BLOCK_STAMPS_LEN_MAX: u64 = 64 << 20;
 
 /// The files, for one stream.
 #[derive(Debug)]
@@ -26,7 +21,7 @@ pub struct Evidence {
     dir: PathBuf,
     /// Where they are; `None` if there is no such place.
     place: Option<PathBuf>,
-    hasher: Hasher,
+    stream: String,
     /// How many high-water marks were written.
     count: u64,
 }
@@ -34,7 +29,7 @@ pub struct Evidence {
 impl Evidence {
     /// The files of the stream in `dir`.
     pub fn new(dir: &Path, stream: &str) -> Self {
-        Self { dir: dir.to_owned(), place: own_place(dir), hasher: Hasher::named(stream), count: 0 }
+        Self { dir: dir.to_owned(), place: own_place(dir), stream: stream.to_owned(), count: 0 }
     }
 
     /// Checks that no newer version has written the files.
@@ -42,23 +37,22 @@ impl Evidence {
         let Some(place) = &self.place else { return Ok(()) };
         let read = |name: &str| disk.read(&place.join(name), BLOCK_STAMPS_LEN_MAX).unwrap_or_default();
         let newer = |name: &'static str| move |source| Error::Format { file: name.to_owned(), source };
-        HighWater::check_version(&read(HIGH_WATER), &self.hasher).map_err(newer(HIGH_WATER))?;
-        block_stamps::check_version(&read(BLOCK_STAMPS), &self.hasher).map_err(newer(BLOCK_STAMPS))
+        HighWater::check_version(&read(HIGH_WATER), &Hasher::named(&self.stream)).map_err(newer(HIGH_WATER))?;
+        block_stamps::check_version(&read(BLOCK_STAMPS), &Hasher::named(&self.stream)).map_err(newer(BLOCK_STAMPS))
     }
 
-    /// The last sequence that the store had reached, if that is recorded and the store is still the same: one of the blocks, or the
-    /// configuration, is the very file that was there then. Without its blocks the stream is known by the latter.
+    /// The last sequence that the store had reached, if that is recorded and the store is still the same.
     pub fn read_high_water(&mut self, disk: &dyn Disk) -> Option<HighWater> {
         let mark = self.read_mark(disk)?;
-        let has_block = mark.anchors.iter().any(|(number, before)| self.block_inode(disk, *number) == Some(*before));
-        // What never had a block has lost none.
-        let has_meta = || !mark.anchors.is_empty() && mark.meta.is_some() && self.meta_stamp(disk) == mark.meta;
-        (has_block || has_meta()).then_some(mark)
+        self.files(disk).is_same_store(&mark).then_some(mark)
+    }
+
+    fn files<'a>(&'a self, disk: &'a dyn Disk) -> StreamFiles<'a> {
+        StreamFiles { disk, dir: &self.dir, name: &self.stream }
     }
 
     fn read_mark(&mut self, disk: &dyn Disk) -> Option<HighWater> {
-        let path = self.place.as_ref()?.join(HIGH_WATER);
-        let mark = HighWater::decode(&disk.read_past_damage(&path, high_water::FILE_LEN).ok()?, &self.hasher)?;
+        let mark = self.files(disk).any_high_water()?;
         self.count = mark.count.wrapping_add(1);
         Some(mark)
     }
@@ -74,19 +68,13 @@ impl Evidence {
         Some(self.place.as_ref()?.join(HIGH_WATER))
     }
 
-    fn block_inode(&self, disk: &dyn Disk, number: u64) -> Option<u64> {
-        Some(disk.metadata(&self.dir.join(MSGS).join(format!("{number}.blk"))).ok()?.inode)
-    }
-
-    fn meta_stamp(&self, disk: &dyn Disk) -> Option<(u64, i64)> {
-        let found = disk.metadata(&self.dir.join(META)).ok()?;
-        Some((found.inode, found.modified.nanos()))
-    }
-
     /// Lets a mark count, too, for the files that have taken the place of others since it was read. The first block may be gone on
     /// purpose.
     pub fn renew_mark(&mut self, disk: &dyn Disk, mark: &HighWater) -> Result<(), disk::Error> {
-        let now = mark.anchors.iter().filter_map(|(number, _)| Some((*number, self.block_inode(disk, *number)?)));
+        let now = mark
+            .anchors
+            .iter()
+            .filter_map(|(number, _)| Some((*number, self.files(disk).block_stamp(*number).ok()?.inode)));
         let new = now.filter(|anchor| !mark.anchors.contains(anchor)).take(high_water::ANCHORS_MAX / 2);
         // The old ones come back if the change is undone.
         let anchors = new.chain(mark.anchors.iter().copied()).take(high_water::ANCHORS_MAX).collect();
@@ -102,8 +90,8 @@ impl Evidence {
     ) -> Result<(), disk::Error> {
         let Some(place) = &self.place else { return Ok(()) };
         let path = place.join(HIGH_WATER);
-        let mark = HighWater { count: self.count, meta: self.meta_stamp(disk), ..mark };
-        let slot = mark.encode(&self.hasher);
+        let mark = HighWater { count: self.count, meta: self.files(disk).meta_stamp(), ..mark };
+        let slot = mark.encode(&Hasher::named(&self.stream));
         let file = match disk.open(&path, OpenMode::Write) {
             Err(error) if error.is_not_found() => {
                 create_place(disk, place)?;
@@ -137,12 +125,6 @@ impl Evidence {
         }
     }
 
-    /// What the blocks looked like when the state with these last bytes was written.
-    pub(super) fn read_stamps(&self, disk: &dyn Disk, state_checksum: Checksum) -> Option<Vec<BlockStamp>> {
-        let path = self.place.as_ref()?.join(BLOCK_STAMPS);
-        block_stamps::decode(&disk.read_past_damage(&path, BLOCK_STAMPS_LEN_MAX).ok()?, state_checksum, &self.hasher)
-    }
-
     /// Notes what the blocks look like. Not synced: a torn file has a wrong checksum and counts for nothing.
     pub(super) fn write_stamps(
         &self,
@@ -153,7 +135,7 @@ impl Evidence {
         let Some(place) = &self.place else { return Ok(()) };
         create_place(disk, place)?;
         let file = disk.open(&place.join(BLOCK_STAMPS), OpenMode::CreateOrEmpty)?;
-        file.write_all_at(&block_stamps::encode(state_checksum, stamps, &self.hasher), 0)
+        file.write_all_at(&block_stamps::encode(state_checksum, stamps, &Hasher::named(&self.stream)), 0)
     }
 }
 

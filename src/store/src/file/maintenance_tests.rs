@@ -8,6 +8,7 @@ use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 use store_format::checksum::Hasher;
 use store_format::compression::is_compressed;
 use store_format::index::Index;
+use store_scan::paths::MSGS;
 
 use super::*;
 use crate::stream_store::StreamStore;

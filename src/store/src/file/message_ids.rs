@@ -6,8 +6,10 @@ use clock::Timestamp;
 use disk::OpenMode;
 use store_format::FormatError;
 use store_format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::own_place;
 
-use super::backing::{FILE_LEN_MAX, FileBacking, own_place};
+use super::backing::FileBacking;
 use crate::error::{Error, Result};
 
 pub(crate) const MESSAGE_IDS: &str = "message-ids";

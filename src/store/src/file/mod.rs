@@ -18,7 +18,7 @@ mod quarantine;
 mod reading;
 mod recovery;
 mod snapshot;
-pub(crate) mod sources_copy;
+mod sources_copy;
 mod staged_files;
 mod state_files;
 
@@ -28,18 +28,14 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::Disk;
 
-pub(crate) use backing::MSGS;
-pub use backing::{FileBacking, own_place};
+pub use backing::FileBacking;
 pub use evidence::Evidence;
-pub(crate) use evidence::HIGH_WATER;
 pub use keys::StoreKeys;
-pub(crate) use lengths::LENGTHS;
-pub use lengths::LengthFiles;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub(crate) use open::books_of;
 pub use positions::SOURCES_SINCE;
 pub(crate) use positions::{POSITIONS, PositionsFile};
-pub use quarantine::QUARANTINE;
+pub use sources_copy::before_damage;
 pub use staged_files::CATCH_UP;
 pub(crate) use staged_files::StagedFiles;
 

@@ -7,8 +7,10 @@ use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::compression;
 use store_format::home::{begins_as, possible_homes};
 use store_format::record::Record;
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::INDEX;
 
-use super::backing::{FILE_LEN_MAX, FileBacking, INDEX};
+use super::backing::FileBacking;
 use crate::error::Result;
 
 /// Of more blocks than this, only those are looked into that have changed since the state was written.
@@ -60,11 +62,12 @@ impl FileBacking {
         if self.location.keys.is_some() {
             return Ok(Vec::new());
         }
-        let stamps = if numbers.len() > BLOCKS_ASKED_MAX { self.stamps_of_state() } else { None }.unwrap_or_default();
+        let stamps =
+            if numbers.len() > BLOCKS_ASKED_MAX { self.files().stamps_of_index() } else { None }.unwrap_or_default();
         let mut strangers = Vec::new();
         for number in numbers.iter().copied() {
             let stamp = stamps.binary_search_by_key(&number, |stamp| stamp.number).ok().and_then(|at| stamps.get(at));
-            if stamp.is_some() && stamp == self.block_stamp(number).ok().as_ref() {
+            if stamp.is_some() && stamp == self.files().block_stamp(number).ok().as_ref() {
                 continue;
             }
             let mut head = vec![0; HEAD_LEN];
@@ -79,14 +82,6 @@ impl FileBacking {
             }
         }
         Ok(strangers)
-    }
-
-    /// What the blocks looked like when the state was written, without reading all of that.
-    fn stamps_of_state(&self) -> Option<Vec<BlockStamp>> {
-        let file = self.disk().open(&self.msgs_dir().join(INDEX), OpenMode::Read).ok()?;
-        let mut checksum = [0; CHECKSUM_LEN];
-        file.read_exact_at(&mut checksum, file.len().ok()?.checked_sub(CHECKSUM_LEN as u64)?).ok()?;
-        self.evidence.read_stamps(self.disk(), checksum)
     }
 
     fn home_of(&self, number: u64, numbers: &[u64]) -> Result<Option<u64>> {

@@ -10,17 +10,18 @@ use store_format::cipher::AssetKey;
 use store_format::high_water::HighWater;
 use store_format::index::Index;
 use store_format::record::Record;
+use store_scan::consumer::Durability;
+use store_scan::paths::{META, SUM};
+use store_scan::witness::{proven_last, witnesses};
 
 use super::backing::FileBacking;
 use super::recovery::{Recovery, Survey};
 use super::{FileStore, StoreLocation};
 use crate::blocks::{Backing, Block, BlockStore, Books, Edge, MissingBlocks, remove_torn_batches};
-use crate::config::{Durability, StoreConfig};
+use crate::config::StoreConfig;
 use crate::error::{Error, Result};
 use crate::expiry::{ExpiryQueue, message_ttl};
-use crate::meta_pair::{META, SUM};
 use crate::per_subject::{SubjectIndex, SubjectShare};
-use crate::witness::{proven_last, witnesses};
 
 /// How many blocks are fetched ahead of the one that is verified.
 const READ_AHEAD_BLOCKS: usize = 4;
@@ -132,7 +133,7 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
 fn heed_witnesses(store: &mut FileStore) {
     let (location, last) = (&store.backing().location, store.catalog().last());
     let open = |context: &str, file: &[u8]| location.keys.as_ref()?.open(context, file);
-    let found = witnesses(&location.disk, &location.dir, store.backing().stream(), &open);
+    let found = witnesses(&*location.disk, &location.dir, store.backing().stream(), &open);
     if let Some((seq, time)) = proven_last(&found, last.seq) {
         store.record_proven_tail(last.seq, Edge { seq, time });
     }
@@ -172,7 +173,7 @@ fn fit_of(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<Fit> 
     }
     let is_same_end = match has_same_end(backing, index) {
         // The state may be all that knows which messages were there.
-        Err(Error::Disk(error)) if error.is_device_fault() => are_untouched(backing, &[index.last_block])?,
+        Err(Error::Disk(error)) if error.is_device_fault() => backing.files().are_untouched(&[index.last_block])?,
         is_same => is_same?,
     };
     if !is_same_end {
@@ -181,7 +182,7 @@ fn fit_of(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<Fit> 
     let is_whole = index.blocks.iter().map(|block| block.number).eq(numbers.iter().copied());
     Ok(match is_whole {
         true => Fit::Whole,
-        false if backing.read_stamps().is_some() => Fit::End,
+        false if backing.files().stamps_of_index().is_some() => Fit::End,
         false => Fit::Not,
     })
 }
@@ -192,25 +193,6 @@ fn has_same_end(backing: &FileBacking, index: &Index) -> Result<bool> {
         && backing.read_tail(index.last_block)? == index.last_checksum
         // Nothing can be appended to a compressed block; it is not the last one of a store that was stopped in order.
         && !backing.has_compressed_head(index.last_block)?)
-}
-
-/// Whether blocks look to the file system as they did when the state was written. Of a state that another server wrote it is not
-/// known how they looked; then they must be older than it.
-pub(super) fn are_untouched(backing: &FileBacking, numbers: &[u64]) -> Result<bool> {
-    let (written_at, stamps) = (backing.index_time()?, backing.read_stamps());
-    for number in numbers {
-        let now = backing.block_stamp(*number)?;
-        let is_untouched = match &stamps {
-            Some(stamps) => {
-                stamps.binary_search_by_key(number, |stamp| stamp.number).is_ok_and(|at| stamps.get(at) == Some(&now))
-            }
-            None => now.modified < written_at.nanos(),
-        };
-        if !is_untouched {
-            return Ok(false);
-        }
-    }
-    Ok(true)
 }
 
 /// A store as it was read from its files.
@@ -279,7 +261,7 @@ fn from_blocks(
     };
     let mut recovery = Recovery::new(&config, stale, (is_trusted, fit == Fit::End));
     // Another server removes blocks without recording it.
-    if stale.is_none() || fit == Fit::Not && backing.read_stamps().is_some() {
+    if stale.is_none() || fit == Fit::Not && backing.files().stamps_of_index().is_some() {
         recovery.heed_first_block(high_water);
     }
     // What the state vouches for lies below what it does not.
@@ -357,7 +339,7 @@ fn vouches(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<bool
     if !earlier.iter().all(is_listed) || !listed.all(|entry| entry.msgs() == 0 || earlier.contains(&entry.number)) {
         return Ok(false);
     }
-    if !are_untouched(backing, &earlier)? {
+    if !backing.files().are_untouched(&earlier)? {
         return Ok(false);
     }
     if index.last_checksum == [0; CHECKSUM_LEN] {

@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{CrashOutcome, Disk, OpenFiles, SimDisk};
+use store_scan::consumer::{AckPolicy, ConsumerStoreConfig, Delivery};
+use store_scan::paths::MSGS;
 
 use super::*;
 use crate::consumer::FileConsumerStore;
-use crate::consumer_store::{AckPolicy, ConsumerStoreConfig, Delivery};
 use crate::directory::StoreDirectory;
 use crate::stream_store::StreamStore;
 use crate::{ConsumerStore, Durability, NewMessage};

@@ -17,9 +17,10 @@ use disk::{Disk, File, IdleFile, OpenMode};
 use store_format::checksum::Hasher;
 use store_format::message_ids::{frame, frames};
 use store_format::sources::Sources;
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::{jetstream_above, own_place};
 
 use super::StoreLocation;
-use super::backing::{FILE_LEN_MAX, jetstream_above, own_place};
 use crate::error::{Error, Result};
 use crate::sync_request::{SyncRequest, sync_at_once};
 

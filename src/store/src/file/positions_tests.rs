@@ -6,9 +6,10 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::{CrashOutcome, SimDisk};
 use store_format::sources::{SourceEntry, Sources};
+use store_scan::consumer::Durability;
 
 use super::{FileStore, SOURCES_SINCE, StoreLocation};
-use crate::config::{Durability, StoreConfig};
+use crate::config::StoreConfig;
 use crate::error::{Error, Result};
 use crate::message::NewMessage;
 use crate::state::Purge;

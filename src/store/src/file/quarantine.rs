@@ -4,12 +4,11 @@ use std::path::Path;
 
 use disk::Disk;
 use store_format::cipher::AssetKey;
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::{MSGS, QUARANTINE, own_place};
 
-use super::backing::{FILE_LEN_MAX, FileBacking, KEY_FILE_LEN_MAX, MSGS, own_place};
+use super::backing::{FileBacking, KEY_FILE_LEN_MAX};
 use crate::error::{Error, Result};
-
-/// The directory of damaged blocks, in that of ours for the stream.
-pub const QUARANTINE: &str = "quarantine";
 
 /// What the copies of one stream take together; the oldest give way to new ones.
 pub(super) const QUARANTINE_LEN_MAX: u64 = 256 << 20;

@@ -4,8 +4,9 @@ use disk::OpenMode;
 use store_format::block_file::BlockFile;
 use store_format::checksum::Hasher;
 use store_format::compression;
+use store_scan::files::FILE_LEN_MAX;
 
-use super::backing::{FILE_LEN_MAX, FileBacking};
+use super::backing::FileBacking;
 use crate::error::Result;
 
 impl FileBacking {

@@ -17,7 +17,7 @@ use store_format::record::{RECORD_LEN_MIN, Record, SEQUENCE_MAX};
 use store_format::scan::{ends_within_record, highest_believable, written_to_end};
 
 use super::backing::FileBacking;
-use super::open::{Owed, are_untouched, record_expiries};
+use super::open::{Owed, record_expiries};
 use crate::blocks::{Block, Books, Content, Damage, Edge, MissingBlocks, Parsed, Tally};
 use crate::config::{Limits, StoreConfig};
 use crate::error::{Error, Result};
@@ -490,7 +490,7 @@ fn unreadable_tail(backing: &FileBacking, number: u64, parsed: &Parsed) -> Resul
     }
     // A state that was written after the last change knows the messages exactly.
     let is_listed = || backing.read_index().is_some_and(|index| index.last_block >= number);
-    Ok(if count > 0 && is_listed() && are_untouched(backing, &[number])? { 0 } else { count })
+    Ok(if count > 0 && is_listed() && backing.files().are_untouched(&[number])? { 0 } else { count })
 }
 
 /// The sequences that damaged bytes speak of, going by the lengths in them.

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
+use store_scan::paths::{INDEX, own_place};
 
-use super::backing::{FileBacking, INDEX, own_place};
+use super::backing::FileBacking;
 use super::open::{books_of, stream_key};
 use super::{FileStore, StagedFiles, StoreLocation};
 use crate::blocks::{Backing, BlockStore};

@@ -8,8 +8,7 @@ use std::path::Path;
 use disk::{Disk, OpenMode};
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::sources::Sources;
-
-use super::backing::own_place;
+use store_scan::paths::own_place;
 
 const COPY: &str = "sources";
 /// Longer files are none of ours.

@@ -9,9 +9,10 @@ use std::path::{Path, PathBuf};
 use disk::{Advice, Disk, OpenMode};
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
+use store_scan::paths::INDEX;
 
 use super::StoreLocation;
-use super::backing::{FileBacking, INDEX};
+use super::backing::FileBacking;
 use super::open::stream_key;
 use super::snapshot::dir_of;
 use crate::blocks::{Backing, Parsed, verify_block};

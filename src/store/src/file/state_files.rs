@@ -6,8 +6,10 @@ use store_format::block_stamps::BlockStamp;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::index::Index;
 use store_format::sources::Sources;
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::INDEX;
 
-use super::backing::{EXPIRIES, FILE_LEN_MAX, FileBacking, INDEX, SCHEDULES, SOURCES};
+use super::backing::{EXPIRIES, FileBacking, SCHEDULES, SOURCES};
 use super::sources_copy::keep;
 use crate::blocks::SideFiles;
 use crate::error::{Error, Result};
@@ -53,7 +55,8 @@ impl FileBacking {
         let bytes = bytes.map_err(|source| Error::Format { file: INDEX.to_owned(), source })?;
         let checksum = bytes.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
         files.push((self.msgs_dir().join(INDEX), Some(bytes)));
-        let stamps = index.blocks.iter().map(|block| self.block_stamp(block.number)).collect::<Result<_>>().ok();
+        let stamps =
+            index.blocks.iter().map(|block| self.files().block_stamp(block.number)).collect::<disk::Result<_>>().ok();
         Ok(StateFiles { files, checksum, stamps, sources: written })
     }
 

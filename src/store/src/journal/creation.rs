@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 use disk::{Disk, OpenMode, Result, work_in_order};
 use store_format::checksum::Hasher;
 use store_format::meta::sum_fits;
+use store_scan::meta_files::META_LEN_MAX;
+use store_scan::paths::{META, SUM};
 
-use crate::meta_pair::{META, META_LEN_MAX, SUM};
 use crate::sync_request::staging_path;
 
 /// The files of a new stream or consumer.

@@ -5,9 +5,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use disk::{DirEntry, Disk, File, Metadata, OpenFiles, OpenMode, Result};
+use store_scan::paths::{META, SUM};
 
 use super::CreationJournal;
-use crate::meta_pair::{META, SUM};
 
 /// Returns the directory of `meta.inf` or `meta.sum`, and `None` for other paths.
 fn dir_of_meta(path: &Path) -> Option<&Path> {

@@ -21,7 +21,7 @@ use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{JETSTREAM_DIR, Scope, StoreRoot, StreamEntry};
 use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
-use store_inspect::{InspectError, Result};
+use store_inspect::{InspectError, Result, store_error};
 
 use super::super::place::{Place, now};
 use super::report::{Position, Replica, Report};
@@ -109,7 +109,7 @@ impl Staging {
             }
         };
         let directory = StoreDirectory::new(Arc::clone(&self.root.disk), &self.root.store_dir, None);
-        directory.remove_snapshot(&name.0, &name.1).map_err(InspectError::of_store(name.1.clone()))?;
+        directory.remove_snapshot(&name.0, &name.1).map_err(store_error(name.1.clone()))?;
         self.states.insert(name, state);
         Ok(replica)
     }

@@ -61,7 +61,7 @@ fn read_until_damage(archive: &mut tar::Archive<&[u8]>, visit: &mut ItemVisitor<
         let Ok(mut entry) = entry else { break };
         let path = String::from_utf8(entry.path_bytes().into_owned()).unwrap_or_default();
         let is_usable = entry.header().entry_type().is_file()
-            && path.split('/').all(|name| store::rules::check_name(name).is_ok())
+            && path.split('/').all(|name| store::check_name(name).is_ok())
             && entry.size() <= FILE_LEN_MAX;
         if !is_usable {
             continue;

@@ -5,11 +5,12 @@
 
 use std::ops::{ControlFlow, Range};
 
+use store_scan::filter::{Filter, any_matches};
+
 use super::MessageReader;
 use super::filter_counts::{BlockCount, BlockCounts};
 use crate::blocks::Backing;
 use crate::error::Result;
-use crate::filter::{Filter, any_matches};
 use crate::per_subject::SubjectShare;
 use crate::state::FilteredState;
 

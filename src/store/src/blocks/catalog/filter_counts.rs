@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use store_scan::filter::Filter;
+
 use crate::blocks::Block;
-use crate::filter::Filter;
 
 /// At most so many sets of filters are remembered.
 const FILTERS_MAX: usize = 8;

@@ -2,12 +2,12 @@
 
 use clock::Timestamp;
 use store_format::record::Record;
+use store_scan::filter::Filter;
 
 use super::alone::{End, NEAR};
 use super::{Catalog, MessageReader};
 use crate::blocks::{Backing, Block};
 use crate::error::{Error, Result};
-use crate::filter::Filter;
 use crate::message::StoredMessage;
 use crate::per_subject::SubjectShare;
 use crate::state::SubjectState;

@@ -3,6 +3,7 @@
 use clock::Timestamp;
 use store_format::block_file::BlockFile;
 use store_format::checksum::Hasher;
+use store_scan::filter::Filter;
 
 use super::Catalog;
 use crate::blocks::losses::Losses;
@@ -10,7 +11,6 @@ use crate::blocks::repair::Repair;
 use crate::blocks::{Backing, Block, BlockStore, Parsed, SideState};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
-use crate::filter::Filter;
 use crate::ledger::Ledger;
 use crate::per_subject::SubjectIndex;
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use disk::Disk;
 use store_format::cipher::{LOG_KEY_CONTEXT, LOG_KEY_FILES};
 
-use super::asset::Lock;
-use super::error::{InspectError, Result};
-use super::key_ring::KeyRing;
+use crate::asset::Lock;
+use crate::error::{InspectError, Result};
+use crate::key_ring::KeyRing;
 
 /// The directory that servers make below the configured one.
 pub const JETSTREAM_DIR: &str = "jetstream";

@@ -7,6 +7,16 @@ use store_format::FormatError;
 /// The result of an offline operation.
 pub type Result<T> = std::result::Result<T, InspectError>;
 
+/// A file that cannot be read, for the engine and the tools alike.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error(transparent)]
+    Disk(#[from] disk::Error),
+    /// Its bytes are wrong.
+    #[error("{file}: {source}")]
+    Format { file: String, source: FormatError },
+}
+
 /// A failed offline operation.
 #[derive(Debug, thiserror::Error)]
 pub enum InspectError {
@@ -66,32 +76,6 @@ pub enum InspectError {
 }
 
 impl InspectError {
-    /// What the stores themselves report, about a file.
-    pub fn of_store(file: impl Into<String>) -> impl FnOnce(store::Error) -> Self {
-        let file = file.into();
-        move |error| match error {
-            store::Error::Disk(error) => Self::Disk(error),
-            store::Error::Backup(source) => Self::Backup { file, source },
-            store::Error::Format { source, .. } => Self::Format { file, source },
-            store::Error::Key { .. } => Self::Key { file },
-            error @ (store::Error::Full { .. }
-            | store::Error::Damaged { .. }
-            | store::Error::NotAsWritten { .. }
-            | store::Error::Poisoned { .. }
-            | store::Error::TooLarge { .. }
-            | store::Error::BadSubject
-            | store::Error::OutOfOrder { .. }
-            | store::Error::BeginsTooHigh { .. }
-            | store::Error::TooManyResults { .. }
-            | store::Error::Refused(_)
-            | store::Error::ConsumerRefused(_)
-            | store::Error::Meta { .. }
-            | store::Error::BadName { .. }
-            | store::Error::Missing { .. }
-            | store::Error::AlreadyThere { .. }) => Self::Backup { file, source: std::io::Error::other(error) },
-        }
-    }
-
     /// Names the file whose bytes are wrong.
     pub fn format(file: impl Into<String>) -> impl FnOnce(FormatError) -> Self {
         let file = file.into();

@@ -1,17 +1,16 @@
 //! [`ConsumerReader`]: the files of one consumer.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
-use store::rules::read_consumer_state;
-use store::{ConsumerLocation, ConsumerRecovery};
 use store_format::FormatError;
 use store_format::consumer::ConsumerState;
 
-use super::asset::{AssetMeta, AssetNames, Lock};
-use super::error::{InspectError, Result};
-use super::key_ring::KeyRing;
-use super::layout::{StoreRoot, StreamEntry};
+use super::{ConsumerFiles, ConsumerRecovery, read_consumer_state};
+use crate::asset::{AssetMeta, AssetNames, Lock};
+use crate::error::{FileError, InspectError, Result};
+use crate::key_ring::KeyRing;
+use crate::layout::{StoreRoot, StreamEntry};
+use crate::paths::OWN_CONSUMERS;
 
 /// Reads the files of a consumer; changes nothing.
 #[derive(Clone, Debug)]
@@ -19,7 +18,9 @@ pub struct ConsumerReader {
     root: StoreRoot,
     dir: PathBuf,
     meta: AssetMeta,
-    place: ConsumerLocation,
+    stream: String,
+    name: String,
+    own_dir: PathBuf,
 }
 
 /// What `o.dat` turned out to be.
@@ -47,9 +48,13 @@ impl ConsumerReader {
         let names = AssetNames::of_consumer(&stream.account, &stream.name, name);
         let dir = root.stream_dir(&stream.account, &stream.name).join("obs").join(name);
         let meta = AssetMeta::read(root.disk.as_ref(), &dir, &names, keys)?;
-        let names = (stream.account.as_str(), stream.name.as_str(), name);
-        let place = store::rules::consumer_place(Arc::clone(&root.disk), (&root.store_dir, &dir), names);
-        Ok(Self { root: root.clone(), dir, meta, place })
+        let own_dir = root.own_dir().join(&stream.account).join("streams").join(&stream.name).join(OWN_CONSUMERS);
+        Ok(Self { root: root.clone(), dir, meta, stream: stream.name.clone(), name: name.to_owned(), own_dir })
+    }
+
+    fn files(&self) -> ConsumerFiles<'_> {
+        let Self { root, dir, stream, name, own_dir, .. } = self;
+        ConsumerFiles { disk: &*root.disk, stream, name, dir, own_dir }
     }
 
     /// Its metadata.
@@ -73,7 +78,7 @@ impl ConsumerReader {
 
     /// The log of ours with its latest changes, relative to the store, if there is one.
     pub fn log_rel(&self) -> Result<Option<String>> {
-        let path = self.place.log_path();
+        let path = self.files().log_path();
         Ok(self.root.disk.exists(&path)?.then(|| self.root.relative(&path)))
     }
 
@@ -84,11 +89,11 @@ impl ConsumerReader {
             Lock::Locked => return Ok(StateFile::Locked),
             Lock::Open(opened) => Some(&opened.key),
         };
-        match read_consumer_state(&self.place, key) {
+        match read_consumer_state(&self.files(), key) {
             Ok((_, ConsumerRecovery::StateFile, _)) if !self.has_state_file()? => Ok(StateFile::Missing),
             Ok((state, ..)) => Ok(StateFile::Decoded(state)),
-            Err(store::Error::Format { source, .. }) => Ok(StateFile::Damaged(source)),
-            Err(error) => Err(InspectError::of_store(self.rel("o.dat"))(error)),
+            Err(FileError::Format { source, .. }) => Ok(StateFile::Damaged(source)),
+            Err(FileError::Disk(error)) => Err(error.into()),
         }
     }
 
@@ -99,10 +104,10 @@ impl ConsumerReader {
             Lock::Locked => return Ok(false),
             Lock::Open(opened) => Some(&opened.key),
         };
-        match read_consumer_state(&self.place, key) {
+        match read_consumer_state(&self.files(), key) {
             Ok((_, ConsumerRecovery::Log | ConsumerRecovery::SecondCopy, is_ahead)) => Ok(is_ahead),
-            Ok((_, ConsumerRecovery::StateFile, _)) | Err(store::Error::Format { .. }) => Ok(false),
-            Err(error) => Err(InspectError::of_store(self.rel("o.dat"))(error)),
+            Ok((_, ConsumerRecovery::StateFile, _)) | Err(FileError::Format { .. }) => Ok(false),
+            Err(FileError::Disk(error)) => Err(error.into()),
         }
     }
 

@@ -3,13 +3,13 @@
 use std::ops::ControlFlow;
 
 use clock::Timestamp;
-use store::Filter;
 use store_format::record::Record;
 
-use super::block::Step;
-use super::error::InspectError;
-use super::picture::{BlockView, Picture};
-use super::stream::StreamReader;
+use crate::block::Step;
+use crate::error::InspectError;
+use crate::filter::Filter;
+use crate::picture::{BlockView, Picture};
+use crate::stream::StreamReader;
 
 /// Which messages are wanted.
 #[derive(Clone, Debug, Default)]
@@ -29,7 +29,7 @@ pub struct Selection {
 }
 
 impl Selection {
-    pub(super) fn admits(&self, record: &Record<'_>) -> bool {
+    pub fn admits(&self, record: &Record<'_>) -> bool {
         record.seq >= self.first_seq
             && self.last_seq.is_none_or(|last| record.seq <= last)
             && self.since.is_none_or(|since| record.timestamp >= since)

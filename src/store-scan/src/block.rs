@@ -4,7 +4,7 @@ use store_format::checksum::Hasher;
 use store_format::record::{Record, RecordKind};
 use store_format::scan::{BlockPart, Scanner, ends_within_record, highest_believable, written_to_end};
 
-use super::key_ring::Opened;
+use crate::key_ring::Opened;
 
 /// What is wrong with a block as a whole.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,7 +94,7 @@ pub enum Step<'a> {
 }
 
 impl BlockBytes {
-    pub(super) const fn new(number: u64, file_len: u64) -> Self {
+    pub(crate) const fn new(number: u64, file_len: u64) -> Self {
         Self { number, file_len, plain: Vec::new(), is_compressed: false, key: None, fault: None }
     }
 

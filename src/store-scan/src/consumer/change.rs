@@ -12,12 +12,12 @@ use store_format::consumer_switches::SwitchState;
 use store_format::cursor::{Cursor, put_uvarint, put_varint};
 
 use super::log::FileStamp;
-use super::switch_change::{SwitchChange, apply_delivered_head};
-use crate::consumer_store::{AckPolicy, ConsumerRefusal, ConsumerStoreConfig, Delivery};
+use super::switch_change::apply_delivered_head;
+use super::{AckPolicy, ConsumerRefusal, ConsumerStoreConfig, Delivery, SwitchChange};
 
 /// One change of a consumer's state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub enum Change {
     Delivered(Delivery),
     Acked {
         consumer_seq: u64,
@@ -58,11 +58,7 @@ const DYING: u8 = 11;
 
 impl Change {
     /// Changes the state; returns whether that had an effect.
-    pub(super) fn apply(
-        &self,
-        state: &mut ConsumerState,
-        config: &ConsumerStoreConfig,
-    ) -> Result<bool, ConsumerRefusal> {
+    pub fn apply(&self, state: &mut ConsumerState, config: &ConsumerStoreConfig) -> Result<bool, ConsumerRefusal> {
         match self {
             Self::Delivered(Delivery { consumer_seq: u64::MAX, .. }) | Self::Acked { consumer_seq: u64::MAX, .. } => {
                 Err(ConsumerRefusal::SequenceTooLarge)
@@ -99,7 +95,7 @@ impl Change {
     }
 
     /// Appends the change's bytes: a kind (u8), then its numbers as uvarints, times as varints in nanoseconds.
-    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+    pub fn encode(&self, out: &mut Vec<u8>) {
         let mut put = |kind: u8, numbers: &[u64]| {
             out.push(kind);
             numbers.iter().for_each(|number| put_uvarint(out, *number));
@@ -132,7 +128,7 @@ impl Change {
     }
 
     /// Reads the next change.
-    pub(super) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
+    pub fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
         let kind = cursor.u8("the kind of a change")?;
         let mut number = || cursor.uvarint("a change");
         Ok(match kind {
@@ -156,12 +152,7 @@ impl Change {
 }
 
 /// What an acknowledgement changes although it is refused: the count of redeliveries goes in any case.
-pub(super) fn beside_refusal(
-    state: &ConsumerState,
-    policy: AckPolicy,
-    consumer_seq: u64,
-    stream_seq: u64,
-) -> Option<Change> {
+pub fn beside_refusal(state: &ConsumerState, policy: AckPolicy, consumer_seq: u64, stream_seq: u64) -> Option<Change> {
     let is_refused = policy != AckPolicy::None
         && consumer_seq > state.ack_floor.consumer_seq
         && !state.pending.contains_key(&stream_seq);
@@ -170,7 +161,7 @@ pub(super) fn beside_refusal(
 }
 
 /// Whether a state can be taken over.
-pub(super) fn check(state: &ConsumerState) -> Result<(), ConsumerRefusal> {
+pub fn check(state: &ConsumerState) -> Result<(), ConsumerRefusal> {
     let ConsumerState { delivered, ack_floor, pending, .. } = state;
     if ack_floor.consumer_seq > delivered.consumer_seq || ack_floor.stream_seq > delivered.stream_seq {
         return Err(ConsumerRefusal::BadAckFloor);
@@ -186,7 +177,7 @@ pub(super) fn check(state: &ConsumerState) -> Result<(), ConsumerRefusal> {
 }
 
 /// Whether `update` may take the place of `held`.
-pub(super) fn check_follows(update: &ConsumerState, held: &ConsumerState) -> Result<(), ConsumerRefusal> {
+pub fn check_follows(update: &ConsumerState, held: &ConsumerState) -> Result<(), ConsumerRefusal> {
     check(update)?;
     let is_old = update.delivered.consumer_seq < held.delivered.consumer_seq
         || update.ack_floor.stream_seq < held.ack_floor.stream_seq;

@@ -8,7 +8,7 @@ const FILE_NAME_LEN_MAX: usize = 255;
 const TEMPORARY: &str = ".tmp";
 
 /// The name of a file: `name` with an ending. A name that is too long for that is cut; a digest of all of it keeps it unique.
-pub(crate) fn own_name(name: &str, ending: &str) -> String {
+pub fn own_name(name: &str, ending: &str) -> String {
     let room = FILE_NAME_LEN_MAX - TEMPORARY.len() - ending.len();
     if name.len() <= room {
         return format!("{name}{ending}");

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{Disk, OpenMode};
-use store::rules::{Evidence, LengthFiles, Witness, witnesses};
 use store_format::block_file::BlockFile;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::cipher::AssetKey;
@@ -13,11 +12,13 @@ use store_format::index::Index;
 use store_format::record::Record;
 use store_format::{FormatError, compression};
 
-use super::asset::{AssetMeta, AssetNames, Lock};
-use super::block::{BlockBytes, BlockFault};
-use super::error::{InspectError, Result};
-use super::key_ring::{KeyRing, Opened};
-use super::layout::{StoreRoot, StreamEntry, list_or_none, read_key_file, read_or_none};
+use crate::asset::{AssetMeta, AssetNames, Lock};
+use crate::block::{BlockBytes, BlockFault};
+use crate::error::{InspectError, Result};
+use crate::files::StreamFiles;
+use crate::key_ring::{KeyRing, Opened};
+use crate::layout::{StoreRoot, StreamEntry, list_or_none, read_key_file, read_or_none};
+use crate::witness::{Witness, witnesses};
 
 /// The longest block file that is read.
 pub const BLOCK_FILE_LEN_MAX: u64 = 1 << 30;
@@ -88,6 +89,10 @@ impl StreamReader {
         self.disk.as_ref()
     }
 
+    pub fn files(&self) -> StreamFiles<'_> {
+        StreamFiles { disk: self.disk(), dir: &self.dir, name: self.name() }
+    }
+
     /// The keys that it is read with.
     pub const fn keys(&self) -> &KeyRing {
         &self.keys
@@ -155,12 +160,12 @@ impl StreamReader {
     }
 
     /// As [`StreamReader::read_block`], into the memory of `buffer`.
-    pub(super) fn read_block_into(&self, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
+    pub(crate) fn read_block_into(&self, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
         self.read_block_as(number, number, buffer)
     }
 
     /// As [`StreamReader::read_block_into`], the file `file` as the block `number`.
-    pub(super) fn read_block_as(&self, file: u64, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
+    pub(crate) fn read_block_as(&self, file: u64, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
         let path = self.path(&format!("msgs/{file}.blk"));
         let moved = if file == number { None } else { self.key_as(file, number)? };
         let key = moved.map_or_else(|| self.block_key(number), |opened| Ok(BlockKey::Open(opened)))?;
@@ -168,7 +173,7 @@ impl StreamReader {
     }
 
     /// A block that a server has set aside under a name; `None` if its file is missing.
-    pub(super) fn read_kept(&self, name: &str, number: u64) -> Result<Option<BlockBytes>> {
+    pub(crate) fn read_kept(&self, name: &str, number: u64) -> Result<Option<BlockBytes>> {
         let Some(place) = self.quarantine() else { return Ok(None) };
         let key = self.open_block_key(&place.join(format!("{name}.key")), number)?;
         match self.read_file(&place.join(format!("{name}.blk")), key, number, Vec::new()) {
@@ -198,8 +203,8 @@ impl StreamReader {
         }
         let file = BlockFile::unpack(file, &self.hasher(number));
         (block.plain, block.is_compressed) = (file.plain, file.is_compressed);
-        let key = self.state_key().ok().flatten().cloned();
-        let is_restored = LengthFiles::new(self.disk(), &self.dir, self.name(), key).restore(number, &mut block.plain);
+        let key = self.state_key().ok().flatten();
+        let is_restored = self.files().restore_lengths(number, key, &mut block.plain);
         block.fault = file.is_damaged.then_some(BlockFault::Compression).or(is_restored.then_some(BlockFault::Length));
         Ok(block)
     }
@@ -254,13 +259,13 @@ impl StreamReader {
 
     /// How far the stream had come, as our server has noted beside the store; `None` if that is not known.
     pub fn high_water(&self) -> Option<HighWater> {
-        Evidence::new(&self.dir, self.name()).read_high_water(self.disk())
+        self.files().high_water()
     }
 
     /// Returns the last sequences that the files beside the blocks record.
-    pub(super) fn witnesses(&self) -> Vec<Witness> {
+    pub(crate) fn witnesses(&self) -> Vec<Witness> {
         let open = |context: &str, file: &[u8]| Some(self.keys.open(&self.names.key_account, context, file)?.key);
-        witnesses(&self.disk, &self.dir, self.name(), &open)
+        witnesses(self.disk(), &self.dir, self.name(), &open)
     }
 
     /// Reads `index.db`.

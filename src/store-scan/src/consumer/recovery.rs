@@ -1,36 +1,100 @@
 //! What a consumer starts from: `o.dat`, or the log that continues it or is its second copy.
 
+use std::path::{Path, PathBuf};
+
+use disk::Disk;
 use store_format::FormatError;
 use store_format::checksum::{Checksum, Hasher};
 use store_format::cipher::AssetKey;
 use store_format::consumer::ConsumerState;
 
-use super::file::{ConsumerLocation, ConsumerRecovery, STATE};
+use super::ConsumerStoreConfig;
 use super::log::{FileStamp, LogCodec, Replayed, Tail};
-use crate::consumer_store::ConsumerStoreConfig;
-use crate::error::{Error, Result};
+use crate::FileError;
+use crate::meta_files::MetaFiles;
 use crate::own_name::own_name;
+use crate::paths::CONSUMER_META;
+
+pub const STATE: &str = "o.dat";
+/// Longer files are not read.
+const FILE_LEN_MAX: u64 = 1 << 30;
+
+type Result<T> = std::result::Result<T, FileError>;
+
+/// Where the files of a consumer are.
+#[derive(Clone, Copy, Debug)]
+pub struct ConsumerFiles<'a> {
+    pub disk: &'a dyn Disk,
+    pub stream: &'a str,
+    pub name: &'a str,
+    /// The consumer's directory, `…/obs/NAME`.
+    pub dir: &'a Path,
+    /// The directory of ours for this stream's consumers, outside of `jetstream/`.
+    pub own_dir: &'a Path,
+}
+
+impl ConsumerFiles<'_> {
+    /// The path of the log of changes since `o.dat` was written.
+    pub fn log_path(&self) -> PathBuf {
+        self.own_dir.join(own_name(self.name, ".log"))
+    }
+
+    pub fn read(&self, path: &Path) -> Result<Option<Vec<u8>>> {
+        match self.disk.read_past_damage(path, FILE_LEN_MAX) {
+            Ok(bytes) => Ok(Some(bytes)),
+            Err(error) if error.is_not_found() => Ok(None),
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+/// Where the state of an opened consumer came from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConsumerRecovery {
+    /// From `o.dat`, or from nothing in a consumer that never delivered.
+    StateFile,
+    /// From the log that continues `o.dat`.
+    Log,
+    /// From the log as second copy: `o.dat` is damaged or missing.
+    SecondCopy,
+}
+
+/// Reads a consumer's state without changing anything, and where it came from. `key` opens what is sealed.
+///
+/// # Errors
+/// The disk fails; [`FileError::Format`] if `o.dat` is damaged and there is no second copy.
+pub fn read_consumer_state(
+    location: &ConsumerFiles<'_>,
+    key: Option<&AssetKey>,
+) -> Result<(ConsumerState, ConsumerRecovery, bool)> {
+    let codec = LogCodec::new(location.stream, location.name, key.cloned());
+    let copy = location.own_dir.join(own_name(location.name, CONSUMER_META));
+    let hasher = Hasher::named(&format!("{}/{}", location.stream, location.name));
+    let meta = MetaFiles { disk: location.disk, dir: location.dir, copy: &copy, hasher };
+    let found = recover(location, &codec, key, meta.checksum_if_repaired(|_| false)?)?;
+    Ok((found.state, found.recovery, found.is_state_file_old))
+}
 
 /// What a consumer starts from.
 #[derive(Debug)]
-pub(super) struct Found {
-    pub(super) state: ConsumerState,
-    pub(super) recovery: ConsumerRecovery,
-    pub(super) has_state_file: bool,
-    pub(super) is_state_file_old: bool,
+pub struct Found {
+    pub state: ConsumerState,
+    pub recovery: ConsumerRecovery,
+    pub has_state_file: bool,
+    pub is_state_file_old: bool,
     /// Where the log goes on, and the rules it was written under.
-    pub(super) tail: Option<Tail>,
-    pub(super) config: Option<ConsumerStoreConfig>,
+    pub tail: Option<Tail>,
+    pub config: Option<ConsumerStoreConfig>,
     /// Whether the log has bytes after its last valid frame.
-    pub(super) is_torn: bool,
+    pub is_torn: bool,
     /// Whether a crash does not explain them.
-    pub(super) is_log_damaged: bool,
+    pub is_log_damaged: bool,
     /// Whether the log continues from `o.dat`, and knows only its checksum.
-    pub(super) lacks_state_file_time: bool,
+    pub lacks_state_file_time: bool,
 }
 
-pub(super) fn recover(
-    location: &ConsumerLocation,
+pub fn recover(
+    location: &ConsumerFiles<'_>,
     codec: &LogCodec,
     key: Option<&AssetKey>,
     meta: Option<Checksum>,
@@ -47,7 +111,7 @@ pub(super) fn recover(
     if let Some(bytes) = torn {
         codec
             .check_version(&bytes)
-            .map_err(|source| Error::Format { file: own_name(&location.name, ".log"), source })?;
+            .map_err(|source| FileError::Format { file: own_name(location.name, ".log"), source })?;
     }
     // `o.dat` has no checksum, so another version is damage only if no program has written the file since the log named it.
     let is_newer = |log: &Replayed| {
@@ -93,7 +157,7 @@ pub(super) fn recover(
         }
         Some(_) | None => {
             let file = format!("{}/{STATE}", location.name);
-            let (state, is_state_file_old) = read.map_err(|source| Error::Format { file, source })?;
+            let (state, is_state_file_old) = read.map_err(|source| FileError::Format { file, source })?;
             let recovery = ConsumerRecovery::StateFile;
             Ok(Found {
                 state,
@@ -112,7 +176,7 @@ pub(super) fn recover(
 
 /// Corrects delivery times that ran ahead of the wall clock: no message was delivered after the log was written. Returns whether
 /// there were any.
-fn correct_times(location: &ConsumerLocation, state: &mut ConsumerState) -> Result<bool> {
+fn correct_times(location: &ConsumerFiles<'_>, state: &mut ConsumerState) -> Result<bool> {
     let written = location.disk.metadata(&location.log_path())?.modified;
     let mut is_corrected = false;
     for pending in state.pending.values_mut().filter(|pending| pending.delivered_at > written) {
@@ -155,11 +219,11 @@ fn is_second_copy(log: &Replayed, stamp: Option<FileStamp>, meta: Option<Checksu
     }
 }
 
-pub(super) fn state_hasher(location: &ConsumerLocation) -> Hasher {
+pub fn state_hasher(location: &ConsumerFiles<'_>) -> Hasher {
     Hasher::named(&format!("{}/{}/{STATE}", location.stream, location.name))
 }
 
-pub(super) fn stamp(location: &ConsumerLocation, bytes: &[u8]) -> Result<FileStamp> {
+pub fn stamp(location: &ConsumerFiles<'_>, bytes: &[u8]) -> Result<FileStamp> {
     let modified = location.disk.metadata(&location.dir.join(STATE))?.modified;
     Ok(FileStamp { checksum: state_hasher(location).checksum(&[bytes]), modified })
 }

@@ -8,12 +8,11 @@ use std::path::{Path, PathBuf};
 
 use store_format::cipher::Cipher;
 
-use crate::directory::OWN_META;
-use crate::file::own_place;
 use crate::own_name::own_name;
+use crate::paths::{OWN_META, own_place};
 
 /// The copy of a stream's key, in the directory of ours for that stream.
-pub(crate) const STREAM_KEY: &str = "stream.key";
+pub const STREAM_KEY: &str = "stream.key";
 /// What of a key file may be the nonce, which stays when a key is sealed again.
 const NONCE_LEN_MAX: usize = 24;
 /// Two seals of one key have this many equal bytes in 40 by chance once in 10^11 times; damage leaves more, or nothing.

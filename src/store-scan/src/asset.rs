@@ -5,13 +5,13 @@ use std::path::Path;
 
 use disk::Disk;
 use serde_json::Value;
-use store::rules::{is_damaged, key_copy_path};
 use store_format::checksum::Hasher;
 use store_format::meta;
 
-use super::error::{InspectError, Result};
-use super::key_ring::{KeyRing, Opened};
-use super::layout::{read_key_file, read_or_none};
+use crate::error::{InspectError, Result};
+use crate::key_copy::{is_damaged, key_copy_path};
+use crate::key_ring::{KeyRing, Opened};
+use crate::layout::{read_key_file, read_or_none};
 
 /// The longest metadata that is read.
 const META_LEN_MAX: u64 = 64 << 20;

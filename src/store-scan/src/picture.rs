@@ -8,16 +8,16 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use clock::Timestamp;
-use store::rules::{Witness, proven_last};
 use store_format::high_water::HighWater;
 use store_format::index::{Index, IndexBlock};
 use store_format::record::Record;
 use store_format::{FormatError, SequenceSet};
 
-use super::block::{BlockBytes, DamagedBytes, Step};
-use super::error::Result;
-use super::stream::{IndexFile, StreamReader};
-use super::survey::{SurveyedMessage, reach};
+use crate::block::{BlockBytes, DamagedBytes, Step};
+use crate::error::Result;
+use crate::stream::{IndexFile, StreamReader};
+use crate::survey::{SurveyedMessage, reach};
+use crate::witness::{Witness, proven_last};
 
 /// Whether `index.db` has the current state of the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -237,7 +237,7 @@ impl Picture {
         reader.survey(&numbers, None, |_, survey| {
             let survey = match survey {
                 // A server that has the store open may have removed the block meanwhile.
-                Err(super::InspectError::Disk(error)) if error.is_not_found() => return Ok(()),
+                Err(crate::InspectError::Disk(error)) if error.is_not_found() => return Ok(()),
                 survey => survey?,
             };
             reach(&mut highest, survey.highest);
@@ -245,7 +245,7 @@ impl Picture {
             self.damage.extend(survey.damage);
             messages.push(BlockMessages::new(&survey.messages));
             on_bytes(survey.file_len);
-            Ok::<(), super::InspectError>(())
+            Ok::<(), crate::InspectError>(())
         })?;
         if let Some(index) = self.index.as_deref() {
             reach(&mut highest, (index.last_seq, index.last_time));
@@ -340,10 +340,10 @@ pub fn subjects(reader: &StreamReader, picture: &Picture) -> Result<BTreeMap<Str
         }
         return Ok(counts);
     }
-    super::messages::for_each(reader, picture, &super::messages::Selection::default(), |message| {
+    crate::messages::for_each(reader, picture, &crate::messages::Selection::default(), |message| {
         let subject = String::from_utf8_lossy(message.record.subject).into_owned();
         *counts.entry(subject).or_insert(0) += 1;
-        Ok::<_, super::InspectError>(std::ops::ControlFlow::Continue(()))
+        Ok::<_, crate::InspectError>(std::ops::ControlFlow::Continue(()))
     })?;
     Ok(counts)
 }
@@ -354,7 +354,7 @@ pub fn subjects(reader: &StreamReader, picture: &Picture) -> Result<BTreeMap<Str
 /// The disk fails, or the block is missing.
 pub fn block_of(reader: &StreamReader, number: u64) -> Result<BlockBytes> {
     if reader.block_numbers()?.binary_search(&number).is_err() {
-        return Err(super::InspectError::NotFound { what: "block", name: number.to_string() });
+        return Err(crate::InspectError::NotFound { what: "block", name: number.to_string() });
     }
     reader.read_block(number)
 }

@@ -5,17 +5,19 @@ use std::hash::BuildHasher;
 use clock::Timestamp;
 use disk::Buffers;
 use hashbrown::DefaultHashBuilder;
-use store::rules::own_expiry;
 use store_format::record::RecordKind;
 
-use super::block::{BlockBytes, BlockFault, DamagedBytes, Step};
-use super::error::Result;
-use super::stream::StreamReader;
+use crate::block::{BlockBytes, BlockFault, DamagedBytes, Step};
+use crate::error::Result;
+use crate::stream::StreamReader;
 
 /// Buffers that wait for the next block; one for each that is worked on is enough.
 const BUFFERS_MAX: usize = 16;
 /// No server makes larger blocks, but of one record.
 const BUFFER_LEN_MAX: usize = 16 << 20;
+
+/// How subjects are hashed, and when a message with some headers and a time expires.
+pub type Details<'a> = (&'a DefaultHashBuilder, fn(&[u8], Timestamp) -> Option<Timestamp>);
 
 /// What is known of a block once its records are walked, without them.
 #[derive(Debug)]
@@ -73,7 +75,7 @@ impl StreamReader {
     pub fn survey<E>(
         &self,
         numbers: &[u64],
-        hasher: Option<&DefaultHashBuilder>,
+        hasher: Option<Details<'_>>,
         mut take: impl FnMut(u64, Result<BlockSurvey>) -> std::result::Result<(), E>,
     ) -> std::result::Result<(), E> {
         let buffers = Buffers::new(BUFFERS_MAX, BUFFER_LEN_MAX);
@@ -81,7 +83,7 @@ impl StreamReader {
         disk::work_in_order(self.disk().workers(), numbers, survey, |(number, outcome)| take(number, outcome))
     }
 
-    fn survey_block(&self, number: u64, hasher: Option<&DefaultHashBuilder>, buffers: &Buffers) -> Result<BlockSurvey> {
+    fn survey_block(&self, number: u64, hasher: Option<Details<'_>>, buffers: &Buffers) -> Result<BlockSurvey> {
         let block = self.read_block_into(number, buffers.take())?;
         let survey = self.survey_bytes(&block, hasher);
         buffers.give(block.plain);
@@ -89,11 +91,11 @@ impl StreamReader {
     }
 
     /// Surveys the file `file` as the block `number`.
-    pub fn survey_block_as(&self, file: u64, number: u64, hasher: Option<&DefaultHashBuilder>) -> Result<BlockSurvey> {
+    pub fn survey_block_as(&self, file: u64, number: u64, hasher: Option<Details<'_>>) -> Result<BlockSurvey> {
         Ok(self.survey_bytes(&self.read_block_as(file, number, Vec::new())?, hasher))
     }
 
-    fn survey_bytes(&self, block: &BlockBytes, hasher: Option<&DefaultHashBuilder>) -> BlockSurvey {
+    fn survey_bytes(&self, block: &BlockBytes, hasher: Option<Details<'_>>) -> BlockSurvey {
         let mut survey = BlockSurvey {
             file_len: block.file_len,
             fault: block.fault,
@@ -111,7 +113,7 @@ impl StreamReader {
 }
 
 impl BlockSurvey {
-    fn note(&mut self, step: Step<'_>, hasher: Option<&DefaultHashBuilder>) {
+    fn note(&mut self, step: Step<'_>, hasher: Option<Details<'_>>) {
         let record = step.record();
         self.records += 1;
         reach(&mut self.highest, (record.seq, record.timestamp));
@@ -124,13 +126,13 @@ impl BlockSurvey {
         if let Step::Message { offset, len, record } = step {
             let short = |len: usize| u32::try_from(len).unwrap_or(u32::MAX);
             let (seq, time) = (record.seq, record.timestamp);
-            self.expiries.extend(own_expiry(record.headers, time).map(|at| (seq, at)));
+            self.expiries.extend(hasher.and_then(|(_, expiry)| expiry(record.headers, time)).map(|at| (seq, at)));
             self.messages.push(SurveyedMessage {
                 seq,
                 time,
                 offset: short(offset),
                 len: short(len),
-                subject: hasher.map_or(0, |hasher| hasher.hash_one(record.subject)),
+                subject: hasher.map_or(0, |(hasher, _)| hasher.hash_one(record.subject)),
                 has_subject: !record.subject.is_empty(),
             });
         }

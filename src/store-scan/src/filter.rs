@@ -16,7 +16,7 @@ impl Filter {
     }
 
     /// The filter for this subject alone, whatever it looks like.
-    pub(crate) fn literally(subject: &[u8]) -> Self {
+    pub fn literally(subject: &[u8]) -> Self {
         Self { pattern: subject.to_vec(), is_literal: true }
     }
 
@@ -26,17 +26,19 @@ impl Filter {
     }
 
     /// Whether it stands for every subject.
+    #[inline]
     pub fn is_all(&self) -> bool {
         !self.is_literal && self.pattern == b">"
     }
 
     /// The subject, if it stands for that one only.
+    #[inline]
     pub fn literal(&self) -> Option<&[u8]> {
         self.is_literal.then_some(&self.pattern)
     }
 
     /// The filter for all subjects that begin with its tokens before the first wildcard; `None` if it has no wildcard.
-    pub(crate) fn widened(&self) -> Option<Self> {
+    pub fn widened(&self) -> Option<Self> {
         let is_wildcard = |token: &[u8]| token == b"*" || token == b">";
         let tokens = self.pattern.split(|byte| *byte == b'.').take_while(|token| !is_wildcard(token));
         let prefix = self.pattern.get(..tokens.map(|token| token.len() + 1).sum::<usize>())?;
@@ -44,6 +46,7 @@ impl Filter {
     }
 
     /// Whether it stands for this literal subject.
+    #[inline]
     pub fn matches(&self, subject: &[u8]) -> bool {
         if self.is_literal {
             return self.pattern == subject;
@@ -71,7 +74,8 @@ impl AsRef<[u8]> for Filter {
 }
 
 /// Whether any of the filters stands for the subject; no filters stand for every subject.
-pub(crate) fn any_matches(filters: &[Filter], subject: &[u8]) -> bool {
+#[inline]
+pub fn any_matches(filters: &[Filter], subject: &[u8]) -> bool {
     filters.is_empty() || filters.iter().any(|filter| filter.matches(subject))
 }
 

@@ -4,7 +4,6 @@
 //! files has a checksum, so what they say counts only as far as it is plausible: a flipped bit must not make a stream jump.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::Disk;
@@ -12,9 +11,8 @@ use store_format::cipher::AssetKey;
 use store_format::schedule::Schedules;
 use store_format::ttl::Expiries;
 
-use crate::consumer::{ConsumerLocation, read_consumer_state};
-use crate::directory::{CONSUMERS, OWN_CONSUMERS};
-use crate::file::own_place;
+use crate::consumer::{ConsumerFiles, read_consumer_state};
+use crate::paths::{CONSUMERS, OWN_CONSUMERS, own_place};
 
 /// A sequence this far ahead is believed whatever else the file says.
 const JUMP_MAX: u64 = 1000;
@@ -44,7 +42,7 @@ pub fn proven_last(witnesses: &[Witness], known: u64) -> Option<(u64, Timestamp)
 
 /// Asks the files of a stream in `dir`; `open` opens a key file by what it was sealed with. What can't be read says nothing.
 pub fn witnesses(
-    disk: &Arc<dyn Disk>,
+    disk: &dyn Disk,
     dir: &Path,
     stream: &str,
     open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>,
@@ -67,7 +65,7 @@ pub fn witnesses(
 }
 
 fn ask_consumer(
-    disk: &Arc<dyn Disk>,
+    disk: &dyn Disk,
     stream_dir: &Path,
     (stream, name): (&str, &str),
     open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>,
@@ -80,8 +78,7 @@ fn ask_consumer(
     };
     let time = disk.metadata(&dir.join("o.dat")).ok()?.modified;
     let own_dir = own_place(stream_dir)?.join(OWN_CONSUMERS);
-    let (disk, stream, name) = (Arc::clone(disk), stream.to_owned(), name.to_owned());
-    let location = ConsumerLocation { disk, stream, name, dir, own_dir, keys: None };
+    let location = ConsumerFiles { disk, stream, name, dir: &dir, own_dir: &own_dir };
     let (state, ..) = read_consumer_state(&location, key.as_ref()).ok()?;
     let (delivered, floor) = (state.delivered, state.ack_floor);
     // One that has delivered nothing may start at a sequence of the future.

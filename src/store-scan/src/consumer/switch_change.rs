@@ -6,7 +6,7 @@ use store_format::FormatError;
 use store_format::consumer::{ConsumerState, Pending};
 use store_format::cursor::{Cursor, put_counted, put_uvarint};
 
-use crate::consumer_store::{ConsumerRefusal, Delivery};
+use super::{ConsumerRefusal, Delivery};
 
 /// One change of the heads or the dying messages. Applying it reads no message.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,13 +6,13 @@
 use std::path::PathBuf;
 
 use serde::Deserialize;
-use store::rules::{QUARANTINE, own_place};
 use store_format::SequenceSet;
 
-use super::block::{BlockBytes, Step};
-use super::error::Result;
-use super::layout::{list_or_none, read_key_file, read_or_none};
-use super::stream::StreamReader;
+use crate::block::{BlockBytes, Step};
+use crate::error::Result;
+use crate::layout::{list_or_none, read_key_file, read_or_none};
+use crate::paths::{QUARANTINE, own_place};
+use crate::stream::StreamReader;
 
 /// Longer notes are none.
 const NOTE_LEN_MAX: u64 = 64 << 20;

@@ -1,12 +1,21 @@
 //! [`KeyRing`]: the keys that an operator gave, tried one after the other.
 
-use store::DirectoryKeys;
 use store_format::cipher::{AssetKey, Cipher, ServerKey};
 
 /// The keys to try, in order.
 #[derive(Clone, Debug, Default)]
 pub struct KeyRing {
     keys: Vec<ServerKey>,
+}
+
+/// The configured keys of a server, before an account's name makes them those of a store.
+#[derive(Clone, Debug)]
+pub struct DirectoryKeys {
+    /// The cipher of new files.
+    pub cipher: Cipher,
+    pub current: ServerKey,
+    /// The key before.
+    pub previous: Option<ServerKey>,
 }
 
 /// A key file that was opened.

@@ -7,10 +7,10 @@ use store_format::cipher::AssetKey;
 use store_format::compression;
 use store_format::home::{begins_as, possible_homes};
 
-use super::key_ring::Opened;
-use super::layout::read_key_file;
-use super::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
-use super::{InspectError, Result};
+use crate::key_ring::Opened;
+use crate::layout::read_key_file;
+use crate::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
+use crate::{InspectError, Result};
 
 /// This much of an encrypted file is decrypted to look at them.
 const HEAD_LEN: usize = 256 << 10;

@@ -22,8 +22,7 @@ use store_format::consumer::ConsumerState;
 use store_format::cursor::{Cursor, put_uvarint, put_varint};
 
 use super::change::Change;
-use crate::config::Durability;
-use crate::consumer_store::{AckPolicy, ConsumerStoreConfig};
+use super::{AckPolicy, ConsumerStoreConfig, Durability};
 
 const MAGIC: [u8; 8] = *b"NRSOLOG1";
 /// Older builds ignore a log with another name, and continue from `o.dat`. Another version would keep the consumer offline.
@@ -34,21 +33,21 @@ const FRAME_HEAD_LEN: usize = 4 + CHECKSUM_LEN;
 
 /// `o.dat` as it is, or as it is going to be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct FileStamp {
-    pub(super) checksum: Checksum,
+pub struct FileStamp {
+    pub checksum: Checksum,
     /// [`FileStamp::NOT_THERE`] for one that had no place yet.
-    pub(super) modified: Timestamp,
+    pub modified: Timestamp,
 }
 
 impl FileStamp {
-    pub(super) const NOT_THERE: Timestamp = Timestamp::EPOCH;
+    pub const NOT_THERE: Timestamp = Timestamp::EPOCH;
 
-    pub(super) fn encode(&self, out: &mut Vec<u8>) {
+    pub fn encode(&self, out: &mut Vec<u8>) {
         out.extend_from_slice(&self.checksum);
         put_varint(out, self.modified.nanos());
     }
 
-    pub(super) fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
+    pub fn decode(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
         let checksum = cursor.bytes8("a checksum")?;
         Ok(Self { checksum, modified: Timestamp::from_nanos(cursor.varint("a time")?) })
     }
@@ -56,54 +55,54 @@ impl FileStamp {
 
 /// What a log extends, and where it begins.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Head {
+pub struct Head {
     /// `o.dat`, if it was there.
-    pub(super) state_file: Option<FileStamp>,
+    pub state_file: Option<FileStamp>,
     /// The checksum of `meta.inf`, if it was there: another consumer of the same name has another one.
-    pub(super) meta: Option<Checksum>,
+    pub meta: Option<Checksum>,
     /// The rules by which the changes were made.
-    pub(super) config: ConsumerStoreConfig,
+    pub config: ConsumerStoreConfig,
     /// Whether delivery times are those of the wall clock. Servers that did not write this let them run ahead.
-    pub(super) has_wall_times: bool,
+    pub has_wall_times: bool,
     /// The state at the beginning.
-    pub(super) state: ConsumerState,
+    pub state: ConsumerState,
 }
 
 /// What is in a log.
 #[derive(Clone, Debug)]
-pub(super) struct Replayed {
-    pub(super) head: Head,
+pub struct Replayed {
+    pub head: Head,
     /// The state at the end.
-    pub(super) state: ConsumerState,
+    pub state: ConsumerState,
     /// Where the next frame is appended.
-    pub(super) tail: Tail,
+    pub tail: Tail,
     /// Every `o.dat` that it continues from, the latest last.
-    pub(super) state_files: Vec<FileStamp>,
+    pub state_files: Vec<FileStamp>,
     /// Whether the state has changed since the latest of them.
-    pub(super) is_ahead: bool,
+    pub is_ahead: bool,
 }
 
 /// Where the next frame goes and what it follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Tail {
-    pub(super) len: u64,
+pub struct Tail {
+    pub len: u64,
     checksum: Checksum,
 }
 
 /// The frames of one consumer.
 #[derive(Clone, Debug)]
-pub(super) struct LogCodec {
+pub struct LogCodec {
     hasher: Hasher,
     key: Option<AssetKey>,
 }
 
 impl LogCodec {
-    pub(super) fn new(stream: &str, consumer: &str, key: Option<AssetKey>) -> Self {
+    pub fn new(stream: &str, consumer: &str, key: Option<AssetKey>) -> Self {
         Self { hasher: Hasher::named(&format!("{stream}/{consumer}/log")), key }
     }
 
     /// The bytes of a new log, and its end.
-    pub(super) fn begin(&self, head: &Head) -> Result<(Vec<u8>, Tail), FormatError> {
+    pub fn begin(&self, head: &Head) -> Result<(Vec<u8>, Tail), FormatError> {
         let start = Tail { len: MAGIC.len() as u64, checksum: Checksum::default() };
         let (frame, tail) = self.frame(start, &head.encode())?;
         let magic = if head.state.switches.is_some() { &MAGIC_WITH_SWITCHES } else { &MAGIC };
@@ -111,7 +110,7 @@ impl LogCodec {
     }
 
     /// The bytes that continue a log with encoded changes, and the end then.
-    pub(super) fn frame(&self, tail: Tail, body: &[u8]) -> Result<(Vec<u8>, Tail), FormatError> {
+    pub fn frame(&self, tail: Tail, body: &[u8]) -> Result<(Vec<u8>, Tail), FormatError> {
         let body = match &self.key {
             Some(key) => key.seal(body)?,
             None => body.to_vec(),
@@ -127,7 +126,7 @@ impl LogCodec {
     ///
     /// # Errors
     /// One that [is newer](FormatError::is_newer).
-    pub(super) fn check_version(&self, bytes: &[u8]) -> Result<(), FormatError> {
+    pub fn check_version(&self, bytes: &[u8]) -> Result<(), FormatError> {
         let split = |[name @ .., known_max]: [u8; 8]| Some((bytes.strip_prefix(&name)?.split_first()?, known_max));
         let Some(((&got, rest), known_max)) = split(MAGIC).or_else(|| split(MAGIC_WITH_SWITCHES)) else {
             return Ok(());
@@ -154,7 +153,7 @@ impl LogCodec {
     /// Whether a log has a fault that a crash does not explain. A changed bit in its last frame looks like a crash.
     ///
     /// A power failure may keep a few unsynced frames and lose the one before, but it leaves zeros in its place.
-    pub(super) fn is_damaged(&self, bytes: &[u8]) -> bool {
+    pub fn is_damaged(&self, bytes: &[u8]) -> bool {
         /// The next frames are searched within this many bytes.
         const SEARCHED_LEN: usize = 16 << 10;
         const UNSYNCED_FRAMES_MAX: usize = 8;
@@ -191,7 +190,7 @@ impl LogCodec {
     }
 
     /// What is in a log, as far as it is whole; `None` if not even the head is.
-    pub(super) fn replay(&self, bytes: &[u8]) -> Option<Replayed> {
+    pub fn replay(&self, bytes: &[u8]) -> Option<Replayed> {
         // A frame that doesn't fit has changed some of the state already.
         let until_misfit = |frames| self.replay_frames(bytes, frames).ok();
         self.replay_frames(bytes, usize::MAX).or_else(|frames| until_misfit(frames).ok_or(0)).ok().flatten()
@@ -276,7 +275,7 @@ impl Replayed {
 
     /// Whether the log continues from an `o.dat`. Its time only counts where a later one has been written: a copy of a store may
     /// have other times, and a user may have restored an earlier state.
-    pub(super) fn goes_on_beside(&self, file: FileStamp) -> bool {
+    pub fn goes_on_beside(&self, file: FileStamp) -> bool {
         let mut earlier = self.state_files.as_slice();
         while let Some((latest, rest)) = earlier.split_last() {
             earlier = rest;
@@ -291,12 +290,12 @@ impl Replayed {
     }
 
     /// Whether the state differs from that of an `o.dat` that the log continues from.
-    pub(super) fn is_ahead_of(&self, file: FileStamp) -> bool {
+    pub fn is_ahead_of(&self, file: FileStamp) -> bool {
         self.is_ahead || self.state_files.last().is_none_or(|latest| latest.checksum != file.checksum)
     }
 
     /// Whether an `o.dat` has the time of one that was written, whatever is in it: no program has written it since.
-    pub(super) fn is_untouched(&self, file: FileStamp) -> bool {
+    pub fn is_untouched(&self, file: FileStamp) -> bool {
         file.modified != FileStamp::NOT_THERE && self.state_files.iter().any(|known| known.modified == file.modified)
     }
 }
@@ -359,8 +358,8 @@ mod tests {
     use store_format::consumer_switches::SwitchState;
 
     use super::*;
+    use crate::consumer::Delivery;
     use crate::consumer::SwitchChange;
-    use crate::consumer_store::Delivery;
 
     #[test]
     fn the_bytes_of_a_log_with_switches_stay() {

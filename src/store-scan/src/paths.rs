@@ -1,0 +1,37 @@
+//! The names of the files and directories of a stream: those of nats-server, then ours.
+
+use std::path::{Path, PathBuf};
+
+/// Where the blocks are.
+pub const MSGS: &str = "msgs";
+pub const INDEX: &str = "index.db";
+pub const META: &str = "meta.inf";
+pub const SUM: &str = "meta.sum";
+pub const CONSUMERS: &str = "obs";
+
+/// The directory with our own files of a stream's consumers.
+pub const OWN_CONSUMERS: &str = "consumers";
+/// The name of the second copy of a stream's `meta.inf`.
+pub const OWN_META: &str = "stream.meta";
+/// What the name of the second copy of a consumer's `meta.inf` ends with.
+pub const CONSUMER_META: &str = ".meta";
+pub const HIGH_WATER: &str = "high-water";
+pub const BLOCK_STAMPS: &str = "block-stamps";
+/// The directory of the second copies of lengths, in that of ours for the stream.
+pub const LENGTHS: &str = "lengths";
+/// The directory of damaged blocks, in that of ours for the stream.
+pub const QUARANTINE: &str = "quarantine";
+
+/// How far above a stream's directory that of all accounts is at least.
+const ACCOUNTS_DEPTH: usize = 3;
+
+/// Where what is ours alone about a stream is kept: beside `jetstream`, where no other server looks.
+pub fn own_place(dir: &Path) -> Option<PathBuf> {
+    let jetstream = jetstream_above(dir)?;
+    Some(jetstream.parent()?.join("nats-rs").join(dir.strip_prefix(jetstream).ok()?))
+}
+
+/// The directory of all accounts, above that of a stream. Accounts and streams may be called the same.
+pub fn jetstream_above(dir: &Path) -> Option<&Path> {
+    dir.ancestors().skip(ACCOUNTS_DEPTH).find(|above| above.file_name().is_some_and(|name| name == "jetstream"))
+}
