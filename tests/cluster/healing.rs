@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use store_inspect::contents::StreamContents;
 use store_inspect::finding::{FindingKind, Severity};
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 use store_inspect::verify::{Depth, verify_stream};
 use store_inspect::{InspectError, change};
@@ -56,8 +56,8 @@ fn files(cluster: &Cluster, server: usize) -> Vec<PathBuf> {
 fn stored_messages(cluster: &Cluster, server: usize) -> Vec<(u64, u32)> {
     let ((root, entry, keys), mut found) = (open_store(cluster, server), Vec::new());
     let reader = StreamReader::open(&root, &entry, &keys).unwrap();
-    let picture = Picture::load(&reader, &mut |_| {}).unwrap();
-    let read = for_each(&reader, &picture, &Selection::default(), |message| {
+    let contents = StreamContents::load(&reader).unwrap();
+    let read = for_each(&reader, &contents, &Selection::default(), |message| {
         found.push((message.record.seq, crc32c::crc32c(message.record.payload)));
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     });

@@ -11,7 +11,7 @@ use store::{
 };
 use store_backup::{BackupWriter, write_files_backup};
 use store_inspect::backup::{archive_state, raise_floor};
-use store_inspect::picture::Totals;
+use store_inspect::contents::Totals;
 
 use crate::store::handing_over::compare;
 use crate::store::server_side::Reference;

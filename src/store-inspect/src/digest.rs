@@ -6,8 +6,8 @@ use std::ops::ControlFlow;
 use clock::Timestamp;
 use sha2::{Digest, Sha256};
 
+use super::contents::StreamContents;
 use super::messages::{Selection, for_each};
-use super::picture::Picture;
 use super::stream::StreamReader;
 use super::{InspectError, Result};
 
@@ -36,13 +36,13 @@ pub struct RangeDigest {
 /// The disk fails, or the stream is locked.
 pub fn digest(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     selection: &Selection,
     range_len: u64,
     hashed: &mut dyn FnMut(),
 ) -> Result<Vec<RangeDigest>> {
     let mut hasher = RangeHasher::new(range_len);
-    for_each(reader, picture, selection, |message| {
+    for_each(reader, contents, selection, |message| {
         let record = message.record;
         hasher.add(&MessageParts {
             seq: record.seq,

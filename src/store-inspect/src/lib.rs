@@ -38,5 +38,7 @@ pub use replica::{is_replicated, refuse_cluster_for_go, refuse_if_clustered, ref
 #[cfg(test)]
 use store::{Limits, StoreConfig, StoreKeys, StoreLocation};
 pub use store_backup::store_error;
-use store_scan::survey;
-pub use store_scan::{InspectError, Result, asset, block, consumer, key_ring, layout, messages, picture, stream};
+pub use store_scan::{
+    InspectError, Result, asset, block, block_scan, consumer, contents, index_status, key_ring, layout, messages,
+    stream,
+};

@@ -12,12 +12,12 @@ use store_format::checksum::Hasher;
 use store_format::meta::sum_text;
 
 use super::InspectError;
+use super::contents::StreamContents;
 use super::digest::sha256_text;
 use super::finding::{FindingKind, Severity};
 use super::key_ring::KeyRing;
 use super::layout::{Scope, StoreRoot, StreamEntry};
 use super::messages::{Selection, for_each};
-use super::picture::Picture;
 use super::raft::{GroupReader, META_GROUP, state_json, verify_group};
 use super::stream::StreamReader;
 use super::verify::{Depth, verify_stream};
@@ -49,17 +49,17 @@ pub(super) fn root(fixture: &Fixture, dir: &str) -> StoreRoot {
 /// Sequence, time, subject, headers and hash of the payload of all live messages.
 fn messages(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Vec<(u64, i64, String, String, String)> {
     let reader = StreamReader::open(root, entry, keys).expect("opens");
-    let picture = Picture::load(&reader, &mut |_| {}).expect("reads");
+    let contents = StreamContents::load(&reader).expect("reads");
     let mut found = Vec::new();
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    for_each(&reader, &picture, &Selection::default(), |message| {
+    for_each(&reader, &contents, &Selection::default(), |message| {
         let record = message.record;
         let payload = sha256_text(record.payload);
         found.push((record.seq, record.timestamp.nanos(), text(record.subject), text(record.headers), payload));
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     })
     .expect("reads");
-    assert_eq!(found.len() as u64, picture.totals.msgs);
+    assert_eq!(found.len() as u64, contents.totals.msgs);
     found
 }
 
@@ -86,7 +86,7 @@ fn every_store_reads_as_its_server_reported_it_with_and_without_index() {
             assert_eq!(messages(&root, entry, &keys), expected(truth), "{name} {}", entry.name);
             let reader = StreamReader::open(&root, entry, &keys).expect("opens");
             assert_eq!(reader.meta().json().map(|json| &json["name"]), Some(&truth["config"]["name"]));
-            let totals = Picture::load(&reader, &mut |_| {}).expect("reads").totals;
+            let totals = StreamContents::load(&reader).expect("reads").totals;
             assert_eq!(Some(totals.last_seq), truth["state"]["last_seq"].as_u64(), "{name} {}", entry.name);
         }
     }
@@ -132,7 +132,7 @@ fn a_wrong_or_missing_key_is_told_and_nothing_is_read() {
                 let seen = verify_stream(&root, &entry, &keys, Depth::Full, &mut |_| {}).expect("reads");
                 assert!(seen.findings.iter().any(|found| found.kind == FindingKind::KeyUnusable));
                 let reader = StreamReader::open(&root, &entry, &keys).expect("opens");
-                assert!(matches!(Picture::load(&reader, &mut |_| {}), Err(InspectError::Key { .. })));
+                assert!(matches!(StreamContents::load(&reader), Err(InspectError::Key { .. })));
             }
         }
     }

@@ -1,9 +1,10 @@
-//! [`BlockBytes`]: one block, decrypted and decompressed, and the walk over its records.
+//! [`BlockBytes`]: one block, decrypted and decompressed, as the tools read it.
 
+use clock::Timestamp;
 use store_format::checksum::Hasher;
-use store_format::record::{Record, RecordKind};
-use store_format::scan::{BlockPart, Scanner, ends_within_record, highest_believable, written_to_end};
+use store_format::record::Record;
 
+use crate::block_scan::{BlockScan, DamagedRange, Step};
 use crate::key_ring::Opened;
 
 /// What is wrong with a block as a whole.
@@ -35,62 +36,28 @@ pub struct BlockBytes {
     pub fault: Option<BlockFault>,
 }
 
-/// Bytes of a block that are no record.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct DamagedBytes {
-    pub block: u64,
-    /// Where they start in the decrypted and decompressed block.
-    pub offset: usize,
-    pub len: usize,
-    /// Whether they go to the end of the block.
-    pub is_tail: bool,
-    /// Whether they end in the middle of a record, so that any number of others may have followed.
-    pub is_cut: bool,
-    pub is_zero: bool,
-    /// The highest sequence before them in the block; 0 if none.
-    pub after_seq: u64,
-    /// The sequence of the tombstone that starts the block, if no message is before them; else 0. A purge of everything starts a
-    /// block in this way, and every later message has a higher sequence.
-    pub purged_to: u64,
-    /// The next sequence behind them in the block.
-    pub before_seq: Option<u64>,
-    /// Sequences that the bytes themselves speak of. Nothing vouches for them.
-    pub hints: Vec<u64>,
-    /// How many messages had been written to their end, where they are the last ones of the block.
-    pub written: u64,
+/// The scan of a block, without its bytes.
+#[derive(Debug, Default)]
+pub struct ScannedBlock<T> {
+    pub file_len: u64,
+    pub fault: Option<BlockFault>,
+    /// Whether nothing of the file could be decrypted or decompressed. All of it is one damaged range then.
+    pub is_undecodable: bool,
+    pub scan: BlockScan,
+    /// Live or not, ascending.
+    pub messages: Vec<ScannedMessage<T>>,
 }
 
-impl DamagedBytes {
-    /// The highest sequence that was there in its full length behind `before`, the highest one known; that if there was none.
-    pub const fn written_to(&self, before: u64) -> u64 {
-        before.saturating_add(self.written)
-    }
-
-    /// The highest sequence that may have been given out behind `before`, whatever has become of it.
-    pub fn used_to(&self, before: u64) -> u64 {
-        let first = before.saturating_add(1);
-        if self.is_zero { before } else { highest_believable(&self.hints, first, self.len).unwrap_or(first) }
-    }
-}
-
-/// One step of the walk.
 #[derive(Clone, Copy, Debug)]
-pub enum Step<'a> {
-    /// A message; the first one with its sequence in this block.
-    Message {
-        /// Where its record starts.
-        offset: usize,
-        len: usize,
-        record: Record<'a>,
-    },
-    /// A record that deletes, erases or skips, or repeats a sequence.
-    Other {
-        offset: usize,
-        len: usize,
-        record: Record<'a>,
-        /// Whether its sequence is not above those before it, so that it counts for nothing.
-        is_stale: bool,
-    },
+pub struct ScannedMessage<T> {
+    pub seq: u64,
+    pub time: Timestamp,
+    /// Where its record begins in the plain block.
+    pub offset: u32,
+    /// The length of its record.
+    pub len: u32,
+    /// What the caller has taken from the record.
+    pub detail: T,
 }
 
 impl BlockBytes {
@@ -98,76 +65,38 @@ impl BlockBytes {
         Self { number, file_len, plain: Vec::new(), is_compressed: false, key: None, fault: None }
     }
 
-    /// Visits every record in order; returns the damage.
-    pub fn walk<'a>(&'a self, hasher: &Hasher, mut visit: impl FnMut(Step<'a>)) -> Vec<DamagedBytes> {
-        let mut damage: Vec<DamagedBytes> = Vec::new();
-        let (mut last_seq, mut first_tombstone) = (0, None);
-        for found in Scanner::new(&self.plain, *hasher) {
-            match found {
-                BlockPart::Record { offset, len, record } => {
-                    if record.kind == RecordKind::Tombstone {
-                        first_tombstone.get_or_insert(record.seq);
-                    }
-                    let is_stale = record.kind != RecordKind::Tombstone && record.seq <= last_seq;
-                    if record.kind != RecordKind::Tombstone && !is_stale {
-                        last_seq = record.seq;
-                        for open in damage.iter_mut().rev().take_while(|open| open.before_seq.is_none()) {
-                            open.before_seq = Some(record.seq);
-                        }
-                    }
-                    visit(match record.kind {
-                        RecordKind::Message if !is_stale => Step::Message { offset, len, record },
-                        RecordKind::Message | RecordKind::Erased | RecordKind::Tombstone => {
-                            Step::Other { offset, len, record, is_stale }
-                        }
-                    });
-                }
-                BlockPart::Damage { offset, len, is_tail, is_zero, seq_hint } => {
-                    let hints = self.hints(offset, len, seq_hint);
-                    let bytes = self.plain.get(offset..offset.saturating_add(len)).unwrap_or_default();
-                    let is_cut = is_tail && !is_zero && ends_within_record(bytes);
-                    let written = if is_tail && !is_zero { self.written_tail(offset, hasher) } else { 0 };
-                    let block = self.number;
-                    let (after_seq, before_seq) = (last_seq, None);
-                    damage.push(DamagedBytes {
-                        block,
-                        offset,
-                        len,
-                        is_tail,
-                        is_cut,
-                        is_zero,
-                        after_seq,
-                        purged_to: first_tombstone.filter(|_| after_seq == 0).unwrap_or(0),
-                        before_seq,
-                        hints,
-                        written,
-                    });
-                }
+    /// Visits every valid record in order; returns the damage.
+    pub fn walk<'a>(&'a self, hasher: &Hasher, visit: impl FnMut(Step<'a>)) -> Vec<DamagedRange> {
+        self.scan(hasher, visit).damage
+    }
+
+    fn scan<'a>(&'a self, hasher: &Hasher, visit: impl FnMut(Step<'a>)) -> BlockScan {
+        let mut scan = BlockScan::of(&self.plain, hasher, visit);
+        scan.count_complete(&self.plain, hasher, self.key.as_ref().map(|opened| &opened.key));
+        scan
+    }
+
+    /// Scans the block, and takes a `detail` of each message.
+    pub(crate) fn scan_messages<T>(&self, hasher: &Hasher, detail: impl Fn(&Record<'_>) -> T) -> ScannedBlock<T> {
+        let mut messages = Vec::new();
+        let short = |len: usize| u32::try_from(len).unwrap_or(u32::MAX);
+        let mut scan = self.scan(hasher, |step| {
+            if let Step::Message { offset, len, record } = step {
+                let detail = detail(&record);
+                messages.push(ScannedMessage {
+                    seq: record.seq,
+                    time: record.timestamp,
+                    offset: short(offset),
+                    len: short(len),
+                    detail,
+                });
             }
+        });
+        let is_incomplete = self.fault.is_some_and(|fault| fault != BlockFault::Length);
+        if is_incomplete {
+            scan.set_incomplete(usize::try_from(self.file_len).unwrap_or(usize::MAX));
         }
-        damage
-    }
-
-    /// How many damaged messages from an offset to the end were not torn when they were written.
-    fn written_tail(&self, offset: usize, hasher: &Hasher) -> u64 {
-        let damaged = self.plain.get(offset..).unwrap_or_default();
-        let mut on_disk = damaged.to_vec();
-        if let Some(opened) = &self.key {
-            opened.key.apply_keystream(&mut on_disk, offset as u64);
-        }
-        written_to_end(damaged, &on_disk, offset, hasher)
-    }
-
-    /// The sequences that damaged bytes speak of, going by the lengths in them.
-    fn hints(&self, offset: usize, len: usize, first: Option<u64>) -> Vec<u64> {
-        let mut hints: Vec<u64> = first.into_iter().collect();
-        let mut rest = self.plain.get(offset..offset.saturating_add(len)).unwrap_or_default();
-        while let Ok((record, len)) = Record::frame(rest) {
-            hints.push(record.seq);
-            rest = rest.get(len..).unwrap_or_default();
-        }
-        hints.sort_unstable();
-        hints.dedup();
-        hints
+        let is_undecodable = is_incomplete && self.plain.is_empty();
+        ScannedBlock { file_len: self.file_len, fault: self.fault, is_undecodable, scan, messages }
     }
 }

@@ -12,7 +12,7 @@ use store_format::cipher::AssetKey;
 use store_format::high_water::{self, HighWater};
 use store_format::lengths::Lengths;
 
-use crate::paths::{BLOCK_STAMPS, HIGH_WATER, INDEX, LENGTHS, META, MSGS, own_place};
+use crate::paths::{BLOCK_STAMPS, HIGH_WATER, INDEX, LENGTHS, META, MSGS, QUARANTINE, own_place};
 
 /// The longest file that is read whole.
 pub const FILE_LEN_MAX: u64 = 1 << 30;
@@ -103,6 +103,15 @@ impl StreamFiles<'_> {
             }
         }
         Ok(true)
+    }
+
+    /// Whether the device cannot return a block's key file, or could not when a server replaced it and kept it in the quarantine.
+    pub fn has_unreadable_key(&self, number: u64) -> bool {
+        const KEY_FILE_LEN_MAX: u64 = 1024;
+        let kept = own_place(self.dir).map(|place| place.join(QUARANTINE).join(format!("{number}-1.key")));
+        let paths = kept.into_iter().chain([self.key_path(number)]);
+        let mut files = paths.filter_map(|path| self.disk.read_past_damage(&path, KEY_FILE_LEN_MAX).ok());
+        files.any(|file| !file.is_empty() && file.iter().all(|byte| *byte == disk::FILLER))
     }
 
     /// Where the second copy of a block's lengths is; `None` if the stream is not in a store directory.

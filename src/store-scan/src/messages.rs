@@ -5,10 +5,10 @@ use std::ops::ControlFlow;
 use clock::Timestamp;
 use store_format::record::Record;
 
-use crate::block::Step;
+use crate::block_scan::Step;
+use crate::contents::{BlockView, StreamContents};
 use crate::error::InspectError;
 use crate::filter::Filter;
-use crate::picture::{BlockView, Picture};
 use crate::stream::StreamReader;
 
 /// Which messages are wanted.
@@ -69,13 +69,13 @@ pub struct FoundMessage<'a> {
 /// The disk fails, after everything else was visited if that goes for blocks only; or `visit` does.
 pub fn for_each<E: From<InspectError>>(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     selection: &Selection,
     mut visit: impl FnMut(FoundMessage<'_>) -> Result<ControlFlow<()>, E>,
 ) -> Result<(), E> {
     let (mut last_seq, mut unread) = (0, None);
-    for number in picture.numbers.iter().copied() {
-        let view = picture.block(number);
+    for number in contents.numbers().iter().copied() {
+        let view = contents.block(number);
         if !selection.may_be_in(view) {
             continue;
         }

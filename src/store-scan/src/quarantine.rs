@@ -8,7 +8,8 @@ use std::path::PathBuf;
 use serde::Deserialize;
 use store_format::SequenceSet;
 
-use crate::block::{BlockBytes, Step};
+use crate::block::BlockBytes;
+use crate::block_scan::Step;
 use crate::error::Result;
 use crate::layout::{list_or_none, read_key_file, read_or_none};
 use crate::paths::{QUARANTINE, own_place};

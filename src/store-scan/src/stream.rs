@@ -3,25 +3,30 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use disk::{Disk, OpenMode};
+use disk::{Buffers, Disk};
 use store_format::block_file::BlockFile;
-use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
+use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::cipher::AssetKey;
-use store_format::high_water::HighWater;
 use store_format::index::Index;
 use store_format::record::Record;
 use store_format::{FormatError, compression};
 
 use crate::asset::{AssetMeta, AssetNames, Lock};
-use crate::block::{BlockBytes, BlockFault};
+use crate::block::{BlockBytes, BlockFault, ScannedBlock};
+use crate::block_names::{Home, home_of};
 use crate::error::{InspectError, Result};
 use crate::files::StreamFiles;
+use crate::index_status::{BlockKey, IndexStatus};
 use crate::key_ring::{KeyRing, Opened};
 use crate::layout::{StoreRoot, StreamEntry, list_or_none, read_key_file, read_or_none};
 use crate::witness::{Witness, witnesses};
 
 /// The longest block file that is read.
 pub const BLOCK_FILE_LEN_MAX: u64 = 1 << 30;
+/// Buffers that wait for the next block; one for each that is worked on is enough.
+const BUFFERS_MAX: usize = 16;
+/// No server makes larger blocks, but of one record.
+const BUFFER_LEN_MAX: usize = 16 << 20;
 const INDEX_LEN_MAX: u64 = 4 << 30;
 const SMALL_FILE_LEN_MAX: u64 = 1 << 30;
 
@@ -156,20 +161,53 @@ impl StreamReader {
     /// # Errors
     /// The disk fails, or the block is missing.
     pub fn read_block(&self, number: u64) -> Result<BlockBytes> {
-        self.read_block_into(number, Vec::new())
+        self.read_block_as(number, number, Vec::new())
     }
 
-    /// As [`StreamReader::read_block`], into the memory of `buffer`.
-    pub(crate) fn read_block_into(&self, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
-        self.read_block_as(number, number, buffer)
-    }
-
-    /// As [`StreamReader::read_block_into`], the file `file` as the block `number`.
-    pub(crate) fn read_block_as(&self, file: u64, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
+    /// Reads the file `file` as the block `number`, into the memory of `buffer`.
+    fn read_block_as(&self, file: u64, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
         let path = self.path(&format!("msgs/{file}.blk"));
         let moved = if file == number { None } else { self.key_as(file, number)? };
         let key = moved.map_or_else(|| self.block_key(number), |opened| Ok(BlockKey::Open(opened)))?;
         self.read_file(&path, key, number, buffer)
+    }
+
+    /// Scans blocks, several at once where the disk allows, and hands them to `take` in the order of `names`. Both have the number
+    /// of a block, and that in its file's name. At most a few blocks are in memory at once.
+    ///
+    /// # Errors
+    /// What `take` fails with.
+    pub fn scan_blocks<T: Send>(
+        &self,
+        names: &[(u64, u64)],
+        last_indexed_block: u64,
+        detail: impl Fn(&Record<'_>) -> T + Sync,
+        mut take: impl FnMut(u64, u64, Result<ScannedBlock<T>>) -> Result<()>,
+    ) -> Result<()> {
+        let buffers = Buffers::new(BUFFERS_MAX, BUFFER_LEN_MAX);
+        let scan = |number: u64, file: u64| -> Result<ScannedBlock<T>> {
+            let block = self.read_block_as(file, number, buffers.take())?;
+            let mut scanned = block.scan_messages(&self.hasher(number), &detail);
+            buffers.give(block.plain);
+            scanned.scan.count_unreadable(self.files(), file, last_indexed_block)?;
+            Ok(scanned)
+        };
+        let work = |&(number, file): &(u64, u64)| (number, file, scan(number, file));
+        disk::work_in_order(self.disk.workers(), names, work, |(number, file, scanned)| take(number, file, scanned))
+    }
+
+    /// Where the file of a block belongs, if it has a wrong number. `others` are the numbers of all blocks, ascending.
+    pub fn home_of(&self, number: u64, others: &[u64]) -> Result<Option<Home>> {
+        home_of(self.files(), number, others, |name, home| {
+            let opened = if self.meta.is_encrypted() { self.key_as(name, home)? } else { None };
+            Ok(opened.map(|opened| opened.key))
+        })
+    }
+
+    /// What opens a block's key file as that of another number.
+    pub fn key_as(&self, number: u64, home: u64) -> Result<Option<Opened>> {
+        let file = read_key_file(self.disk(), &self.files().key_path(number))?;
+        Ok(file.and_then(|file| self.keys.open(self.key_account(), &self.key_context(home), &file)))
     }
 
     /// A block that a server has set aside under a name; `None` if its file is missing.
@@ -182,7 +220,7 @@ impl StreamReader {
         }
     }
 
-    fn read_file(&self, path: &Path, key: BlockKey, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
+    fn read_file(&self, path: &Path, key: BlockKey<Opened>, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
         let mut file = self.disk.read_into(path, BLOCK_FILE_LEN_MAX, buffer)?;
         let file_len = file.len() as u64;
         let mut block = BlockBytes::new(number, file_len);
@@ -191,7 +229,7 @@ impl StreamReader {
                 opened.key.apply_keystream(&mut file, 0);
                 block.key = Some(opened);
             }
-            BlockKey::Bad if !file.is_empty() => {
+            BlockKey::Unusable if !file.is_empty() => {
                 block.fault = Some(BlockFault::KeyUnusable);
                 return Ok(block);
             }
@@ -199,10 +237,11 @@ impl StreamReader {
                 block.fault = Some(BlockFault::KeyMissing);
                 return Ok(block);
             }
-            BlockKey::Bad | BlockKey::Missing => {}
+            BlockKey::Unusable | BlockKey::Missing => {}
         }
         let file = BlockFile::unpack(file, &self.hasher(number));
-        (block.plain, block.is_compressed) = (file.plain, file.is_compressed);
+        block.plain = file.plain;
+        block.is_compressed = file.is_compressed;
         let key = self.state_key().ok().flatten();
         let is_restored = self.files().restore_lengths(number, key, &mut block.plain);
         block.fault = file.is_damaged.then_some(BlockFault::Compression).or(is_restored.then_some(BlockFault::Length));
@@ -222,17 +261,17 @@ impl StreamReader {
         format!("{}:{number}", self.names.key_context)
     }
 
-    fn block_key(&self, number: u64) -> Result<BlockKey> {
+    fn block_key(&self, number: u64) -> Result<BlockKey<Opened>> {
         self.open_block_key(&self.path(&format!("msgs/{number}.key")), number)
     }
 
-    fn open_block_key(&self, path: &Path, number: u64) -> Result<BlockKey> {
+    fn open_block_key(&self, path: &Path, number: u64) -> Result<BlockKey<Opened>> {
         let file = read_key_file(self.disk.as_ref(), path)?;
         let Some(file) = file else { return Ok(BlockKey::Missing) };
         Ok(self
             .keys
             .open(&self.names.key_account, &self.key_context(number), &file)
-            .map_or(BlockKey::Bad, BlockKey::Open))
+            .map_or(BlockKey::Unusable, BlockKey::Open))
     }
 
     /// Whether the key file of any block opens.
@@ -255,11 +294,6 @@ impl StreamReader {
             Lock::Open(opened) => Ok(Some(opened.clone())),
             Lock::Plain | Lock::Locked => self.opened_block(),
         }
-    }
-
-    /// How far the stream had come, as our server has noted beside the store; `None` if that is not known.
-    pub fn high_water(&self) -> Option<HighWater> {
-        self.files().high_water()
     }
 
     /// Returns the last sequences that the files beside the blocks record.
@@ -290,30 +324,24 @@ impl StreamReader {
         })
     }
 
-    /// The last eight bytes of a block after decryption, which are the last record's checksum; zeros in a shorter one.
-    ///
-    /// `None` if its key does not open.
+    pub(crate) fn index_status(&self, index: &Index, numbers: &[u64]) -> Result<IndexStatus> {
+        IndexStatus::of(self.files(), index, numbers, |number| {
+            Ok(match self.block_key(number)? {
+                BlockKey::Missing => BlockKey::Missing,
+                BlockKey::Unusable => BlockKey::Unusable,
+                BlockKey::Open(opened) => BlockKey::Open(opened.key),
+            })
+        })
+    }
+
+    /// Whether a block has records, and a key file that no given key opens.
     ///
     /// # Errors
     /// The disk fails, or the block is missing.
-    pub fn block_tail(&self, number: u64) -> Result<Option<Checksum>> {
-        let file = self.disk.open(&self.path(&format!("msgs/{number}.blk")), OpenMode::Read)?;
-        let mut tail = [0; CHECKSUM_LEN];
-        let Some(offset) = file.len()?.checked_sub(CHECKSUM_LEN as u64) else { return Ok(Some(tail)) };
-        disk::read_past_damage(&*file, &mut tail, offset)?;
-        match self.block_key(number)? {
-            BlockKey::Open(opened) => opened.key.apply_keystream(&mut tail, offset),
-            BlockKey::Bad => return Ok(None),
-            BlockKey::Missing => {}
-        }
-        Ok(Some(tail))
+    pub fn is_block_locked(&self, number: u64) -> Result<bool> {
+        let has_bytes = self.block_file_len(number)? >= CHECKSUM_LEN as u64;
+        Ok(has_bytes && matches!(self.block_key(number)?, BlockKey::Unusable))
     }
-}
-
-enum BlockKey {
-    Missing,
-    Bad,
-    Open(Opened),
 }
 
 /// The number in a block's name: `12.blk` is 12.

@@ -10,11 +10,11 @@ use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Disk, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
 use store_inspect::InspectError;
+use store_inspect::contents::StreamContents;
 use store_inspect::finding::{Finding, Severity};
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{StoreRoot, StreamEntry};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 use store_inspect::verify::{Depth, verify_stream};
 
@@ -45,9 +45,9 @@ fn by_tools(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<(Ver
     let entry: StreamEntry = root.stream(&scope).ok()?;
     let keys: KeyRing = keys.iter().map(|keys| keys.current.clone()).collect();
     let reader = StreamReader::open(&root, &entry, &keys).expect("the disk works");
-    let picture = Picture::load(&reader, &mut |_| {}).ok()?;
+    let contents = StreamContents::load(&reader).ok()?;
     let mut live = Vec::new();
-    let read = for_each(&reader, &picture, &Selection::default(), |message| {
+    let read = for_each(&reader, &contents, &Selection::default(), |message| {
         live.push(message.record.seq);
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     });
@@ -55,7 +55,7 @@ fn by_tools(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<(Ver
     let verified = verify_stream(&root, &entry, &keys, Depth::Full, &mut |_| {}).expect("the disk works");
     let losses = verified.findings.iter().filter(|finding| finding.lost > 0 && finding.severity != Severity::Note);
     let lost = losses.flat_map(|finding| &finding.sequences).flat_map(|(first, last)| *first..=*last);
-    let verdict = Verdict { live: runs(live), last_seq: picture.totals.last_seq, lost: runs(lost) };
+    let verdict = Verdict { live: runs(live), last_seq: contents.totals.last_seq, lost: runs(lost) };
     Some((verdict, verified.findings))
 }
 
@@ -74,6 +74,10 @@ fn by_start(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<Verd
 
 /// Describes how the tools and a start disagree about the stream in `dir`, if they do. The disk stays as it is.
 pub(crate) fn disagreement(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<String> {
+    // A start finishes a purge of everything by renaming this directory. The tools read the old one, and report the purge.
+    if disk.exists(&dir.join("__new_msgs__")).expect("the disk works") {
+        return None;
+    }
     let (tools, findings) = by_tools(disk, dir, keys)?;
     let start = by_start(disk, dir, keys)?;
     if tools == start {

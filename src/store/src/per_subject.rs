@@ -3,6 +3,7 @@
 use std::num::NonZeroU32;
 use std::ops::ControlFlow;
 
+use store_format::index::Index;
 use store_scan::filter::Filter;
 use subject::SubjectTree;
 
@@ -60,6 +61,15 @@ impl std::fmt::Debug for SubjectIndex {
 }
 
 impl SubjectIndex {
+    /// The subjects as `index.db` has them.
+    pub(crate) fn from_index(index: &Index) -> Self {
+        let mut subjects = Self::default();
+        for subject in &index.subjects {
+            subjects.set(&subject.subject, SubjectShare::new(subject.total, subject.first_block, subject.last_block));
+        }
+        subjects
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.shares.len()
     }

@@ -19,8 +19,8 @@ use store_backup::{BackupWriter, Restore, write_files_backup};
 use store_format::record::Record;
 use store_inspect::backup::{Backup, archive_state, consumer_value};
 use store_inspect::consumer::ConsumerReader;
+use store_inspect::contents::{StreamContents, Totals};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::{Picture, Totals};
 use store_inspect::stream::StreamReader;
 use store_inspect::{InspectError, store_error};
 
@@ -131,7 +131,7 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
         replay(&args.store.open(invocation)?, std::slice::from_ref(&args.stream), invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
     let (mut consumers, mut unknown) = (Vec::new(), Vec::new());
     for name in entry.consumers.iter().filter(|_| !args.no_consumers) {
         let consumer = ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
@@ -142,7 +142,7 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
         consumers.push((name.clone(), consumer_value(&consumer).map_err(inspect_error)?));
     }
     let source = |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| {
-        for_each(&reader, &picture, &Selection::default(), |found| {
+        for_each(&reader, &contents, &Selection::default(), |found| {
             give(&found.record)?;
             Ok(ControlFlow::Continue(()))
         })
@@ -157,7 +157,7 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
     if is_incomplete {
         unknown.push("what only the Raft log has".to_owned());
     }
-    let written = write(&args.target, config, Some(picture.totals), &consumers, &source)?;
+    let written = write(&args.target, config, Some(contents.totals), &consumers, &source)?;
     invocation.output.show(&written)?;
     if unknown.is_empty() {
         return Ok(());

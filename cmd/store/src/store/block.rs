@@ -9,8 +9,9 @@ use data_encoding::BASE64;
 use serde::Serialize;
 use store_format::record::RecordKind;
 use store_inspect::InspectError;
-use store_inspect::block::{BlockFault, Step};
-use store_inspect::picture::{Picture, block_of};
+use store_inspect::block::BlockFault;
+use store_inspect::block_scan::Step;
+use store_inspect::contents::{StreamContents, block_of};
 use store_inspect::stream::StreamReader;
 
 use super::place::{StoreArgs, inspect_error};
@@ -115,17 +116,17 @@ fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
     let mut rows = Vec::new();
-    for number in picture.numbers.iter().copied() {
-        rows.push(block_row(&reader, &picture, number)?);
+    for number in contents.numbers().iter().copied() {
+        rows.push(block_row(&reader, &contents, number)?);
     }
     Ok(invocation.output.show_list(&rows, blocks_view)?)
 }
 
-fn block_row(reader: &StreamReader, picture: &Picture, number: u64) -> Result<BlockRow, CommandError> {
+fn block_row(reader: &StreamReader, contents: &StreamContents, number: u64) -> Result<BlockRow, CommandError> {
     let block = reader.read_block(number).map_err(inspect_error)?;
-    let view = picture.block(number);
+    let view = contents.block(number);
     let mut row = BlockRow {
         block: number,
         file_bytes: block.file_len,
@@ -208,9 +209,9 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     let place = args.store.open(invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
     let block = block_of(&reader, args.block).map_err(inspect_error)?;
-    let view = picture.block(args.block);
+    let view = contents.block(args.block);
     let mut rows: Vec<RecordRow> = Vec::new();
     let damage = block.walk(&reader.hasher(args.block), |step| {
         let (Step::Message { offset, len, record } | Step::Other { offset, len, record, .. }) = step;

@@ -14,8 +14,8 @@ use data_encoding::BASE64;
 use serde::Serialize;
 use store::Filter;
 use store_inspect::InspectError;
+use store_inspect::contents::StreamContents;
 use store_inspect::messages::{FoundMessage, Selection, for_each};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
 use super::place::{StoreArgs, inspect_error};
@@ -181,13 +181,13 @@ pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), Com
     let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
     let mut left = args.selection.count_max();
     let mut shown = 0;
     if !args.raw {
         invocation.output.expect_records();
     }
-    let outcome: Result<(), ReadError> = for_each(&reader, &picture, &args.selection.selection(), |found| {
+    let outcome: Result<(), ReadError> = for_each(&reader, &contents, &args.selection.selection(), |found| {
         if left == 0 {
             return Ok(ControlFlow::Break(()));
         }
@@ -237,9 +237,9 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
     let progress = invocation.progress(true);
-    let bar = progress.bar("messages", picture.totals.msgs);
+    let bar = progress.bar("messages", contents.totals.msgs);
     let file = if args.to_file.as_os_str() == "-" { None } else { Some(create(&args.to_file)?) };
     let target: Box<dyn Write> = match &file {
         None => Box::new(std::io::stdout()),
@@ -248,7 +248,7 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     let mut out = BufWriter::with_capacity(1 << 20, target);
     let mut left = args.selection.count_max();
     let (mut messages, mut last_seq) = (0, 0);
-    let outcome: Result<(), ReadError> = for_each(&reader, &picture, &args.selection.selection(), |found| {
+    let outcome: Result<(), ReadError> = for_each(&reader, &contents, &args.selection.selection(), |found| {
         if left == 0 {
             return Ok(ControlFlow::Break(()));
         }

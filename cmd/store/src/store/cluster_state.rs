@@ -14,9 +14,9 @@ use store_format::snapshot::StoreSnapshot;
 use store_inspect::InspectError;
 use store_inspect::asset::Lock;
 use store_inspect::change::{ClusterState, ReplicaState};
+use store_inspect::contents::StreamContents;
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{StoreRoot, StreamEntry, read_or_none};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
@@ -48,7 +48,7 @@ pub(super) fn read(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing) ->
                 Ok(StoreSnapshot::decode(bytes, &Hasher::named(&entry.name), reader.state_key()?)?)
             };
             let snapshot = snapshot.as_deref().map(decode).transpose()?;
-            let stored_seq = Picture::load(&reader, &mut |_| {})?.totals.last_seq;
+            let stored_seq = StreamContents::load(&reader)?.totals.last_seq;
             let last = LastState::read(snapshot.as_ref(), stored_seq, log)?;
             // Without either, the files are all that there is.
             (snapshot.is_some() || last.has_log).then(|| describe(last)).transpose()

@@ -9,7 +9,7 @@ use cmd_base::quantity;
 use serde::Serialize;
 use store_inspect::asset::Lock;
 use store_inspect::change::reclaimable;
-use store_inspect::picture::{IndexStatus, Picture};
+use store_inspect::contents::StreamContents;
 use store_inspect::stream::StreamReader;
 
 use super::list::index_text;
@@ -74,9 +74,9 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
             *share += len;
         }
         if !matches!(reader.meta().lock, Lock::Locked) {
-            let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
-            let blocks = reclaimable(&reader, &picture).map_err(inspect_error)?;
-            row.live_bytes = Some(picture.totals.bytes);
+            let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+            let blocks = reclaimable(&reader, &contents).map_err(inspect_error)?;
+            row.live_bytes = Some(contents.totals.bytes);
             let is_whole = |block: &&store_inspect::change::Reclaimable| !block.is_damaged;
             row.reclaimable_bytes =
                 Some(blocks.iter().filter(is_whole).map(|block| block.bytes - block.live_bytes).sum());
@@ -138,9 +138,9 @@ pub(super) fn estimate(args: &EstimateArgs, invocation: &mut Invocation) -> Resu
     let mut busy = Duration::ZERO;
     for entry in place.unlocked(place.streams(&[])?, invocation)? {
         let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-        let picture = Picture::of_index(&reader).map_err(inspect_error)?;
+        let contents = StreamContents::of_index(&reader).map_err(inspect_error)?;
         let mut len = 0;
-        for number in &picture.numbers {
+        for number in contents.numbers() {
             len += reader.block_file_len(*number).map_err(inspect_error)?;
             if started.elapsed() < SAMPLE_SPAN {
                 let begun = Instant::now();
@@ -150,9 +150,9 @@ pub(super) fn estimate(args: &EstimateArgs, invocation: &mut Invocation) -> Resu
                 sampled += block.file_len;
             }
         }
-        let index = index_text(&picture.status);
+        let index = index_text(contents.status());
         let index_len = reader.small_file("msgs/index.db").map_err(inspect_error)?.map_or(0, |file| file.len() as u64);
-        let bytes_to_read = if picture.status == IndexStatus::Fits { index_len } else { index_len + len };
+        let bytes_to_read = if contents.index_fits() { index_len } else { index_len + len };
         streams.push(StreamEstimate { account: entry.account, stream: entry.name, index, bytes_to_read });
     }
     let bytes_to_read = streams.iter().map(|stream| stream.bytes_to_read).sum();

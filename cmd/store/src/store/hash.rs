@@ -14,10 +14,10 @@ use disk::RealDisk;
 use serde::Serialize;
 use serde_json::Value;
 use store_inspect::InspectError;
+use store_inspect::contents::StreamContents;
 use store_inspect::digest::{digest, sha256_text};
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
@@ -51,13 +51,13 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
     let mut rows = Vec::new();
     let progress = invocation.progress(true);
     for entry in place.streams(&args.streams)? {
-        let (reader, picture) = load(&place, &entry)?;
-        let bar = progress.bar(&entry.name, picture.totals.msgs);
-        let digests = digest(&reader, &picture, &Selection::default(), args.ranges, &mut || bar.inc(1));
+        let (reader, contents) = load(&place, &entry)?;
+        let bar = progress.bar(&entry.name, contents.totals.msgs);
+        let digests = digest(&reader, &contents, &Selection::default(), args.ranges, &mut || bar.inc(1));
         let digests = digests.map_err(inspect_error)?;
         bar.finish_and_clear();
         if digests.is_empty() {
-            let (first_seq, last_seq) = (picture.totals.first_seq, picture.totals.last_seq);
+            let (first_seq, last_seq) = (contents.totals.first_seq, contents.totals.last_seq);
             let sha256 = sha256_text(b"");
             rows.push(HashRow {
                 account: entry.account.clone(),
@@ -95,10 +95,10 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
     })?)
 }
 
-fn load(place: &Place, entry: &StreamEntry) -> Result<(StreamReader, Picture), CommandError> {
+fn load(place: &Place, entry: &StreamEntry) -> Result<(StreamReader, StreamContents), CommandError> {
     let reader = StreamReader::open(&place.root, entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
-    Ok((reader, picture))
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    Ok((reader, contents))
 }
 
 /// Arguments of `diff`.
@@ -222,11 +222,11 @@ fn differing_fields(a: Option<&Value>, b: Option<&Value>) -> Vec<String> {
 /// Half a SHA-256 of each message by its sequence.
 fn message_hashes(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     hashed: &dyn Fn(),
 ) -> Result<BTreeMap<u64, [u8; 16]>, CommandError> {
     let mut hashes = BTreeMap::new();
-    for_each(reader, picture, &Selection::default(), |message| {
+    for_each(reader, contents, &Selection::default(), |message| {
         let record = message.record;
         let nanos = record.timestamp.nanos().to_le_bytes();
         let text = [record.subject, b"\0", record.headers, b"\0", record.payload, &nanos].concat();

@@ -7,8 +7,8 @@ use cmd_base::output::{Block, Fields, Table, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use store_inspect::change::plan_index;
+use store_inspect::contents::StreamContents;
 use store_inspect::is_replicated;
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
 use super::changing::{ChangeArgs, propose};
@@ -110,9 +110,9 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     let place = args.store.open(invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::of_index(&reader).map_err(inspect_error)?;
-    let (account, stream, status) = (entry.account.clone(), entry.name.clone(), index_text(&picture.status));
-    let Some(index) = picture.index() else {
+    let contents = StreamContents::of_index(&reader).map_err(inspect_error)?;
+    let (account, stream, status) = (entry.account.clone(), entry.name.clone(), index_text(contents.status()));
+    let Some(index) = contents.index() else {
         if !invocation.output.is_table() {
             invocation.output.show(&Shown { account, stream, status: status.clone(), told: None })?;
         }

@@ -127,7 +127,7 @@ fn check(args: &CheckArgs, invocation: &mut Invocation) -> Result<(), CommandErr
         let name = format!("{}/{}", entry.account, entry.name);
         rows.push(row(name.clone(), &reader.meta().lock));
         for number in reader.block_numbers().map_err(inspect_error)? {
-            if reader.meta().is_encrypted() && reader.block_tail(number).map_err(inspect_error)?.is_none() {
+            if reader.meta().is_encrypted() && reader.is_block_locked(number).map_err(inspect_error)? {
                 rows.push(row(format!("{name} block {number}"), &Lock::Locked));
             }
         }

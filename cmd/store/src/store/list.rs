@@ -7,8 +7,9 @@ use cmd_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
 use store_inspect::asset::Lock;
+use store_inspect::contents::{StreamContents, Totals, subjects};
+use store_inspect::index_status::IndexStatus;
 use store_inspect::layout::StreamEntry;
-use store_inspect::picture::{IndexStatus, Picture, Totals, subjects};
 use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
@@ -96,15 +97,15 @@ pub(super) fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), Comma
 fn row(place: &Place, entry: &StreamEntry) -> Result<Row, CommandError> {
     let reader = StreamReader::open(&place.root, entry, &place.keys).map_err(inspect_error)?;
     let is_locked = matches!(reader.meta().lock, Lock::Locked);
-    let picture = if is_locked { None } else { Some(Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?) };
+    let contents = if is_locked { None } else { Some(StreamContents::load(&reader).map_err(inspect_error)?) };
     Ok(Row {
         account: entry.account.clone(),
         stream: entry.name.clone(),
         encryption: encryption(&reader),
-        index: picture.as_ref().map_or_else(|| "locked".to_owned(), |picture| index_text(&picture.status)),
+        index: contents.as_ref().map_or_else(|| "locked".to_owned(), |contents| index_text(contents.status())),
         blocks: reader.block_numbers().map_err(inspect_error)?.len() as u64,
         consumers: entry.consumers.len() as u64,
-        state: picture.map(|picture| picture.totals.into()),
+        state: contents.map(|contents| contents.totals.into()),
     })
 }
 
@@ -244,17 +245,17 @@ pub(super) fn info(args: &InfoArgs, invocation: &mut Invocation) -> Result<(), C
     let place = args.store.open_replayed(args.stream.as_slice(), invocation)?;
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
-    let subjects = if args.subjects { Some(subjects(&reader, &picture).map_err(inspect_error)?) } else { None };
-    let damaged_bytes = picture.damage.iter().map(|damage| damage.len as u64).sum();
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    let subjects = if args.subjects { Some(subjects(&reader, &contents).map_err(inspect_error)?) } else { None };
+    let damaged_bytes = contents.damaged_len;
     let row = Row {
         account: entry.account.clone(),
         stream: entry.name.clone(),
         encryption: encryption(&reader),
-        index: index_text(&picture.status),
-        blocks: picture.numbers.len() as u64,
+        index: index_text(contents.status()),
+        blocks: contents.numbers().len() as u64,
         consumers: entry.consumers.len() as u64,
-        state: Some(picture.totals.into()),
+        state: Some(contents.totals.into()),
     };
     let config = reader.meta().json().cloned();
     Ok(invocation.output.show(&Info { row, config, subjects, consumer_names: entry.consumers, damaged_bytes })?)

@@ -11,8 +11,8 @@ use cmd_base::quantity;
 use serde::Serialize;
 use store::StoreDirectory;
 use store_inspect::change::{orphan_reason, plan_removal, plan_set_aside};
+use store_inspect::contents::StreamContents;
 use store_inspect::layout::{JETSTREAM_DIR, OWN_DIR, Scope, StoreRoot, StreamEntry, list_or_none};
-use store_inspect::picture::Picture;
 use store_inspect::raft::assigned_streams;
 use store_inspect::stream::StreamReader;
 use store_inspect::{InspectError, Result as Inspected};
@@ -331,7 +331,7 @@ impl Row {
     /// Reads how many messages it has. A stream that cannot be read is listed without them.
     fn count(&mut self, place: &Place) {
         let reader = self.source.as_ref().and_then(|(root, entry)| StreamReader::open(root, entry, &place.keys).ok());
-        let totals = reader.and_then(|reader| Picture::load(&reader, &mut |_| {}).ok()).map(|picture| picture.totals);
+        let totals = reader.and_then(|reader| StreamContents::load(&reader).ok()).map(|contents| contents.totals);
         (self.messages, self.last_seq) = totals.map(|totals| (totals.msgs, totals.last_seq)).unzip();
     }
 }

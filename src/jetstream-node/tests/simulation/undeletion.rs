@@ -7,9 +7,9 @@ use jetstream_meta::{Phase, Request, StoredStream, StreamRecord};
 use jetstream_node::{keep_identity, latest_replicas};
 use raft_group::StreamId;
 use store::KeptStream;
+use store_scan::contents::StreamContents;
 use store_scan::key_ring::KeyRing;
 use store_scan::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
-use store_scan::picture::Picture;
 use store_scan::stream::StreamReader;
 
 use crate::api::Command;
@@ -119,9 +119,8 @@ impl World {
         let (disk, store_dir) = (Arc::clone(kept.directory.disk()), kept.directory.root().to_owned());
         let root = StoreRoot { disk, jetstream: store_dir.join(JETSTREAM_DIR), store_dir };
         let entry = StreamEntry { account: ACCOUNT.to_owned(), name: kept.name.clone(), consumers: Vec::new() };
-        let picture =
-            StreamReader::open(&root, &entry, &KeyRing::default()).and_then(|it| Picture::load(&it, &mut |_| {}));
-        let state = picture.ok().map(|it| LeftoverState { last_seq: it.totals.last_seq, ..LeftoverState::default() });
+        let contents = StreamReader::open(&root, &entry, &KeyRing::default()).and_then(|it| StreamContents::load(&it));
+        let state = contents.ok().map(|it| LeftoverState { last_seq: it.totals.last_seq, ..LeftoverState::default() });
         let (server, stream, store::Deletion { applied, log_end, .. }) =
             (format!("s{slot}"), kept.name.clone(), kept.deletion);
         Some((slot, kept, Leftover { server, stream, created, state, applied, log_end, config, ..Leftover::default() }))

@@ -7,10 +7,10 @@ use jetstream_api::leftovers::{Leftover, LeftoverKind, LeftoverState, MessageSta
 use jetstream_meta::StoredStream;
 use store::StoreDirectory;
 use store_scan::InspectError;
+use store_scan::contents::{StreamContents, Totals};
 use store_scan::key_ring::KeyRing;
 use store_scan::layout::{JETSTREAM_DIR, StoreRoot, StreamEntry};
 use store_scan::messages::{Selection, for_each};
-use store_scan::picture::{Picture, Totals};
 use store_scan::stream::StreamReader;
 
 /// Where such a stream is.
@@ -27,7 +27,7 @@ pub(crate) struct LeftoverFiles {
 #[derive(Debug)]
 pub(crate) struct Messages {
     reader: StreamReader,
-    picture: Picture,
+    contents: StreamContents,
 }
 
 impl LeftoverFiles {
@@ -48,7 +48,7 @@ impl LeftoverFiles {
         let keys = self.directory.stream_location(&self.account, &self.name).keys;
         let keys: KeyRing = keys.into_iter().flat_map(|keys| [keys.current].into_iter().chain(keys.previous)).collect();
         let reader = StreamReader::open(&self.root(), &entry, &keys)?;
-        Ok(Messages { picture: Picture::load(&reader, &mut |_| {})?, reader })
+        Ok(Messages { contents: StreamContents::load(&reader)?, reader })
     }
 
     /// Describes what can be read, without the server.
@@ -59,7 +59,7 @@ impl LeftoverFiles {
         let (config, created) = stored.and_then(|stored| stored.meta.ok()).unzip();
         let files = root.files_below(&root.stream_dir(account, name)).unwrap_or_default();
         let state = self.messages().ok().map(|messages| {
-            let Totals { msgs, bytes, last_seq, .. } = messages.picture.totals;
+            let Totals { msgs, bytes, last_seq, .. } = messages.contents.totals;
             LeftoverState { messages: msgs, bytes, last_seq }
         });
         Leftover {
@@ -84,7 +84,7 @@ impl Messages {
         first_seq: u64,
         mut visit: impl FnMut(MessageStamp) -> bool,
     ) -> Result<(), InspectError> {
-        for_each(&self.reader, &self.picture, &Selection { first_seq, ..Selection::default() }, |found| {
+        for_each(&self.reader, &self.contents, &Selection { first_seq, ..Selection::default() }, |found| {
             let record = found.record;
             let bytes = (record.subject.len() + record.headers.len() + record.payload.len()) as u64;
             let continues = visit(MessageStamp { seq: record.seq, time: record.timestamp.nanos(), bytes });

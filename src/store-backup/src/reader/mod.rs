@@ -19,10 +19,10 @@ use serde_json::{Value, json};
 use store::StoredMessage;
 use store_format::record::{Record, RecordKind};
 use store_scan::consumer::{ConsumerReader, StateFile};
+use store_scan::contents::{StreamContents, Totals};
 use store_scan::key_ring::KeyRing;
 use store_scan::layout::{Scope, StoreRoot, StreamEntry, read_or_none};
 use store_scan::messages::{FoundMessage, Selection, for_each};
-use store_scan::picture::{Picture, Totals};
 use store_scan::stream::StreamReader;
 use store_scan::{InspectError, Result};
 
@@ -260,8 +260,8 @@ impl Backup {
         match &self.content {
             Content::Files { root, entry } => {
                 let reader = StreamReader::open(root, entry, &KeyRing::default())?;
-                let picture = Picture::load(&reader, &mut |_| {})?;
-                for_each(&reader, &picture, selection, visit)
+                let contents = StreamContents::load(&reader)?;
+                for_each(&reader, &contents, selection, visit)
             }
             Content::Archive { disk } => {
                 let mut outcome = Ok(());
@@ -455,7 +455,7 @@ impl Backup {
         match &self.content {
             Content::Files { root, entry } => {
                 let reader = StreamReader::open(root, entry, &KeyRing::default())?;
-                Ok(Some(Picture::load(&reader, &mut |_| {})?.totals))
+                Ok(Some(StreamContents::load(&reader)?.totals))
             }
             Content::Archive { disk } => {
                 let mut state = None;
@@ -524,6 +524,6 @@ mod tests {
         assert_eq!(messages(&backup), messages(&read(usize::MAX)));
         let (root, entry) = backup.files().expect("it has files");
         let reader = StreamReader::open(root, entry, &KeyRing::default()).expect("reads");
-        assert_eq!(Picture::load(&reader, &mut |_| {}).expect("reads").totals.msgs, 80);
+        assert_eq!(StreamContents::load(&reader).expect("reads").totals.msgs, 80);
     }
 }

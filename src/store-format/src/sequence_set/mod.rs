@@ -260,8 +260,15 @@ impl SequenceSet {
 
     /// The sequences as ascending runs `(first, last)`; runs may touch.
     pub fn ranges(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
-        let mut full = self.full.iter().peekable();
-        let mut partial = self.partial.iter().peekable();
+        self.ranges_from(0)
+    }
+
+    /// As [`SequenceSet::ranges`], without the cost of most of the runs that end below `seq`.
+    pub fn ranges_from(&self, seq: u64) -> impl Iterator<Item = (u64, u64)> + '_ {
+        let chunk = seq / CHUNK_LEN;
+        let first_run = self.full.range(..=chunk).next_back().map_or(0, |(start, _)| *start);
+        let mut full = self.full.range(first_run..).peekable();
+        let mut partial = self.partial.range(chunk..).peekable();
         let mut pending: std::vec::IntoIter<(u64, u64)> = Vec::new().into_iter();
         std::iter::from_fn(move || {
             loop {

@@ -25,11 +25,11 @@ use super::rewrite::{
 };
 use super::{index_build, keys};
 use crate::asset::{AssetMeta, AssetNames, Lock};
-use crate::block::Step;
+use crate::block_scan::Step;
 use crate::consumer::{ConsumerReader, StateFile};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
-use crate::picture::Picture;
 use crate::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
 use crate::{InspectError, Result, store_error};
 
@@ -198,21 +198,21 @@ impl Changer {
         let content = valid_records(reader, &block);
         let is_last = is_last(reader, number)?;
         // What the damaged bytes had used up stays so without them.
-        let before = if is_last { Some(Picture::load(reader, &mut |_| {})?) } else { None };
+        let before = if is_last { Some(StreamContents::load(reader)?) } else { None };
         // A server deletes a block in which it finds nothing; the last one stays, so that numbers only grow.
         if content.is_empty() && !is_last {
             journal.remove(&block_path(reader, number))?;
             return journal.remove(&key_path(reader, number));
         }
         journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
-        before.map_or(Ok(()), |picture| index_build::pin_last(reader, &picture, journal))
+        before.map_or(Ok(()), |contents| index_build::pin_last(reader, &contents, journal))
     }
 
     fn compact(&self, reader: &StreamReader, number: u64, journal: &mut Journal) -> Result<()> {
-        let picture = Picture::load(reader, &mut |_| {})?;
-        let elsewhere = records_elsewhere(reader, &picture, number)?;
+        let contents = StreamContents::load(reader)?;
+        let elsewhere = records_elsewhere(reader, &contents, number)?;
         let block = reader.read_block(number)?;
-        let content = live_records(reader, &picture, &block, |seq| elsewhere.contains(seq));
+        let content = live_records(reader, &contents, &block, |seq| elsewhere.contains(seq));
         let is_last = is_last(reader, number)?;
         if content.is_empty() && !is_last {
             journal.remove(&block_path(reader, number))?;
@@ -390,7 +390,7 @@ impl Changer {
 }
 
 /// Of the sequences that this block has tombstones for, those of messages whose records are in other blocks.
-fn records_elsewhere(reader: &StreamReader, picture: &Picture, number: u64) -> Result<SequenceSet> {
+fn records_elsewhere(reader: &StreamReader, contents: &StreamContents, number: u64) -> Result<SequenceSet> {
     let mut found = SequenceSet::new();
     let mut targets = SequenceSet::new();
     reader.read_block(number)?.walk(&reader.hasher(number), |step| {
@@ -401,7 +401,7 @@ fn records_elsewhere(reader: &StreamReader, picture: &Picture, number: u64) -> R
     if targets.is_empty() {
         return Ok(found);
     }
-    for other in picture.numbers.iter().copied().filter(|other| *other != number) {
+    for other in contents.numbers().iter().copied().filter(|other| *other != number) {
         let block = reader.read_block(other)?;
         block.walk(&reader.hasher(other), |step| {
             if let Step::Message { record, .. } = step

@@ -7,10 +7,10 @@ use store_format::record::RecordKind;
 
 use super::plan::{Action, AssetRef, Plan};
 use crate::Result;
-use crate::block::Step;
+use crate::block_scan::Step;
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
-use crate::picture::Picture;
 use crate::stream::StreamReader;
 
 /// What a block could do without.
@@ -29,15 +29,15 @@ pub struct Reclaimable {
 ///
 /// # Errors
 /// The disk fails, or the stream is locked.
-pub fn reclaimable(reader: &StreamReader, picture: &Picture) -> Result<Vec<Reclaimable>> {
+pub fn reclaimable(reader: &StreamReader, contents: &StreamContents) -> Result<Vec<Reclaimable>> {
     let mut found = Vec::new();
-    for number in picture.numbers.iter().copied() {
+    for number in contents.numbers().iter().copied() {
         let block = reader.read_block(number)?;
-        let view = picture.block(number);
-        let is_last = picture.numbers.last() == Some(&number);
+        let view = contents.block(number);
+        let is_last = contents.numbers().last() == Some(&number);
         let (mut live_bytes, mut seqs) = (0, SequenceSet::new());
         let damage = block.walk(&reader.hasher(number), |step| {
-            let is_end = step.record().seq == picture.totals.last_seq;
+            let is_end = step.record().seq == contents.totals.last_seq;
             let (len, is_kept) = match step {
                 Step::Message { len, record, .. } => {
                     seqs.insert(record.seq);
@@ -70,9 +70,9 @@ pub fn plan_compaction(
     let mut plan = Plan::new("compact", root, now);
     for entry in streams {
         let reader = StreamReader::open(root, entry, keys)?;
-        let picture = Picture::load(&reader, &mut |_| {})?;
+        let contents = StreamContents::load(&reader)?;
         let asset = AssetRef::stream(&entry.account, &entry.name);
-        let blocks = reclaimable(&reader, &picture)?;
+        let blocks = reclaimable(&reader, &contents)?;
         let is_worth_it = |block: &&Reclaimable| {
             let limit = u128::from(block.bytes) * u128::from(live_percent_max);
             !block.is_damaged && u128::from(block.live_bytes) * 100 < limit

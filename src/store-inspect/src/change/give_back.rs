@@ -13,9 +13,9 @@ use store_format::record::{Record, RecordKind};
 use super::adopt::stamp;
 use super::journal::Step;
 use super::plan::{Action, AssetRef, Plan};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry, list_or_none};
-use crate::picture::Picture;
 use crate::raft::META_GROUP;
 use crate::replica::guards;
 use crate::stream::StreamReader;
@@ -44,9 +44,9 @@ pub fn system_account(root: &StoreRoot) -> Result<String> {
 /// The stream is locked, or the disk fails.
 pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<()> {
     let reader = StreamReader::open(root, entry, keys)?;
-    let (picture, mut unburied) = (Picture::load(&reader, &mut |_| {})?, SequenceSet::new());
-    for number in picture.numbers.iter().copied() {
-        let view = picture.block(number);
+    let (contents, mut unburied) = (StreamContents::load(&reader)?, SequenceSet::new());
+    for number in contents.numbers().iter().copied() {
+        let view = contents.block(number);
         reader.read_block(number)?.walk(&reader.hasher(number), |step| match step.record() {
             Record { kind: RecordKind::Message, seq, .. } if !view.is_live(seq) => _ = unburied.insert(seq),
             Record { kind: RecordKind::Tombstone, seq, .. } => _ = unburied.remove(seq),
@@ -54,7 +54,7 @@ pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, k
         });
     }
     let (mut records, hasher) = (Vec::new(), reader.hasher(0));
-    unburied.iter().for_each(|seq| _ = Record::tombstone(seq, picture.totals.last_time).encode(&hasher, &mut records));
+    unburied.iter().for_each(|seq| _ = Record::tombstone(seq, contents.totals.last_time).encode(&hasher, &mut records));
     if !records.is_empty() {
         let (asset, does) =
             (AssetRef::stream(&entry.account, &entry.name), format!("adds tombstones to {}", entry.name));

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use clock::Timestamp;
-use store::header_value;
-use store::message_ttl;
+use store::{header_value, message_ttl};
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::index::{Index, IndexBlock, IndexSubject};
 use store_format::record::{Record, RecordKind};
@@ -12,10 +10,10 @@ use store_format::{SequenceSet, sequence_set};
 
 use super::journal::Journal;
 use super::rewrite::{block_path, file_of, key_path};
-use crate::block::{BlockBytes, Step};
-use crate::picture::{Picture, Totals};
+use crate::block::BlockBytes;
+use crate::block_scan::{Edge, Step};
+use crate::contents::{StreamContents, Totals};
 use crate::stream::StreamReader;
-use crate::survey::reach;
 use crate::{InspectError, Result};
 
 /// An index with more than this in deleted sequences is not written; a server then makes it when it starts.
@@ -26,31 +24,31 @@ const DELETED_LEN_MAX: u64 = 256 << 20;
 struct Gathered {
     index: Index,
     subjects: BTreeMap<Vec<u8>, (u64, u64, u64)>,
-    highest: (u64, Timestamp),
+    highest: Edge,
     deleted_len: u64,
 }
 
 /// Writes the index of a stream after messages were put back into a block.
 pub(super) fn rebuild_reviving(reader: &StreamReader, revived: SequenceSet, journal: &mut Journal) -> Result<()> {
-    write(reader, Picture::load_reviving(reader, revived)?, journal)
+    write(reader, StreamContents::load_reviving(reader, revived)?, journal)
 }
 
 /// Writes the index of a stream; first a record that pins the last sequence, if none in the blocks does.
 pub(super) fn rebuild(reader: &StreamReader, journal: &mut Journal) -> Result<()> {
-    write(reader, Picture::load(reader, &mut |_| {})?, journal)
+    write(reader, StreamContents::load(reader)?, journal)
 }
 
-fn write(reader: &StreamReader, mut picture: Picture, journal: &mut Journal) -> Result<()> {
-    if picture.numbers.is_empty() && picture.totals.last_seq > 0 {
-        pin_alone(reader, &picture, journal)?;
-        picture = Picture::load(reader, &mut |_| {})?;
+fn write(reader: &StreamReader, mut contents: StreamContents, journal: &mut Journal) -> Result<()> {
+    if contents.numbers().is_empty() && contents.totals.last_seq > 0 {
+        pin_alone(reader, &contents, journal)?;
+        contents = StreamContents::load(reader)?;
     }
     // Without the stream's key no index can be sealed; a server makes it when it has the key again.
-    if picture.numbers.is_empty() || reader.state_key().is_err() {
+    if contents.numbers().is_empty() || reader.state_key().is_err() {
         return journal.remove(&reader.path("msgs/index.db"));
     }
-    pin_last(reader, &picture, journal)?;
-    let index = build(reader, &picture)?;
+    pin_last(reader, &contents, journal)?;
+    let index = build(reader, &contents)?;
     let path = reader.path("msgs/index.db");
     match index {
         Some(index) => {
@@ -62,12 +60,12 @@ fn write(reader: &StreamReader, mut picture: Picture, journal: &mut Journal) -> 
 }
 
 /// The index of a stream; `None` if it would be too large.
-pub(super) fn build(reader: &StreamReader, picture: &Picture) -> Result<Option<Index>> {
+pub(super) fn build(reader: &StreamReader, contents: &StreamContents) -> Result<Option<Index>> {
     let mut gathered = Gathered::default();
     let mut last_checksum = Checksum::default();
-    for number in picture.numbers.iter().copied() {
+    for number in contents.numbers().iter().copied() {
         let block = reader.read_block(number)?;
-        gathered.add_block(reader, picture, &block);
+        gathered.add_block(reader, contents, &block);
         last_checksum = block.plain.last_chunk::<CHECKSUM_LEN>().copied().unwrap_or_default();
     }
     let Gathered { mut index, subjects, mut highest, deleted_len } = gathered;
@@ -75,13 +73,14 @@ pub(super) fn build(reader: &StreamReader, picture: &Picture) -> Result<Option<I
         return Ok(None);
     }
     // The index before may know when a message was stored of which nothing is left.
-    reach(&mut highest, (picture.totals.last_seq, picture.totals.last_time));
-    (index.last_seq, index.last_time) = highest;
+    highest.raise_to(Edge { seq: contents.totals.last_seq, time: contents.totals.last_time });
+    index.last_seq = highest.seq;
+    index.last_time = highest.time;
     // A stream that never had a message begins nowhere.
-    if index.msgs == 0 && highest.0 > 0 {
-        index.first_seq = highest.0.saturating_add(1);
+    if index.msgs == 0 && highest.seq > 0 {
+        index.first_seq = highest.seq.saturating_add(1);
     }
-    index.last_block = picture.numbers.last().copied().unwrap_or_default();
+    index.last_block = contents.numbers().last().copied().unwrap_or_default();
     index.last_checksum = last_checksum;
     let of = |(subject, (total, first_block, last_block))| IndexSubject { subject, total, first_block, last_block };
     index.subjects = subjects.into_iter().map(of).collect();
@@ -89,17 +88,17 @@ pub(super) fn build(reader: &StreamReader, picture: &Picture) -> Result<Option<I
 }
 
 impl Gathered {
-    fn add_block(&mut self, reader: &StreamReader, picture: &Picture, block: &BlockBytes) {
-        let view = picture.block(block.number);
+    fn add_block(&mut self, reader: &StreamReader, contents: &StreamContents, block: &BlockBytes) {
+        let view = contents.block(block.number);
         let mut entry = IndexBlock { number: block.number, ..IndexBlock::default() };
         let mut present = SequenceSet::new();
-        let mut edge: Option<(u64, Timestamp)> = None;
-        let before = self.highest.0;
+        let mut edge: Option<Edge> = None;
+        let before = self.highest.seq;
         block.walk(&reader.hasher(block.number), |step| {
             let record = step.record();
-            reach(&mut self.highest, (record.seq, record.timestamp));
-            if record.kind != RecordKind::Tombstone && edge.is_none_or(|(seq, _)| record.seq > seq) {
-                edge = Some((record.seq, record.timestamp));
+            self.highest.raise_to(Edge::of(&record));
+            if record.kind != RecordKind::Tombstone && edge.is_none_or(|edge| record.seq > edge.seq) {
+                edge = Some(Edge::of(&record));
             }
             if let Step::Message { len, record, .. } = step
                 && record.seq > before
@@ -110,14 +109,14 @@ impl Gathered {
             }
         });
         // A block without messages stands at the highest sequence so far.
-        let (last_seq, last_time) = edge.filter(|(seq, _)| *seq > before).unwrap_or(self.highest);
-        let is_last = picture.numbers.last() == Some(&block.number);
-        let (last_seq, last_time) = if is_last { self.highest } else { (last_seq, last_time) };
-        (entry.last_seq, entry.last_time) = (last_seq, last_time);
+        let is_last = contents.numbers().last() == Some(&block.number);
+        let last = edge.filter(|edge| edge.seq > before && !is_last).unwrap_or(self.highest);
+        entry.last_seq = last.seq;
+        entry.last_time = last.time;
         if present.is_empty() {
-            (entry.first_seq, entry.first_time) = (last_seq.saturating_add(1), Timestamp::default());
+            entry.first_seq = last.seq.saturating_add(1);
         } else {
-            entry.deleted.insert_range(entry.first_seq, last_seq);
+            entry.deleted.insert_range(entry.first_seq, last.seq);
             present.iter().for_each(|seq| _ = entry.deleted.remove(seq));
         }
         self.deleted_len = self.deleted_len.saturating_add(sequence_set::encoded_len(&entry.deleted));
@@ -146,9 +145,9 @@ impl Gathered {
 /// Appends a record that uses up the last sequence if nothing in the blocks speaks of it, so that it is never given again.
 ///
 /// nats-server heeds a tombstone only in a block that holds nothing else: behind messages it has to be an erased record.
-pub(super) fn pin_last(reader: &StreamReader, picture: &Picture, journal: &mut Journal) -> Result<()> {
-    let last_seq = picture.totals.last_seq;
-    let Some(number) = picture.numbers.last().copied() else { return Ok(()) };
+pub(super) fn pin_last(reader: &StreamReader, contents: &StreamContents, journal: &mut Journal) -> Result<()> {
+    let last_seq = contents.totals.last_seq;
+    let Some(number) = contents.numbers().last().copied() else { return Ok(()) };
     let (mut stored, mut highest) = (None, 0);
     let mut block = reader.read_block(number)?;
     let damage = block.walk(&reader.hasher(number), |step| {
@@ -158,7 +157,7 @@ pub(super) fn pin_last(reader: &StreamReader, picture: &Picture, journal: &mut J
             stored = stored.max(Some(record.seq));
         }
     });
-    for earlier in picture.numbers.iter().rev().skip(1).copied().take_while(|_| stored.is_none()) {
+    for earlier in contents.numbers().iter().rev().skip(1).copied().take_while(|_| stored.is_none()) {
         if highest >= last_seq {
             break;
         }
@@ -170,19 +169,19 @@ pub(super) fn pin_last(reader: &StreamReader, picture: &Picture, journal: &mut J
     }
     let mut content = std::mem::take(&mut block.plain);
     // Nothing can be appended behind half a record.
-    if let Some(torn) = damage.last().filter(|damage| damage.is_tail && damage.written == 0) {
+    if let Some(torn) = damage.last().filter(|damage| damage.is_tail && damage.complete == 0) {
         content.truncate(torn.offset);
     }
-    Record::skip(last_seq, picture.totals.last_time).encode(&reader.hasher(number), &mut content);
+    Record::skip(last_seq, contents.totals.last_time).encode(&reader.hasher(number), &mut content);
     journal.write(&block_path(reader, number), &file_of(&block, content, true))
 }
 
 /// Writes a block with nothing but a tombstone for the last sequence, where no block is left that could speak of it. It is not
 /// encrypted, since it has no key; servers read it so.
-fn pin_alone(reader: &StreamReader, picture: &Picture, journal: &mut Journal) -> Result<()> {
-    let number = picture.index().map_or(0, |index| index.last_block).saturating_add(1);
+fn pin_alone(reader: &StreamReader, contents: &StreamContents, journal: &mut Journal) -> Result<()> {
+    let number = contents.index().map_or(0, |index| index.last_block).saturating_add(1);
     let mut content = Vec::new();
-    let Totals { last_seq, last_time, .. } = picture.totals;
+    let Totals { last_seq, last_time, .. } = contents.totals;
     Record::tombstone(last_seq, last_time).encode(&reader.hasher(number), &mut content);
     journal.remove(&key_path(reader, number))?;
     journal.write(&block_path(reader, number), &content)

@@ -8,9 +8,9 @@ use store_format::inventory::{Assigned, ConsumerFiles, Inventory, ListedConsumer
 use super::detach::is_same_position;
 use super::plan::{Action, AssetRef, Plan};
 use crate::consumer::{ConsumerReader, StateFile};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
-use crate::picture::Picture;
 use crate::raft::{AssignedStream, GroupReader, META_GROUP, Unapplied, complete_consumer, peers};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
@@ -75,13 +75,13 @@ impl<'a> Groups<'a> {
         (entry, reader): (&StreamEntry, &StreamReader),
         stream: &AssignedStream,
     ) -> Result<Stored> {
-        let (picture, name) = (Picture::load(reader, &mut |_| {})?, &entry.name);
+        let (contents, name) = (StreamContents::load(reader)?, &entry.name);
         let files =
-            StreamFiles { end: LogEnd::default(), last_seq: picture.totals.last_seq, messages: picture.totals.msgs };
+            StreamFiles { end: LogEnd::default(), last_seq: contents.totals.last_seq, messages: contents.totals.msgs };
         let mut stored = Stored { files, consumers: BTreeMap::new(), loss: None };
         if let Some(group) = self.open(&stream.assignment)? {
             let Unapplied { records, files, doubt } =
-                Unapplied::read(&group, reader, &picture, &stream.assignment["stream"])?;
+                Unapplied::read(&group, reader, &contents, &stream.assignment["stream"])?;
             stored.files = files;
             stored.loss = doubt.map(|doubt| {
                 format!("any messages of {name} after {} that no other server has: {doubt}", files.last_seq)

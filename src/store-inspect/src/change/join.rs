@@ -14,9 +14,9 @@ use super::detach::ClusterState;
 use super::inventory::{Groups, Stored};
 use super::journal::undo_entries;
 use super::plan::{Action, AssetRef, Plan, Summary};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry, read_or_none};
-use crate::picture::Picture;
 use crate::raft::{AssignedStream, META_GROUP, assigned_streams};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
@@ -51,7 +51,7 @@ pub fn plan_join_cluster(
         for entry in selected {
             if orphan_reason(root, entry)?.is_some() {
                 plan_detach(&mut plan, cluster, root, entry, &StreamReader::open(root, entry, keys)?)?;
-                let last = Picture::load(&StreamReader::open(root, entry, keys)?, &mut |_| {})?.totals.last_seq;
+                let last = StreamContents::load(&StreamReader::open(root, entry, keys)?)?.totals.last_seq;
                 let does =
                     format!("offers {} of {} to the cluster, with the last sequence {last}", entry.name, entry.account);
                 let path = Label::Adopt.path(&root.store_dir, &entry.account, &entry.name);

@@ -16,7 +16,7 @@ use crate::finding::{FindingKind, Severity};
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot};
 use crate::verify::{Depth, verify_stream};
-use crate::{missing_consumers, missing_streams, picture::Picture, stream::StreamReader};
+use crate::{contents::StreamContents, missing_consumers, missing_streams, stream::StreamReader};
 
 const DIR: &str = "/data/jetstream/A/streams/S";
 
@@ -75,7 +75,7 @@ fn messages_that_a_server_has_given_up_come_back_from_its_copy() {
             let entry = root.stream(&Scope::default()).expect("one stream");
             let seen = verify_stream(&root, &entry, &keys, Depth::Full, &mut |_| {}).expect("reads");
             let reader = StreamReader::open(&root, &entry, &keys).expect("reads");
-            let msgs = Picture::load(&reader, &mut |_| {}).expect("reads").totals.msgs;
+            let msgs = StreamContents::load(&reader).expect("reads").totals.msgs;
             let told = seen.findings.into_iter().filter(|finding| finding.severity != Severity::Note);
             (told.map(|finding| (finding.kind, finding.sequences)).collect::<Vec<_>>(), msgs)
         };

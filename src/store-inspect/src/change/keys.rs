@@ -100,7 +100,7 @@ pub fn plan_decrypt(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing, n
         }
         crate::replica::refuse_if_replica(root, entry, keys)?;
         for number in reader.block_numbers()? {
-            if reader.block_tail(number)?.is_none() {
+            if reader.is_block_locked(number)? {
                 return Err(InspectError::Key { file: reader.rel(&format!("msgs/{number}.key")) });
             }
         }

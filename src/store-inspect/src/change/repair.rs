@@ -11,15 +11,14 @@ use super::journal::cut_short;
 use super::metadata::plan_restored;
 use super::plan::{Action, AssetRef, Plan};
 use crate::consumer::ConsumerReader;
+use crate::contents::StreamContents;
 use crate::finding::{Finding, FindingKind, Severity, messages_text};
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::messages::{Selection, for_each};
-use crate::picture::{IndexStatus, Picture};
 use crate::stream::{StreamReader, block_number};
 use crate::verify::{Depth, runs_of, verify_stream};
-use crate::{InspectError, Result};
-use crate::{missing_consumers, missing_streams};
+use crate::{InspectError, Result, missing_consumers, missing_streams};
 
 /// How much a repair does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -112,11 +111,11 @@ struct Untold {
 impl Untold {
     fn of(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Self {
         let reader = StreamReader::open(root, entry, keys);
-        let Ok(picture) = reader.and_then(|reader| Picture::of_index(&reader)) else {
+        let Ok(contents) = reader.and_then(|reader| StreamContents::of_index(&reader)) else {
             return Self { after: Some(0), last_block: 0 };
         };
-        let after = (picture.status != IndexStatus::Fits).then(|| picture.index().map_or(0, |index| index.last_seq));
-        Self { after, last_block: picture.numbers.last().copied().unwrap_or(0) }
+        let after = (!contents.index_fits()).then(|| contents.index().map_or(0, |index| index.last_seq));
+        Self { after, last_block: contents.numbers().last().copied().unwrap_or(0) }
     }
 
     /// What it costs besides messages that bytes of a block are given up.
@@ -323,8 +322,8 @@ pub fn plan_consumer(
     match next_seq {
         Some(next_seq) => {
             let reader = StreamReader::open(root, stream, keys)?;
-            let picture = Picture::load(&reader, &mut |_| {})?;
-            let last_seq = picture.totals.last_seq;
+            let contents = StreamContents::load(&reader)?;
+            let last_seq = contents.totals.last_seq;
             if next_seq > last_seq.saturating_add(1) {
                 let reason =
                     format!("{} ends with message {last_seq}, so {next_seq} cannot be the next one", stream.name);
@@ -332,7 +331,7 @@ pub fn plan_consumer(
             }
             let asset = AssetRef::consumer(&stream.account, &stream.name, name);
             let does = format!("moves {name} to message {next_seq}; all earlier messages count as acknowledged");
-            let deleted = deleted_as_acknowledged(&reader, &picture, &consumer, next_seq)?;
+            let deleted = deleted_as_acknowledged(&reader, &contents, &consumer, next_seq)?;
             let loses = format!("its list of pending and redelivered messages{deleted}");
             plan.push(Action::SetConsumer { asset, next_seq }, does, loses);
         }
@@ -353,7 +352,7 @@ pub fn plan_consumer(
 /// as acknowledged.
 fn deleted_as_acknowledged(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     consumer: &ConsumerReader,
     next_seq: u64,
 ) -> Result<String> {
@@ -370,7 +369,7 @@ fn deleted_as_acknowledged(
     let filters = texts.filter(|text| !text.is_empty()).map(|text| Filter::new(text.as_bytes())).collect();
     let selection = Selection { last_seq: next_seq.checked_sub(1), filters, ..Selection::default() };
     let mut acknowledged = SequenceSet::new();
-    for_each(reader, picture, &selection, |message| {
+    for_each(reader, contents, &selection, |message| {
         acknowledged.insert(message.record.seq);
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     })?;

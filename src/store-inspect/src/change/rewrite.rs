@@ -9,9 +9,10 @@ use store_format::record::{Record, RecordKind};
 
 use super::index_build;
 use super::journal::{Journal, invalid};
-use crate::block::{BlockBytes, Step};
+use crate::block::BlockBytes;
+use crate::block_scan::Step;
+use crate::contents::StreamContents;
 use crate::key_ring::Opened;
-use crate::picture::Picture;
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
@@ -64,12 +65,12 @@ pub(super) fn valid_records(reader: &StreamReader, block: &BlockBytes) -> Vec<u8
 /// leaves a jump in the sequences, which says the same.
 pub(super) fn live_records(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     block: &BlockBytes,
     is_needed: impl Fn(u64) -> bool,
 ) -> Vec<u8> {
-    let view = picture.block(block.number);
-    let last_seq = picture.totals.last_seq;
+    let view = contents.block(block.number);
+    let last_seq = contents.totals.last_seq;
     let mut kept = Vec::with_capacity(block.plain.len());
     block.walk(&reader.hasher(block.number), |step| {
         let record = step.record();

@@ -25,12 +25,13 @@ use super::{
 };
 use crate::InspectError;
 use crate::consumer::ConsumerReader;
+use crate::contents::StreamContents;
 use crate::finding::{FindingKind, Severity, messages_text};
 use crate::fixtures::{Fixture, mutilate};
+use crate::index_status::IndexStatus;
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::messages::{Selection, for_each};
-use crate::picture::{IndexStatus, Picture};
 use crate::stream::StreamReader;
 use crate::tests::{key_ring, root};
 use crate::verify::{Depth, runs_of, verify_stream};
@@ -46,9 +47,9 @@ pub(super) fn files(root: &StoreRoot) -> Files {
 
 fn messages(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> BTreeMap<u64, Vec<u8>> {
     let reader = StreamReader::open(root, entry, keys).expect("opens");
-    let picture = Picture::load(&reader, &mut |_| {}).expect("reads");
+    let contents = StreamContents::load(&reader).expect("reads");
     let mut found = BTreeMap::new();
-    for_each(&reader, &picture, &Selection::default(), |message| {
+    for_each(&reader, &contents, &Selection::default(), |message| {
         let Record { subject, headers, payload, .. } = message.record;
         found.insert(message.record.seq, [subject, b"\0", headers, b"\0", payload].concat());
         Ok::<_, InspectError>(ControlFlow::Continue(()))
@@ -83,10 +84,10 @@ fn an_index_made_from_the_blocks_says_what_the_server_wrote() {
         let (root, keys) = (root(&fixture, "/"), key_ring(&fixture));
         for entry in root.streams(&Scope::default()).expect("reads") {
             let reader = StreamReader::open(&root, &entry, &keys).expect("opens");
-            let picture = Picture::load(&reader, &mut |_| {}).expect("reads");
-            assert_eq!(picture.status, IndexStatus::Fits);
-            let written = picture.index().expect("it fits").clone();
-            let built = index_build::build(&reader, &picture).expect("reads").expect("small");
+            let contents = StreamContents::load(&reader).expect("reads");
+            assert_eq!(contents.status(), &IndexStatus::Fits);
+            let written = contents.index().expect("it fits").clone();
+            let built = index_build::build(&reader, &contents).expect("reads").expect("small");
             let totals = |index: &Index| {
                 let last = (index.last_seq, index.last_time, index.last_block, index.last_checksum);
                 (index.msgs, index.bytes, index.first_seq, last)
@@ -106,7 +107,7 @@ fn an_index_made_from_the_blocks_says_what_the_server_wrote() {
             assert_eq!(live(&built), live(&written), "{name} {}", entry.name);
 
             root.disk.remove_file(&reader.path("msgs/index.db")).expect("it is there");
-            let from_blocks = Picture::load(&reader, &mut |_| {}).expect("reads");
+            let from_blocks = StreamContents::load(&reader).expect("reads");
             let built = index_build::build(&reader, &from_blocks).expect("reads").expect("small");
             for last in [(built.last_seq, built.last_time), (from_blocks.totals.last_seq, from_blocks.totals.last_time)]
             {
@@ -246,7 +247,7 @@ fn a_clustered_store_becomes_one_of_a_single_server_and_back() {
 /// Where records with a right checksum start, by trying every place, in decrypted and decompressed blocks.
 fn brute_force(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> BTreeMap<u64, Vec<u8>> {
     let reader = StreamReader::open(root, entry, keys).expect("opens");
-    let picture = Picture::load(&reader, &mut |_| {}).expect("reads");
+    let contents = StreamContents::load(&reader).expect("reads");
     let mut found = BTreeMap::new();
     let mut dead = BTreeSet::new();
     for number in reader.block_numbers().expect("reads") {
@@ -255,7 +256,7 @@ fn brute_force(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> BTreeMa
         for at in 0..block.plain.len() {
             let Ok((record, _)) = Record::read(&block.plain[at..], &hasher) else { continue };
             match record.kind {
-                RecordKind::Message if picture.block(number).is_live(record.seq) => {
+                RecordKind::Message if contents.block(number).is_live(record.seq) => {
                     let Record { subject, headers, payload, .. } = record;
                     found.insert(record.seq, [subject, b"\0", headers, b"\0", payload].concat());
                 }
@@ -352,8 +353,8 @@ fn a_stream_without_its_blocks_keeps_its_last_sequence_through_a_repair() {
         let streams = root.streams(&Scope::default()).expect("reads");
         let last_seq = |entry: &StreamEntry| {
             let reader = StreamReader::open(&root, entry, &keys).expect("opens");
-            let picture = Picture::load(&reader, &mut |_| {}).expect("reads");
-            (picture.totals.last_seq, picture.numbers)
+            let contents = StreamContents::load(&reader).expect("reads");
+            (contents.totals.last_seq, contents.numbers().to_vec())
         };
         let entry = streams.into_iter().find(|entry| last_seq(entry).0 > 0).expect("one was used");
         let (before, numbers) = last_seq(&entry);
@@ -426,8 +427,8 @@ fn zeros_ahead_of_messages_are_no_damage_and_are_cut_off_for_nats_server() {
     let plan = plan_repair(&root, &streams, &keys, Extent::ForGo, NOW, &mut |_| {}).expect("plans");
     apply(&changer(&root, &keys), &plan).expect("applies");
     let reader = StreamReader::open(&root, &streams[0], &keys).expect("opens");
-    let picture = Picture::of_index(&reader).expect("reads");
-    assert_eq!((&picture.status, picture.index().expect("it was written").msgs), (&IndexStatus::Fits, 20));
+    let contents = StreamContents::of_index(&reader).expect("reads");
+    assert_eq!((contents.status(), contents.index().expect("it was written").msgs), (&IndexStatus::Fits, 20));
 }
 
 #[test]
@@ -470,9 +471,9 @@ fn what_was_acknowledged_and_is_missing_is_lost_and_not_given_out_again_by_nats_
             let plan = plan_repair(&root, &streams, &keys, extent, NOW, &mut |_| {}).expect("plans");
             apply(&changer(&root, &keys), &plan).expect("applies");
             let reader = StreamReader::open(&root, &streams[0], &keys).expect("opens");
-            let picture = Picture::of_index(&reader).expect("reads");
-            let index = picture.index().expect("it was written");
-            assert_eq!((&picture.status, index.msgs, index.last_seq), (&IndexStatus::Fits, whole, 20));
+            let contents = StreamContents::of_index(&reader).expect("reads");
+            let index = contents.index().expect("it was written");
+            assert_eq!((contents.status(), index.msgs, index.last_seq), (&IndexStatus::Fits, whole, 20));
             assert!(is_sound(&root, &keys), "{:?}", findings(&root, &keys));
             // nats-server goes by the last record that is no tombstone, if there is one.
             let mut stored = None;
@@ -744,7 +745,7 @@ fn what_would_fail_or_make_no_sense_is_not_planned() {
     let streams = root.streams(&Scope::default()).expect("reads");
     let entry = streams.iter().find(|entry| !entry.consumers.is_empty()).expect("one has consumers");
     let reader = StreamReader::open(&root, entry, &keys).expect("opens");
-    let last = Picture::load(&reader, &mut |_| {}).expect("reads").totals.last_seq;
+    let last = StreamContents::load(&reader).expect("reads").totals.last_seq;
     let next = |seq| plan_consumer(&root, entry, &entry.consumers[0], &keys, Some(seq), NOW);
     assert!(next(last + 1).is_ok() && matches!(next(last + 2), Err(InspectError::Refused { .. })));
     root.disk.remove_file(&root.stream_dir(&entry.account, &entry.name).join("meta.inf")).expect("it is there");

@@ -22,10 +22,10 @@ use store_format::cursor::Cursor;
 use store_format::inventory::LogEnd;
 
 use super::asset::AssetMeta;
+use super::contents::StreamContents;
 use super::key_ring::KeyRing;
 use super::layout::{StoreRoot, list_or_none, read_or_none};
 use super::messages::{Selection, for_each};
-use super::picture::Picture;
 use super::stream::StreamReader;
 use super::{InspectError, Result};
 
@@ -187,9 +187,9 @@ impl GroupReader {
         (from, to): (u64, u64),
         mut visit: impl FnMut(u64, std::result::Result<AppendEntry, FormatError>) -> std::result::Result<ControlFlow<()>, E>,
     ) -> std::result::Result<(), E> {
-        let picture = Picture::load(&self.log, &mut |_| {})?;
+        let contents = StreamContents::load(&self.log)?;
         let selection = Selection { first_seq: from, last_seq: Some(to), ..Selection::default() };
-        for_each(&self.log, &picture, &selection, |message| {
+        for_each(&self.log, &contents, &selection, |message| {
             visit(message.record.seq, AppendEntry::decode(message.record.payload))
         })
     }

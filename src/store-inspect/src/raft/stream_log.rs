@@ -23,8 +23,8 @@ use subject::SubjectTransform;
 
 use super::operation::ProposedMessage;
 use super::{EntryKind, GroupReader, state_json};
+use crate::contents::{StreamContents, Totals};
 use crate::messages::{Selection, for_each};
-use crate::picture::{IndexStatus, Picture, Totals};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
@@ -51,17 +51,21 @@ pub(crate) struct Unapplied {
 
 impl Unapplied {
     /// Compares a stream with the log of its group. `config` is that of its assignment.
-    pub(crate) fn read(group: &GroupReader, reader: &StreamReader, picture: &Picture, config: &Value) -> Result<Self> {
-        let mut tail = Tail::of(reader, picture, config)?;
-        let stored = StreamFiles { end: LogEnd::default(), last_seq: tail.stored_seq, messages: picture.totals.msgs };
+    pub(crate) fn read(
+        group: &GroupReader,
+        reader: &StreamReader,
+        contents: &StreamContents,
+        config: &Value,
+    ) -> Result<Self> {
+        let mut tail = Tail::of(reader, contents, config)?;
+        let stored = StreamFiles { end: LogEnd::default(), last_seq: tail.stored_seq, messages: contents.totals.msgs };
         let end = match group.walk(|kind, data| tail.handle_entry(kind, data)) {
             Err(error @ InspectError::Disk(_)) => return Err(error),
             end => end.ok().filter(|_| !tail.is_damaged).ok_or(DAMAGED),
         };
-        let mut replay = Replay::new(picture.totals, tail.stored_seq, config);
-        replay.load_subjects(reader, picture, &tail.operations)?;
-        let is_live =
-            |seq| seq > stored.last_seq || (seq >= picture.totals.first_seq && !picture.is_known_deleted(seq));
+        let mut replay = Replay::new(contents.totals, tail.stored_seq, config);
+        replay.load_subjects(reader, contents, &tail.operations)?;
+        let is_live = |seq| seq > stored.last_seq || (seq >= contents.totals.first_seq && !contents.is_deleted(seq));
         let replayed = tail.operations.iter().try_for_each(|operation| replay.apply(operation, &is_live));
         Ok(match replayed.and(end) {
             Ok(end) => {
@@ -114,11 +118,11 @@ struct Tail {
 }
 
 impl Tail {
-    fn of(reader: &StreamReader, picture: &Picture, config: &Value) -> Result<Self> {
+    fn of(reader: &StreamReader, contents: &StreamContents, config: &Value) -> Result<Self> {
         let rule = |field: &str| config["subject_transform"][field].as_str();
         let transform = rule("dest").and_then(|to| SubjectTransform::new(rule("src").unwrap_or_default(), to).ok());
         let mut tail = Self { transform, ..Self::default() };
-        for number in picture.numbers.iter().rev().copied() {
+        for number in contents.numbers().iter().rev().copied() {
             let mut has_sequences = false;
             reader.read_block(number)?.walk(&reader.hasher(number), |step| {
                 let Record { kind, seq, timestamp, .. } = step.record();
@@ -133,8 +137,8 @@ impl Tail {
             }
         }
         // Otherwise the totals also count torn records, and messages that only the position of a consumer shows.
-        if picture.status == IndexStatus::Fits {
-            tail.stored_seq = picture.totals.last_seq;
+        if contents.index_fits() {
+            tail.stored_seq = contents.totals.last_seq;
         }
         Ok(tail)
     }
@@ -297,7 +301,12 @@ impl<'a> Replay<'a> {
     }
 
     /// Reads the whole stream, if an operation depends on the subjects of its messages.
-    fn load_subjects(&mut self, reader: &StreamReader, picture: &Picture, operations: &[Operation]) -> Result<()> {
+    fn load_subjects(
+        &mut self,
+        reader: &StreamReader,
+        contents: &StreamContents,
+        operations: &[Operation],
+    ) -> Result<()> {
         let mut named = BTreeSet::new();
         for operation in operations {
             if let Operation::Store(_, message) = operation {
@@ -310,7 +319,7 @@ impl<'a> Replay<'a> {
             return Ok(());
         }
         let patterns: Vec<_> = named.iter().map(|it| Filter::new(it)).filter(|it| it.literal().is_none()).collect();
-        for_each(reader, picture, &Selection::default(), |message| {
+        for_each(reader, contents, &Selection::default(), |message| {
             let Record { subject, seq, .. } = message.record;
             if named.contains(subject) || patterns.iter().any(|pattern| pattern.matches(subject)) {
                 self.subjects.entry(subject.to_vec()).or_default().push(seq);

@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use super::{GroupReader, state_json};
+use crate::contents::StreamContents;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity};
-use crate::picture::Picture;
 use crate::{InspectError, Result};
 
 const NEXT: &str =
@@ -115,7 +115,7 @@ fn verify_log(
     })?;
     let ends_at = last_index.unwrap_or_default().max(base_index);
     if let Some(listed) =
-        Picture::of_index(group.log())?.index().map(|index| index.last_seq).filter(|seq| *seq > ends_at)
+        StreamContents::of_index(group.log())?.index().map(|index| index.last_seq).filter(|seq| *seq > ends_at)
     {
         let message = format!("the log ends with entry {ends_at}; its index.db lists entries up to {listed}");
         let effect = "the log was truncated, or is an older copy; the leader sends missing entries again";

@@ -15,9 +15,9 @@ use store_scan::key_copy::meta_copy_path;
 use super::{Check, Depth, runs_of};
 use crate::Result;
 use crate::asset::{AssetMeta, Config, Lock, Sum};
+use crate::contents::Totals;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
 use crate::layout::{StoreRoot, read_or_none};
-use crate::picture::Totals;
 use crate::stream::block_number;
 
 impl Check<'_> {

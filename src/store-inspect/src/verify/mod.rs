@@ -6,21 +6,22 @@
 
 mod blocks;
 mod consumer;
+mod losses;
 mod metadata;
 mod subjects;
 
-pub(super) use blocks::runs_of;
-use std::collections::{BTreeMap, BTreeSet};
+pub(super) use losses::runs_of;
+use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use store_format::SequenceSet;
 use subjects::SubjectCheck;
 
 use super::Result;
+use super::contents::{StreamContents, Totals};
 use super::finding::{Finding, FindingKind, FindingPlace};
 use super::key_ring::KeyRing;
 use super::layout::{StoreRoot, StreamEntry};
-use super::picture::{Picture, Totals};
 use super::stream::StreamReader;
 
 /// How much is read.
@@ -56,8 +57,6 @@ struct Check<'a> {
     told_expiries: BTreeMap<u64, Timestamp>,
     told_wrong: SequenceSet,
     subject_check: SubjectCheck,
-    /// Blocks that were found under the names of others.
-    misnamed: BTreeSet<u64>,
 }
 
 impl Check<'_> {
@@ -88,17 +87,23 @@ pub fn verify_stream(
 ) -> Result<VerifiedStream> {
     let reader = StreamReader::open(root, entry, keys)?;
     let seen = VerifiedStream { findings: Vec::new(), blocks: 0, bytes_read: 0, records: 0, totals: None };
-    let (told_expiries, told_wrong) = (BTreeMap::new(), SequenceSet::new());
-    let (subject_check, misnamed) = (SubjectCheck::default(), BTreeSet::new());
-    let mut check = Check { entry, reader, depth, seen, told_expiries, told_wrong, subject_check, misnamed };
+    let mut check = Check {
+        entry,
+        reader,
+        depth,
+        seen,
+        told_expiries: BTreeMap::new(),
+        told_wrong: SequenceSet::new(),
+        subject_check: SubjectCheck::default(),
+    };
     let is_locked = check.metadata()?;
     check.leftovers()?;
     if !is_locked {
-        let picture = Picture::of_index(&check.reader)?;
-        check.seen.blocks = picture.numbers.len() as u64;
+        let contents = StreamContents::of_index(&check.reader)?;
+        check.seen.blocks = contents.numbers().len() as u64;
         check.snapshot(root)?;
         check.read_told_expiries()?;
-        let totals = check.blocks(picture, on_bytes)?;
+        let totals = check.blocks(contents, on_bytes)?;
         check.small_files(totals.as_ref())?;
         check.kept_blocks()?;
         check.seen.totals = totals;

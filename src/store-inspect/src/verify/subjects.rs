@@ -14,10 +14,10 @@ use store_format::SequenceSet;
 use store_format::record::Record;
 
 use super::Check;
+use super::blocks::MessageDetail;
+use crate::contents::StreamContents;
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::messages::{FoundMessage, Selection, for_each};
-use crate::picture::{IndexStatus, Picture};
-use crate::survey::SurveyedMessage;
 use crate::{InspectError, Result};
 
 /// What the index knows of subjects, by hashes, so that a sound stream is read once.
@@ -32,12 +32,12 @@ pub(super) struct SubjectCheck {
 }
 
 impl SubjectCheck {
-    pub(super) fn new(picture: &Picture) -> Self {
+    pub(super) fn new(contents: &StreamContents) -> Self {
         let mut check = Self::default();
         // Some streams don't track subjects.
-        let Some(index) = picture.index().filter(|index| !index.subjects.is_empty()) else { return check };
+        let Some(index) = contents.index().filter(|index| !index.subjects.is_empty()) else { return check };
         let hashes = index.subjects.iter().map(|of| (check.hasher.hash_one(of.subject.as_slice()), of.total));
-        if picture.status == IndexStatus::Fits {
+        if contents.index_fits() {
             check.left = Some(hashes.fold(0, |sum, (hash, total)| sum.wrapping_add(hash.wrapping_mul(total))));
         } else {
             check.known = Some((hashes.map(|(hash, _)| hash).collect(), index.last_seq));
@@ -46,14 +46,14 @@ impl SubjectCheck {
     }
 
     /// Takes the next live message.
-    pub(super) fn note(&mut self, message: &SurveyedMessage) {
-        self.left = self.left.map(|left| left.wrapping_sub(message.subject));
+    pub(super) fn note(&mut self, seq: u64, message: &MessageDetail) {
+        self.left = self.left.map(|left| left.wrapping_sub(message.subject_hash));
         let is_unknown = self
             .known
             .as_ref()
-            .is_some_and(|(known, last_seq)| message.seq <= *last_seq && !known.contains(&message.subject));
+            .is_some_and(|(known, last_seq)| seq <= *last_seq && !known.contains(&message.subject_hash));
         if is_unknown || !message.has_subject {
-            self.suspects.insert(message.seq);
+            self.suspects.insert(seq);
         }
     }
 }
@@ -73,12 +73,12 @@ struct Misplaced {
 
 impl Check<'_> {
     /// Reports messages on wrong subjects, if there can be any.
-    pub(super) fn subjects(&mut self, picture: &Picture) -> Result<()> {
+    pub(super) fn subjects(&mut self, contents: &StreamContents) -> Result<()> {
         let SubjectCheck { left, suspects, .. } = std::mem::take(&mut self.subject_check);
         if left.unwrap_or(0) == 0 && suspects.is_empty() {
             return Ok(());
         }
-        let found = self.misplaced(picture, left.is_some(), &suspects)?;
+        let found = self.misplaced(contents, left.is_some(), &suspects)?;
         for message in &found {
             let alike = found.iter().filter(|other| other.found == message.found).count() as u64;
             let finding = self.misplaced_finding(message, alike <= message.too_many);
@@ -87,18 +87,18 @@ impl Check<'_> {
         Ok(())
     }
 
-    fn misplaced(&self, picture: &Picture, is_counted: bool, suspects: &SequenceSet) -> Result<Vec<Misplaced>> {
-        let listed = picture.index().map_or(&[][..], |index| &index.subjects);
+    fn misplaced(&self, contents: &StreamContents, is_counted: bool, suspects: &SequenceSet) -> Result<Vec<Misplaced>> {
+        let listed = contents.index().map_or(&[][..], |index| &index.subjects);
         let mut left: BTreeMap<Vec<u8>, i64> =
             listed.iter().map(|of| (of.subject.clone(), of.total.cast_signed())).collect();
         if is_counted {
-            self.each_live(picture, |message| *left.entry(message.record.subject.to_vec()).or_default() -= 1)?;
+            self.each_live(contents, |message| *left.entry(message.record.subject.to_vec()).or_default() -= 1)?;
         }
         // Of an index that fits only those subjects are wanted that have too few messages.
         let wanted: BTreeSet<&[u8]> = left.iter().filter(|(_, left)| **left > 0).map(|(of, _)| of.as_slice()).collect();
         let lengths: BTreeSet<usize> = wanted.iter().map(|subject| subject.len()).collect();
         let mut found = Vec::new();
-        self.each_live(picture, |message| {
+        self.each_live(contents, |message| {
             let record = message.record;
             let left = left.get(record.subject).copied().unwrap_or(0);
             let is_suspect = suspects.contains(record.seq);
@@ -123,8 +123,8 @@ impl Check<'_> {
         Ok(found)
     }
 
-    fn each_live(&self, picture: &Picture, mut visit: impl FnMut(FoundMessage<'_>)) -> Result<()> {
-        let read = for_each(&self.reader, picture, &Selection::default(), |message| {
+    fn each_live(&self, contents: &StreamContents, mut visit: impl FnMut(FoundMessage<'_>)) -> Result<()> {
+        let read = for_each(&self.reader, contents, &Selection::default(), |message| {
             visit(message);
             Ok::<_, InspectError>(ControlFlow::Continue(()))
         });

@@ -6,9 +6,10 @@ use clock::Timestamp;
 use store_format::record::{
     RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, encoded_len, is_possible_subject,
 };
+use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Edge};
+use super::{Backing, BlockStore};
 use crate::config::Limits;
 use crate::error::{Error, Refusal, Result};
 use crate::ledger::Position;

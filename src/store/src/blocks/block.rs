@@ -3,16 +3,10 @@
 use clock::Timestamp;
 use store_format::SequenceSet;
 use store_format::index::IndexBlock;
+use store_scan::block_scan::Edge;
 
-use super::content::{Content, Parsed, Whole};
+use super::content::{Content, Parsed};
 use super::places::Places;
-
-/// A sequence and when it was stored.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Edge {
-    pub(crate) seq: u64,
-    pub(crate) time: Timestamp,
-}
 
 /// One block of a store.
 #[derive(Debug)]
@@ -113,11 +107,12 @@ impl Block {
     }
 
     /// As [`Block::from_parsed`] of a block in which every message is live; costs no second walk over its records.
-    pub(crate) fn from_whole(number: u64, mut parsed: Parsed) -> Self {
+    pub(crate) fn with_all_live(number: u64, parsed: Parsed) -> Self {
         let mut block = Self::without_messages(number, &parsed, Edge::default());
-        let Whole { edges, bytes, gaps, .. } = std::mem::take(&mut parsed.whole);
-        if let Some((first, last)) = edges {
-            (block.first, block.bytes, block.deleted) = (first, bytes, gaps);
+        if let Some((first, last)) = parsed.scan.messages {
+            block.first = first;
+            block.bytes = parsed.totals.bytes;
+            block.deleted = parsed.scan.gaps;
             block.deleted.insert_range(last.seq + 1, block.last.seq);
         }
         block.content = Some(parsed.content);
@@ -126,16 +121,22 @@ impl Block {
 
     fn without_messages(number: u64, parsed: &Parsed, before: Edge) -> Self {
         let mut block = Self::empty(number, before);
-        block.raw_len = Some(parsed.content.bytes().len());
+        block.describe(parsed);
         block.is_damaged = parsed.has_damaged_form
-            || parsed.damage.iter().any(|damage| !damage.is_zero || damage.before_seq.is_some());
-        block.tombstones = Some(parsed.tombstones.iter().map(|(seq, _)| *seq).collect());
-        if let Some((seq, time)) = parsed.highest.filter(|(seq, _)| *seq > before.seq) {
-            block.last = Edge { seq, time };
+            || parsed.scan.damage.iter().any(|damage| !damage.is_zero || damage.before_seq.is_some());
+        if let Some(highest) = parsed.scan.highest.filter(|highest| highest.seq > before.seq) {
+            block.last = highest;
         }
         block.first = Edge { seq: block.last.seq + 1, time: Timestamp::EPOCH };
-        (block.ttls, block.schedules) = (parsed.whole.ttls, parsed.whole.schedules);
         block
+    }
+
+    /// Takes what is only known once the block has been read.
+    pub(super) fn describe(&mut self, parsed: &Parsed) {
+        self.raw_len = Some(parsed.content.bytes().len());
+        self.tombstones = Some(parsed.scan.tombstones.iter().map(|tombstone| tombstone.seq).collect());
+        self.ttls = parsed.totals.ttls;
+        self.schedules = parsed.totals.schedules;
     }
 
     /// Makes the block account for sequences up to `last`, none of which above its own last is live.

@@ -3,8 +3,9 @@
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record};
+use store_scan::block_scan::Edge;
 
-use super::{Backing, Block, BlockStore, Edge};
+use super::{Backing, Block, BlockStore};
 use crate::error::Result;
 
 impl<B: Backing> BlockStore<B> {

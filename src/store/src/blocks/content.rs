@@ -4,10 +4,9 @@ use clock::Timestamp;
 use store_format::SequenceSet;
 use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::record::{Record, RecordKind, SEQUENCE_MAX};
-use store_format::scan::{BlockPart, Scanner};
+use store_scan::block_scan::{BlockScan, Step};
 use store_scan::filter::{Filter, any_matches};
 
-use super::block::Edge;
 use super::chains::Chains;
 use super::places::Places;
 use super::side_state::side_counts;
@@ -31,66 +30,25 @@ impl Slot {
     }
 }
 
-/// Bytes of a block that belong to no valid record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Damage {
-    pub(crate) offset: usize,
-    pub(crate) len: usize,
-    pub(crate) is_zero: bool,
-    pub(crate) seq_hint: Option<u64>,
-    /// The highest sequence before it in this block.
-    pub(crate) after_seq: u64,
-    /// The sequence of the tombstone that starts the block, if no message is before the damage; else 0. A purge of everything
-    /// starts a block in this way, and every later message has a higher sequence.
-    pub(crate) purged_to: u64,
-    /// The next sequence behind it in this block; `None` at the end.
-    pub(crate) before_seq: Option<u64>,
-}
-
-/// What a walk over a block's bytes brings to light.
+/// The bytes of a block with their scan.
 #[derive(Debug, Default)]
 pub(crate) struct Parsed {
     pub(crate) content: Content,
-    /// Sequences that this block says are deleted, with the times in the tombstones.
-    pub(crate) tombstones: Vec<(u64, Timestamp)>,
-    /// The highest sequence of a message, erased or skipped record, with its time.
-    pub(crate) highest: Option<(u64, Timestamp)>,
-    pub(crate) damage: Vec<Damage>,
+    pub(crate) scan: BlockScan,
     /// Whether the file's compressed form or a length in it is damaged, also if all records could be had.
     pub(crate) has_damaged_form: bool,
-    /// What the messages come to if all of them are live.
-    pub(crate) whole: Whole,
+    pub(crate) totals: MessageTotals,
 }
 
-/// The totals of a block in which no message is deleted.
+/// The totals of all messages in a block, live or not.
 #[derive(Debug, Default)]
-pub(crate) struct Whole {
-    /// The first and the last message.
-    pub(crate) edges: Option<(Edge, Edge)>,
+pub(crate) struct MessageTotals {
     /// The lengths of their records.
     pub(crate) bytes: u64,
     /// Messages with a time to live.
     pub(crate) ttls: u64,
     /// Messages that are schedules.
     pub(crate) schedules: u64,
-    /// Sequences between them that have none.
-    pub(crate) gaps: SequenceSet,
-}
-
-impl Whole {
-    fn note(&mut self, record: &Record<'_>, len: usize) {
-        let message = Edge { seq: record.seq, time: record.timestamp };
-        self.bytes += len as u64;
-        let (ttls, schedules) = side_counts(record);
-        (self.ttls, self.schedules) = (self.ttls + ttls, self.schedules + schedules);
-        match &mut self.edges {
-            None => self.edges = Some((message, message)),
-            Some((_, last)) => {
-                self.gaps.insert_range(last.seq + 1, message.seq - 1);
-                *last = message;
-            }
-        }
-    }
 }
 
 /// The records of one block: all messages whose records are there, live or not.
@@ -120,69 +78,29 @@ impl Parsed {
         hasher: &Hasher,
         mut on_message: impl FnMut(&[u8], usize, &Record<'_>),
     ) -> Self {
-        let mut parsed = Self::default();
         let mut offsets = Vec::new();
-        for found in Scanner::new(&bytes, *hasher) {
-            match found {
-                BlockPart::Record { offset, len, record } => {
-                    if let Some(start) = parsed.record_record((offset, len), &record) {
-                        offsets.push(start);
-                        on_message(&bytes, offset, &record);
-                    }
-                }
-                BlockPart::Damage { offset, len, is_zero, seq_hint, .. } => {
-                    let after_seq = parsed.highest_seq();
-                    let purged_to = parsed.tombstones.first().filter(|_| after_seq == 0).map_or(0, |(seq, _)| *seq);
-                    parsed.damage.push(Damage {
-                        offset,
-                        len,
-                        is_zero,
-                        seq_hint,
-                        after_seq,
-                        purged_to,
-                        before_seq: None,
-                    });
-                }
+        let mut totals = MessageTotals::default();
+        let scan = BlockScan::of(&bytes, hasher, |step| {
+            if let Step::Message { offset, len, record } = step
+                && let Ok(start) = u32::try_from(offset)
+            {
+                let (ttls, schedules) = side_counts(&record);
+                totals.bytes += len as u64;
+                totals.ttls += ttls;
+                totals.schedules += schedules;
+                offsets.push(start);
+                on_message(&bytes, offset, &record);
             }
-        }
-        parsed.content = Content { bytes, offsets, chains: None, is_unsummed: false };
-        parsed
+        });
+        let content = Content { bytes, offsets, chains: None, is_unsummed: false };
+        Self { content, scan, has_damaged_form: false, totals }
     }
 
-    pub(crate) fn highest_seq(&self) -> u64 {
-        self.highest.map_or(0, |(seq, _)| seq)
-    }
-
-    /// Drops zeros behind the last record: space that was reserved, or never reached the device. Whether there were any.
+    /// Drops zeros after the last record: space that was reserved, or never reached the device. Returns whether there were any.
     pub(crate) fn cut_zero_tail(&mut self) -> bool {
-        let end = self.content.bytes.len();
-        let is_tail = |damage: &mut Damage| damage.is_zero && damage.offset + damage.len == end;
-        let Some(zeros) = self.damage.pop_if(is_tail) else { return false };
+        let Some(zeros) = self.scan.damage.pop_if(|damage| damage.is_zero && damage.is_tail) else { return false };
         self.content.bytes.truncate(zeros.offset);
         true
-    }
-
-    /// Notes a record; returns where it starts if it is a message that counts.
-    fn record_record(&mut self, (offset, len): (usize, usize), record: &Record<'_>) -> Option<u32> {
-        if record.kind == RecordKind::Tombstone {
-            self.tombstones.push((record.seq, record.timestamp));
-            return None;
-        }
-        if record.seq <= self.highest_seq() {
-            // Stale: its sequence was already dealt with.
-            return None;
-        }
-        let open = self.damage.iter_mut().rev().take_while(|damage| damage.before_seq.is_none());
-        open.for_each(|damage| damage.before_seq = Some(record.seq));
-        let time = match self.highest {
-            // Erased records have no time of their own.
-            Some((_, before)) if record.timestamp == Timestamp::EPOCH => before,
-            _ => record.timestamp,
-        };
-        self.highest = Some((record.seq, time));
-        let start = u32::try_from(offset).ok().filter(|_| record.kind == RecordKind::Message)?;
-        self.whole.note(record, len);
-        Some(start)
     }
 }
 

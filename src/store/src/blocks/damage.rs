@@ -144,7 +144,8 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let Some(content) = &block.content else { return Ok(()) };
         let number = block.number;
-        let places: Vec<String> = damaged.damage.iter().map(|part| format!("[{},{}]", part.offset, part.len)).collect();
+        let places: Vec<String> =
+            damaged.scan.damage.iter().map(|part| format!("[{},{}]", part.offset, part.len)).collect();
         // A note without `first_seq` and without losses lets a secure erase remove the copy.
         let note = format!("{{\"block\":{number},\"damaged_bytes\":[{}],\"lost_in_stream\":[]}}\n", places.join(","));
         if self.backing.quarantine(number, &note)? {

@@ -1,9 +1,10 @@
 //! From assigned to durable: writing, syncing, and what may only happen after.
 
 use clock::Timestamp;
+use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Edge};
+use super::{Backing, BlockStore};
 use crate::error::{Error, Result};
 use crate::ledger::{InFlight, Position};
 use crate::sync_request::{SyncOutcome, SyncRequest};

@@ -8,7 +8,7 @@
 use store_format::high_water::{ANCHORS_MAX, HighWater};
 use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Catalog, Edge};
+use super::{Backing, BlockStore, Catalog};
 use crate::error::Result;
 use crate::ledger::Ledger;
 
@@ -107,15 +107,13 @@ impl<B: Backing> BlockStore<B> {
         self.high_water.write(&mut self.backing, &self.catalog, &self.ledger, is_lazy, is_synced);
     }
 
-    /// Compares an opened store with its mark: reports a missing end, and finishes a purge that a crash has interrupted. `known` is
-    /// the last sequence in the blocks and the written state. A mark of another store is removed.
-    pub(crate) fn resume_high_water(&mut self, known: u64, mark: Option<HighWater>) -> Result<()> {
-        let last = self.catalog.last();
-        let Some(mark) = mark.filter(|mark| mark.counts_for(last.seq, last.time)) else {
+    /// Continues from the mark that a start has found, and finishes a purge that a crash has interrupted. Without one that counts,
+    /// the file is removed: it may be that of another store.
+    pub(crate) fn resume_high_water(&mut self, mark: Option<&HighWater>) -> Result<()> {
+        let Some(mark) = mark else {
             let _ = self.backing.forget_high_water();
             return Ok(());
         };
-        self.record_missing_tail(known, Edge { seq: mark.seq, time: mark.time }, mark.purging_below);
         self.high_water.seq = mark.seq;
         self.finish_purge(mark.purging_below)?;
         if let Some((number, _)) = mark.first.filter(|(number, _)| *number > 0) {

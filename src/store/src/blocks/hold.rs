@@ -5,8 +5,7 @@ use std::sync::{Arc, Weak};
 use store_format::FormatError;
 use store_format::snapshot::StoreSnapshot;
 
-use super::catalog::missing_ranges;
-use super::{Backing, Block, BlockStore, Parsed};
+use super::{Backing, BlockStore, Parsed};
 use crate::error::{Error, Result};
 use crate::held_snapshot::Hold;
 
@@ -52,8 +51,10 @@ pub(crate) fn verify_block(snapshot: &StoreSnapshot, number: u64, parsed: &Parse
         || bytes.len() as u64 == snapshot.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));
     let what = match listed.and_then(|place| index.blocks.get(place)) {
         None => "the snapshot does not list it",
-        Some(_) if !parsed.damage.is_empty() => "it is damaged",
-        Some(listed) if !missing_ranges(&Block::from_index(listed), parsed).is_empty() => "it lacks messages",
+        Some(_) if !parsed.scan.damage.is_empty() => "it is damaged",
+        Some(listed) if !parsed.scan.absent(listed.first_seq, listed.last_seq, &listed.deleted).is_empty() => {
+            "it lacks messages"
+        }
         Some(_) if is_file && number == index.last_block && !ends_right() => "it does not end as the snapshot says",
         Some(_) => return Ok(()),
     };

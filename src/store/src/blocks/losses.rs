@@ -20,12 +20,6 @@ impl Losses {
     }
 }
 
-impl From<Lost> for Losses {
-    fn from(lost: Lost) -> Self {
-        Self((lost != *NONE).then(|| Box::new(lost)))
-    }
-}
-
 impl Deref for Losses {
     type Target = Lost;
 

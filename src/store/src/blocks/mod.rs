@@ -39,10 +39,13 @@ use std::collections::VecDeque;
 
 use clock::Timestamp;
 use store_format::SequenceSet;
-use store_format::index::IndexBlock;
+use store_format::index::Index;
 use store_format::schedule::Schedules;
 use store_format::sources::Sources;
+use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
+use store_scan::loss::{Cause, Loss};
+use store_scan::runs::Runs;
 
 use crate::config::StoreConfig;
 use crate::error::Result;
@@ -54,10 +57,10 @@ use crate::usage::{RemovedMessage, Usage, UsageChange};
 
 pub use backing::{Backing, NoBacking};
 pub(crate) use batches::remove_torn_batches;
-pub(crate) use block::{Block, Edge};
+pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
 pub use catalog::MessageReader;
-pub(crate) use content::{Content, Damage, Parsed};
+pub(crate) use content::{Content, Parsed};
 pub use damage::ScrubStep;
 pub(crate) use hold::verify_block;
 pub use side_state::SideFiles;
@@ -137,40 +140,37 @@ struct Doomed {
 
 /// What a store starts from.
 #[derive(Debug, Default)]
-pub(crate) struct Books {
+pub(crate) struct RecoveredState {
     pub(crate) blocks: VecDeque<Block>,
     pub(crate) last: Edge,
     pub(crate) subjects: SubjectIndex,
     pub(crate) expiries: ExpiryQueue,
-    pub(crate) lost: Lost,
-    pub(crate) missing: MissingBlocks,
     /// Whether subjects have to be counted again with the next block that is read.
     pub(crate) needs_recount: bool,
-    /// The last sequence in the blocks or the written state.
-    pub(crate) known: u64,
-    /// Whether the last block's file has zeros behind the last record.
-    pub(crate) has_zero_tail: bool,
 }
 
-/// Blocks that the written state lists and that are not there, see [`BlockStore::record_missing_blocks`].
-#[derive(Debug, Default)]
-pub(crate) struct MissingBlocks {
-    /// The messages of those between others.
-    pub(crate) seqs: SequenceSet,
-    /// Those before all others.
-    pub(crate) first: Vec<IndexBlock>,
+impl RecoveredState {
+    /// The state that an index describes.
+    pub(crate) fn from_index(index: &Index) -> Self {
+        Self {
+            blocks: index.blocks.iter().map(Block::from_index).collect(),
+            last: Edge { seq: index.last_seq, time: index.last_time },
+            subjects: SubjectIndex::from_index(index),
+            ..Self::default()
+        }
+    }
 }
 
 impl<B: Backing> BlockStore<B> {
     /// A store from what was found; there must be at least one block, and the backing must be at the last one.
-    pub(crate) fn from_books(config: StoreConfig, backing: B, books: Books) -> Self {
-        let Books { blocks, last, subjects, expiries, lost, needs_recount, .. } = books;
+    pub(crate) fn from_recovered(config: StoreConfig, backing: B, state: RecoveredState) -> Self {
+        let RecoveredState { blocks, last, subjects, expiries, needs_recount } = state;
         Self {
             catalog: Catalog::new(&config.name, blocks, last, subjects, needs_recount),
             config,
             backing,
             side: SideState::with_expiries(expiries),
-            lost: lost.into(),
+            lost: losses::Losses::default(),
             ledger: Ledger::default(),
             debts: Debts::default(),
             high_water: high_water::HighWaterWriter::default(),
@@ -205,60 +205,25 @@ impl<B: Backing> BlockStore<B> {
         self.side.take_files(schedules, sources, self.catalog.last().seq, |seq| self.catalog.is_live(seq));
     }
 
-    /// Notes tombstones that are to be written with the next change.
-    pub(crate) fn owe(&mut self, tombstones: impl IntoIterator<Item = (u64, Timestamp)>) {
-        self.debts.tombstones.extend(tombstones);
+    /// Notes sequences that must stay used. Their tombstones are written with the next change.
+    pub(crate) fn reserve_sequences(&mut self, reserved: &[Edge]) {
+        self.debts.tombstones.extend(reserved.iter().map(|edge| (edge.seq, edge.time)));
     }
 
-    /// Reports the sequences after `known`, the last one in the files, up to `mark` as lost. They were durable, so
-    /// consumers may have passed them, and would skip new messages with the same sequences. So they stay used.
-    ///
-    /// What is below `purged_below` was being purged.
-    pub(crate) fn record_missing_tail(&mut self, known: u64, mark: Edge, purged_below: u64) {
-        if mark.seq <= known {
-            return;
+    /// Reports a loss that the scan at a start has found, as far as its messages are `seqs`.
+    pub(crate) fn record_loss(&mut self, loss: &Loss, seqs: &Runs) {
+        if let Cause::Damage(range) = &loss.cause {
+            self.lost.record_place(loss.block, range.offset, range.len);
         }
-        let first = purged_below.max(known + 1);
-        if first <= mark.seq {
-            self.lost.seqs.insert_range(first, mark.seq);
-            // The first sequence of the stream is unknown.
-            self.lost.is_upper_bound |= known == 0;
+        if !seqs.is_empty() {
+            seqs.add_to(&mut self.lost.seqs);
+            self.lost.is_upper_bound |= loss.is_upper_bound;
         }
-        if mark.seq <= self.catalog.last().seq {
-            return;
-        }
-        let last = Edge { time: mark.time.max(self.catalog.last().time), ..mark };
-        self.catalog.skip_to(last);
-        self.owe([(last.seq, last.time)]);
-    }
-
-    /// As [`BlockStore::record_missing_tail`], if it is unknown which of the messages had been deleted.
-    pub(crate) fn record_proven_tail(&mut self, known: u64, mark: Edge) {
-        self.record_missing_tail(known, mark, 0);
-        self.lost.is_upper_bound = true;
     }
 
     /// Notes how many blocks got their names back.
     pub(crate) fn record_renamed(&mut self, count: u64) {
         self.lost.renamed_blocks += count;
-    }
-
-    /// Takes messages for lost whose blocks are missing, once limits have taken what they take. Of those between others the ones
-    /// before the first message that is left were removed by limits, which leave no record of it; of the first blocks those
-    /// that are too old by `now`.
-    pub(crate) fn record_missing_blocks(&mut self, missing: MissingBlocks, now: Timestamp) {
-        let MissingBlocks { mut seqs, first } = missing;
-        seqs.remove_below(self.catalog.first().seq);
-        for block in first {
-            let may_be_old =
-                self.config.limits.age_max.is_some_and(|age| now == Timestamp::EPOCH || block.last_time + age <= now);
-            if may_be_old || (self.config.allows_ttl && block.ttls > 0) {
-                continue;
-            }
-            seqs.insert_range(block.first_seq, block.last_seq);
-            block.deleted.iter().for_each(|seq| _ = seqs.remove(seq));
-        }
-        self.record_lost(&seqs);
     }
 
     /// Adds messages to those that [`BlockStore::lost`] reports. They must not be in the store.

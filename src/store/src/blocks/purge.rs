@@ -3,10 +3,11 @@
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::Record;
+use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 use store_scan::filter::Filter;
 
-use super::{Backing, Block, BlockStore, Content, Debts, Edge};
+use super::{Backing, Block, BlockStore, Content, Debts};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::lives_for_ever;

@@ -5,9 +5,10 @@ use std::time::Duration;
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
+use store_scan::block_scan::Edge;
 
 use super::compaction::last_placeholder;
-use super::{Backing, Block, BlockStore, Doomed, Edge};
+use super::{Backing, Block, BlockStore, Doomed};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Removal;

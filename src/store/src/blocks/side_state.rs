@@ -17,9 +17,10 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::snapshot::SnapshotSide;
 use store_format::sources::{SourceEntry, Sources};
 use store_format::ttl::Expiries;
+use store_scan::block_scan::Edge;
 
 use super::source_book::SourceBook;
-use super::{Backing, BlockStore, Edge};
+use super::{Backing, BlockStore};
 use crate::error::Result;
 use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
 use crate::file::SOURCES_SINCE;

@@ -4,8 +4,9 @@ use store_format::SequenceSet;
 use store_format::checksum::Hasher;
 use store_format::record::{Record, RecordKind};
 use store_format::stream_state::EncodedState;
+use store_scan::block_scan::Edge;
 
-use super::{Backing, BlockStore, Content, Edge};
+use super::{Backing, BlockStore, Content};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Purged;

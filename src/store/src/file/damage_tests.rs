@@ -4,11 +4,11 @@ use std::path::PathBuf;
 
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
 use store_inspect::InspectError;
+use store_inspect::contents::StreamContents;
 use store_inspect::finding::Severity;
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 use store_inspect::verify::{Depth, VerifiedStream, verify_stream};
 
@@ -77,8 +77,8 @@ fn verified(disk: &SimDisk) -> VerifiedStream {
 fn read_by_tools(disk: &SimDisk) -> Vec<u64> {
     let (root, entry) = tools(disk);
     let reader = StreamReader::open(&root, &entry, &KeyRing::default()).expect("reads");
-    let (picture, mut seqs) = (Picture::load(&reader, &mut |_| {}).expect("reads"), Vec::new());
-    let read = for_each(&reader, &picture, &Selection::default(), |message| {
+    let (contents, mut seqs) = (StreamContents::load(&reader).expect("reads"), Vec::new());
+    let read = for_each(&reader, &contents, &Selection::default(), |message| {
         seqs.push(message.record.seq);
         Ok::<_, InspectError>(std::ops::ControlFlow::Continue(()))
     });

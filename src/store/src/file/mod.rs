@@ -32,7 +32,6 @@ pub use backing::FileBacking;
 pub use evidence::Evidence;
 pub use keys::StoreKeys;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
-pub(crate) use open::books_of;
 pub use positions::SOURCES_SINCE;
 pub(crate) use positions::{POSITIONS, PositionsFile};
 pub use sources_copy::before_damage;
@@ -81,15 +80,7 @@ impl FileStore {
     /// # Errors
     /// The disk fails, or the keys do not fit: then no file was touched.
     pub fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<Self> {
-        let (mut store, missing) = open::open(location, config)?;
-        store.backing().leave_previous_key()?;
-        // Before limits count by subject.
-        store.reader().settle_subjects();
-        store.enforce_limits()?;
-        store.expire(now)?;
-        store.record_missing_blocks(missing, now);
-        store.take_usage_change();
-        Ok(store)
+        open::open(location, config, now)
     }
 }
 

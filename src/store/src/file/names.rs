@@ -2,16 +2,15 @@
 
 use disk::OpenMode;
 use store_format::block_file::BlockFile;
-use store_format::block_stamps::BlockStamp;
-use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::checksum::Hasher;
 use store_format::compression;
-use store_format::home::{begins_as, possible_homes};
+use store_format::home::begins_as;
 use store_format::record::Record;
+use store_scan::block_names::home_of;
 use store_scan::files::FILE_LEN_MAX;
-use store_scan::paths::INDEX;
 
 use super::backing::FileBacking;
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 /// Of more blocks than this, only those are looked into that have changed since the state was written.
 const BLOCKS_ASKED_MAX: usize = 4;
@@ -26,17 +25,21 @@ impl FileBacking {
     pub(super) fn restore_names(&self, numbers: &[u64]) -> Result<(u64, u64)> {
         let mut misnamed = Vec::new();
         for number in self.strangers(numbers)? {
-            misnamed.extend(self.home_of(number, numbers)?.map(|home| (number, home)));
+            if let Some(home) = home_of(self.files(), number, numbers, |_, _| Ok::<_, Error>(None))? {
+                misnamed.push((number, home.number));
+            }
         }
-        let (mut free, mut count, mut copies) = (numbers.last().map_or(1, |last| last + 1), 0, 0);
+        let mut free = numbers.last().map_or(1, |last| last + 1);
+        let (mut count, mut copies) = (0, 0);
         while let Some((number, home)) = misnamed.pop() {
             if self.disk().exists(&self.block_path(home))? {
-                let Some(resident) = misnamed.iter_mut().find(|(number, _)| *number == home) else {
+                let Some((resident, _)) = misnamed.iter_mut().find(|(number, _)| *number == home) else {
                     copies += u64::from(self.set_copy_aside(number, home)?);
                     continue;
                 };
                 self.rename_block(home, free)?;
-                (resident.0, free) = (free, free + 1);
+                *resident = free;
+                free += 1;
             }
             self.rename_block(number, home)?;
             count += 1;
@@ -82,16 +85,6 @@ impl FileBacking {
             }
         }
         Ok(strangers)
-    }
-
-    fn home_of(&self, number: u64, numbers: &[u64]) -> Result<Option<u64>> {
-        let file = self.disk().read_past_damage(&self.block_path(number), FILE_LEN_MAX)?;
-        let plain =
-            if compression::is_compressed(&file) { compression::decompress(&file).unwrap_or(file) } else { file };
-        if begins_as(&plain, self.stream(), number) {
-            return Ok(None);
-        }
-        Ok(possible_homes(number, numbers).into_iter().find(|home| begins_as(&plain, self.stream(), *home)))
     }
 
     fn rename_block(&self, from: u64, to: u64) -> Result<()> {

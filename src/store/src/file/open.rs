@@ -1,37 +1,49 @@
-//! Opening a stream's directory: from its written state if that fits the blocks, else from the blocks.
+//! Opening a stream's directory: a scan of its files, and then the consequences.
+//!
+//! `store_scan::loss` decides what is lost, and explains torn blocks and flipped bits. A start reads no more than it must:
+//!
+//! | `index.db` | Blocks that are read |
+//! |---|---|
+//! | fits, as after a clean stop | none |
+//! | is stale, as after a kill, and the blocks before its last one are untouched | its last one and the later ones |
+//! | is stale otherwise, missing or damaged | all |
+//!
+//! Damage in a block that is not read now is found by the first read of it (`MessageReader::reconcile`), or by the scrub.
+//!
+//! A start removes no damaged byte, and appends to no block that has any: the next message begins a new block. Maintenance later
+//! copies such a block to the quarantine, and only then rewrites it without the damage (`blocks/damage.rs`).
 
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::OpenMode;
 use store_format::checksum::CHECKSUM_LEN;
 use store_format::cipher::AssetKey;
-use store_format::high_water::HighWater;
 use store_format::index::Index;
 use store_format::record::Record;
+use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
+use store_scan::index_status::{BlockKey, IndexStatus};
+use store_scan::loss::{AppliedLimits, Conclusion};
 use store_scan::paths::{META, SUM};
-use store_scan::witness::{proven_last, witnesses};
+use store_scan::stream_scan::StreamScan;
+use store_scan::witness::witnesses;
 
 use super::backing::FileBacking;
-use super::recovery::{Recovery, Survey};
-use super::{FileStore, StoreLocation};
-use crate::blocks::{Backing, Block, BlockStore, Books, Edge, MissingBlocks, remove_torn_batches};
-use crate::config::StoreConfig;
+use super::recovery::Recovery;
+use super::{Evidence, FileStore, StoreLocation};
+use crate::blocks::{Backing, Block, BlockStore, RecoveredState, remove_torn_batches};
+use crate::config::{Limits, StoreConfig};
 use crate::error::{Error, Result};
-use crate::expiry::{ExpiryQueue, message_ttl};
-use crate::per_subject::{SubjectIndex, SubjectShare};
 
-/// How many blocks are fetched ahead of the one that is verified.
-const READ_AHEAD_BLOCKS: usize = 4;
-
-/// Opens a store; also returns which messages are gone with their blocks, for [`BlockStore::record_missing_blocks`].
-pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(FileStore, MissingBlocks)> {
+/// Opens a store, and applies its limits as of `now`.
+pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<FileStore> {
     let stream_key = stream_key(&location, &config.name)?;
     let has_keys = location.keys.is_some();
-    super::evidence::Evidence::new(&location.dir, &config.name).check_versions(&*location.disk)?;
-    let mut backing = FileBacking::new(location, &config.name, stream_key);
+    Evidence::new(&location.dir, &config.name).check_versions(&*location.disk)?;
+    let backing = FileBacking::new(location, &config.name, stream_key);
     backing.prepare_dirs()?;
     backing.finish_conversions()?;
     let mut numbers = backing.list_blocks()?;
@@ -40,32 +52,9 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
         numbers = backing.list_blocks()?;
     }
     backing.length_files().retain(&numbers);
-    let high_water = backing.read_high_water();
-    let index = backing.read_index();
-    index.iter().for_each(|index| backing.heed_state(index));
-    // The first state follows the first sync.
-    backing.is_creation_unsynced = index.is_none();
-    let fit = index.as_ref().map_or(Ok(Fit::Not), |index| fit_of(&backing, index, &numbers))?;
-    if fit != Fit::Whole && config.durability == Durability::Written {
-        // The next state or snapshot vouches for them. After a power failure, their messages would be lost all the same.
-        let unvouched = numbers.partition_point(|number| index.as_ref().is_some_and(|it| *number < it.last_block));
-        backing.record_inherited(&numbers[unvouched..]);
-    }
-    // Without syncs, the high-water mark may reach the device before the blocks.
-    let marked = high_water.as_ref().filter(|_| config.durability == Durability::Synced).map(|mark| mark.seq);
-    let durable_seq = marked.max(index.as_ref().map(|index| index.last_seq)).unwrap_or(0);
-    let Found { mut store, known, missing, is_complete } = match index {
-        Some(index) if fit == Fit::Whole => from_index(backing, config, index),
-        index => from_blocks(backing, config, &numbers, (index.as_ref(), high_water.as_ref()), fit),
-    }?;
+    let (mut store, found) = recover(backing, config, numbers)?;
     store.record_renamed(renamed);
-    if fit != Fit::Whole && store.config().durability == Durability::Synced {
-        sync_tail(&store, high_water.as_ref().map_or(0, |mark| mark.seq))?;
-    }
-    store.resume_high_water(known, high_water)?;
-    if !is_complete {
-        heed_witnesses(&mut store);
-    }
+    store.resume_high_water(found.conclusion.high_water.as_ref())?;
     let (schedules, sources) = store.backing().read_side_files()?;
     store.take_side_files(schedules, sources);
     if has_keys {
@@ -73,9 +62,86 @@ pub(super) fn open(location: StoreLocation, config: StoreConfig) -> Result<(File
     }
     if store.config().allows_batches {
         let has_hole = has_hole(&store);
-        remove_torn_batches(&mut store, durable_seq, has_hole)?;
+        remove_torn_batches(&mut store, found.durable_seq, has_hole)?;
     }
-    Ok((store, missing))
+    store.backing().leave_previous_key()?;
+    // Before limits count by subject.
+    store.reader().settle_subjects();
+    store.enforce_limits()?;
+    store.expire(now)?;
+    let limits = AppliedLimits {
+        first_seq: store.catalog().first().seq,
+        now,
+        age_max: store.config().limits.age_max,
+        allows_ttl: store.config().allows_ttl,
+        are_lowered: found.are_limits_lowered,
+    };
+    for loss in found.conclusion.losses.iter().filter(|loss| loss.certainty.is_lost() && loss.depends_on_limits()) {
+        store.record_loss(loss, &loss.beyond_limits(&limits));
+    }
+    store.take_usage_change();
+    Ok(store)
+}
+
+/// What the rest of a start needs to know of the files.
+struct Found {
+    conclusion: Conclusion,
+    /// Everything up to this sequence is known to have been synced.
+    durable_seq: u64,
+    /// Whether the index has more messages than the limits allow now.
+    are_limits_lowered: bool,
+}
+
+/// Scans the files, and builds the store from them. It reports the losses that do not depend on limits.
+fn recover(mut backing: FileBacking, config: StoreConfig, numbers: Vec<u64>) -> Result<(FileStore, Found)> {
+    let high_water = backing.read_high_water();
+    let marked_seq = high_water.as_ref().map_or(0, |mark| mark.seq);
+    let index = backing.read_index().map(Arc::new);
+    let mut status = IndexStatus::Missing;
+    if let Some(index) = &index {
+        backing.heed_state(index);
+        let key_of = |number| backing.block_key(number).map(|key| key.map_or(BlockKey::Missing, BlockKey::Open));
+        status = IndexStatus::of(backing.files(), index, &numbers, key_of)?;
+    }
+    // The first state follows the first sync.
+    backing.is_creation_unsynced = index.is_none();
+    // Files that a current index does not list have no live messages. They are read so that maintenance can remove them.
+    let complete = index.as_deref().filter(|index| status == IndexStatus::Fits && index.blocks.len() == numbers.len());
+    let is_synced = config.durability == Durability::Synced;
+    let mut scan = StreamScan::new(backing.files(), numbers, status, index.clone(), high_water);
+    if complete.is_none() && !is_synced {
+        // The next state or snapshot vouches for them. After a power failure, their messages would be lost all the same.
+        let first_unsynced = scan.numbers().partition_point(|number| *number < scan.last_indexed_block());
+        backing.record_inherited(&scan.numbers()[first_unsynced..]);
+    }
+    let (store, conclusion) = match complete {
+        Some(index) => from_index(backing, config, index, &scan)?,
+        None => from_blocks(backing, config, index.as_deref(), &mut scan)?,
+    };
+    if complete.is_none() && is_synced {
+        sync_tail(&store, marked_seq)?;
+    }
+    let indexed_seq = index.as_ref().map_or(0, |index| index.last_seq);
+    // Without syncs, the high-water mark may reach the device before the blocks.
+    let durable_seq = if is_synced { indexed_seq.max(marked_seq) } else { indexed_seq };
+    let are_limits_lowered = !scan.index_fits() && index.is_some_and(|index| exceeds(&index, &store.config().limits));
+    Ok((store, Found { conclusion, durable_seq, are_limits_lowered }))
+}
+
+fn exceeds(index: &Index, limits: &Limits) -> bool {
+    limits.msgs_max.is_some_and(|max| index.msgs > max)
+        || limits.bytes_max.is_some_and(|max| index.bytes > max)
+        || limits.msgs_per_subject_max.is_some_and(|max| index.subjects.iter().any(|subject| subject.total > max))
+}
+
+/// Creates the store, reports the losses, and keeps their sequences used.
+fn assemble(config: StoreConfig, backing: FileBacking, state: RecoveredState, conclusion: &Conclusion) -> FileStore {
+    let mut store = BlockStore::from_recovered(config, backing, state);
+    store.reserve_sequences(&conclusion.reserved);
+    for loss in conclusion.losses.iter().filter(|loss| loss.certainty.is_lost() && !loss.depends_on_limits()) {
+        store.record_loss(loss, &loss.seqs);
+    }
+    store
 }
 
 /// Whether damaged bytes have zeros up to the end of a sector, as a power failure leaves where it keeps a later write and loses an
@@ -99,7 +165,7 @@ pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<Fil
     backing.is_creation_unsynced = config.durability == Durability::Written;
     backing.begin_unmade(1);
     let blocks = VecDeque::from([Block::empty(1, Edge::default())]);
-    let mut store = BlockStore::from_books(config, backing, Books { blocks, ..Books::default() });
+    let mut store = BlockStore::from_recovered(config, backing, RecoveredState { blocks, ..RecoveredState::default() });
     store.take_side_files(None, None);
     Ok(store)
 }
@@ -128,17 +194,6 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
     if backing.is_begun() { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
 }
 
-/// Reports a missing end if consumer states, expiries or schedules prove a later sequence than blocks and high-water
-/// mark.
-fn heed_witnesses(store: &mut FileStore) {
-    let (location, last) = (&store.backing().location, store.catalog().last());
-    let open = |context: &str, file: &[u8]| location.keys.as_ref()?.open(context, file);
-    let found = witnesses(&*location.disk, &location.dir, store.backing().stream(), &open);
-    if let Some((seq, time)) = proven_last(&found, last.seq) {
-        store.record_proven_tail(last.seq, Edge { seq, time });
-    }
-}
-
 /// The key of the stream's state; `None` if the store is not encrypted.
 ///
 /// Also refuses a store whose keys are missing before anything is touched.
@@ -155,75 +210,28 @@ pub(super) fn stream_key(location: &StoreLocation, stream: &str) -> Result<Optio
     keys.open(stream, &file).map(Some).ok_or_else(refused)
 }
 
-/// How a written state relates to the blocks, as far as that can be known without reading them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fit {
-    /// Nothing has happened to the blocks since.
-    Whole,
-    /// Nothing was written since, and yet not all of the blocks are there. This server had written the state, which leaves
-    /// a trace of whatever it removes, unless that had expired.
-    End,
-    /// The blocks are newer.
-    Not,
-}
-
-fn fit_of(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<Fit> {
-    if numbers.last() != Some(&index.last_block) {
-        return Ok(Fit::Not);
-    }
-    let is_same_end = match has_same_end(backing, index) {
-        // The state may be all that knows which messages were there.
-        Err(Error::Disk(error)) if error.is_device_fault() => backing.files().are_untouched(&[index.last_block])?,
-        is_same => is_same?,
-    };
-    if !is_same_end {
-        return Ok(Fit::Not);
-    }
-    let is_whole = index.blocks.iter().map(|block| block.number).eq(numbers.iter().copied());
-    Ok(match is_whole {
-        true => Fit::Whole,
-        false if backing.files().stamps_of_index().is_some() => Fit::End,
-        false => Fit::Not,
-    })
-}
-
-/// Whether the last block ends as a state says.
-fn has_same_end(backing: &FileBacking, index: &Index) -> Result<bool> {
-    Ok((index.last_checksum != [0; CHECKSUM_LEN] || backing.block_len(index.last_block)? == 0)
-        && backing.read_tail(index.last_block)? == index.last_checksum
-        // Nothing can be appended to a compressed block; it is not the last one of a store that was stopped in order.
-        && !backing.has_compressed_head(index.last_block)?)
-}
-
-/// A store as it was read from its files.
-struct Found {
-    store: FileStore,
-    /// The last sequence of which something is there.
-    known: u64,
-    missing: MissingBlocks,
-    /// Whether the written state matches the blocks and is complete.
-    is_complete: bool,
-}
-
-/// The initial state from an index.
-pub(crate) fn books_of(index: &Index) -> Books {
-    let mut subjects = SubjectIndex::default();
-    for subject in &index.subjects {
-        subjects.set(&subject.subject, SubjectShare::new(subject.total, subject.first_block, subject.last_block));
-    }
-    let blocks: VecDeque<Block> = index.blocks.iter().map(Block::from_index).collect();
-    let last = Edge { seq: index.last_seq, time: index.last_time };
-    Books { blocks, last, subjects, ..Books::default() }
-}
-
-fn from_index(mut backing: FileBacking, config: StoreConfig, index: Index) -> Result<Found> {
+fn from_index(
+    mut backing: FileBacking,
+    config: StoreConfig,
+    index: &Index,
+    scan: &StreamScan,
+) -> Result<(FileStore, Conclusion)> {
     let len = backing.block_len(index.last_block)?;
     backing.turn_to(index.last_block, len)?;
-    let mut store = BlockStore::from_books(config, backing, books_of(&index));
+    let conclusion = scan.conclude(&[]);
+    let mut state = RecoveredState::from_index(index);
+    // The blocks were cut back to exactly what the index describes, and the high-water mark shows it.
+    if conclusion.last.seq > state.last.seq {
+        state.last = conclusion.last;
+        if let Some(block) = state.blocks.back_mut() {
+            block.keep_last(conclusion.last);
+        }
+    }
+    let mut store = assemble(config, backing, state, &conclusion);
     if store.config().allows_ttl {
         restore_expiries(&mut store)?;
     }
-    Ok(Found { store, known: index.last_seq, missing: MissingBlocks::default(), is_complete: true })
+    Ok((store, conclusion))
 }
 
 /// Takes expiries from `thw.db`, and from the messages that it does not cover.
@@ -237,99 +245,56 @@ fn restore_expiries(store: &mut FileStore) -> Result<()> {
     store.restore_expiries(covered)
 }
 
-/// Notes when the live messages of a block, from a sequence on, expire. The content must be in memory.
-pub(super) fn record_expiries(block: &Block, from: u64, expiries: &mut ExpiryQueue) {
-    let Some(content) = &block.content else { return };
-    for slot in content.slots().filter(|slot| slot.seq >= from && block.is_live(slot.seq)) {
-        let Some(record) = content.record(slot) else { continue };
-        if let Some(ttl) = message_ttl(record.headers) {
-            expiries.insert(slot.seq, record.timestamp + ttl);
-        }
-    }
-}
-
 fn from_blocks(
     mut backing: FileBacking,
     config: StoreConfig,
-    numbers: &[u64],
-    (stale, high_water): (Option<&Index>, Option<&HighWater>),
-    fit: Fit,
-) -> Result<Found> {
-    let is_trusted = match stale {
-        Some(index) => vouches(&backing, index, numbers)?,
-        None => false,
+    index: Option<&Index>,
+    scan: &mut StreamScan,
+) -> Result<(FileStore, Conclusion)> {
+    let trusted = match index {
+        Some(index) if holds_for_earlier_blocks(&backing, index, scan.numbers())? => Some(index),
+        Some(_) | None => None,
     };
-    let mut recovery = Recovery::new(&config, stale, (is_trusted, fit == Fit::End));
-    // Another server removes blocks without recording it.
-    if stale.is_none() || fit == Fit::Not && backing.files().stamps_of_index().is_some() {
-        recovery.heed_first_block(high_water);
-    }
-    // What the state vouches for lies below what it does not.
-    let trusted_below = stale.filter(|_| is_trusted).map_or(0, |index| index.last_block);
-    let (trusted, unread) = numbers.split_at(numbers.partition_point(|number| *number < trusted_below));
-    survey_blocks(&backing, unread, is_trusted, |survey| {
-        recovery.take_block(survey).into_iter().for_each(|buffer| backing.buffers.give(buffer));
-    })?;
-    backing.buffers.clear();
-    trusted.iter().rev().for_each(|number| recovery.trust_block(*number));
-    let (mut books, owed, dead) = recovery.finish();
-    let (known, missing) = (books.known, std::mem::take(&mut books.missing));
-    match books.blocks.back_mut() {
-        Some(block) => {
-            let (number, len) = (block.number, block.raw_len.unwrap_or(0));
-            // What is not on disk as it is in memory cannot be appended to.
-            block.is_damaged = block.is_damaged || backing.has_compressed_head(number)?;
-            backing.turn_to(number, len)?;
-            if books.has_zero_tail && !block.is_damaged {
-                backing.cut_to_written()?;
-            }
+    let mut recovery = Recovery::new(&config, trusted);
+    recovery.read_blocks(&backing, scan)?;
+    let StoreLocation { disk, dir, keys } = &backing.location;
+    let open_key = |context: &str, file: &[u8]| keys.as_ref()?.open(context, file);
+    let conclusion = scan.conclude(&witnesses(&**disk, dir, backing.stream(), &open_key));
+    let deleted = recovery.deleted_since_index(scan);
+    let has_zero_tail = recovery.has_zero_tail();
+    let mut state = recovery.finish(conclusion.last);
+    if let Some(block) = state.blocks.back_mut() {
+        // What is not on disk as it is in memory cannot be appended to.
+        block.is_damaged = block.is_damaged || backing.has_compressed_head(block.number)?;
+        backing.turn_to(block.number, block.raw_len.unwrap_or(0))?;
+        if has_zero_tail && !block.is_damaged {
+            backing.cut_to_written()?;
         }
-        None => {
-            let number = stale.map_or(0, |index| index.last_block) + 1;
-            if stale.is_some() {
-                backing.create_block(number, false)?
-            } else {
-                backing.begin_unmade(number)
-            }
-            books.blocks.push_back(Block::empty(number, books.last));
+    } else {
+        let number = scan.last_indexed_block() + 1;
+        if index.is_some() {
+            backing.create_block(number, false)?;
+        } else {
+            backing.begin_unmade(number);
         }
+        state.blocks.push_back(Block::empty(number, state.last));
     }
-    let mut store = BlockStore::from_books(config, backing, books);
-    store.owe(owed);
-    for seq in dead {
+    let mut store = assemble(config, backing, state, &conclusion);
+    for seq in deleted {
         store.forget_deleted(seq)?;
     }
-    if is_trusted && store.config().allows_ttl {
+    if trusted.is_some() && store.config().allows_ttl {
         restore_expiries(&mut store)?;
     }
-    Ok(Found { store, known, missing, is_complete: false })
+    Ok((store, conclusion))
 }
 
-/// Surveys blocks, by several threads if the disk allows, and hands them over from the last to the first.
-fn survey_blocks(
-    backing: &FileBacking,
-    numbers: &[u64],
-    is_last_counted: bool,
-    mut take: impl FnMut(Survey),
-) -> Result<()> {
-    let descending: Vec<(usize, u64)> = numbers.iter().copied().enumerate().rev().collect();
-    let survey = |(place, number): &(usize, u64)| {
-        // The device works on the next ones while this one is verified.
-        let ahead = place.saturating_sub(READ_AHEAD_BLOCKS)..*place;
-        numbers.get(ahead).into_iter().flatten().for_each(|next| backing.read_block_ahead(*next));
-        // The subjects of a state's last block were counted when it was written.
-        let is_counted = !is_last_counted || *place > 0;
-        Survey::of_block(backing, *number, is_counted)
-    };
-    disk::work_in_order(backing.disk().workers(), &descending, survey, |outcome: Result<Option<Survey>>| {
-        outcome?.into_iter().for_each(&mut take);
-        Ok(())
-    })
-}
-
-/// Whether a state that was written while the store went on still holds for the blocks below its last one: they are all
-/// there, nothing has touched them since, and its last record is where it was. What came later is behind that record.
-fn vouches(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<bool> {
+/// Whether an index that was written while the store continued still holds for the blocks below its last one, so that a start after
+/// a kill need not read them.
+///
+/// They must all exist, untouched: a compaction or a restore would have changed what the index lists. And the record with which the
+/// index ends must still be in its last block, or that block was cut back and filled with other messages.
+fn holds_for_earlier_blocks(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<bool> {
     if !numbers.contains(&index.last_block) {
         return Ok(false);
     }
@@ -356,6 +321,3 @@ fn vouches(backing: &FileBacking, index: &Index, numbers: &[u64]) -> Result<bool
     }
     Ok(false)
 }
-
-/// What is owed to the last block: tombstones for sequences that were used and must stay so, ascending.
-pub(super) type Owed = Vec<(u64, Timestamp)>;

@@ -7,7 +7,7 @@ use store_format::cipher::AssetKey;
 use store_scan::files::FILE_LEN_MAX;
 use store_scan::paths::{MSGS, QUARANTINE, own_place};
 
-use super::backing::{FileBacking, KEY_FILE_LEN_MAX};
+use super::backing::FileBacking;
 use crate::error::{Error, Result};
 
 /// What the copies of one stream take together; the oldest give way to new ones.
@@ -35,13 +35,6 @@ impl FileBacking {
         }
         self.disk().replace(&place.join(format!("{number}-{copy}.json")), note.as_bytes())?;
         Ok(true)
-    }
-
-    /// Whether [`FileBacking::replace_damaged_key`] has kept a key of this block that the device could not return.
-    pub(super) fn had_unreadable_key(&self, number: u64) -> bool {
-        let path = own_place(&self.location.dir).map(|place| place.join(QUARANTINE).join(format!("{number}-1.key")));
-        let kept = path.and_then(|path| self.disk().read_past_damage(&path, KEY_FILE_LEN_MAX).ok());
-        kept.is_some_and(|key| !key.is_empty() && key.iter().all(|byte| *byte == disk::FILLER))
     }
 
     /// Removes the copies of all blocks; durable on return.

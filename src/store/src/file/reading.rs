@@ -50,18 +50,6 @@ impl FileBacking {
         Ok(bytes)
     }
 
-    /// The last bytes of a block's file, decrypted; zeros if it is shorter. It fails if they are unreadable.
-    pub(super) fn read_tail<const N: usize>(&self, number: u64) -> Result<[u8; N]> {
-        let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
-        let mut tail = [0; N];
-        let Some(offset) = file.len()?.checked_sub(N as u64) else { return Ok(tail) };
-        file.read_exact_at(&mut tail, offset)?;
-        if let Some(key) = self.block_key(number)? {
-            key.apply_keystream(&mut tail, offset);
-        }
-        Ok(tail)
-    }
-
     /// Whether a block's file claims to be compressed. It fails if the first bytes are unreadable.
     pub(super) fn has_compressed_head(&self, number: u64) -> Result<bool> {
         let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;

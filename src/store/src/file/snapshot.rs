@@ -8,9 +8,9 @@ use store_format::snapshot::StoreSnapshot;
 use store_scan::paths::{INDEX, own_place};
 
 use super::backing::FileBacking;
-use super::open::{books_of, stream_key};
+use super::open::stream_key;
 use super::{FileStore, StagedFiles, StoreLocation};
-use crate::blocks::{Backing, BlockStore};
+use crate::blocks::{Backing, BlockStore, RecoveredState};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
 use crate::replica_store::ReplicaStore;
@@ -74,7 +74,7 @@ impl FileStore {
         backing.is_replica = true;
         backing.finish_conversions()?;
         let (dead, damaged) = backing.go_back_to(&snapshot, salvages)?;
-        let mut store = BlockStore::from_books(config, backing, books_of(&snapshot.index));
+        let mut store = BlockStore::from_recovered(config, backing, RecoveredState::from_index(&snapshot.index));
         store.resume_applying(snapshot);
         store.doom_files(dead);
         damaged.into_iter().try_for_each(|number| store.scrub_number(number).map(drop))?;

@@ -94,11 +94,11 @@ impl StagedFiles {
             || stored.list_blocks().is_ok_and(|numbers| numbers.last().is_some_and(|last| number < *last));
         let Ok(file) = backing.read_block_in_pieces(number, PIECE_LEN) else { return Base::default() };
         let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.stream, number));
-        if origin == Origin::Store && parsed.damage.iter().any(|damage| damage.before_seq.is_some()) {
+        if origin == Origin::Store && parsed.scan.damage.iter().any(|damage| damage.before_seq.is_some()) {
             // The leader has the messages, so the transfer does not depend on the copy.
             let _ = stored.keep_damaged(number, &format!("{{\"block\":{number},\"lost_in_stream\":[]}}\n"));
         }
-        let good = parsed.damage.first().map(|damage| damage.offset);
+        let good = parsed.scan.damage.first().map(|damage| damage.offset);
         let can_stay = is_final && !file.is_damaged && verify_block(snapshot, number, &parsed, true).is_ok();
         let mut bytes = parsed.content.into_bytes();
         bytes.truncate(good.unwrap_or(usize::MAX));

@@ -16,10 +16,10 @@ use serde_json::Value;
 use store::StoreDirectory;
 use store_inspect::change::{Changer, Extent, STAGING, apply, plan_repair, system_account};
 use store_inspect::consumer::ConsumerReader;
+use store_inspect::contents::StreamContents;
 use store_inspect::digest::sha256_text;
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{JETSTREAM_DIR, Scope, StoreRoot, StreamEntry};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 use store_inspect::{InspectError, Result, store_error};
 
@@ -157,7 +157,7 @@ impl Staging {
             let found = lost.map(|it| format!("{}; loses {}", it.does, it.loses));
             let found = found.or_else(|| unsolved.map(|it| format!("{}: {}", it.file, it.message)));
             let reader = StreamReader::open(root, &entry, keys)?;
-            let totals = Picture::load(&reader, &mut |_| {})?.totals;
+            let totals = StreamContents::load(&reader)?.totals;
             // The engine may have found damage while it stopped. Its index then omits those messages, so no check names them.
             let missing = replica.messages.saturating_sub(totals.msgs);
             let dropped = (missing > 0).then(|| format!("{missing} of its messages cannot be read"));

@@ -5,10 +5,11 @@
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MAX, Record, RecordFault, RecordKind};
+use store_scan::block_scan::Edge;
 
 use super::MessageReader;
+use crate::blocks::Backing;
 use crate::blocks::places::PART_LEN;
-use crate::blocks::{Backing, Edge};
 use crate::error::{Error, Result};
 
 /// A message this close behind the last one goes on with it: then a whole block is worth reading.

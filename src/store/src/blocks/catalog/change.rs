@@ -6,10 +6,11 @@ use clock::Timestamp;
 use store_format::SequenceSet;
 use store_format::checksum::Hasher;
 use store_format::record::{Record, RecordKind};
+use store_scan::block_scan::Edge;
 
 use super::Catalog;
 use crate::blocks::places::Places;
-use crate::blocks::{Block, Content, Edge, Parsed, side_counts};
+use crate::blocks::{Block, Content, Parsed, side_counts};
 use crate::config::StoreConfig;
 use crate::ledger::Ledger;
 use crate::message::StoredMessage;

@@ -17,15 +17,15 @@ use clock::Timestamp;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::index::{Index, IndexSubject};
 use store_format::record::{Record, RecordKind};
+use store_scan::block_scan::Edge;
 use store_scan::filter::Filter;
 
-use super::{Block, Content, Edge};
+use super::{Block, Content};
 use crate::ledger::Ledger;
 use crate::per_subject::SubjectIndex;
 use crate::state::StreamState;
 
 pub use reader::MessageReader;
-pub(super) use reader::missing_ranges;
 
 /// The messages of a store, durable or not.
 #[derive(Debug)]

@@ -119,22 +119,20 @@ impl<B: Backing> MessageReader<'_, B> {
         let Some(block) = self.catalog.blocks.get_mut(index) else { return };
         debug_assert!(block.content.is_none(), "a content in memory may have bytes that are not written");
         block.places = None;
-        let missing = missing_ranges(block, &parsed);
-        let is_torn_only = missing.is_empty() && parsed.damage.iter().all(|damage| damage.before_seq.is_none());
+        let missing = parsed.scan.absent(block.first.seq, block.last.seq, &block.deleted);
+        let is_torn_only = missing.is_empty() && parsed.scan.damage.iter().all(|damage| damage.before_seq.is_none());
         if let Some(repair) = &mut self.repair
-            && (!missing.is_empty() || !parsed.damage.is_empty() || parsed.has_damaged_form)
+            && (!missing.is_empty() || !parsed.scan.damage.is_empty() || parsed.has_damaged_form)
         {
             repair.set_has_damaged_blocks(true);
         }
         // A replica has lost nothing as long as another one may have the messages.
-        for damage in parsed.damage.iter().filter(|_| !is_torn_only && self.repair.is_none()) {
+        for damage in parsed.scan.damage.iter().filter(|_| !is_torn_only && self.repair.is_none()) {
             self.lost.record_place(block.number, damage.offset, damage.len);
         }
         if missing.is_empty() {
-            block.raw_len = Some(parsed.content.bytes().len());
-            block.is_damaged |= !parsed.damage.is_empty() || parsed.has_damaged_form;
-            block.tombstones = Some(parsed.tombstones.iter().map(|(seq, _)| *seq).collect());
-            (block.ttls, block.schedules) = (parsed.whole.ttls, parsed.whole.schedules);
+            block.describe(&parsed);
+            block.is_damaged |= !parsed.scan.damage.is_empty() || parsed.has_damaged_form;
             block.content = Some(parsed.content);
             return;
         }
@@ -145,7 +143,7 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.msgs = self.catalog.msgs.saturating_sub(block.msgs().saturating_sub(rebuilt.msgs()));
         self.catalog.bytes = self.catalog.bytes.saturating_sub(block.bytes.saturating_sub(rebuilt.bytes));
         *block = rebuilt;
-        for (first, last) in missing {
+        for (first, last) in missing.iter() {
             match &mut self.repair {
                 Some(repair) => repair.add_missing(first, last),
                 None => self.lost.seqs.insert_range(first, last),
@@ -221,7 +219,7 @@ impl<B: Backing> MessageReader<'_, B> {
             (Ok(parsed), Some(content)) => {
                 let found = parsed.content.bytes();
                 let is_short = found.len() < content.bytes().len();
-                let is_new_damage = (is_short || !parsed.damage.is_empty()) && !block.is_damaged;
+                let is_new_damage = (is_short || !parsed.scan.damage.is_empty()) && !block.is_damaged;
                 let differs = parsed.has_damaged_form || (is_new_damage && found != content.bytes());
                 block.content = Some(content);
                 if let Some(plain) = block.intact_bytes() {
@@ -261,39 +259,4 @@ impl<B: Backing> MessageReader<'_, B> {
             }
         }
     }
-}
-
-/// The live sequences of a block for which there is no record.
-pub(crate) fn missing_ranges(block: &Block, parsed: &Parsed) -> Vec<(u64, u64)> {
-    let mut slots = parsed.content.slots().map(|slot| slot.seq).peekable();
-    let mut missing = Vec::new();
-    for (first, last) in live_ranges(block) {
-        let mut expected = first;
-        while let Some(seq) = slots.next_if(|seq| *seq <= last) {
-            if seq > expected {
-                missing.push((expected, seq - 1));
-            }
-            expected = expected.max(seq + 1);
-        }
-        if expected <= last {
-            missing.push((expected, last));
-        }
-    }
-    missing
-}
-
-/// The runs of live sequences that the catalog lists for a block.
-fn live_ranges(block: &Block) -> Vec<(u64, u64)> {
-    let mut live = Vec::new();
-    let mut next = block.first.seq;
-    for (first, last) in block.deleted.ranges() {
-        if first > next {
-            live.push((next, first - 1));
-        }
-        next = next.max(last + 1);
-    }
-    if next <= block.last.seq {
-        live.push((next, block.last.seq));
-    }
-    live
 }
