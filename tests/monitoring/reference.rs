@@ -1,4 +1,5 @@
-//! Generates `docs/metrics.md` from the text of `/metrics`. `UPDATE_GOLDEN=1` rewrites the page.
+//! Generates `docs/metrics.md` from the text of `/metrics`, and the table of `docs/symptoms.md`. `UPDATE_GOLDEN=1` rewrites
+//! the pages.
 //!
 //! Many metrics appear only with a feature or while they are not 0. So recorded reports that have every field supply those
 //! that come from reports, and running servers supply the rest.
@@ -7,12 +8,13 @@ use std::collections::BTreeMap;
 use std::fs;
 
 use monitor_api::metrics::{DEFAULT_ASSET_SERIES_MAX, MetricsSource, exposition};
-use monitor_api::{Accountz, Varz};
+use monitor_api::{Accountz, Symptom, Threshold, Varz};
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use support::{Client, Cluster, Implementation, Launch, Server, retry};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/metrics.md");
+const SYMPTOMS_PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/symptoms.md");
 
 /// The text before this line is written by hand.
 const MARKER: &str = "<!-- The rest is generated: UPDATE_GOLDEN=1 ./tests/run -- reference_is_current -->\n";
@@ -94,7 +96,8 @@ fn add_recorded(metrics: &mut Metrics) {
     let reports =
         [(recorded("varz_cluster"), "jsz_all_1"), (optional_numbers(), "jsz_all_2"), (Varz::default(), "jsz_all_3")];
     for (varz, jsz) in reports {
-        let jsz = recorded(jsz);
+        let mut jsz = recorded(jsz);
+        add_history(&mut jsz);
         let source = MetricsSource {
             gatewayz: Some(&gatewayz),
             leafz: Some(&leafz),
@@ -103,6 +106,18 @@ fn add_recorded(metrics: &mut Metrics) {
             ..MetricsSource::new(&varz)
         };
         add(metrics, &exposition(&source, DEFAULT_ASSET_SERIES_MAX).into_text());
+    }
+}
+
+/// Gives each consumer one event of each kind.
+fn add_history(jsz: &mut monitor_api::Jsz) {
+    let streams = jsz.account_details.iter_mut().flat_map(|account| &mut account.streams);
+    for consumer in streams.flat_map(|stream| &mut stream.consumer_detail) {
+        let mut value = serde_json::to_value(&*consumer).unwrap();
+        for kind in ["removed_unread", "timeouts", "late_acks", "given_up", "dead_letters"] {
+            value["nats_rs_history"][kind] = serde_json::json!({"count": 1, "last": value["ts"]});
+        }
+        *consumer = serde_json::from_str(&value.to_string()).unwrap();
     }
 }
 
@@ -135,7 +150,17 @@ fn damaged_server() -> Server {
     block[at] ^= 1;
     fs::write(path, block).unwrap();
     server.restart().unwrap();
+    Client::connect_with(server.address(), "").unwrap().request("nobody", &[], b"").unwrap();
     server
+}
+
+fn add_rate_limited(metrics: &mut Metrics) {
+    let config = "http: 127.0.0.1:@HTTP_PORT@\nauthorization { users: [{ user: u, password: u, limits { msgs_per_second: 2 } }] }";
+    let server = Launch::new(Implementation::NatsRs).config(config).start().unwrap();
+    let mut client = Client::connect(server.address(), "u").unwrap();
+    client.send("PUB a 0\r\n\r\n".repeat(1000)).unwrap();
+    add_running(metrics, &server, "natsrs_rate_limited_connections");
+    add_running(metrics, &server, "natsrs_rate_wait_seconds");
 }
 
 /// The start that a metric shares with the others of its section.
@@ -169,19 +194,44 @@ fn sections(metrics: &Metrics) -> String {
 fn the_metrics_reference_is_current() {
     let mut metrics = Metrics::new();
     add_recorded(&mut metrics);
+    add_rate_limited(&mut metrics);
     add_running(&mut metrics, &damaged_server(), "natsrs_stream_lost_messages");
     let cluster = Cluster::launch(Implementation::NatsRs, 3).start().unwrap();
     add_running(&mut metrics, cluster.server(0), "natsrs_replica_lag_bytes");
+    check_page(PAGE, &sections(&metrics));
+}
 
-    let page = fs::read_to_string(PAGE).unwrap();
+fn check_page(path: &str, generated: &str) {
+    let page = fs::read_to_string(path).unwrap();
     let (head, _) = page.split_once(MARKER).expect("the page has the marker");
-    let current = format!("{head}{MARKER}{}", sections(&metrics));
+    let current = format!("{head}{MARKER}{generated}");
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
-        fs::write(PAGE, &current).unwrap();
+        fs::write(path, &current).unwrap();
     } else {
         let missing: Vec<_> = current.lines().filter(|line| !page.contains(line)).collect();
-        assert!(page == current, "the metrics reference is not current; it lacks {missing:#?}. {MARKER}");
+        assert!(page == current, "{path} is not current; it lacks {missing:#?}. {MARKER}");
     }
+}
+
+#[test]
+fn the_symptoms_reference_is_current() {
+    let cell = |threshold: Option<Threshold>| {
+        let Some(Threshold { count, seconds, peak, age_max }) = threshold else { return String::new() };
+        let seconds = if seconds > 0 { format!(" in {seconds} s") } else { String::new() };
+        let peak = if peak > 0 { format!(", {peak}/s") } else { String::new() };
+        format!("{count}{seconds}{peak}; {} s", age_max.as_secs())
+    };
+    let mut table = "\n| Reason | Notice | Warning | What happens |\n|---|---|---|---|\n".to_owned();
+    for report in Symptom::ALL.iter().map(|symptom| symptom.report(Vec::new())) {
+        table += &format!(
+            "| `{}` | {} | {} | {} |\n",
+            report.reason,
+            cell(report.notice),
+            cell(report.warning),
+            report.summary
+        );
+    }
+    check_page(SYMPTOMS_PAGE, &table);
 }
 
 #[test]

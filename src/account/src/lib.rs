@@ -19,8 +19,13 @@ mod reply_permits;
 mod rule_set;
 mod trie;
 mod user;
+mod user_limits;
 
 pub use account::{AccountConfig, AccountName, MessageTraceConfig};
+pub use authenticate::oidc::{
+    KeyCache, KeyError, KeySet, KeySource, OidcConfig, OidcProblem, OidcRule, OidcToken, OidcUser, PendingToken,
+    RuleProblem, discovered_keys_url, discovery_url, is_protected_url, looks_like_token,
+};
 pub use authenticate::{
     AuthContext, Authenticator, CALLOUT_SUBJECT, Callout, CalloutConnect, CalloutError, CalloutReply,
     CertificateAttribute, ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, Login, OperatorMode,
@@ -49,3 +54,4 @@ pub use permissions::{
 };
 pub use reply_permits::ReplyPermits;
 pub use user::{AuthCalloutConfig, AuthConfig, ConnectionType, Credential, User};
+pub use user_limits::{LimitedUser, Rates, UserLimits};

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use crate::account::AccountName;
 use crate::permissions::PermissionsConfig;
+use crate::user_limits::UserLimits;
 
 /// The ways a client may connect, for `allowed_connection_types`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -60,6 +61,7 @@ pub struct User {
     pub allowed_connection_types: Vec<ConnectionType>,
     /// Only connections signed by a trusted proxy.
     pub proxy_required: bool,
+    pub limits: UserLimits,
 }
 
 /// `authorization { auth_callout { … } }`.
@@ -96,6 +98,8 @@ pub struct AuthConfig {
     pub proxy_required: bool,
     /// `auth_callout`.
     pub callout: Option<AuthCalloutConfig>,
+    /// The issuers whose tokens are accepted.
+    pub oidc: Vec<crate::OidcConfig>,
 }
 
 impl std::fmt::Debug for AuthConfig {

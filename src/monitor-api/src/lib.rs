@@ -23,6 +23,7 @@ mod go_quote;
 mod go_time;
 mod healthz;
 mod index_page;
+mod inventory;
 mod ipqueuesz;
 mod jsz;
 mod latency;
@@ -42,6 +43,7 @@ mod server_info;
 pub mod server_subject;
 mod service_latency;
 mod subsz;
+mod symptom;
 mod traffic;
 mod varz;
 
@@ -66,6 +68,7 @@ pub use healthz::{
     HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions, HealthzSource, JetStreamHealth, healthz,
 };
 pub use index_page::index_page;
+pub use inventory::{CertificateEnd, Inventory, LimitUse, UserJwt};
 pub use ipqueuesz::{Ipqueuesz, IpqueueszOptions, QueueStatus, ipqueuesz};
 pub use jsz::{
     AccountDetail, FormatLevels, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats,
@@ -95,10 +98,14 @@ pub use server_event::{
 pub use server_info::{ClientConnection, ClientCredentials, ClientInfo, ServerId, ServerInfo};
 pub use service_latency::{LatencyStatus, RemoteLatency, ServiceLatency};
 pub use subsz::{SublistCounts, SublistStats, SubscriptionInfo, Subsz, SubszOptions, SubszSource, subsz};
+pub use symptom::{
+    NextReport, RecentCount, Symptom, SymptomCount, SymptomHistory, SymptomReport, Threshold, VarzOptions,
+    shown_subject, without_quoted,
+};
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
 pub use varz::{
-    ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, LeafnodeVarz, MqttRefusals, MqttVarz, OcspCacheVarz,
-    PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
+    ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, IssuerVarz, LeafnodeVarz, MqttRefusals, MqttVarz,
+    OcspCacheVarz, PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
     VarzConnections, VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess,
     VarzStatistics, VarzTraffic, WebsocketVarz,
 };

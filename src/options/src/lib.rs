@@ -32,6 +32,7 @@ mod monitoring;
 mod mqtt;
 mod nkey;
 mod ocsp;
+mod oidc;
 mod operator;
 mod options;
 mod origin;
@@ -47,6 +48,7 @@ mod surprises;
 mod tls;
 mod unbuilt;
 mod url;
+mod user_limits;
 mod validate;
 mod websocket;
 
@@ -58,7 +60,7 @@ pub use cluster::{ClusterOptions, PeerLivenessOptions, RoutePermissions, RoutePo
 pub use compression::Compression;
 pub use conf::{ConfigInputs, Position};
 pub use error::{Errors, Problem, ProblemKind, Warning};
-pub use field::FieldKind;
+pub use field::{FieldKind, is_own_setting};
 pub use flags::{AuthFlags, ClusterFlags, FlagConflict, FlagOverrides, LoggingFlags, ServerFlags, TlsFlags};
 pub use flatten::{Setting, flatten};
 pub use gateway::{GatewayOptions, RemoteGatewayOptions};

@@ -80,6 +80,10 @@ pub struct ConnectionCounters {
     pub subscriptions: AtomicU64,
     /// How often its publishing was made to wait for a slow receiver.
     pub stalls: AtomicU64,
+    /// How long it has waited for the rates of its user and account, in nanoseconds.
+    pub rate_wait: AtomicU64,
+    /// Whether it waits for one of them now.
+    pub is_rate_limited: AtomicBool,
     /// Wall time of the last message in or out or change of interest, in nanoseconds; deliveries are noted by any thread.
     pub last_activity: AtomicU64,
     /// The last measured round trip, in nanoseconds; 0 for none yet.
@@ -132,6 +136,8 @@ pub struct ConnectionDetails {
     pub proxy_key: String,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<account::JwtUser>>,
+    /// When its OIDC token expires.
+    pub token_expires: Option<clock::Timestamp>,
     /// The user JWT of a login that has failed, unless it is a secret.
     pub rejected_jwt: Option<Arc<str>>,
     /// The client ID of an MQTT client.
@@ -228,6 +234,9 @@ pub struct Connection {
     pub reply_permits: Mutex<Option<Box<ReplyPermits>>>,
     /// Whether there are such rights, to keep the lock out of the way of those who have none.
     pub has_reply_permits: AtomicBool,
+    /// Where [`Self::record`] counts; `None` for the connections of the server itself.
+    pub symptoms: Option<Arc<crate::Symptoms>>,
+    pub(crate) is_end_recorded: AtomicBool,
     details: Mutex<ConnectionDetails>,
     trace_log: OnceLock<TraceLog>,
     translator: OnceLock<Arc<dyn Translator>>,
@@ -271,6 +280,8 @@ impl Connection {
             permissions: ArcSwapOption::empty(),
             reply_permits: Mutex::new(None),
             has_reply_permits: AtomicBool::new(false),
+            symptoms: None,
+            is_end_recorded: AtomicBool::new(false),
             details: Mutex::new(ConnectionDetails::default()),
             trace_log: OnceLock::new(),
             translator: OnceLock::new(),

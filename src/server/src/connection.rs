@@ -9,6 +9,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use clock::Moment;
+use monitor_api::Symptom;
 use protocol::{ClosedReason, ServerError};
 use server_core::{
     Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, QueueEnd, SessionOutput, Stall, SubscriptionRef,
@@ -21,7 +22,7 @@ use tokio::time::{Instant, Sleep};
 
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
-use crate::network::{READ_START, ThreadContext};
+use crate::network::{READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
 use crate::tls::Progress;
@@ -43,8 +44,8 @@ const STALL_LONG: Duration = Duration::from_millis(5);
 const STALL_MAX: Duration = Duration::from_millis(10);
 
 /// How long a connection that ends is still read: after its last bytes, and in all.
-const LINGER_PAUSE: Duration = Duration::from_millis(250);
-const LINGER_MAX: Duration = Duration::from_secs(2);
+pub(crate) const LINGER_PAUSE: Duration = Duration::from_millis(250);
+pub(crate) const LINGER_MAX: Duration = Duration::from_secs(2);
 
 /// A socket that has been accepted or opened.
 #[derive(Debug)]
@@ -109,6 +110,8 @@ pub(crate) struct Driver {
     /// Those against which the client's certificate was verified.
     pub(crate) authorities: Option<Arc<certificates::Authorities>>,
     reader: OwnedReadHalf,
+    /// Bytes of one read at the most.
+    pub(crate) read_bytes: usize,
     timer: Pin<Box<Sleep>>,
     timer_at: Moment,
     blocked: Option<Blocked>,
@@ -142,6 +145,7 @@ impl Driver {
             frames: None,
             authorities: None,
             reader,
+            read_bytes: READ_BYTES,
             timer: Box::pin(tokio::time::sleep_until(Instant::now())),
             timer_at: Moment::default(),
             blocked: None,
@@ -165,6 +169,8 @@ impl Driver {
                 ClosedReason::InternalClient
             }
         };
+        self.record_closed(reason);
+        self.report_held_input(reason);
         let mut subscriptions = Vec::new();
         let farewell = {
             let farewell = pin!(self.take_leave(reason, &mut subscriptions));
@@ -208,48 +214,31 @@ impl Driver {
             if let Some(reason) = self.handle_outputs().await {
                 return reason;
             }
-            self.set_timer();
-            let ended = match self.next_event(self.session.takes_bytes()).await {
-                Event::Read(Ok(0)) => Some(ClosedReason::ClientClosed),
-                Event::Read(Ok(count)) => self.handle_input(Some(count)).await,
-                Event::FramesLeft => self.handle_input(None).await,
-                Event::Read(Err(_)) => Some(ClosedReason::ReadError),
-                Event::Writable => {
-                    self.handle_writable();
-                    None
-                }
-                Event::Woken => self.handle_woken(),
-                Event::Deadline => self.handle_deadline(),
-            };
-            if ended == Some(ClosedReason::WriteError) {
-                return Box::pin(self.handle_last_input()).await.unwrap_or(ClosedReason::WriteError);
-            }
-            if let Some(reason) = ended {
-                return reason;
-            }
-        }
-    }
-
-    /// Handles what the peer had sent when a write to it failed; returns the session's own reason to end, if it has one.
-    ///
-    /// A peer that sends its last messages and closes at once makes the next write fail, and that can be noticed before the
-    /// messages are read. The socket still holds them, and reports its end after them.
-    async fn handle_last_input(&mut self) -> Option<ClosedReason> {
-        let until = Instant::now() + LINGER_MAX;
-        while self.session.takes_bytes() && Instant::now() < until {
-            let count = if self.has_frames_left() {
-                None
+            let ended = if let Some(&wait) = self.session.rate_wait() {
+                Box::pin(self.wait_for_rate(wait)).await
             } else {
-                let read = tokio::time::timeout(LINGER_PAUSE, poll_fn(|context| self.poll_read(context))).await;
-                let Ok(Ok(count @ 1..)) = read else { break };
-                Some(count)
+                self.set_timer();
+                match self.next_event(self.session.takes_bytes()).await {
+                    Event::Read(Ok(0)) => Some(ClosedReason::ClientClosed),
+                    Event::Read(Ok(count)) => self.handle_input(Some(count)).await,
+                    Event::FramesLeft => self.handle_input(None).await,
+                    Event::Read(Err(_)) => Some(ClosedReason::ReadError),
+                    Event::Writable => {
+                        self.handle_writable();
+                        None
+                    }
+                    Event::Woken => self.handle_woken(),
+                    Event::Deadline => self.handle_deadline(),
+                }
             };
-            let ended = self.handle_input(count).await;
-            if let Some(reason) = self.handle_outputs().await.or(ended) {
-                return Some(reason);
+            let Some(reason) = ended else { continue };
+            // TLS can end in the same read as the messages that wait.
+            let has_gone = matches!(reason, ClosedReason::ClientClosed | ClosedReason::ReadError);
+            if reason == ClosedReason::WriteError || (has_gone && self.session.rate_wait().is_some()) {
+                return Box::pin(self.handle_last_input(reason)).await.unwrap_or(reason);
             }
+            return reason;
         }
-        None
     }
 
     /// Waits for whatever comes first. What was read is in the scratch buffer from [`READ_START`] on.
@@ -306,9 +295,9 @@ impl Driver {
         Poll::Ready(Event::Deadline)
     }
 
-    fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
+    pub(crate) fn poll_read(&mut self, context: &mut Context<'_>) -> Poll<std::io::Result<usize>> {
         let mut scratch = self.context.scratch.borrow_mut();
-        let mut buffer = ReadBuf::new(&mut scratch[READ_START..]);
+        let mut buffer = ReadBuf::new(&mut scratch[READ_START..READ_START + self.read_bytes]);
         ready!(Pin::new(&mut self.reader).poll_read(context, &mut buffer))?;
         let count = buffer.filled().len();
         self.has_hung_up = count == 0;
@@ -322,7 +311,7 @@ impl Driver {
     }
 
     /// Handles the bytes of a read, or without one the frames that are left.
-    async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
+    pub(crate) async fn handle_input(&mut self, count: Option<usize>) -> Option<ClosedReason> {
         let context = Rc::clone(&self.context);
         let (stall, ended) = match count {
             None => self.handle_frames_left(&context),
@@ -370,6 +359,9 @@ impl Driver {
         // A server learns only now that its certificate was rejected.
         let line = if self.session.peer().is_some() { LogLine::Error } else { LogLine::Debug };
         self.log(&line(format!("TLS error: {error}")));
+        if self.session.peer().is_some() {
+            self.record_end(Symptom::LinkRefused, format_args!("TLS error: {error}"));
+        }
         ClosedReason::ReadError
     }
 
@@ -428,7 +420,7 @@ impl Driver {
     }
 
     /// The stall gate: a producer that is faster than its receivers waits a little, and holds no lock meanwhile.
-    async fn wait_for_receivers(&mut self, stall: Stall) {
+    pub(crate) async fn wait_for_receivers(&mut self, stall: Stall) {
         let wait = match stall {
             Stall::None => return,
             Stall::Pause => PAUSE,
@@ -449,7 +441,7 @@ impl Driver {
 
     /// Goes on writing. The runtime learns whether the socket is still full, so that it waits properly: it must not be
     /// told so while the socket takes bytes, since nothing would wake the connection then.
-    fn handle_writable(&mut self) {
+    pub(crate) fn handle_writable(&mut self) {
         let mut batch = self.context.batch.borrow_mut();
         let connection = &self.connection;
         let mut flushed = Flushed::Closed;
@@ -470,7 +462,7 @@ impl Driver {
         }
     }
 
-    fn handle_woken(&mut self) -> Option<ClosedReason> {
+    pub(crate) fn handle_woken(&mut self) -> Option<ClosedReason> {
         if let Some(end) = self.connection.outbound.end() {
             return Some(self.queue_ended(end));
         }
@@ -491,11 +483,13 @@ impl Driver {
         }
         if let Some(index) = self.connection.kind.peer_index() {
             self.context.shared.published.counters.slow_peers[index].fetch_add(1, ordering);
+            self.connection.record(Symptom::SlowLink, self.now(), || exceeded.to_string());
             return self.log(&LogLine::Error(format!(
                 "Slow Consumer Detected: {exceeded}; the other server reads too slowly; check its load and the network ({})",
                 self.connection.kind.name()
             )));
         }
+        self.record_end(Symptom::SlowConsumer, exceeded);
         let state = if self.is_slow_consumer { "State" } else { "Detected" };
         tracing::info!("{} - Slow Consumer {state}: {exceeded}", self.label());
     }
@@ -512,7 +506,7 @@ impl Driver {
         }
     }
 
-    fn handle_deadline(&mut self) -> Option<ClosedReason> {
+    pub(crate) fn handle_deadline(&mut self) -> Option<ClosedReason> {
         if self.write_deadline_passed() {
             return Some(ClosedReason::SlowConsumerWriteDeadline);
         }
@@ -572,7 +566,7 @@ impl Driver {
         self.session.peer().map_or((settings.write_deadline, settings.retries_slow_writes), PeerSession::write_policy)
     }
 
-    fn next_deadline(&self) -> Option<Moment> {
+    pub(crate) fn next_deadline(&self) -> Option<Moment> {
         let session = self.session.next_deadline();
         let write = self.blocked.map(|blocked| blocked.since + self.write_policy().0);
         session.into_iter().chain(write).min()

@@ -62,6 +62,8 @@ pub struct Start {
     pub file: Option<PathBuf>,
     /// Reads the configuration again; `None` without a file.
     pub reload: Option<Reload>,
+    /// The commit of the program; empty if it is not known.
+    pub git_commit: &'static str,
 }
 
 impl std::fmt::Debug for Start {
@@ -247,11 +249,11 @@ impl Hub {
     /// A hub that does nothing yet. Its ports are taken, but still closed.
     fn new(start: Start, commands: mpsc::Sender<HubCommand>) -> Result<Self, StartError> {
         // A configuration may be large: where its settings are in the file is of no use any more.
-        let Start { loaded: Loaded { options, digest, redacted, warnings, .. }, file, reload } = start;
+        let Start { loaded: Loaded { options, digest, redacted, warnings, .. }, file, reload, git_commit } = start;
         crate::log::configure(&options.logging)?;
         let clock = Clock::real();
         let options = Arc::new(options);
-        let identity = Identity::new(options.server.name.as_deref(), clock.wall());
+        let identity = Identity::new(options.server.name.as_deref(), clock.wall(), git_commit);
         crate::log::banner(&identity, file.as_deref(), &digest);
         for warning in warnings {
             tracing::warn!("{warning}");
@@ -270,7 +272,9 @@ impl Hub {
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
-        let logins = Logins { identity: identity.clone(), resolver: account_requests.clone() };
+        let logins =
+            Logins { identity: identity.clone(), resolver: account_requests.clone(), issuers: Default::default() };
+        logins.issuers.configure(&options, &clock);
         let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
         let settings = PeerSettings::new(&options, &view, peer_ports.addresses(&options, &client_ports))
             .map_err(ViewError::from)?;
@@ -543,18 +547,23 @@ impl Hub {
     /// Forgets replies across accounts that are overdue, reports those that were measured, and drops unused accounts.
     fn sweep(&mut self, batch: &mut Batch) {
         self.shared.tls.report_refused();
-        self.shared.newcomers.report();
+        self.shared.newcomers.report(&self.shared.published.symptoms, self.shared.clock.mono());
+        self.shared.published.symptoms.make_room(self.shared.clock.mono());
+        self.shared.events.record_dropped(&self.shared.published.symptoms, self.shared.clock.mono());
         self.shared.tls.renew_staples(&self.commands);
+        self.shared.logins.issuers.refresh();
         let diskless = disk::Diskless::begin();
         batch.begin(self.shared.clock.now());
         let published = &self.shared.published;
         let view = published.view();
         for account in self.accounts.iter() {
             sweep_replies(batch, &published.counters, &view, account);
-            crate::withheld::report(account, &published.counters);
+            crate::withheld::report(account, published, batch.now.mono);
         }
         for problem in self.shared.mqtt.sweep(batch) {
             tracing::error!("{problem}");
+            let example = || monitor_api::without_quoted(&problem);
+            published.symptoms.record(monitor_api::Symptom::MqttNotStored, "", batch.now.mono, example);
         }
         batch.flush();
         drop(diskless);

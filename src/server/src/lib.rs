@@ -8,8 +8,10 @@ mod client_port;
 mod connection;
 mod events;
 
+mod held_input;
 mod hub;
 mod identity;
+mod issuers;
 
 mod listen;
 mod log;
@@ -32,6 +34,7 @@ mod resolver;
 mod session;
 mod signal;
 mod socket_link;
+mod symptoms;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -39,7 +42,7 @@ mod websocket;
 mod withheld;
 
 pub use hub::{HubCommand, Reload, Server, ServerFault, Start, StartError};
-pub use identity::{EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+pub use identity::{EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 pub use jetstream_server::JetStreamError;
 pub use log::LogError;
 pub use monitor_http::MonitorError;

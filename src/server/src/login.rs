@@ -1,4 +1,4 @@
-//! Logins that wait for an account or for an auth callout service. The authenticator makes all decisions.
+//! Logins that wait for an account, for OIDC keys or for an auth callout service. The authenticator makes all decisions.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,6 +26,7 @@ pub(crate) struct Logins {
     pub(crate) identity: Identity,
     /// `None` without an operator.
     pub(crate) resolver: Option<mpsc::Sender<AccountRequest>>,
+    pub(crate) issuers: crate::issuers::Issuers,
 }
 
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
@@ -48,6 +49,10 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
                 }
                 decision
             }
+            Decision::NeedsKeys(login) => {
+                let timeout = shared.published.view().settings.auth_timeout_of(connection.connection_type);
+                crate::issuers::decide(shared, &login, timeout).await
+            }
             Decision::NeedsCallout(callout) => {
                 service = Some(callout.account.clone());
                 match call_out(driver, &callout).await {
@@ -61,6 +66,17 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
     };
     if let Some(service) = &service {
         tracing::warn!("{} - Auth callout in account {service}: {error}", ClientLabel(connection));
+        match &error {
+            // The service works, so the session counts a failed login.
+            CalloutError::Rejected(_) | CalloutError::User(_) => {}
+            CalloutError::Timeout
+            | CalloutError::Encryption
+            | CalloutError::Token(_)
+            | CalloutError::OtherUser
+            | CalloutError::OtherServer
+            | CalloutError::Expired
+            | CalloutError::Issuer => driver.record_end(monitor_api::Symptom::CalloutUnanswered, &error),
+        }
         shared.events.callout_failed(&mut context.batch.borrow_mut(), shared, connection, service, &error);
     }
     // Reports have a reason of their own for a missing proxy, and count accounts that are not pinned.

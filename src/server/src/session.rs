@@ -8,7 +8,7 @@ use clock::{Moment, Rng};
 use data_encoding::BASE64URL_NOPAD;
 use mqtt::MqttSession;
 use server_core::{
-    Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, SessionOutput,
+    Batch, ClientSession, Connection, ConnectionId, ConnectionKind, Greeting, Link, Outbound, RateWait, SessionOutput,
 };
 use server_links::{Compressor, PeerSession, PeerSetup};
 
@@ -78,6 +78,7 @@ impl Session {
                 Connection::new(arrival.id, kind, arrival.remote, now.wall, Outbound::new(link, pending_max));
             connection.connection_type = types[usize::from(arrival.is_websocket)];
             connection.forwarded_for = arrival.forwarded_for;
+            connection.symptoms = Some(Arc::clone(&shared.published.symptoms));
             connection.set_trace_log(log_trace);
             Arc::new(connection)
         };
@@ -137,6 +138,26 @@ impl Session {
             Self::Mqtt(mqtt) => mqtt.takes_bytes(),
             Self::Peer(peer) => peer.takes_bytes(),
             Self::Upgrade(_) => true,
+        }
+    }
+
+    /// While there is one, the session is given no bytes.
+    #[inline]
+    pub(crate) fn rate_wait(&self) -> Option<&RateWait> {
+        match self {
+            Self::Client(client) => client.throttle.wait(),
+            Self::Mqtt(mqtt) => mqtt.rate_wait(),
+            Self::Peer(peer) => peer.throttle.wait(),
+            Self::Upgrade(_) => None,
+        }
+    }
+
+    pub(crate) fn end_rate_wait(&mut self, now: Moment) -> bool {
+        match self {
+            Self::Client(client) => client.throttle.end_wait(now),
+            Self::Mqtt(mqtt) => mqtt.end_rate_wait(now),
+            Self::Peer(peer) => peer.throttle.end_wait(now),
+            Self::Upgrade(_) => false,
         }
     }
 

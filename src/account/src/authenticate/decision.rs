@@ -3,12 +3,14 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::oidc::{OidcProblem, OidcUser, PendingToken};
 use super::table::UserEntry;
 use super::{Callout, JwtUser, PendingLogin};
 use crate::account::AccountName;
 use crate::error::RoleProblem;
 use crate::permissions::Permissions;
 use crate::user::ConnectionType;
+use crate::user_limits::LimitedUser;
 
 /// What reports show instead of a secret.
 pub(super) const REDACTED: &str = "[REDACTED]";
@@ -76,6 +78,10 @@ pub enum DenyReason {
     /// A role of the user is malformed, or is in the wrong list.
     #[error("the user has an invalid role: {0}")]
     Role(RoleProblem),
+    #[error(
+        "a tag of the user has an invalid limit; write it as msgs_per_second:100, bytes_per_second:1mb or max_connections:5"
+    )]
+    LimitTagInvalid,
     /// The account does not allow bearer tokens.
     #[error("the account does not allow bearer tokens")]
     BearerNotAllowed,
@@ -88,6 +94,8 @@ pub enum DenyReason {
     /// The auth callout has not accepted the client.
     #[error("the auth callout has not accepted the client")]
     CalloutFailed,
+    #[error("OIDC: {0}")]
+    Oidc(OidcProblem),
 }
 
 /// The outcome of an authentication.
@@ -103,6 +111,8 @@ pub enum Decision {
     NeedsAccount(Box<PendingLogin>),
     /// To be decided by a service.
     NeedsCallout(Box<Callout>),
+    /// To be decided with the keys of an OIDC issuer.
+    NeedsKeys(Box<PendingToken>),
 }
 
 /// How a client has made itself known.
@@ -126,6 +136,8 @@ pub enum Login {
     NoAuthUser(Arc<str>),
     /// A user JWT: its key, or the name that a callout service has given or accepted.
     Jwt(Arc<str>),
+    /// The token of an OIDC issuer.
+    Oidc(Arc<OidcUser>),
 }
 
 impl Login {
@@ -134,6 +146,7 @@ impl Login {
         match self {
             Self::Open | Self::SystemAccountOnly => None,
             Self::Token => Some(REDACTED),
+            Self::Oidc(user) => Some(user.subject()),
             Self::SingleUser(name)
             | Self::User(name)
             | Self::Nkey(name)
@@ -154,6 +167,8 @@ pub struct Grant {
     pub permissions: Arc<Permissions>,
     /// The user, if a JWT describes it.
     pub jwt_user: Option<Arc<JwtUser>>,
+    /// The user, if it has rates or a limit of connections; see [`crate::UserLimits::of_user`].
+    pub limited: Option<Arc<LimitedUser>>,
     pub(super) connection_type: ConnectionType,
     /// Whether it came through a trusted proxy.
     pub(super) came_by_proxy: bool,
@@ -162,10 +177,21 @@ pub struct Grant {
 }
 
 impl Grant {
+    /// Whether a user JWT or an OIDC token describes the user. Its claims then decide about renewals, not its secrets.
+    pub fn has_claims(&self) -> bool {
+        self.jwt_user.is_some() || self.token_expires().is_some()
+    }
+
+    /// When its OIDC token expires.
+    pub fn token_expires(&self) -> Option<clock::Timestamp> {
+        if let Login::Oidc(user) = &self.login { Some(user.expires) } else { None }
+    }
+
     /// When the grant must be renewed because the user or its account expires.
     pub fn expires_at(&self, now: clock::Now) -> Option<clock::Moment> {
+        let end = self.token_expires().or_else(|| self.jwt_user.as_ref()?.valid_until())?;
         // At least once an hour, because the wall clock may be set.
-        Some(now.mono + self.jwt_user.as_ref()?.valid_until()?.since(now.wall).min(std::time::Duration::from_hours(1)))
+        Some(now.mono + end.since(now.wall).min(std::time::Duration::from_hours(1)))
     }
 }
 

@@ -11,6 +11,7 @@ use crate::account::{AccountConfig, AccountName};
 use crate::error::AuthError;
 use crate::permissions::{Permissions, PermissionsConfig};
 use crate::user::{AuthConfig, ConnectionType, Credential, User};
+use crate::user_limits::LimitedUser;
 
 /// What a user proves itself with.
 #[derive(Clone, Debug)]
@@ -28,6 +29,7 @@ pub(super) struct UserEntry {
     pub(super) account: AccountName,
     pub(super) permissions: Arc<Permissions>,
     pub(super) is_proxy_required: bool,
+    pub(super) limited: Option<Arc<LimitedUser>>,
     connection_types: Vec<ConnectionType>,
 }
 
@@ -40,6 +42,7 @@ impl UserEntry {
             account: AccountName::new(AccountName::GLOBAL),
             permissions,
             is_proxy_required,
+            limited: None,
             connection_types: Vec::new(),
         }
     }
@@ -109,6 +112,7 @@ impl UserTable {
             proof,
             account: user.account.clone(),
             is_proxy_required: is_proxy_required || user.proxy_required,
+            limited: user.limits.of_user("configuration", &name),
             connection_types: user.allowed_connection_types.clone(),
         });
         if is_nkey {
@@ -167,20 +171,24 @@ impl PermissionsCompiler<'_> {
         if let Some(known) = self.defaults.get(&user.account) {
             return Ok(Arc::clone(known));
         }
-        let compiled = match self.default_of(&user.account) {
+        let compiled = match default_permissions(self.config, self.accounts, &user.account) {
             Some(config) => compile(config)?,
             None => Arc::new(Permissions::unrestricted()),
         };
         self.defaults.insert(user.account.clone(), Arc::clone(&compiled));
         Ok(compiled)
     }
+}
 
-    /// The account's own defaults, or for the users of `authorization`, which are in the global account, its defaults.
-    fn default_of(&self, account: &AccountName) -> Option<&PermissionsConfig> {
-        let configured = self.accounts.iter().find(|config| config.name == *account);
-        configured.and_then(|config| config.default_permissions.as_ref()).or_else(|| {
-            let is_global = account.as_str() == AccountName::GLOBAL;
-            self.config.default_permissions.as_ref().filter(|_| is_global)
-        })
-    }
+/// The account's own defaults, or for the users of `authorization`, which are in the global account, its defaults.
+pub(super) fn default_permissions<'a>(
+    config: &'a AuthConfig,
+    accounts: &'a [AccountConfig],
+    account: &AccountName,
+) -> Option<&'a PermissionsConfig> {
+    let configured = accounts.iter().find(|config| config.name == *account);
+    configured.and_then(|config| config.default_permissions.as_ref()).or_else(|| {
+        let is_global = account.as_str() == AccountName::GLOBAL;
+        config.default_permissions.as_ref().filter(|_| is_global)
+    })
 }

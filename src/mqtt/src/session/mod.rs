@@ -12,8 +12,9 @@ use std::sync::atomic::Ordering;
 
 use account::{Decision, PeerIdentity};
 use clock::{Moment, Now};
+use monitor_api::{Symptom, without_quoted};
 use protocol::ClosedReason;
-use server_core::{Batch, ClientSession, Connection, LogLine, SessionOutput, SubscriptionRef, wire_trace};
+use server_core::{Batch, ClientSession, Connection, LogLine, RateWait, SessionOutput, SubscriptionRef, wire_trace};
 
 use crate::codec::{self, Packet, Reason, Version, encode};
 use crate::service::Mqtt;
@@ -123,6 +124,16 @@ impl MqttSession {
             }
     }
 
+    /// The shell treats it like a wait of [`ClientSession::throttle`].
+    #[inline]
+    pub fn rate_wait(&self) -> Option<&RateWait> {
+        self.client.throttle.wait()
+    }
+
+    pub fn end_rate_wait(&mut self, now: Moment) -> bool {
+        self.client.throttle.end_wait(now)
+    }
+
     /// Whether the client has no account yet.
     pub fn has_to_log_in(&self) -> bool {
         self.client.has_to_log_in()
@@ -186,6 +197,10 @@ impl MqttSession {
         self.check_at = None;
         self.client.handle_deadline(batch);
         if let Phase::Attached(attached) = &mut self.phase {
+            // A client that is not read is not silent.
+            if self.client.throttle.wait().is_some() {
+                attached.record_input(batch.now.mono);
+            }
             let result = attached.handle_deadline(batch, &mut self.client);
             self.check(result);
         }
@@ -222,6 +237,21 @@ impl MqttSession {
             }
         }
         subscriptions
+    }
+
+    /// Counts an end whose cause says more than its [`ClosedReason`]. The shell calls this before it counts that.
+    pub fn record_end(&self, now: Moment) {
+        let Some(refusal) = &self.refusal else { return };
+        let symptom = if refusal.reason == Reason::ServerUnavailable {
+            Symptom::MqttNotStored
+        } else if refusal.reason == Reason::KeepAliveTimeout {
+            Symptom::StaleConnection
+        } else if refusal.closed == ClosedReason::ProtocolViolation && self.version.is_some() {
+            Symptom::ProtocolViolation
+        } else {
+            return;
+        };
+        self.client.connection().record_end(symptom, now, || without_quoted(&refusal.text));
     }
 
     /// Continues as far as possible with what has waited: the login, requests, received packets.

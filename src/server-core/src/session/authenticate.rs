@@ -7,6 +7,7 @@ use account::{
     ConnectEvidence, Decision, DenyReason, Evidence, Grant, JwtUser, PeerIdentity, ProxyEvidence, ReplyPermits,
 };
 use clock::Now;
+use monitor_api::Symptom;
 use protocol::{ClosedReason, ConnectOptions, ServerError};
 
 use super::{ClientSession, LogLine, Phase, SessionOutput};
@@ -29,18 +30,26 @@ impl ClientSession {
         let Some(first) = next.first() else { return false };
         if let Some(hint) = other_protocol(next) {
             self.log(LogLine::Error(hint.to_owned()));
+            let is_probe = next.starts_with(b"GET ") && !asks_for_websocket(next);
+            let symptom = if is_probe { Symptom::Probe } else { Symptom::WrongProtocol };
+            self.connection.record_end(symptom, batch.now.mono, || hint.to_owned());
         }
         if self.identity.account.is_some() || first.eq_ignore_ascii_case(&b'C') {
             return false;
         }
-        match self.view.authenticator.authenticate(&Evidence::nothing(self.connection.connection_type)) {
+        let decision = self.view.authenticator.authenticate(&Evidence::nothing(self.connection.connection_type));
+        if !matches!(decision, Decision::Allowed(_)) {
+            self.connection.record_end(Symptom::Probe, batch.now.mono, || "it did not begin with CONNECT".to_owned());
+        }
+        match decision {
             Decision::Allowed(grant) => {
                 self.connect_received(batch);
                 self.accept(batch, grant);
             }
-            Decision::NeedsPasswordCheck(_) | Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
-                self.deny(batch, DenyReason::CredentialsMissing)
-            }
+            Decision::NeedsPasswordCheck(_)
+            | Decision::NeedsAccount(_)
+            | Decision::NeedsCallout(_)
+            | Decision::NeedsKeys(_) => self.deny(batch, DenyReason::CredentialsMissing),
             Decision::Denied(reason) => self.deny(batch, reason),
         }
         self.phase == Phase::Closed
@@ -88,7 +97,7 @@ impl ClientSession {
                 self.phase = Phase::CheckingPassword;
                 self.outputs.push_back(SessionOutput::CheckPassword(check));
             }
-            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) => {
+            Decision::NeedsAccount(_) | Decision::NeedsCallout(_) | Decision::NeedsKeys(_) => {
                 self.phase = Phase::CheckingPassword;
                 self.outputs.push_back(SessionOutput::FinishLogin(Box::new(decision)));
             }
@@ -120,12 +129,13 @@ impl ClientSession {
         } else {
             self.phase = Phase::AwaitingConnect;
             // The account may be new, or may have changed since the decision.
-            let has_jwt = matches!(&decision, Decision::Allowed(grant) if grant.jwt_user.is_some());
-            if has_jwt {
+            let is_outdated = matches!(&decision, Decision::Allowed(grant) if grant.has_claims())
+                && self.published.generation() != self.view_generation;
+            if is_outdated {
                 (self.view_generation, self.view) = (self.published.generation(), self.published.view());
             }
             self.decided(batch, decision);
-            if has_jwt && self.phase == Phase::Active {
+            if is_outdated && self.phase == Phase::Active {
                 self.apply_view(batch);
             }
             if self.phase == Phase::Active {
@@ -139,14 +149,18 @@ impl ClientSession {
     }
 
     pub(super) fn deny(&mut self, batch: &mut Batch, reason: DenyReason) {
+        let token =
+            self.view.authenticator.describe_refused_token(&self.options.auth_token, &self.options.pass, reason);
+        let cause = format!("{reason}{token}");
+        self.record_denied(batch, &cause);
         let closed = super::closed_reason_of(reason);
         let user = match (self.options.nkey.as_str(), self.options.user.as_str()) {
             // Seeds, which somebody may give by mistake, begin with S.
             (nkey, _) if nkey.starts_with('U') => format!(" - Nkey {nkey:?}"),
             (_, "") => String::new(),
-            (_, user) => format!(" - User {user:?}"),
+            (_, user) => format!(" - User {:?}", shown_user(user)),
         };
-        self.log(LogLine::Error(format!("authentication error{user}: {reason}")));
+        self.log(LogLine::Error(format!("authentication error{user}: {cause}")));
         if self.view.authenticator.may_show_jwt(&self.options.jwt) {
             self.connection.update_details(|details| details.rejected_jwt = Some(self.options.jwt.as_str().into()));
         }
@@ -162,12 +176,25 @@ impl ClientSession {
         };
         let state = Arc::clone(&entry.state);
         if self.published.is_drained() && self.phase != Phase::Active && !self.view.is_system_account(&state) {
+            self.connection.record_end(Symptom::Drained, batch.now.mono, || "it has to use another server".to_owned());
             // Clients know this error, and try another server.
             return self.fail(
                 batch,
                 Some(ServerError::MaximumConnectionsExceeded),
                 ClosedReason::MaxConnectionsExceeded,
             );
+        }
+        if let Err(refusal) = self.throttle.log_in(&self.connection, entry.allowance(&grant), batch.now.mono) {
+            let user = grant.login.authorized_user().unwrap_or_default();
+            self.connection.update_details(|details| {
+                details.account = Some(state);
+                user.clone_into(&mut details.user);
+            });
+            self.log(LogLine::Error(format!("{refusal} - User {user:?}")));
+            self.connection.record_end(Symptom::UserMaxConnections, batch.now.mono, || refusal.to_string());
+            // Clients know this error, and try another server.
+            let told = Some(ServerError::MaximumAccountConnectionsExceeded);
+            return self.fail(batch, told, ClosedReason::MaxAccountConnectionsExceeded);
         }
         let limits = entry.limits;
         self.leave_account();
@@ -203,7 +230,10 @@ impl ClientSession {
     /// Takes over a grant's permissions.
     pub(super) fn apply_grant(&mut self, grant: Grant, now: Now) {
         self.timers.expires_at = grant.expires_at(now);
-        self.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
+        self.connection.update_details(|details| {
+            details.jwt_user.clone_from(&grant.jwt_user);
+            details.token_expires = grant.token_expires();
+        });
         let permissions = &grant.permissions;
         self.identity.permissions = Some(Arc::clone(permissions));
         self.connection.permissions.store(Some(Arc::clone(permissions)));
@@ -272,7 +302,7 @@ impl ClientSession {
             if let Some(user) = user {
                 user.clone_into(&mut details.user);
             }
-            if details.jwt_user.is_some() {
+            if identity.grant.as_deref().is_some_and(Grant::has_claims) {
                 // The client has not proven the key that it named.
                 details.nkey.clear();
             }
@@ -284,13 +314,23 @@ impl ClientSession {
 /// Whom the client claims to be; a token never shows.
 fn claimed_user(options: &ConnectOptions) -> String {
     let hidden = if options.auth_token.is_empty() { "" } else { REDACTED };
-    let claims = [claimed_key(options), options.user.clone(), hidden.to_owned()];
+    let claims = [claimed_key(options), shown_user(&options.user).to_owned(), hidden.to_owned()];
     claims.into_iter().find(|claim| !claim.is_empty()).unwrap_or_default()
+}
+
+pub(super) fn shown_user(user: &str) -> &str {
+    if account::looks_like_token(user) { REDACTED } else { user }
 }
 
 /// The key that the client names; a seed, which somebody took for it, never shows.
 fn claimed_key(options: &ConnectOptions) -> String {
     if options.nkey.starts_with('S') { REDACTED.to_owned() } else { options.nkey.clone() }
+}
+
+/// Whether the start of an HTTP request is that of a WebSocket client, and not that of a health check.
+pub fn asks_for_websocket(request: &[u8]) -> bool {
+    const HEADER: &[u8] = b"\nSec-WebSocket-Key:";
+    request.windows(HEADER.len()).any(|bytes| bytes.eq_ignore_ascii_case(HEADER))
 }
 
 /// Names the remedy if the first bytes of a client belong to another protocol. No operation of NATS begins like these.

@@ -8,6 +8,7 @@ mod commands;
 mod connect;
 
 mod publish;
+mod refusals;
 mod subscribe;
 mod subscription_table;
 mod timers;
@@ -21,18 +22,21 @@ use std::sync::Arc;
 use account::{AccountView, DenyReason, Grant, PasswordCheck, PeerIdentity, Permissions};
 use clock::{Moment, Now};
 use hashbrown::HashMap;
+use monitor_api::Symptom;
 use protocol::{ClientOp, ClosedReason, ConnectOptions, Decoded, DecoderLimits, Error, ServerError, decode_client};
 
 use crate::account_state::AccountState;
 use crate::batch::{Batch, MessageCount};
 use crate::connection::Connection;
 use crate::subscription::SubscriptionRef;
+use crate::throttle::Throttle;
 use crate::view::{Published, ServerView};
 
 use crate::match_cache::MatchCache;
 use subscription_table::SubscriptionTable;
 use timers::Timers;
 
+pub use authenticate::asks_for_websocket;
 pub use commands::{closed_reason_of, expiry_error};
 pub use connect::{CookieCredentials, Greeting};
 pub use translated::Admission;
@@ -42,7 +46,7 @@ pub use translated::Admission;
 pub enum SessionOutput {
     /// Run this off the network threads, then call [`ClientSession::handle_password_checked`] with its decision.
     CheckPassword(PasswordCheck),
-    /// Fetch the account or send the callout, then call [`ClientSession::handle_password_checked`] with the decision.
+    /// Fetch the account or the keys, or send the callout, then call [`ClientSession::handle_password_checked`] with the decision.
     FinishLogin(Box<account::Decision>),
     /// Begin TLS as the client, on a connection that this server has opened.
     StartTls,
@@ -73,7 +77,7 @@ pub enum LogLine {
 /// | From | Event | To |
 /// |---|---|---|
 /// | `AwaitingConnect` | CONNECT is accepted, or another operation logs in as the `no_auth_user` | `Active` |
-/// | `AwaitingConnect` | CONNECT needs a password check, an account lookup or a callout | `CheckingPassword` |
+/// | `AwaitingConnect` | CONNECT needs a password check, an account lookup, OIDC keys or a callout | `CheckingPassword` |
 /// | `Active` | a further CONNECT needs one of them, or a reload needs a password check | `CheckingPassword` |
 /// | `CheckingPassword` | the decision admits the client | `Active` |
 /// | `CheckingPassword` | the decision on a CONNECT needs another check | `CheckingPassword` |
@@ -113,6 +117,10 @@ pub struct ClientSession {
     limits: DecoderLimits,
     phase: Phase,
     traced: bool,
+    /// Messages are traced or throttled. Other clients pay one branch for both.
+    inspects_messages: bool,
+    /// While it waits, the shell reads nothing. After the wait, it passes no bytes to [`Self::handle_bytes`], to continue.
+    pub throttle: Throttle,
     /// The client speaks another protocol, see `translated.rs`.
     is_translated: bool,
     rest: Vec<u8>,
@@ -185,6 +193,8 @@ impl ClientSession {
             limits,
             phase: Phase::AwaitingConnect,
             traced: false,
+            inspects_messages: false,
+            throttle: Throttle::default(),
             is_translated: false,
             rest: Vec::new(),
             read: ReadCounters::default(),
@@ -308,10 +318,15 @@ impl ClientSession {
             }
             match decode_client(next, &self.limits) {
                 Ok(Decoded::Op(ClientOp::Publish(publish), length)) => {
-                    taken += length;
-                    if self.traced {
-                        self.trace_publish(&publish);
+                    if self.inspects_messages {
+                        if !self.throttle.admits(publish.size(), batch.now.mono) {
+                            break;
+                        }
+                        if self.traced {
+                            self.trace_publish(&publish);
+                        }
                     }
+                    taken += length;
                     self.handle_publish(batch, &publish, input, taken);
                 }
                 Ok(Decoded::Op(op, length)) => {
@@ -363,14 +378,28 @@ impl ClientSession {
     }
 
     fn handle_decode_error(&mut self, batch: &mut Batch, error: &Error) {
+        // The first line of a client that has to log in is CONNECT, and the token of a user with many groups exceeds the default.
+        if let Error::ControlLineTooLong { limit, .. } = error
+            && self.has_to_log_in()
+            && self.view.authenticator.takes_oidc_tokens()
+        {
+            let remedy =
+                format!("CONNECT with this token needs more than {limit} bytes; raise max_control_line on the server");
+            self.log(LogLine::Error(format!("{error}: {remedy}")));
+            self.write_error_text(batch, &format!("{}: {remedy}", ServerError::MaximumControlLineExceeded));
+            return self.close(error.closed_reason());
+        }
         self.log(LogLine::Error(error.to_string()));
+        if matches!(error, Error::PayloadTooLarge { .. }) {
+            self.connection.record_end(Symptom::MaxPayload, batch.now.mono, || error.to_string());
+        }
         self.fail(batch, error.told_to_client(), error.closed_reason());
     }
 
     /// Tells the client what is wrong, if anything is to be told, and closes.
     fn fail(&mut self, batch: &mut Batch, told: Option<ServerError>, reason: ClosedReason) {
         if let Some(error) = told {
-            self.send_error(batch, &error);
+            self.write_error(batch, &error);
         }
         self.close(reason);
     }
@@ -398,13 +427,23 @@ impl ClientSession {
         self.outputs.push_back(SessionOutput::Log(line));
     }
 
+    /// Sends an error after which the connection stays open.
     fn send_error(&mut self, batch: &mut Batch, error: &ServerError) {
+        self.record_error(batch, error);
+        self.write_error(batch, error);
+    }
+
+    fn write_error(&mut self, batch: &mut Batch, error: &ServerError) {
+        self.write_error_text(batch, &error.to_string());
+    }
+
+    fn write_error_text(&mut self, batch: &mut Batch, text: &str) {
         if self.is_translated {
             return;
         }
         let mut line = Vec::new();
-        protocol::write_error(&mut line, &error.to_string());
-        self.trace_sent("-ERR", &error.to_string());
+        protocol::write_error(&mut line, text);
+        self.trace_sent("-ERR", text);
         batch.append_protocol(&self.connection, &line);
     }
 
@@ -435,6 +474,7 @@ impl ClientSession {
     pub fn handle_closed(&mut self, batch: &mut Batch) -> Vec<SubscriptionRef> {
         self.phase = Phase::Closed;
         let subscriptions = self.remove_all_subscriptions(batch);
+        self.throttle = Throttle::default();
         if std::mem::take(&mut self.identity.has_account_place)
             && let Some(account) = &self.identity.account
         {

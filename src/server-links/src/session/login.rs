@@ -22,7 +22,7 @@ pub(super) struct Login {
 impl Login {
     /// The decision of the port's authenticator; `None` before CONNECT, and where [`Self::renew_jwt`] decides.
     pub(super) fn judge(&self, wire: &Wire, now: Timestamp) -> Option<Decision> {
-        if self.grant.as_ref().is_some_and(|grant| grant.jwt_user.is_some()) {
+        if self.grant.as_ref().is_some_and(Grant::has_claims) {
             return None;
         }
         let connect = self.connect.as_ref()?;
@@ -63,7 +63,7 @@ impl Login {
         }))
     }
 
-    /// Checks a leafnode with a user JWT against the current accounts and the time.
+    /// Checks a leafnode with a user JWT or an OIDC token against the current accounts and the time.
     pub(super) fn renew_jwt(&mut self, wire: &Wire, now: Now) -> Handled {
         let Some(old) = &self.grant else { return Ok(()) };
         let Some(renewal) = wire.view.authenticator.renew_jwt(old, now.wall) else { return Ok(()) };
@@ -82,6 +82,14 @@ impl Login {
             Renewal::Denied(reason) => Err(server_core::expiry_error(reason)
                 .map_or_else(|| Failure::unauthorized(reason), |(error, closed)| Failure::sent(closed, error))),
         }
+    }
+
+    /// The limits of a leafnode that has logged in. The system account has none: the heartbeats of JetStream must not wait.
+    pub(super) fn allowance<'a>(&'a self, wire: &'a Wire) -> Option<server_core::Allowance<'a>> {
+        let grant = self.grant.as_ref().filter(|_| wire.kind == PortKind::Leafnode)?;
+        let entry =
+            wire.view.accounts.get(&grant.account).filter(|entry| !wire.view.is_system_account(&entry.state))?;
+        Some(entry.allowance(grant))
     }
 
     /// Whether the certificate names the host of a configured route or gateway.

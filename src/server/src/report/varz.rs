@@ -15,7 +15,7 @@ use server_core::ServerView;
 use super::accountz::system_account;
 use super::{Configured, Reports};
 use crate::client_port::ClientPort;
-use crate::identity::{COMPILER, EMULATED_VERSION, GIT_COMMIT, IMPLEMENTATION, IMPLEMENTATION_VERSION};
+use crate::identity::{COMPILER, EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
 
 /// Optional features of JetStream that configurations may name, and whether they are on by themselves.
 ///
@@ -50,6 +50,7 @@ impl Reports {
                 implementation: IMPLEMENTATION.to_owned(),
                 implementation_version: IMPLEMENTATION_VERSION.to_owned(),
             },
+            symptoms: None,
         }
     }
 
@@ -59,7 +60,7 @@ impl Reports {
             server_name: self.identity.name.clone(),
             version: EMULATED_VERSION.to_owned(),
             proto: 1,
-            git_commit: GIT_COMMIT.to_owned(),
+            git_commit: self.identity.git_commit.to_owned(),
             toolchain: COMPILER.to_owned(),
         }
     }
@@ -141,7 +142,10 @@ impl Reports {
     }
 
     fn varz_statistics(&self, configured: &Configured) -> VarzStatistics {
+        let horizon = self.now() + super::certificate::EXPIRING_WITHIN;
+        let expiring = configured.certificate_ends.iter().take_while(|it| it.not_after < horizon);
         VarzStatistics {
+            expiring_certificates: expiring.cloned().collect(),
             slow_consumer_stats: Some(self.slow_consumers()),
             stale_connection_stats: Some(self.stale_connections()),
             disk_io_wait_stats: Some(DiskIoWaitStats::default()),
@@ -152,6 +156,7 @@ impl Reports {
                 .as_ref()
                 .map(|keys| ProxiesVarz { trusted: keys.iter().map(|key| ProxyInfo { key: key.clone() }).collect() }),
             tls_cert_not_after: configured.certificate_expiry[ClientPort::Standard as usize],
+            oidc_issuers: self.shared.logins.issuers.report(),
             ocsp_peer_cache: self.shared.tls.ocsp_cache(),
         }
     }

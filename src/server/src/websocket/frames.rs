@@ -5,6 +5,7 @@
 
 use std::io::ErrorKind;
 
+use monitor_api::Symptom;
 use protocol::ClosedReason;
 use server_core::{LogLine, Stall};
 use websocket::{Close, Event, FrameError, FrameReader, Framing, MessageLimits, Status};
@@ -136,7 +137,11 @@ impl Driver {
         let mut room = context.inflated.borrow_mut();
         room.resize(INFLATED_BYTES, 0);
         let (mut stall, mut taken, mut work) = (Stall::None, 0, 0);
-        while self.session.takes_bytes() && stall == Stall::None && work < TURN_BYTES {
+        while self.session.takes_bytes()
+            && self.session.rate_wait().is_none()
+            && stall == Stall::None
+            && work < TURN_BYTES
+        {
             let limits = self.message_limits();
             let Some(frames) = &mut self.frames else { return (stall, None) };
             let step = frames.reader.read(&mut bytes[taken..], &mut room, limits);
@@ -159,6 +164,8 @@ impl Driver {
                 Event::Failed(error) => {
                     self.log(&LogLine::Error(format!("read error: {error}")));
                     let is_too_large = matches!(error, FrameError::TooLarge(_));
+                    let symptom = if is_too_large { Symptom::MaxPayload } else { Symptom::ProtocolViolation };
+                    self.record_end(symptom, error);
                     (
                         if is_too_large { ClosedReason::MaxPayloadExceeded } else { ClosedReason::ReadError },
                         Some(error.close()),

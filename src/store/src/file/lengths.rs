@@ -13,6 +13,7 @@ use store_scan::files::StreamFiles;
 use store_scan::paths::{LENGTHS, own_place};
 
 use super::backing::FileBacking;
+use super::evidence::create_place;
 use super::open::stream_key;
 
 /// The files of one stream.
@@ -73,7 +74,11 @@ impl LengthFiles<'_> {
         );
         let open = || self.files.disk.open(&path, OpenMode::WriteOrCreate);
         let file = match open() {
-            Err(error) if error.is_not_found() => self.files.disk.create_dir_all(&self.dir()?).and_then(|()| open()),
+            Err(error) if error.is_not_found() => {
+                let dir = self.dir()?;
+                create_place(self.files.disk, dir.parent()?).ok()?;
+                self.files.disk.create_dir_all(&dir).and_then(|()| open())
+            }
             opened => opened,
         };
         let file = file.ok()?;
