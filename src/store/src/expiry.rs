@@ -30,8 +30,8 @@ pub fn own_expiry(headers: &[u8], timestamp: Timestamp) -> Option<Timestamp> {
 }
 
 /// Whether a time from `thw.db` is that of the message itself. Other servers count whole seconds.
-pub fn is_told_right(told: Timestamp, own: Option<Timestamp>) -> bool {
-    own.is_some_and(|own| own.since(told).max(told.since(own)) < Duration::from_secs(1))
+pub fn is_listed_expiry_right(listed: Timestamp, own: Option<Timestamp>) -> bool {
+    own.is_some_and(|own| own.since(listed).max(listed.since(own)) < Duration::from_secs(1))
 }
 
 /// Whether a header block asks for a life without end, which no maximum age cuts short.

@@ -58,7 +58,7 @@ pub use directory::{
     CLUSTER_DIRECTORIES, Deletion, FoundAsset, KeptStream, Label, StoreDirectory, check_name, is_unmade, sync_names,
 };
 pub use error::{Error, Refusal, Result};
-pub use expiry::{is_told_right, message_ttl, own_expiry};
+pub use expiry::{is_listed_expiry_right, message_ttl, own_expiry};
 pub use file::{CATCH_UP, Evidence, FileBacking, FileStore, SOURCES_SINCE, StoreKeys, StoreLocation, before_damage};
 pub use held_snapshot::{HeldSnapshot, Hold};
 pub use journal::CreationJournal;

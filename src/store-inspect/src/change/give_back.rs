@@ -44,17 +44,19 @@ pub fn system_account(root: &StoreRoot) -> Result<String> {
 /// The stream is locked, or the disk fails.
 pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<()> {
     let reader = StreamReader::open(root, entry, keys)?;
-    let (contents, mut unburied) = (StreamContents::load(&reader)?, SequenceSet::new());
+    let (contents, mut without_tombstone) = (StreamContents::load(&reader)?, SequenceSet::new());
     for number in contents.numbers().iter().copied() {
         let view = contents.block(number);
         reader.read_block(number)?.walk(&reader.hasher(number), |step| match step.record() {
-            Record { kind: RecordKind::Message, seq, .. } if !view.is_live(seq) => _ = unburied.insert(seq),
-            Record { kind: RecordKind::Tombstone, seq, .. } => _ = unburied.remove(seq),
+            Record { kind: RecordKind::Message, seq, .. } if !view.is_live(seq) => _ = without_tombstone.insert(seq),
+            Record { kind: RecordKind::Tombstone, seq, .. } => _ = without_tombstone.remove(seq),
             Record { .. } => {}
         });
     }
     let (mut records, hasher) = (Vec::new(), reader.hasher(0));
-    unburied.iter().for_each(|seq| _ = Record::tombstone(seq, contents.totals.last_time).encode(&hasher, &mut records));
+    without_tombstone
+        .iter()
+        .for_each(|seq| _ = Record::tombstone(seq, contents.totals.last_time).encode(&hasher, &mut records));
     if !records.is_empty() {
         let (asset, does) =
             (AssetRef::stream(&entry.account, &entry.name), format!("adds tombstones to {}", entry.name));

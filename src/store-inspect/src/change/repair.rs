@@ -48,14 +48,14 @@ pub fn plan_repair(
     for entry in streams {
         let seen = verify_stream(root, entry, keys, Depth::Full, on_bytes)?;
         let before = plan.actions.len();
-        let untold = Untold::of(root, entry, keys);
+        let unindexed = UnindexedState::of(root, entry, keys);
         let restored = plan_metadata(&mut plan, root, &seen.findings, keys)?;
         let mut findings = seen.findings;
         if extent == Extent::All && crate::replica::is_replicated(root, entry, keys)? {
             let left = findings.extract_if(.., |finding| finding.is_repaired_by_cluster());
             left.filter(|finding| finding.severity != Severity::Note).for_each(|finding| plan.leave(&finding));
         }
-        plan_stream(&mut plan, entry, &findings, (extent, &restored), untold);
+        plan_stream(&mut plan, entry, &findings, (extent, &restored), unindexed);
         if extent == Extent::ForGo {
             plan_logs(&mut plan, root, entry, keys)?;
         }
@@ -102,13 +102,13 @@ fn plan_logs(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyR
 
 /// State that is in the blocks but not in `index.db`, and so is lost with their damaged bytes.
 #[derive(Clone, Copy)]
-struct Untold {
+struct UnindexedState {
     /// From which sequence on deletions may be noted in the blocks alone, beside those that were deleted after the index was written.
     after: Option<u64>,
     last_block: u64,
 }
 
-impl Untold {
+impl UnindexedState {
     fn of(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Self {
         let reader = StreamReader::open(root, entry, keys);
         let Ok(contents) = reader.and_then(|reader| StreamContents::of_index(&reader)) else {
@@ -135,7 +135,7 @@ fn plan_stream(
     entry: &StreamEntry,
     findings: &[Finding],
     (extent, restored): (Extent, &BTreeSet<Option<String>>),
-    untold: Untold,
+    unindexed: UnindexedState,
 ) {
     let asset = AssetRef::stream(&entry.account, &entry.name);
     let (mut wants_index, mut blocks_done) = (false, Vec::new());
@@ -157,8 +157,11 @@ fn plan_stream(
                     let losses = findings.iter().filter(|other| other.block == Some(block) && other.lost > 0);
                     let lost: Vec<(u64, u64)> = losses.flat_map(|other| other.sequences.clone()).collect();
                     // What is torn at the end was never written whole.
-                    let cost =
-                        if finding.kind == FindingKind::TailTorn { String::new() } else { untold.cost(block, false) };
+                    let cost = if finding.kind == FindingKind::TailTorn {
+                        String::new()
+                    } else {
+                        unindexed.cost(block, false)
+                    };
                     let does = format!("rewrites block {block} of {} with its valid records only", entry.name);
                     plan.push(Action::RewriteBlock { asset: asset.clone(), block }, does, loss_text(&lost, &cost));
                 }
@@ -166,7 +169,7 @@ fn plan_stream(
             FindingKind::BlockKey => {
                 wants_index = true;
                 let does = format!("sets block {block} of {} aside, which cannot be decrypted", entry.name);
-                let loses = loss_text(&finding.sequences, &untold.cost(block, true));
+                let loses = loss_text(&finding.sequences, &unindexed.cost(block, true));
                 plan.push(Action::RemoveBlock { asset: asset.clone(), block }, does, loses);
             }
             FindingKind::BlockMisnamed

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher;
 
 use clock::Timestamp;
-use store::{is_told_right, own_expiry};
+use store::{is_listed_expiry_right, own_expiry};
 use store_format::SequenceSet;
 use store_format::record::Record;
 use store_scan::block::{BlockFault, ScannedBlock};
@@ -122,7 +122,7 @@ impl Check<'_> {
         on_bytes: &mut dyn FnMut(u64),
     ) -> Result<Vec<BlockSeen>> {
         self.subject_check = SubjectCheck::new(contents);
-        self.told_wrong = SequenceSet::new();
+        self.wrong_expiries = SequenceSet::new();
         let hasher = self.subject_check.hasher.clone();
         let detail = |record: &Record<'_>| MessageDetail {
             subject_hash: hasher.hash_one(record.subject),
@@ -166,9 +166,12 @@ impl Check<'_> {
             seen.live_msgs += 1;
             seen.live_bytes += u64::from(message.len);
             self.subject_check.note(message.seq, &message.detail);
-            if self.told_expiries.get(&message.seq).is_some_and(|told| !is_told_right(*told, message.detail.expires_at))
+            if self
+                .listed_expiries
+                .get(&message.seq)
+                .is_some_and(|listed| !is_listed_expiry_right(*listed, message.detail.expires_at))
             {
-                self.told_wrong.insert(message.seq);
+                self.wrong_expiries.insert(message.seq);
             }
         }
         for range in &scanned.scan.damage {

@@ -122,12 +122,12 @@ impl Check<'_> {
     }
 
     /// Reads what `thw.db` says of messages, if they are going to be looked at.
-    pub(super) fn read_told_expiries(&mut self) -> Result<()> {
+    pub(super) fn read_listed_expiries(&mut self) -> Result<()> {
         if self.depth == Depth::Full
             && let Some(bytes) = self.reader.small_file("msgs/thw.db")?
-            && let Ok(told) = Expiries::decode(&bytes)
+            && let Ok(listed) = Expiries::decode(&bytes)
         {
-            self.told_expiries = told.entries.into_iter().map(|(at, seq)| (seq, at)).collect();
+            self.listed_expiries = listed.entries.into_iter().map(|(at, seq)| (seq, at)).collect();
         }
         Ok(())
     }
@@ -144,8 +144,8 @@ impl Check<'_> {
             let place = self.place(name);
             let last_seq = totals.map_or(u64::MAX, |totals| totals.last_seq);
             let message = match stamp {
-                Ok(_) if name == "msgs/thw.db" && !self.told_wrong.is_empty() => {
-                    let messages = messages_text(&runs_of(&self.told_wrong));
+                Ok(_) if name == "msgs/thw.db" && !self.wrong_expiries.is_empty() => {
+                    let messages = messages_text(&runs_of(&self.wrong_expiries));
                     format!("it gives {messages} another end than their own headers; nats-server deletes them by it")
                 }
                 Ok(_) if name == "sources.db" && self.are_sources_damaged(&bytes) => {

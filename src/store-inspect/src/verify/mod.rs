@@ -54,8 +54,8 @@ struct Check<'a> {
     depth: Depth,
     seen: VerifiedStream,
     /// When messages expire by `thw.db`, and those of them that say otherwise themselves.
-    told_expiries: BTreeMap<u64, Timestamp>,
-    told_wrong: SequenceSet,
+    listed_expiries: BTreeMap<u64, Timestamp>,
+    wrong_expiries: SequenceSet,
     subject_check: SubjectCheck,
 }
 
@@ -92,8 +92,8 @@ pub fn verify_stream(
         reader,
         depth,
         seen,
-        told_expiries: BTreeMap::new(),
-        told_wrong: SequenceSet::new(),
+        listed_expiries: BTreeMap::new(),
+        wrong_expiries: SequenceSet::new(),
         subject_check: SubjectCheck::default(),
     };
     let is_locked = check.metadata()?;
@@ -102,7 +102,7 @@ pub fn verify_stream(
         let contents = StreamContents::of_index(&check.reader)?;
         check.seen.blocks = contents.numbers().len() as u64;
         check.snapshot(root)?;
-        check.read_told_expiries()?;
+        check.read_listed_expiries()?;
         let totals = check.blocks(contents, on_bytes)?;
         check.small_files(totals.as_ref())?;
         check.kept_blocks()?;

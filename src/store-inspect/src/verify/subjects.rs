@@ -28,7 +28,7 @@ pub(super) struct SubjectCheck {
     left: Option<u64>,
     /// Of an older index: its subjects, and the last sequence that it covers.
     known: Option<(HashSet<u64>, u64)>,
-    suspects: SequenceSet,
+    doubtful: SequenceSet,
 }
 
 impl SubjectCheck {
@@ -53,7 +53,7 @@ impl SubjectCheck {
             .as_ref()
             .is_some_and(|(known, last_seq)| seq <= *last_seq && !known.contains(&message.subject_hash));
         if is_unknown || !message.has_subject {
-            self.suspects.insert(seq);
+            self.doubtful.insert(seq);
         }
     }
 }
@@ -74,11 +74,11 @@ struct Misplaced {
 impl Check<'_> {
     /// Reports messages on wrong subjects, if there can be any.
     pub(super) fn subjects(&mut self, contents: &StreamContents) -> Result<()> {
-        let SubjectCheck { left, suspects, .. } = std::mem::take(&mut self.subject_check);
-        if left.unwrap_or(0) == 0 && suspects.is_empty() {
+        let SubjectCheck { left, doubtful, .. } = std::mem::take(&mut self.subject_check);
+        if left.unwrap_or(0) == 0 && doubtful.is_empty() {
             return Ok(());
         }
-        let found = self.misplaced(contents, left.is_some(), &suspects)?;
+        let found = self.misplaced(contents, left.is_some(), &doubtful)?;
         for message in &found {
             let alike = found.iter().filter(|other| other.found == message.found).count() as u64;
             let finding = self.misplaced_finding(message, alike <= message.too_many);
@@ -87,7 +87,7 @@ impl Check<'_> {
         Ok(())
     }
 
-    fn misplaced(&self, contents: &StreamContents, is_counted: bool, suspects: &SequenceSet) -> Result<Vec<Misplaced>> {
+    fn misplaced(&self, contents: &StreamContents, is_counted: bool, doubtful: &SequenceSet) -> Result<Vec<Misplaced>> {
         let listed = contents.index().map_or(&[][..], |index| &index.subjects);
         let mut left: BTreeMap<Vec<u8>, i64> =
             listed.iter().map(|of| (of.subject.clone(), of.total.cast_signed())).collect();
@@ -101,8 +101,8 @@ impl Check<'_> {
         self.each_live(contents, |message| {
             let record = message.record;
             let left = left.get(record.subject).copied().unwrap_or(0);
-            let is_suspect = suspects.contains(record.seq);
-            if !record.headers.is_empty() || !(is_suspect || is_counted && left < 0) {
+            let is_doubtful = doubtful.contains(record.seq);
+            if !record.headers.is_empty() || !(is_doubtful || is_counted && left < 0) {
                 return;
             }
             let mut right = subjects_within(&record, &wanted, &lengths);
@@ -117,7 +117,7 @@ impl Check<'_> {
                 len: message.len,
                 found: text(record.subject),
                 right: right.pop().filter(|_| right.is_empty()).map(|subject| text(&subject)),
-                too_many: if is_suspect { u64::MAX } else { left.unsigned_abs() },
+                too_many: if is_doubtful { u64::MAX } else { left.unsigned_abs() },
             });
         })?;
         Ok(found)

@@ -111,11 +111,11 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// Lets the last block take `len` more bytes, behind what is owed to it. What is in the way is kept for [`BlockStore::obstacle`].
+    /// Lets the last block take `len` more bytes, after the pending tombstones. What is in the way is kept for [`BlockStore::obstacle`].
     fn make_room(&mut self, len: usize) -> Result<()> {
-        let made = self.prepare_tail(len).and_then(|()| self.write_owed());
+        let made = self.prepare_tail(len).and_then(|()| self.write_pending_tombstones());
         if let Err(Error::Disk(error)) = &made {
-            self.debts.obstacle = Some(error.to_string());
+            self.pending.obstacle = Some(error.to_string());
         }
         made
     }
@@ -142,7 +142,7 @@ impl<B: Backing> BlockStore<B> {
         super::keep_tail_lengths(&self.catalog, &mut self.backing);
         let next = self.create_next(full + 1)?;
         self.catalog.add_block(next, &self.config, &self.ledger, B::IS_VOLATILE);
-        self.debts.unsealed.push_back(full);
+        self.pending.unsealed.push_back(full);
         Ok(())
     }
 

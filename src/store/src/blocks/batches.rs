@@ -59,7 +59,7 @@ pub(crate) fn remove_torn_batches<B: Backing>(
     durable_seq: u64,
     has_hole: bool,
 ) -> Result<()> {
-    let mut doomed = SequenceSet::new();
+    let mut removed = SequenceSet::new();
     let mut reported = SequenceSet::new();
     for (first, last) in torn_sequences(store, durable_seq, has_hole).ranges() {
         let before = first.saturating_sub(1);
@@ -68,7 +68,7 @@ pub(crate) fn remove_torn_batches<B: Backing>(
         for (part, seq) in [(head, before), (rest, last + 1)] {
             let Some(part) = part else { continue };
             for member in members(store, &part, seq)? {
-                doomed.insert(member);
+                removed.insert(member);
                 // If the hole is reported, it may be damage after all.
                 if store.lost.seqs.contains(first) {
                     reported.insert(member);
@@ -76,11 +76,11 @@ pub(crate) fn remove_torn_batches<B: Backing>(
             }
         }
     }
-    if doomed.is_empty() {
+    if removed.is_empty() {
         return Ok(());
     }
     // In ascending order, so that the start after another crash finds the message beside the tear.
-    for seq in doomed.iter() {
+    for seq in removed.iter() {
         store.remove(seq, Removal::Tombstone)?;
     }
     store.record_lost(&reported);
@@ -93,12 +93,12 @@ pub(crate) fn remove_torn_batches<B: Backing>(
 /// Returns the sequences whose records a crash may have kept from being written, and the one after the last.
 fn torn_sequences<B: Backing>(store: &BlockStore<B>, durable_seq: u64, has_hole: bool) -> SequenceSet {
     let (lost, last) = (&store.lost.seqs, store.catalog.last().seq);
-    // The sequences of a torn end stay used, so their tombstones are owed.
-    let owed = || store.debts.tombstones.iter().map(|(seq, _)| *seq);
+    // The sequences of a torn end stay used, so their tombstones are pending.
+    let reserved = || store.pending.tombstones.iter().map(|(seq, _)| *seq);
     // Without syncs, a power failure can also take an end that the high-water mark has, which is reported as lost.
-    let is_end_lost = store.config.durability == Durability::Written && owed().any(|seq| seq == last);
+    let is_end_lost = store.config.durability == Durability::Written && reserved().any(|seq| seq == last);
     let mut torn = SequenceSet::new();
-    for seq in owed().filter(|seq| !lost.contains(*seq)) {
+    for seq in reserved().filter(|seq| !lost.contains(*seq)) {
         torn.insert(seq);
     }
     for (first, end) in lost.ranges().filter(|(_, end)| has_hole || (is_end_lost && *end == last)) {

@@ -55,12 +55,12 @@ impl<B: Backing> BlockStore<B> {
     fn write_state(&mut self) -> Result<()> {
         debug_assert!(self.ledger.first_in_flight().is_none());
         let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
-        if let Some(book) = &mut self.side.sources {
-            book.write_with_state(place, self.catalog.last().seq + 1)?;
+        if let Some(positions) = &mut self.side.sources {
+            positions.write_with_state(place, self.catalog.last().seq + 1)?;
         }
         let Some((index, side)) = self.present_state()? else { return Ok(()) };
         self.backing.write_state(&index, &side)?;
-        self.debts.obstacle = None;
+        self.pending.obstacle = None;
         // Everything is synced, the files that a purge has removed as well.
         self.high_water.set_purging_below(0);
         self.record_high_water(true);

@@ -27,7 +27,7 @@ impl<B: Backing> BlockStore<B> {
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
             return Ok(true);
         }
-        if let Some(number) = self.debts.unsealed.pop_front() {
+        if let Some(number) = self.pending.unsealed.pop_front() {
             self.seal(number)?;
             return Ok(true);
         }
@@ -63,7 +63,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether the next maintenance syncs what was written: for the state, or before a block is rewritten.
     pub(super) fn is_maintenance_slow(&self, now: Timestamp) -> bool {
-        let is_unsealed = self.config.is_compressed && !self.debts.unsealed.is_empty();
+        let is_unsealed = self.config.is_compressed && !self.pending.unsealed.is_empty();
         is_unsealed
             || self.is_checkpoint_due(now)
             || self.catalog.blocks().iter().take(self.catalog.last_index()).any(is_mostly_dead)
@@ -149,7 +149,7 @@ impl<B: Backing> BlockStore<B> {
     /// Prepares a full block to be compressed by a sync. `None` if none is due.
     pub(super) fn prepare_sealing(&mut self) -> Result<Option<Rewriting>> {
         while self.config.is_compressed
-            && let Some(number) = self.debts.unsealed.front().copied()
+            && let Some(number) = self.pending.unsealed.front().copied()
         {
             let full = self.catalog.last_index();
             if let Some(index) = self.catalog.blocks().iter().take(full).position(|block| block.number == number) {
@@ -159,7 +159,7 @@ impl<B: Backing> BlockStore<B> {
                     return Ok(Some(Rewriting { number, bytes: content.bytes().to_vec(), is_same: true }));
                 }
             }
-            self.debts.unsealed.pop_front();
+            self.pending.unsealed.pop_front();
         }
         Ok(None)
     }
@@ -179,7 +179,7 @@ impl<B: Backing> BlockStore<B> {
         let (number, time) = (block.number, block.last.time);
         let slots = block.content.iter().flat_map(|content| content.slots());
         let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
-        dead.map_or(Ok(()), |dead| self.bury(dead, time))?;
+        dead.map_or(Ok(()), |dead| self.write_tombstone(dead, time))?;
         // Reading may have shown that it is damaged.
         if !self.catalog.blocks().get(index).is_some_and(is_mostly_dead) {
             return Ok(None);
@@ -201,7 +201,7 @@ impl<B: Backing> BlockStore<B> {
             self.maintenance.has_failed_aside = true;
             return;
         }
-        self.debts.unsealed.retain(|unsealed| *unsealed != number);
+        self.pending.unsealed.retain(|unsealed| *unsealed != number);
         self.outdate_checkpoint();
         if !is_same {
             self.save_for_holds(index);

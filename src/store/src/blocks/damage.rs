@@ -49,7 +49,7 @@ impl<B: Backing> BlockStore<B> {
     fn mend(&mut self, number: u64) -> Result<bool> {
         debug_assert!(B::IS_VOLATILE || !self.is_applying(), "a replica fetches damaged messages instead");
         // What damage has taken makes room under the limits for what they took.
-        self.bury_ghosts()?;
+        self.write_limit_tombstones()?;
         self.sync_now()?;
         let note = self.damage_note(number);
         if !self.backing.quarantine(number, &note)? {

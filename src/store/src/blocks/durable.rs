@@ -16,11 +16,11 @@ impl<B: Backing> BlockStore<B> {
     /// [`Error::Full`] with messages in the buffer, which are given up, and their sequences with them; with removals only, a
     /// full disk is reported as [`Error::Disk`] and they are written later. Any other failure poisons the store.
     pub fn flush(&mut self) -> Result<()> {
-        if let Some((revoked_from, source)) = self.debts.revoked.take() {
+        if let Some((revoked_from, source)) = self.pending.revoked.take() {
             return Err(Error::Full { revoked_from, source });
         }
         let written = self.write_out();
-        self.debts.revoked = None;
+        self.pending.revoked = None;
         written
     }
 
@@ -31,21 +31,21 @@ impl<B: Backing> BlockStore<B> {
     /// sequence becomes durable.
     pub(super) fn check_takes_in(&self) -> Result<()> {
         self.ledger.check_healthy()?;
-        self.debts.revoked.as_ref().map_or(Ok(()), |(_, source)| Err(Error::Disk(source.again())))
+        self.pending.revoked.as_ref().map_or(Ok(()), |(_, source)| Err(Error::Disk(source.again())))
     }
 
     /// As [`BlockStore::flush`], for use within a change. If it revokes messages, the next flush reports that too.
     fn write_out(&mut self) -> Result<()> {
         self.ledger.check_healthy()?;
         let before = self.backing.written_len();
-        let written = match self.write_owed() {
+        let written = match self.write_pending_tombstones() {
             Ok(()) => self.write_with_positions(),
             Err(error) => Err(error),
         };
         let is_lazy = self.config.durability == Durability::Written;
         let written = written.and_then(|()| self.backing.yield_files(is_lazy));
         if written.is_ok() && self.backing.written_len() != before {
-            self.debts.obstacle = None;
+            self.pending.obstacle = None;
         }
         match written {
             Ok(()) if is_lazy => self.settle(self.ledger.assigned()),
@@ -61,7 +61,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Takes back what could not be written for lack of space.
     fn revoke_unwritten(&mut self, error: disk::Error) -> Error {
-        self.debts.obstacle = Some(error.to_string());
+        self.pending.obstacle = Some(error.to_string());
         let written = self.backing.written_len();
         let index = self.catalog.last_index();
         let (messages, tombstones) = self.catalog.unwritten(written);
@@ -72,24 +72,24 @@ impl<B: Backing> BlockStore<B> {
         }
         if let Some(first) = first {
             self.ledger.revoke_from(first);
-            self.side.sources.iter_mut().for_each(|book| book.revoke_unwritten());
+            self.side.sources.iter_mut().for_each(|positions| positions.revoke_unwritten());
         }
         let is_cut = self.backing.cut_to_written().is_ok();
         let last = self.catalog.last();
         self.catalog.cut_tail(written, is_cut);
-        self.debts.tombstones.extend(tombstones);
+        self.pending.tombstones.extend(tombstones);
         match first {
             Some(revoked_from) => {
-                let is_skipped = self.debts.tombstones.iter().any(|(seq, _)| *seq >= revoked_from);
+                let is_skipped = self.pending.tombstones.iter().any(|(seq, _)| *seq >= revoked_from);
                 if is_cut && !is_skipped {
                     self.catalog.go_back_to(index, revoked_from - 1);
                     self.side.aging = Edge::default();
                 } else {
                     // The sequences stay used. Parts of their records may be in the file, and a start could take them
                     // for later messages with the same sequences.
-                    self.debts.tombstones.push((last.seq, last.time));
+                    self.pending.tombstones.push((last.seq, last.time));
                 }
-                self.debts.revoked = Some((revoked_from, error.again()));
+                self.pending.revoked = Some((revoked_from, error.again()));
                 Error::Full { revoked_from, source: error }
             }
             None => Error::Disk(error),
@@ -105,7 +105,7 @@ impl<B: Backing> BlockStore<B> {
         if self.ledger.is_syncing() || self.config.durability == Durability::Written {
             return Ok(None);
         }
-        debug_assert!(self.debts.tombstones.is_empty(), "the sync covers every removal");
+        debug_assert!(self.pending.tombstones.is_empty(), "the sync covers every removal");
         debug_assert!(
             B::IS_VOLATILE || self.catalog.tail().is_none_or(|tail| tail.bytes().len() <= self.backing.written_len()),
             "the sync covers every record"
@@ -201,7 +201,7 @@ impl<B: Backing> BlockStore<B> {
         let settled = self.ledger.advance(to);
         self.enforce_per_subject(&settled)?;
         self.enforce_totals()?;
-        self.remove_doomed()?;
+        self.remove_retired()?;
         if !B::IS_VOLATILE && self.high_water.is_due(self.visible_last(), self.config.high_water_interval) {
             self.record_high_water(false);
         }
@@ -239,7 +239,7 @@ impl<B: Backing> BlockStore<B> {
             self.trim_subject(subject, max)?;
         }
         self.enforce_totals()?;
-        self.remove_doomed()?;
+        self.remove_retired()?;
         Ok(position)
     }
 
@@ -285,32 +285,32 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Removes the files of blocks whose end is durable.
-    fn remove_doomed(&mut self) -> Result<()> {
+    fn remove_retired(&mut self) -> Result<()> {
         if !B::IS_VOLATILE && self.is_applying() {
             // They wait for a snapshot.
             self.ledger.advance(self.ledger.assigned());
             return Ok(());
         }
         let durable = self.ledger.durable();
-        for gone in self.debts.doomed.iter().filter(|doomed| doomed.is_removed && doomed.position <= durable) {
-            self.debts.ghosts.remove_range(gone.lowest_seq, gone.last_seq);
-            self.debts.expired.remove_range(gone.lowest_seq, gone.last_seq);
+        for gone in self.pending.retired.iter().filter(|retired| retired.is_removed && retired.position <= durable) {
+            self.pending.removed_by_limits.remove_range(gone.lowest_seq, gone.last_seq);
+            self.pending.expired.remove_range(gone.lowest_seq, gone.last_seq);
         }
-        self.debts.doomed.retain(|doomed| !doomed.is_removed || doomed.position > durable);
-        for index in 0..self.debts.doomed.len() {
-            let Some(doomed) = self.debts.doomed.get(index).copied() else { break };
-            if doomed.is_removed || doomed.position > durable {
+        self.pending.retired.retain(|retired| !retired.is_removed || retired.position > durable);
+        for index in 0..self.pending.retired.len() {
+            let Some(retired) = self.pending.retired.get(index).copied() else { break };
+            if retired.is_removed || retired.position > durable {
                 continue;
             }
-            debug_assert!(self.catalog.index_of(doomed.number).is_none(), "the file is not in use");
-            self.backing.remove_block(doomed.number)?;
+            debug_assert!(self.catalog.index_of(retired.number).is_none(), "the file is not in use");
+            self.backing.remove_block(retired.number)?;
             let position = self.ledger.assign();
-            if let Some(doomed) = self.debts.doomed.get_mut(index) {
-                (doomed.is_removed, doomed.position) = (true, position);
+            if let Some(retired) = self.pending.retired.get_mut(index) {
+                (retired.is_removed, retired.position) = (true, position);
             }
         }
         if B::IS_VOLATILE {
-            self.debts.doomed.clear();
+            self.pending.retired.clear();
             self.ledger.advance(self.ledger.assigned());
         }
         Ok(())

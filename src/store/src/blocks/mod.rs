@@ -30,7 +30,7 @@ mod repair;
 mod replica;
 mod side_state;
 mod snapshot;
-mod source_book;
+mod source_positions;
 mod subject_hashes;
 mod tally;
 mod truncate;
@@ -65,7 +65,7 @@ pub use damage::ScrubStep;
 pub(crate) use hold::verify_block;
 pub use side_state::SideFiles;
 pub(crate) use side_state::{SideState, side_counts};
-pub use source_book::supersedes;
+pub use source_positions::supersedes;
 pub(crate) use tally::Tally;
 
 /// The messages of one stream.
@@ -77,7 +77,7 @@ pub struct BlockStore<B> {
     side: SideState,
     lost: losses::Losses,
     ledger: Ledger,
-    debts: Debts,
+    pending: PendingWork,
     high_water: high_water::HighWaterWriter,
     usage: Usage,
     maintenance: Maintenance,
@@ -108,11 +108,11 @@ struct Maintenance {
     reforms_compression: bool,
 }
 
-/// What the disk is behind with.
+/// What has changed in memory, and is not yet done on disk.
 #[derive(Debug, Default)]
-struct Debts {
+struct PendingWork {
     /// Blocks that are not in the catalog and whose files go once that is durable.
-    doomed: VecDeque<Doomed>,
+    retired: VecDeque<RetiredBlock>,
     /// Tombstones that could not be written because space ran out.
     tombstones: Vec<(u64, Timestamp)>,
     /// Full blocks that may have to be compressed.
@@ -122,14 +122,14 @@ struct Debts {
     /// Why nothing could be written the last time, if that may pass: the disk is full, or a file can't be made.
     obstacle: Option<String>,
     /// Messages that a limit took and whose records are still there, without tombstones.
-    ghosts: SequenceSet,
+    removed_by_limits: SequenceSet,
     /// The same of messages that were too old, which stay away until the limits change.
     expired: SequenceSet,
 }
 
-/// A block that is not in the catalog.
+/// A block that has left the catalog, and whose file is still to be removed.
 #[derive(Clone, Copy, Debug)]
-struct Doomed {
+struct RetiredBlock {
     number: u64,
     lowest_seq: u64,
     last_seq: u64,
@@ -172,7 +172,7 @@ impl<B: Backing> BlockStore<B> {
             side: SideState::with_expiries(expiries),
             lost: losses::Losses::default(),
             ledger: Ledger::default(),
-            debts: Debts::default(),
+            pending: PendingWork::default(),
             high_water: high_water::HighWaterWriter::default(),
             usage: Usage::default(),
             maintenance: Maintenance::default(),
@@ -207,7 +207,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Notes sequences that must stay used. Their tombstones are written with the next change.
     pub(crate) fn reserve_sequences(&mut self, reserved: &[Edge]) {
-        self.debts.tombstones.extend(reserved.iter().map(|edge| (edge.seq, edge.time)));
+        self.pending.tombstones.extend(reserved.iter().map(|edge| (edge.seq, edge.time)));
     }
 
     /// Reports a loss that the scan at a start has found, as far as its messages are `seqs`.
@@ -324,14 +324,14 @@ impl<B: Backing> BlockStore<B> {
     /// Why messages are refused for now: the disk was full when something was to be written last, or no file could be made for the
     /// next block.
     pub fn obstacle(&self) -> Option<String> {
-        self.debts.obstacle.clone()
+        self.pending.obstacle.clone()
     }
 
     /// Drops all contents and closes the file, for a stream that is idle. What is not durable stays.
     pub fn drop_caches(&mut self) {
         self.usage.shrink();
-        self.debts.doomed.shrink_to_fit();
-        self.debts.tombstones.shrink_to_fit();
+        self.pending.retired.shrink_to_fit();
+        self.pending.tombstones.shrink_to_fit();
         if B::IS_VOLATILE {
             return;
         }

@@ -7,7 +7,7 @@ use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 use store_scan::filter::Filter;
 
-use super::{Backing, Block, BlockStore, Content, Debts};
+use super::{Backing, Block, BlockStore, Content, PendingWork};
 use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::lives_for_ever;
@@ -44,10 +44,10 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Writes tombstones for all that limits and expiry have taken.
-    pub(super) fn bury_expired(&mut self) -> Result<()> {
-        let expired = std::mem::take(&mut self.debts.expired);
-        expired.ranges().for_each(|(first, last)| self.debts.ghosts.insert_range(first, last));
-        self.bury_ghosts()
+    pub(super) fn write_expiry_tombstones(&mut self) -> Result<()> {
+        let expired = std::mem::take(&mut self.pending.expired);
+        expired.ranges().for_each(|(first, last)| self.pending.removed_by_limits.insert_range(first, last));
+        self.write_limit_tombstones()
     }
 
     /// Up to which sequence a purge removes messages, and how many at the most.
@@ -66,7 +66,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes everything and pins `last` as the last sequence used, in one step as far as crashes are concerned.
     pub(super) fn purge_all(&mut self, last: Edge) -> Result<()> {
         if !B::IS_VOLATILE && self.is_applying() {
-            return self.doom_all(last);
+            return self.retire_all(last);
         }
         let number = self.catalog.blocks().back().map_or(0, |block| block.number) + 1;
         let pin = Record::tombstone(last.seq, last.time);
@@ -96,26 +96,26 @@ impl<B: Backing> BlockStore<B> {
         (0..self.catalog.blocks().len()).for_each(|index| self.save_for_holds(index));
         self.catalog.replace_blocks(block);
         self.forget_messages(last);
-        self.debts = Debts { revoked: self.debts.revoked.take(), ..Debts::default() };
+        self.pending = PendingWork { revoked: self.pending.revoked.take(), ..PendingWork::default() };
         if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
-            self.debts.tombstones.push((last.seq, last.time));
+            self.pending.tombstones.push((last.seq, last.time));
         }
         Ok(())
     }
 
     /// As [`BlockStore::purge_all`], but the files stay until a snapshot no longer lists them.
-    fn doom_all(&mut self, last: Edge) -> Result<()> {
+    fn retire_all(&mut self, last: Edge) -> Result<()> {
         self.catalog.restart_after(last);
         if let Err(error) = self.rotate() {
             self.ledger.poison(error.to_string());
             return Err(error);
         }
         while self.catalog.blocks().len() > 1 {
-            self.doom(0);
+            self.retire_block(0);
         }
         self.forget_messages(last);
-        self.debts = Debts { doomed: std::mem::take(&mut self.debts.doomed), ..Debts::default() };
-        if last.seq > 0 { self.bury(last.seq, last.time) } else { Ok(()) }
+        self.pending = PendingWork { retired: std::mem::take(&mut self.pending.retired), ..PendingWork::default() };
+        if last.seq > 0 { self.write_tombstone(last.seq, last.time) } else { Ok(()) }
     }
 
     /// Forgets all messages, after their blocks were removed.
@@ -154,7 +154,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes an empty block and its file. A replica keeps the file until a snapshot no longer lists it.
     pub(super) fn discard_block(&mut self, index: usize) -> Result<()> {
         if self.is_applying() {
-            self.doom(index);
+            self.retire_block(index);
             return Ok(());
         }
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
@@ -168,14 +168,14 @@ impl<B: Backing> BlockStore<B> {
     fn purge_below(&mut self, seq: u64) -> Result<()> {
         debug_assert!(seq <= self.catalog.last().seq);
         let whole = self.catalog.blocks().partition_point(|block| block.last.seq < seq).min(self.catalog.last_index());
-        self.bury_ghosts()?;
+        self.write_limit_tombstones()?;
         // First the tombstones of what stays in a file, then the files that go whole.
         self.ensure_loaded(whole)?;
         let live = self.catalog.blocks().get(whole).map(live_seqs).unwrap_or_default();
         for below in live.into_iter().filter(|live| *live < seq) {
             if let Some(time) = self.take_out(whole, below)? {
                 self.record_purged(whole);
-                self.bury(below, time)?;
+                self.write_tombstone(below, time)?;
             }
         }
         for index in 0..whole {
@@ -185,7 +185,7 @@ impl<B: Backing> BlockStore<B> {
                 self.take_out(index, seq)?;
             }
             for (seq, time) in self.needed_tombstones(index) {
-                self.bury(seq, time)?;
+                self.write_tombstone(seq, time)?;
             }
         }
         if whole == 0 {
@@ -356,7 +356,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes a message that is too old. It needs no tombstone: time does not go back, so it expires again, if it still may.
     fn remove_by_age(&mut self, index: usize, seq: u64) -> Result<()> {
         if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
-            self.debts.expired.insert(seq);
+            self.pending.expired.insert(seq);
         }
         // A start that misses a block of an unchanged store reports it as lost, unless the block's last sequence has expired. If
         // that was deleted or skipped, it may still be young. A tombstone shows that the store has changed.
@@ -365,7 +365,7 @@ impl<B: Backing> BlockStore<B> {
             && index < self.catalog.last_index()
             && !self.is_applying()
         {
-            self.bury(seq, last.time)?;
+            self.write_tombstone(seq, last.time)?;
         }
         self.drop_if_empty(seq)
     }
@@ -396,7 +396,7 @@ impl<B: Backing> BlockStore<B> {
         if config.limits != self.config.limits {
             // Messages that the old limits removed have no tombstones. Under wider limits, a crash would bring them
             // back.
-            self.bury_expired()?;
+            self.write_expiry_tombstones()?;
         }
         let was_ttl_allowed = self.config.allows_ttl;
         let durability = if self.is_applying() { Durability::Written } else { config.durability };

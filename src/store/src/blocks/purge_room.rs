@@ -34,9 +34,9 @@ impl<B: Backing> BlockStore<B> {
             }
             Purge::All | Purge::Below(_) | Purge::Matching { .. } | Purge::Keeping { .. } => {}
         }
-        if !matches!(what, Purge::All) && !self.debts.expired.is_empty() {
+        if !matches!(what, Purge::All) && !self.pending.expired.is_empty() {
             // If the clock is set back, a crash would bring back messages that had expired before the purge.
-            self.bury_expired()?;
+            self.write_expiry_tombstones()?;
         }
         let purged = self.purge(what)?;
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
@@ -88,7 +88,7 @@ impl<B: Backing> BlockStore<B> {
             let index = self.catalog.index_of(share.0);
             index.map_or(Ok(()), |index| self.discard_block(index))?;
         }
-        self.debts.obstacle = None;
+        self.pending.obstacle = None;
         Ok(())
     }
 

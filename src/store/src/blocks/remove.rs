@@ -8,7 +8,7 @@ use store_format::record::{RECORD_LEN_MIN, Record, RecordKind};
 use store_scan::block_scan::Edge;
 
 use super::compaction::last_placeholder;
-use super::{Backing, Block, BlockStore, Doomed};
+use super::{Backing, Block, BlockStore, RetiredBlock};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Removal;
@@ -39,7 +39,7 @@ impl<B: Backing> BlockStore<B> {
         if how == Removal::Erase
             && let Some(snapshots) = self.snapshots.as_mut().filter(|_| !B::IS_VOLATILE)
         {
-            snapshots.owe_erasure(number, position);
+            snapshots.schedule_erasure(number, position);
             return Ok(Some(position));
         }
         let is_durable_by_noise = how == Removal::Erase && self.erase(number, seq)?;
@@ -91,7 +91,7 @@ impl<B: Backing> BlockStore<B> {
             }
             self.backing.replace_block(number, &bytes)?;
             if is_full {
-                self.debts.unsealed.push_back(number);
+                self.pending.unsealed.push_back(number);
             }
         }
         self.save_for_holds(index);
@@ -105,17 +105,17 @@ impl<B: Backing> BlockStore<B> {
     /// Removes a message and writes a tombstone. Its record stays in the block, so a start that rebuilds the catalog
     /// from the blocks would otherwise bring it back.
     pub(super) fn remove_with_tombstone(&mut self, index: usize, seq: u64) -> Result<()> {
-        self.bury_ghosts()?;
+        self.write_limit_tombstones()?;
         let Some(time) = self.take_out(index, seq)? else { return Ok(()) };
-        self.bury(seq, time)?;
+        self.write_tombstone(seq, time)?;
         self.drop_if_empty(seq)
     }
 
     /// Removes the oldest message for a limit, without a tombstone: after a crash, the same limit removes it again. It
-    /// stays a ghost until its block is removed or [`BlockStore::bury_ghosts`] runs.
+    /// stays in `removed_by_limits` until its block is removed or [`BlockStore::write_limit_tombstones`] runs.
     pub(super) fn remove_by_limit(&mut self, index: usize, seq: u64) -> Result<()> {
         if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
-            self.debts.ghosts.insert(seq);
+            self.pending.removed_by_limits.insert(seq);
         }
         self.drop_if_empty(seq)
     }
@@ -126,11 +126,10 @@ impl<B: Backing> BlockStore<B> {
     /// Suppose a stream keeps 10 messages, has dropped message 1 for message 11, and a client deletes message 5. After
     /// a crash, the blocks would hold exactly 10 messages without tombstones, so the limit would remove nothing and
     /// message 1 would be back.
-    pub(super) fn bury_ghosts(&mut self) -> Result<()> {
-        let ghosts = std::mem::take(&mut self.debts.ghosts);
-        for seq in ghosts.iter() {
+    pub(super) fn write_limit_tombstones(&mut self) -> Result<()> {
+        for seq in std::mem::take(&mut self.pending.removed_by_limits).iter() {
             debug_assert!(!self.catalog.is_live(seq), "the tombstone would delete a live message at the next start");
-            self.bury(seq, self.catalog.last().time)?;
+            self.write_tombstone(seq, self.catalog.last().time)?;
         }
         Ok(())
     }
@@ -149,7 +148,7 @@ impl<B: Backing> BlockStore<B> {
         // The tombstone of the last sequence may be all that has its time, and no message follows it.
         let is_exact = self.is_applying() || dead >= self.catalog.last().seq;
         let place = self.catalog.tail().map_or(self.backing.written_len(), |tail| tail.bytes().len());
-        self.bury(dead, if is_exact { time } else { time + Duration::from_nanos(place as u64) })?;
+        self.write_tombstone(dead, if is_exact { time } else { time + Duration::from_nanos(place as u64) })?;
         if self.is_applying() {
             // There is no written state.
             return Ok(());
@@ -170,22 +169,22 @@ impl<B: Backing> BlockStore<B> {
         Ok(Some(time))
     }
 
-    /// Writes a tombstone, or owes it if the disk is full.
-    pub(super) fn bury(&mut self, seq: u64, time: Timestamp) -> Result<()> {
+    /// Writes a tombstone, or leaves it pending if the disk is full.
+    pub(super) fn write_tombstone(&mut self, seq: u64, time: Timestamp) -> Result<()> {
         if B::IS_VOLATILE {
             return Ok(());
         }
         match self.prepare_tail(RECORD_LEN_MIN) {
             Ok(()) => self.catalog.push_placeholder(&self.config.name, &Record::tombstone(seq, time)),
-            Err(error) if error.is_disk_full() => self.debts.tombstones.push((seq, time)),
+            Err(error) if error.is_disk_full() => self.pending.tombstones.push((seq, time)),
             Err(error) => return Err(error),
         }
         Ok(())
     }
 
     /// Writes the tombstones that a full disk has kept back.
-    pub(super) fn write_owed(&mut self) -> Result<()> {
-        while let Some((seq, time)) = self.debts.tombstones.last().copied() {
+    pub(super) fn write_pending_tombstones(&mut self) -> Result<()> {
+        while let Some((seq, time)) = self.pending.tombstones.last().copied() {
             self.prepare_tail(RECORD_LEN_MIN)?;
             let is_last_and_gone = seq == self.catalog.last().seq && !self.is_on_disk(seq);
             let record = match self.catalog.blocks().back() {
@@ -193,7 +192,7 @@ impl<B: Backing> BlockStore<B> {
                 Some(_) | None => Record::tombstone(seq, time),
             };
             self.catalog.push_placeholder(&self.config.name, &record);
-            self.debts.tombstones.pop();
+            self.pending.tombstones.pop();
         }
         Ok(())
     }
@@ -223,9 +222,9 @@ impl<B: Backing> BlockStore<B> {
         {
             // This block may have the only record of the last sequence. Without it, a start would assign that sequence
             // again.
-            self.bury(self.catalog.last().seq, self.catalog.last().time)?;
+            self.write_tombstone(self.catalog.last().seq, self.catalog.last().time)?;
         }
-        self.doom(index);
+        self.retire_block(index);
         Ok(true)
     }
 
@@ -233,7 +232,7 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// The messages that pushed this block out, and the tombstones that replace its own, may not be synced yet. If the
     /// file went first, a power cut could lose both the old messages and the new ones.
-    pub(super) fn doom(&mut self, index: usize) {
+    pub(super) fn retire_block(&mut self, index: usize) {
         self.save_for_holds(index);
         if let Some(block) = self.catalog.remove_block(index) {
             debug_assert!(block.is_empty() || self.is_applying());
@@ -245,11 +244,11 @@ impl<B: Backing> BlockStore<B> {
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);
             let position = self.ledger.assign();
             let (number, last_seq) = (block.number, block.last.seq);
-            self.debts.doomed.push_back(Doomed { number, lowest_seq, last_seq, position, is_removed: false });
+            self.pending.retired.push_back(RetiredBlock { number, lowest_seq, last_seq, position, is_removed: false });
             if self.is_applying() {
                 // A replica never recovers from its blocks alone, so nothing in this one needs a tombstone.
-                self.debts.ghosts.remove_range(lowest_seq, last_seq);
-                self.debts.expired.remove_range(lowest_seq, last_seq);
+                self.pending.removed_by_limits.remove_range(lowest_seq, last_seq);
+                self.pending.expired.remove_range(lowest_seq, last_seq);
             }
         }
     }
@@ -271,7 +270,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether the record of a message, live or not, may still be in some file.
     fn is_on_disk(&self, seq: u64) -> bool {
-        if self.debts.doomed.iter().any(|doomed| doomed.lowest_seq <= seq && seq <= doomed.last_seq) {
+        if self.pending.retired.iter().any(|retired| retired.lowest_seq <= seq && seq <= retired.last_seq) {
             return true;
         }
         let Some(block) = self.catalog.block_index(seq).and_then(|index| self.catalog.blocks().get(index)) else {

@@ -80,7 +80,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn blocks_awaiting_snapshot(&self) -> usize {
         let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return 0 };
-        snapshots.blocks_awaiting(&self.catalog, &self.debts.doomed)
+        snapshots.blocks_awaiting(&self.catalog, &self.pending.retired)
     }
 
     fn has_purged_blocks(&self) -> bool {
@@ -91,7 +91,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         let Some(snapshots) = &mut self.snapshots else { return };
         for number in std::mem::take(&mut snapshots.purged) {
             if self.catalog.index_of(number).is_some() {
-                snapshots.owe_erasure(number, self.ledger.assigned());
+                snapshots.schedule_erasure(number, self.ledger.assigned());
             }
         }
     }

@@ -19,10 +19,10 @@ use store_format::sources::{SourceEntry, Sources};
 use store_format::ttl::Expiries;
 use store_scan::block_scan::Edge;
 
-use super::source_book::SourceBook;
+use super::source_positions::SourcePositions;
 use super::{Backing, BlockStore};
 use crate::error::Result;
-use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
+use crate::expiry::{ExpiryQueue, has_ttl, is_listed_expiry_right, message_ttl, own_expiry};
 use crate::file::SOURCES_SINCE;
 use crate::message::{StoredMessage, header_value};
 use crate::sync_request::SyncRequest;
@@ -38,9 +38,9 @@ pub(crate) struct SideState {
     pub(super) are_expiries_unverified: bool,
     /// No message before this sequence goes by its age, and none behind it is older than the time.
     pub(super) aging: Edge,
-    schedules: ScheduleBook,
+    schedules: ScheduleIndex,
     /// Most streams have none.
-    pub(super) sources: Option<Box<SourceBook>>,
+    pub(super) sources: Option<Box<SourcePositions>>,
 }
 
 /// What is written beside the state; `None` leaves a file as it is.
@@ -56,7 +56,7 @@ pub struct SideFiles {
 
 /// Schedules by subject, and the way back from their messages.
 #[derive(Debug, Default)]
-struct ScheduleBook {
+struct ScheduleIndex {
     by_subject: BTreeMap<Vec<u8>, (Timestamp, u64)>,
     by_seq: BTreeMap<u64, Vec<u8>>,
     coverage: Coverage,
@@ -64,7 +64,7 @@ struct ScheduleBook {
     unfinished_seq: Option<u64>,
 }
 
-/// Which messages a book accounts for.
+/// Which messages the schedules or the positions account for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Coverage {
     /// Those below a sequence, as a file said.
@@ -92,7 +92,7 @@ impl Coverage {
     }
 }
 
-impl ScheduleBook {
+impl ScheduleIndex {
     fn set(&mut self, subject: &[u8], seq: u64, due_at: Timestamp) {
         self.remove_subject(subject);
         self.by_subject.insert(subject.to_vec(), (due_at, seq));
@@ -150,7 +150,7 @@ impl SideState {
             }
         }
         if let Some(sources) = sources.filter(|sources| is_of_store(sources.stamp)) {
-            self.sources = Some(Box::new(SourceBook::of(&sources.entries, Coverage::Below(sources.stamp))));
+            self.sources = Some(Box::new(SourcePositions::of(&sources.entries, Coverage::Below(sources.stamp))));
         }
     }
 
@@ -220,14 +220,17 @@ impl SideState {
 
     /// Returns the positions of sources in a store that ends with `last_seq`, and whether the stream reports them.
     fn sources(&self, last_seq: u64) -> (Sources, bool) {
-        let Some(book) = &self.sources else { return (Sources { stamp: 0, entries: Vec::new() }, false) };
-        (Sources { stamp: book.coverage.stamp(last_seq), entries: book.entries() }, book.coverage.is_current())
+        let Some(positions) = &self.sources else { return (Sources { stamp: 0, entries: Vec::new() }, false) };
+        (
+            Sources { stamp: positions.coverage.stamp(last_seq), entries: positions.entries() },
+            positions.coverage.is_current(),
+        )
     }
 
     /// Lets a sync of the blocks cover the positions of sources too.
     pub(super) fn join_sync(&mut self, request: Option<SyncRequest>) -> Option<SyncRequest> {
         match &mut self.sources {
-            Some(book) => book.join_sync(request),
+            Some(positions) => positions.join_sync(request),
             None => request,
         }
     }
@@ -240,7 +243,8 @@ impl SideState {
         side.schedules.coverage = coverage(schedules.0.stamp, schedules.1);
         schedules.0.entries.iter().for_each(|entry| side.schedules.set(&entry.subject, entry.seq, entry.due_at));
         if *sources != side.sources(0) {
-            side.sources = Some(Box::new(SourceBook::of(&sources.0.entries, coverage(sources.0.stamp, sources.1))));
+            side.sources =
+                Some(Box::new(SourcePositions::of(&sources.0.entries, coverage(sources.0.stamp, sources.1))));
         }
         side
     }
@@ -262,8 +266,8 @@ impl<B: Backing> BlockStore<B> {
     /// Messages from [`Schedules::stamp`] on are not accounted for: after opening, the stream looks at these, and then
     /// says with [`BlockStore::set_schedules`] which schedules there are.
     pub fn schedules(&self) -> Schedules {
-        let book = &self.side.schedules;
-        Schedules { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
+        let schedules = &self.side.schedules;
+        Schedules { stamp: schedules.coverage.stamp(self.catalog.last().seq), entries: schedules.entries() }
     }
 
     /// Says which schedules there are. From now on the stream reports every change by [`BlockStore::set_schedule`] and
@@ -307,14 +311,14 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// Both calls have no effect between a full disk and the [`BlockStore::flush`] that reports it: the stream may be ahead.
     pub fn set_sources(&mut self, sources: Vec<SourceEntry>) {
-        if self.debts.revoked.is_none() {
+        if self.pending.revoked.is_none() {
             self.side.sources.get_or_insert_default().set_all(&sources);
         }
     }
 
     /// Notes the last sequence that was taken from a source, and which stream of that name it is.
     pub fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]) {
-        if self.debts.revoked.is_none() {
+        if self.pending.revoked.is_none() {
             self.side.sources.get_or_insert_default().set(name, seq, identity);
         }
     }
@@ -341,7 +345,7 @@ impl<B: Backing> BlockStore<B> {
     /// Forgets, on disk too, what holds of messages above the sequence to which the store is taken back. Positions of
     /// sources can't be taken back: the stream has to find them in the messages again.
     pub(super) fn forget_side_files(&mut self) -> Result<()> {
-        self.side.sources.take().map_or(Ok(()), |book| book.forget())?;
+        self.side.sources.take().map_or(Ok(()), |positions| positions.forget())?;
         self.backing.remove_side_files()
     }
 
@@ -369,7 +373,7 @@ impl<B: Backing> BlockStore<B> {
             let Some(index) = self.reader().live_block(seq)? else { continue };
             let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
             let Some(record) = content.and_then(|content| content.record(content.slot(seq)?)) else { continue };
-            if !is_told_right(due_at, own_expiry(record.headers, record.timestamp)) {
+            if !is_listed_expiry_right(due_at, own_expiry(record.headers, record.timestamp)) {
                 return self.switch_expiries(true);
             }
         }

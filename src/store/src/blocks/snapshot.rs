@@ -20,7 +20,7 @@ use store_scan::consumer::Durability;
 use super::compaction::is_mostly_dead;
 use super::hold::Holds;
 use super::repair::Repair;
-use super::{Backing, Block, BlockStore, Catalog, Doomed, SideState};
+use super::{Backing, Block, BlockStore, Catalog, RetiredBlock, SideState};
 use crate::error::Result;
 use crate::ledger::Position;
 use crate::permit::{Permit, Permits};
@@ -83,12 +83,12 @@ impl Snapshots {
     }
 
     /// How many blocks maintenance could remove or rewrite after another snapshot.
-    pub(super) fn blocks_awaiting(&self, catalog: &Catalog, doomed: &VecDeque<Doomed>) -> usize {
+    pub(super) fn blocks_awaiting(&self, catalog: &Catalog, retired: &VecDeque<RetiredBlock>) -> usize {
         let is_after =
             |position: &Position| self.durable.as_ref().is_none_or(|snapshotted| snapshotted.position < *position);
         let is_listed =
             |number| self.durable.as_ref().is_some_and(|snapshotted| snapshotted.rewriting.contains_key(number));
-        let dead = doomed.iter().filter(|doomed| is_after(&doomed.position)).count();
+        let dead = retired.iter().filter(|retired| is_after(&retired.position)).count();
         let erasing = self.erasing.iter().filter(|(number, position)| is_after(position) || !is_listed(*number));
         let full = catalog.blocks().iter().take(catalog.last_index());
         dead + erasing.count() + full.filter(|block| is_mostly_dead(block) && !is_listed(&block.number)).count()
@@ -103,7 +103,7 @@ impl Snapshots {
     }
 
     /// Notes that a block has to be rewritten after the next snapshot.
-    pub(super) fn owe_erasure(&mut self, number: u64, position: Position) {
+    pub(super) fn schedule_erasure(&mut self, number: u64, position: Position) {
         self.erasing.insert(number, position);
     }
 }
@@ -147,17 +147,17 @@ impl<B: Backing> BlockStore<B> {
     }
 
     /// Lets maintenance remove the files of blocks that the snapshot of [`BlockStore::resume_applying`] does not list.
-    pub(crate) fn doom_files(&mut self, numbers: Vec<u64>) {
+    pub(crate) fn retire_files(&mut self, numbers: Vec<u64>) {
         let position = self.ledger.assigned();
-        let doomed = |number| Doomed { number, lowest_seq: u64::MAX, last_seq: 0, position, is_removed: false };
-        self.debts.doomed.extend(numbers.into_iter().map(doomed));
+        let retired = |number| RetiredBlock { number, lowest_seq: u64::MAX, last_seq: 0, position, is_removed: false };
+        self.pending.retired.extend(numbers.into_iter().map(retired));
     }
 
     /// The snapshot of the present state. Everything in it is written, but not synced.
     pub(super) fn present_snapshot(&mut self, replica: Vec<u8>) -> Result<StoreSnapshot> {
         let is_listed = |number: &u64| self.catalog.index_of(*number).is_some();
-        let owed = self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().chain(&snapshots.purged));
-        let erasing = Vec::from_iter(owed.copied().filter(is_listed).collect::<BTreeSet<_>>());
+        let waiting = self.snapshots.iter().flat_map(|snapshots| snapshots.erasing.keys().chain(&snapshots.purged));
+        let erasing = Vec::from_iter(waiting.copied().filter(is_listed).collect::<BTreeSet<_>>());
         self.flush()?;
         self.ensure_loaded(self.catalog.last_index())?;
         if self.catalog.blocks().back().is_some_and(|block| self.is_erasing(block.number))
@@ -193,7 +193,7 @@ impl<B: Backing> BlockStore<B> {
             return Ok(true);
         }
         let last_block = self.durable_snapshot().map_or(0, |snapshotted| snapshotted.last_block);
-        if let Some(number) = self.debts.unsealed.pop_front_if(|number| *number < last_block) {
+        if let Some(number) = self.pending.unsealed.pop_front_if(|number| *number < last_block) {
             self.seal(number)?;
             return Ok(true);
         }
@@ -213,14 +213,14 @@ impl<B: Backing> BlockStore<B> {
     /// Removes the file of a block that the last durable snapshot no longer lists; whether there was one.
     pub(super) fn remove_next_dead(&mut self) -> Result<bool> {
         let Some(position) = self.durable_snapshot().map(|snapshotted| snapshotted.position) else { return Ok(false) };
-        let Some(dead) = self.debts.doomed.front().filter(|doomed| doomed.position <= position) else {
+        let Some(dead) = self.pending.retired.front().filter(|retired| retired.position <= position) else {
             return Ok(false);
         };
         let number = dead.number;
         debug_assert!(self.catalog.index_of(number).is_none(), "the file is not in use");
         self.erase_copies(number)?;
         self.backing.remove_block(number)?;
-        self.debts.doomed.pop_front();
+        self.pending.retired.pop_front();
         self.snapshots.get_or_insert_default().erasing.remove(&number);
         Ok(true)
     }

@@ -29,7 +29,7 @@ impl<B: Backing> BlockStore<B> {
         // Numbers of blocks are given out again, too.
         self.maintenance.rewriting = None;
         if !B::IS_VOLATILE {
-            self.bury_all_ghosts()?;
+            self.write_all_limit_tombstones()?;
             self.backing.remove_state()?;
         }
         self.forget_side_files()?;
@@ -56,9 +56,9 @@ impl<B: Backing> BlockStore<B> {
                 self.backing.remove_block(above.number)?;
             }
         }
-        self.debts.unsealed.clear();
+        self.pending.unsealed.clear();
         // These sequences are assigned again. A later tombstone for an expired message would delete the new one.
-        self.debts.expired.remove_range(seq + 1, last_seq);
+        self.pending.expired.remove_range(seq + 1, last_seq);
         self.ledger.revoke_from(seq + 1);
         self.high_water.restart();
         if !B::IS_VOLATILE {
@@ -70,10 +70,10 @@ impl<B: Backing> BlockStore<B> {
     /// Writes durable tombstones for all records before the first message.
     ///
     /// A limit removes messages without tombstones, because it would remove them again at the next start. After a truncation it
-    /// would not, as there is room again. The list of ghosts is not enough: those from before a restart are known only to the
+    /// would not, as there is room again. `removed_by_limits` is not enough: those from before a restart are known only to the
     /// written state, which the truncation discards.
-    fn bury_all_ghosts(&mut self) -> Result<()> {
-        // A sync applies the limits to the messages that it makes durable, which can add ghosts.
+    fn write_all_limit_tombstones(&mut self) -> Result<()> {
+        // A sync applies the limits to the messages that it makes durable, which can remove more.
         self.sync_now()?;
         let first = self.catalog.first().seq;
         let blocks = self.catalog.blocks().partition_point(|block| block.last.seq < first) + 1;
@@ -81,10 +81,10 @@ impl<B: Backing> BlockStore<B> {
             self.ensure_loaded(index)?;
             let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
             for slot in content.into_iter().flat_map(Content::slots).filter(|slot| slot.seq < first) {
-                self.debts.ghosts.insert(slot.seq);
+                self.pending.removed_by_limits.insert(slot.seq);
             }
         }
-        self.bury_ghosts()?;
+        self.write_limit_tombstones()?;
         self.sync_now().map(|_| ())
     }
 

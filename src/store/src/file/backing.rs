@@ -331,7 +331,7 @@ impl FileBacking {
     }
 
     /// Takes note of a state that is there, or about to be.
-    pub(super) fn heed_state(&mut self, index: &Index) {
+    pub(super) fn record_state_end(&mut self, index: &Index) {
         self.empty_in_state = (index.last_checksum == [0; CHECKSUM_LEN]).then_some(index.last_block);
     }
 

@@ -24,7 +24,7 @@ impl FileBacking {
     /// One that has to make room waits under an unused number, so that a crash leaves nothing but misnamed blocks.
     pub(super) fn restore_names(&self, numbers: &[u64]) -> Result<(u64, u64)> {
         let mut misnamed = Vec::new();
-        for number in self.strangers(numbers)? {
+        for number in self.possibly_misnamed(numbers)? {
             if let Some(home) = home_of(self.files(), number, numbers, |_, _| Ok::<_, Error>(None))? {
                 misnamed.push((number, home.number));
             }
@@ -61,13 +61,13 @@ impl FileBacking {
     }
 
     /// Blocks that begin with records of which not one is valid under their number.
-    fn strangers(&self, numbers: &[u64]) -> Result<Vec<u64>> {
+    fn possibly_misnamed(&self, numbers: &[u64]) -> Result<Vec<u64>> {
         if self.location.keys.is_some() {
             return Ok(Vec::new());
         }
         let stamps =
             if numbers.len() > BLOCKS_ASKED_MAX { self.files().stamps_of_index() } else { None }.unwrap_or_default();
-        let mut strangers = Vec::new();
+        let mut possibly_misnamed = Vec::new();
         for number in numbers.iter().copied() {
             let stamp = stamps.binary_search_by_key(&number, |stamp| stamp.number).ok().and_then(|at| stamps.get(at));
             if stamp.is_some() && stamp == self.files().block_stamp(number).ok().as_ref() {
@@ -81,10 +81,10 @@ impl FileBacking {
                 head = compression::salvage(&head).0;
             }
             if Record::frame(&head).is_ok() && !begins_as(&head, self.stream(), number) {
-                strangers.push(number);
+                possibly_misnamed.push(number);
             }
         }
-        Ok(strangers)
+        Ok(possibly_misnamed)
     }
 
     fn rename_block(&self, from: u64, to: u64) -> Result<()> {

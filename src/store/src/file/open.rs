@@ -99,7 +99,7 @@ fn recover(mut backing: FileBacking, config: StoreConfig, numbers: Vec<u64>) -> 
     let index = backing.read_index().map(Arc::new);
     let mut status = IndexStatus::Missing;
     if let Some(index) = &index {
-        backing.heed_state(index);
+        backing.record_state_end(index);
         let key_of = |number| backing.block_key(number).map(|key| key.map_or(BlockKey::Missing, BlockKey::Open));
         status = IndexStatus::of(backing.files(), index, &numbers, key_of)?;
     }

@@ -76,7 +76,7 @@ impl FileStore {
         let (dead, damaged) = backing.go_back_to(&snapshot, salvages)?;
         let mut store = BlockStore::from_recovered(config, backing, RecoveredState::from_index(&snapshot.index));
         store.resume_applying(snapshot);
-        store.doom_files(dead);
+        store.retire_files(dead);
         damaged.into_iter().try_for_each(|number| store.scrub_number(number).map(drop))?;
         store.backing().leave_previous_key()?;
         if has_keys {

@@ -63,7 +63,7 @@ impl FileBacking {
     /// Writes the state; durable on return.
     pub(super) fn put_state(&mut self, index: &Index, side: &SideFiles) -> Result<()> {
         self.staged = None;
-        self.heed_state(index);
+        self.record_state_end(index);
         let state = self.state_files(index, side)?;
         for (path, bytes) in &state.files {
             match bytes {
@@ -79,7 +79,7 @@ impl FileBacking {
     pub(super) fn stage(&mut self, index: &Index, side: &SideFiles, sync: Option<SyncRequest>) -> Result<SyncRequest> {
         // The state that is there counts, too, until this one has its place.
         let empty = self.empty_in_state;
-        self.heed_state(index);
+        self.record_state_end(index);
         self.empty_in_state = self.empty_in_state.or(empty);
         let mut state = self.state_files(index, side)?;
         // Afterwards it only matters which files there are.

@@ -1,4 +1,4 @@
-//! [`SourceBook`]: the positions of a stream's sources, and when they are written to the [`PositionsFile`].
+//! [`SourcePositions`]: the positions of a stream's sources, and when they are written to the [`PositionsFile`].
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub fn supersedes(later: &SourceEntry, earlier: &SourceEntry) -> bool {
 
 /// Positions of sources by name.
 #[derive(Debug, Default)]
-pub(super) struct SourceBook {
+pub(super) struct SourcePositions {
     by_name: BTreeMap<Vec<u8>, SourceEntry>,
     pub(super) coverage: Coverage,
     /// The positions that have changed since messages were last written, as they were then. New ones have their first value.
@@ -35,13 +35,13 @@ pub(super) struct SourceBook {
     file: Option<Box<PositionsFile>>,
 }
 
-impl SourceBook {
+impl SourcePositions {
     pub(super) fn of(entries: &[SourceEntry], coverage: Coverage) -> Self {
         let by_name = entries.iter().map(|entry| (entry.name.clone(), entry.clone())).collect();
         Self { by_name, coverage, ..Self::default() }
     }
 
-    /// Starts from our own record. What is in the book so far is from `sources.db`, and counts if that covers more messages.
+    /// Starts from our own record. What is known so far is from `sources.db`, and counts if that covers more messages.
     fn take_record(&mut self, file: PositionsFile, record: &Sources) {
         let theirs = std::mem::replace(self, Self::of(&record.entries, Coverage::Below(record.stamp)));
         self.file = Some(Box::new(file));
@@ -101,7 +101,7 @@ impl SourceBook {
     }
 
     /// Appends a frame if positions have changed, or if the file is at least `lag_max` behind `stamp`.
-    /// [`SourceBook::confirm`] or [`SourceBook::take_back`] is next.
+    /// [`SourcePositions::confirm`] or [`SourcePositions::take_back`] is next.
     fn append(&mut self, place: Option<(&StoreLocation, &str)>, stamp: u64, lag_max: u64) -> Result<()> {
         let is_record = self.coverage.is_current() && self.by_name.contains_key(SOURCES_SINCE);
         let Some((location, stream)) = place.filter(|_| is_record) else { return Ok(()) };
@@ -140,7 +140,7 @@ impl SourceBook {
     /// Makes a long file short. No sync may be under way.
     fn merge_if_long(&mut self) -> Result<()> {
         match self.file.as_mut().map_or(Ok(()), |file| file.merge_if_long()) {
-            // The file is damaged, and the book has all that it had.
+            // The file is damaged, and the memory has all that it had.
             Err(Error::NotAsWritten { .. }) => self.file = None,
             Err(error) if error.is_disk_full() => {}
             merged => merged?,
@@ -187,22 +187,22 @@ impl<B: Backing> BlockStore<B> {
     pub(super) fn write_with_positions(&mut self) -> Result<()> {
         // A replica has its positions in the log and the snapshot.
         let is_standalone = !self.is_applying();
-        let Some(book) = self.side.sources.as_mut().filter(|_| is_standalone) else { return self.write_tail() };
+        let Some(positions) = self.side.sources.as_mut().filter(|_| is_standalone) else { return self.write_tail() };
         if !self.ledger.is_syncing() {
-            book.merge_if_long()?;
+            positions.merge_if_long()?;
         }
         let stamp = self.catalog.last().seq + 1;
         let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
-        if let Err(error) = book.append(place, stamp, STAMP_LAG_MAX) {
+        if let Err(error) = positions.append(place, stamp, STAMP_LAG_MAX) {
             // Removals must not wait for room, since they may be what frees it.
             let has_messages = !self.catalog.unwritten(self.backing.written_len()).0.is_empty();
             return if error.is_disk_full() && !has_messages { self.write_tail() } else { Err(error) };
         }
         let written = self.write_tail();
-        let book = self.side.sources.get_or_insert_default();
+        let positions = self.side.sources.get_or_insert_default();
         if written.is_ok() {
-            book.confirm(stamp);
-        } else if let Err(error) = book.take_back() {
+            positions.confirm(stamp);
+        } else if let Err(error) = positions.take_back() {
             self.ledger.poison(error.to_string());
         }
         written
