@@ -81,8 +81,8 @@ const METHOD_COUNTS: &[(&str, &[&str], usize)] = &[
     ("jetstream-server", &["StreamOwner"], 48),
 ];
 
-/// Files of `jetstream-server` that may import each other in a circle.
-const CIRCLE_FILES_MAX: usize = 10;
+/// Crates, and how many of their files may import each other in a circle.
+const CIRCLE_FILES_MAX: [(&str, usize); 3] = [("jetstream-server", 10), ("store", 15), ("store-scan", 10)];
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("the package is in the workspace").to_owned()
@@ -516,11 +516,18 @@ fn reachable<'a>(edges: &'a BTreeMap<&ItemPath, BTreeSet<ItemPath>>, start: &Ite
 
 /// It follows paths, so it does not see the call of a method that another file adds to a type.
 #[test]
-fn import_circles_of_the_jetstream_server_stay_small() {
-    let (folder, mut paths) = (root().join("src/jetstream-server/src"), Vec::new());
+fn import_circles_stay_small() {
+    for (package, files_max) in CIRCLE_FILES_MAX {
+        check_circles(package, files_max);
+    }
+}
+
+fn check_circles(package: &str, files_max: usize) {
+    let folder = root().join("src").join(package).join("src");
+    let mut paths = Vec::new();
     sources(&folder, &mut paths);
     let mut modules = BTreeMap::new();
-    for path in paths.iter().filter(|path| !is_test(path)) {
+    for path in paths.iter().filter(|path| !is_test(path) && !relative(path).ends_with("_tests.rs")) {
         let name = path.strip_prefix(&folder).expect("it was found there").with_extension("");
         let segments = name.iter().map(|segment| segment.to_string_lossy().into_owned());
         let module: ItemPath = segments.filter(|segment| segment != "mod" && segment != "lib").collect();
@@ -531,14 +538,14 @@ fn import_circles_of_the_jetstream_server_stay_small() {
         edges.insert(module, imports.paths.iter().filter_map(|path| defining_module(&modules, module, path)).collect());
     }
     let reached: BTreeMap<_, _> = modules.keys().map(|module| (module, reachable(&edges, module))).collect();
-    assert!(reached.values().any(|others| others.len() > CIRCLE_FILES_MAX), "the imports were not understood");
+    assert!(reached.values().any(|others| others.len() > files_max), "the imports were not understood");
     let mut large = BTreeSet::new();
     for (module, others) in &reached {
         let circle = others.iter().filter(|other| reached[**other].contains(module));
         let names: Vec<_> = circle.map(|other| other.join("::")).collect();
-        if names.len() > CIRCLE_FILES_MAX {
+        if names.len() > files_max {
             large.insert(format!("{} files import each other: {}", names.len(), names.join(", ")));
         }
     }
-    assert!(large.is_empty(), "{CIRCLE_FILES_MAX} are allowed, but\n{}", Vec::from_iter(large).join("\n"));
+    assert!(large.is_empty(), "{package}: {files_max} are allowed, but\n{}", Vec::from_iter(large).join("\n"));
 }

@@ -1,25 +1,15 @@
 //! [`HeldSnapshot`]: a state of a replica's store, whose blocks are kept for a transfer.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use parking_lot::Mutex;
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
 
-use crate::blocks::{Content, Parsed, verify_block};
+use crate::blocks::{Content, Hold, Parsed, verify_block};
 use crate::error::{Error, Result};
-use crate::file::{FileBacking, StoreLocation};
+use crate::file::FileBacking;
+use crate::location::StoreLocation;
 use crate::snapshot_write::SNAPSHOT;
-
-/// While this exists, maintenance removes and rewrites no block file of the store.
-#[derive(Debug, Default)]
-pub struct Hold {
-    /// In memory: the last block that a transfer needs.
-    pub(crate) last_block: u64,
-    /// In memory: what those blocks held before they were first changed or dropped.
-    pub(crate) saved: Mutex<BTreeMap<u64, Vec<u8>>>,
-}
 
 /// A snapshot that is not written to a file, with access to its blocks from any thread. The store continues meanwhile.
 #[derive(Debug)]

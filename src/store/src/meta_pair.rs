@@ -21,8 +21,8 @@ use store_scan::meta_files::{META_LEN_MAX, MetaFiles, MetaProblem, is_json};
 use store_scan::paths::{META, SUM};
 
 use crate::error::{Error, Result};
-use crate::file::StoreKeys;
 use crate::journal::{Creation, CreationJournal, LateFile};
+use crate::location::StoreKeys;
 use crate::sync_request::staging_path;
 
 const KEY: &str = "meta.key";

@@ -5,9 +5,10 @@ use std::sync::Arc;
 use clock::Timestamp;
 use store_format::SequenceSet;
 
+use crate::blocks::Hold;
 use crate::config::Limits;
 use crate::error::Result;
-use crate::held_snapshot::{HeldSnapshot, Hold};
+use crate::held_snapshot::HeldSnapshot;
 use crate::message::{NewMessage, StoredMessage};
 use crate::snapshot_write::{SnapshotOutcome, SnapshotWrite};
 use crate::stream_store::StreamStore;

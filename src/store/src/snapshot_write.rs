@@ -4,12 +4,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use disk::{Disk, OpenMode};
+use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::cipher::AssetKey;
 use store_format::snapshot::StoreSnapshot;
-use store_scan::paths::{META, SUM};
+use store_scan::paths::{META, SUM, own_place};
 
 use crate::error::{Error, Result};
+use crate::location::StoreLocation;
 use crate::permit::Permit;
 use crate::sync_request::SyncRequest;
 
@@ -84,4 +86,14 @@ pub(crate) fn sync_new_replica(disk: &dyn Disk, stream_dir: &Path, own_dir: &Pat
         disk.sync_dir(if above.as_os_str().is_empty() { Path::new(".") } else { above })?;
     }
     Ok(())
+}
+
+/// The directory of a stream's snapshot.
+pub(crate) fn snapshot_dir(location: &StoreLocation) -> Result<PathBuf> {
+    own_place(&location.dir).ok_or_else(|| unfit("the stream is not in a store directory, so there is no place for it"))
+}
+
+/// The error for a snapshot that cannot be used.
+pub(crate) fn unfit(what: &'static str) -> Error {
+    Error::Format { file: SNAPSHOT.to_owned(), source: FormatError::Inconsistent { what } }
 }

@@ -5,13 +5,26 @@ use store_format::block_file::BlockFile;
 use store_format::high_water::HighWater;
 use store_format::index::Index;
 use store_format::message_ids::{KeptMessageIds, MessageId};
+use store_format::schedule::Schedules;
 use store_format::snapshot::StoreSnapshot;
+use store_format::sources::Sources;
+use store_format::ttl::Expiries;
 
-use super::side_state::SideFiles;
 use crate::error::Result;
-use crate::file::StoreLocation;
+use crate::location::StoreLocation;
 use crate::snapshot_write::SnapshotWrite;
 use crate::sync_request::SyncRequest;
+
+/// What is written beside the state; `None` leaves a file as it is.
+#[derive(Clone, Debug, Default)]
+pub struct SideFiles {
+    /// `thw.db`.
+    pub expiries: Option<Expiries>,
+    /// `sched.db`.
+    pub schedules: Option<Schedules>,
+    /// `sources.db`; one without entries is removed.
+    pub sources: Option<Sources>,
+}
 
 /// Where the bytes of blocks are kept: in files, or nowhere but in the contents that the store holds in memory.
 pub trait Backing: std::fmt::Debug + Send + 'static {

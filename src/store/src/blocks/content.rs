@@ -9,8 +9,9 @@ use store_scan::filter::{Filter, any_matches};
 
 use super::chains::Chains;
 use super::places::Places;
-use super::side_state::side_counts;
 use super::subject_hashes::SubjectHashes;
+use crate::expiry::has_ttl;
+use crate::message::header_value;
 
 /// Where a message lies in its block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -431,4 +432,17 @@ fn only_literal(filters: &[Filter]) -> Option<&[u8]> {
         [only] => only.literal(),
         _ => None,
     }
+}
+
+/// The header that makes a message a schedule.
+const SCHEDULE_HEADER: &str = "Nats-Schedule";
+
+/// Whether a message has a time to live, and whether it is a schedule: both are counted in a block, so that those
+/// without are not read for it.
+pub(crate) fn side_counts(record: &Record<'_>) -> (u64, u64) {
+    if record.headers.is_empty() {
+        return (0, 0);
+    }
+    let is_schedule = header_value(record.headers, SCHEDULE_HEADER).is_some_and(|pattern| !pattern.is_empty());
+    (u64::from(has_ttl(record.headers)), u64::from(is_schedule))
 }

@@ -1,13 +1,23 @@
 //! Keeping the blocks of a state for a transfer, and checking blocks against the snapshot of that state.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use store_format::FormatError;
 use store_format::snapshot::StoreSnapshot;
 
 use super::{Backing, BlockStore, Parsed};
 use crate::error::{Error, Result};
-use crate::held_snapshot::Hold;
+
+/// While this exists, maintenance removes and rewrites no block file of the store.
+#[derive(Debug, Default)]
+pub struct Hold {
+    /// In memory: the last block that a transfer needs.
+    pub(crate) last_block: u64,
+    /// In memory: what those blocks held before they were first changed or dropped.
+    pub(crate) saved: Mutex<BTreeMap<u64, Vec<u8>>>,
+}
 
 /// The holds on a store's blocks, including some that have ended.
 #[derive(Debug, Default)]

@@ -55,16 +55,16 @@ use crate::per_subject::SubjectIndex;
 use crate::state::{Lost, StreamState};
 use crate::usage::{RemovedMessage, Usage, UsageChange};
 
-pub use backing::{Backing, NoBacking};
+pub use backing::{Backing, NoBacking, SideFiles};
 pub(crate) use batches::remove_torn_batches;
 pub(crate) use block::Block;
 pub(crate) use catalog::Catalog;
 pub use catalog::MessageReader;
-pub(crate) use content::{Content, Parsed};
+pub(crate) use content::{Content, Parsed, side_counts};
 pub use damage::ScrubStep;
+pub use hold::Hold;
 pub(crate) use hold::verify_block;
-pub use side_state::SideFiles;
-pub(crate) use side_state::{SideState, side_counts};
+pub(crate) use side_state::SideState;
 pub use source_positions::supersedes;
 pub(crate) use tally::Tally;
 

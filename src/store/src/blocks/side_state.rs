@@ -20,15 +20,12 @@ use store_format::ttl::Expiries;
 use store_scan::block_scan::Edge;
 
 use super::source_positions::SourcePositions;
-use super::{Backing, BlockStore};
+use super::{Backing, BlockStore, SideFiles};
 use crate::error::Result;
-use crate::expiry::{ExpiryQueue, has_ttl, is_listed_expiry_right, message_ttl, own_expiry};
+use crate::expiry::{ExpiryQueue, is_listed_expiry_right, message_ttl, own_expiry};
 use crate::file::SOURCES_SINCE;
-use crate::message::{StoredMessage, header_value};
+use crate::message::StoredMessage;
 use crate::sync_request::SyncRequest;
-
-/// The header that makes a message a schedule.
-const SCHEDULE_HEADER: &str = "Nats-Schedule";
 
 /// Expiries, schedules and positions of sources.
 #[derive(Debug, Default)]
@@ -41,17 +38,6 @@ pub(crate) struct SideState {
     schedules: ScheduleIndex,
     /// Most streams have none.
     pub(super) sources: Option<Box<SourcePositions>>,
-}
-
-/// What is written beside the state; `None` leaves a file as it is.
-#[derive(Clone, Debug, Default)]
-pub struct SideFiles {
-    /// `thw.db`.
-    pub expiries: Option<Expiries>,
-    /// `sched.db`.
-    pub schedules: Option<Schedules>,
-    /// `sources.db`; one without entries is removed.
-    pub sources: Option<Sources>,
 }
 
 /// Schedules by subject, and the way back from their messages.
@@ -248,16 +234,6 @@ impl SideState {
         }
         side
     }
-}
-
-/// Whether a message has a time to live, and whether it is a schedule: both are counted in a block, so that those
-/// without are not read for it.
-pub(crate) fn side_counts(record: &Record<'_>) -> (u64, u64) {
-    if record.headers.is_empty() {
-        return (0, 0);
-    }
-    let is_schedule = header_value(record.headers, SCHEDULE_HEADER).is_some_and(|pattern| !pattern.is_empty());
-    (u64::from(has_ttl(record.headers)), u64::from(is_schedule))
 }
 
 impl<B: Backing> BlockStore<B> {

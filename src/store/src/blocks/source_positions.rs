@@ -7,7 +7,8 @@ use store_format::sources::{SourceEntry, Sources};
 use super::side_state::Coverage;
 use super::{Backing, BlockStore};
 use crate::error::{Error, Result};
-use crate::file::{POSITIONS, PositionsFile, SOURCES_SINCE, StoreLocation};
+use crate::file::{POSITIONS, PositionsFile, SOURCES_SINCE};
+use crate::location::StoreLocation;
 use crate::sync_request::SyncRequest;
 
 /// The file gets a new stamp after this many messages that move no position. A start reads the messages after the stamp.

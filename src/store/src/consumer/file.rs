@@ -29,9 +29,9 @@ use super::memory::DELETED;
 use super::state_write::StateWrite;
 use crate::consumer_store::ConsumerStore;
 use crate::error::{Error, Result};
-use crate::file::StoreKeys;
 use crate::journal::CreationJournal;
 use crate::ledger::{Ledger, Position};
+use crate::location::StoreKeys;
 use crate::meta_pair::{Meta, MetaPair, create_dir_durably};
 use crate::sync_request::{SyncOutcome, SyncRequest, staging_path};
 

@@ -34,8 +34,9 @@ use store_scan::paths::{CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MSGS, OWN
 
 use crate::consumer::{ConsumerLocation, FileConsumerStore};
 use crate::error::{Error, Result};
-use crate::file::{Evidence, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation};
+use crate::file::{Evidence, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS};
 use crate::journal::CreationJournal;
+use crate::location::{StoreKeys, StoreLocation};
 use crate::meta_pair::{Meta, MetaPair, create_dir, create_dir_durably};
 use crate::snapshot_write::SNAPSHOT;
 

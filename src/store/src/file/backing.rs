@@ -16,9 +16,8 @@ use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
 use store_scan::files::{FILE_LEN_MAX, StreamFiles};
-use store_scan::paths::{INDEX, MSGS};
+use store_scan::paths::{INDEX, META, MSGS, SUM};
 
-use super::StoreLocation;
 use super::chunk_tables::ChunkTables;
 use super::current_block::CurrentBlock;
 use super::evidence::Evidence;
@@ -26,9 +25,10 @@ use super::sources_copy::before_damage;
 use super::state_files::StateFiles;
 use crate::blocks::{Backing, SideFiles};
 use crate::error::{Error, Result};
+use crate::location::StoreLocation;
 use crate::meta_pair::create_dir_durably;
 use crate::permit::Permit;
-use crate::snapshot_write::SnapshotWrite;
+use crate::snapshot_write::{SnapshotWrite, snapshot_dir};
 use crate::staged::{Staged, sealed};
 use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
 
@@ -573,7 +573,7 @@ impl Backing for FileBacking {
         let mut dirs = if is_dir_unsynced { vec![self.msgs_dir()] } else { Vec::new() };
         let has_work = !files.is_empty() || !closed.is_empty() || !dirs.is_empty();
         if has_work && std::mem::take(&mut self.is_creation_unsynced) {
-            super::open::add_creation(&self.location.dir, &mut closed, &mut dirs);
+            add_creation(&self.location.dir, &mut closed, &mut dirs);
         }
         has_work.then(|| SyncRequest::new(Arc::clone(&self.location.disk), files, dirs).with_closed(closed))
     }
@@ -600,7 +600,7 @@ impl Backing for FileBacking {
     }
 
     fn request_snapshot(&mut self, snapshot: StoreSnapshot, is_first: bool) -> Result<Option<SnapshotWrite>> {
-        let (disk, dir) = (Arc::clone(&self.location.disk), super::snapshot::dir_of(&self.location)?);
+        let (disk, dir) = (Arc::clone(&self.location.disk), snapshot_dir(&self.location)?);
         let (stream, key, permit) = (self.stream.clone(), self.stream_key.as_deref().cloned(), Permit::default());
         // The first snapshot syncs that and more.
         self.is_creation_unsynced = false;
@@ -727,4 +727,10 @@ impl Backing for FileBacking {
         self.is_dir_unsynced = true;
         Ok(())
     }
+}
+
+/// Adds the files and directories of a stream's creation in `dir` to those of a sync, whose blocks would be lost without them.
+fn add_creation(dir: &Path, files: &mut Vec<PathBuf>, dirs: &mut Vec<PathBuf>) {
+    files.extend([META, SUM].map(|name| dir.join(name)));
+    dirs.extend(dir.ancestors().take(2).filter(|dir| !dir.as_os_str().is_empty()).map(Path::to_owned));
 }

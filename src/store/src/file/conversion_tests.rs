@@ -1,9 +1,12 @@
+use std::path::Path;
+use std::sync::Arc;
+
 use disk::{CrashOutcome, Disk, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
 
 use super::*;
 use crate::stream_store::StreamStore;
-use crate::{Error, NewMessage};
+use crate::{Error, NewMessage, StoreKeys};
 
 const DIR: &str = "/data/jetstream/A/streams/TURNED";
 const COUNT: u64 = 24;

@@ -1,6 +1,7 @@
 //! Damaged and foreign files among good ones: the server reads everything that the tools read, and reports the rest.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
 use store_inspect::InspectError;

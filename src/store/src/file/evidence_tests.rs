@@ -1,4 +1,5 @@
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use disk::{CrashOutcome, Disk, Operation, SimDisk};
 use store_inspect::finding::{FindingKind, Severity};

@@ -14,7 +14,7 @@ use store_scan::paths::{LENGTHS, own_place};
 
 use super::backing::FileBacking;
 use super::evidence::create_place;
-use super::open::stream_key;
+use crate::location::stream_key;
 
 /// The files of one stream.
 #[derive(Debug)]

@@ -1,5 +1,7 @@
 //! Damaged lengths of subjects and headers, which the checksums of records do not cover.
 
+use std::path::Path;
+
 use disk::{CrashOutcome, Disk, Operation, SimDisk};
 
 use super::unreadable_tests::{block, directory};

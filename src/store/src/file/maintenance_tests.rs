@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
+use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
 use store_format::checksum::Hasher;
 use store_format::compression::is_compressed;
 use store_format::index::Index;

@@ -8,7 +8,6 @@ mod chunk_tables;
 mod conversion;
 mod current_block;
 mod evidence;
-mod keys;
 mod lengths;
 mod message_ids;
 mod names;
@@ -22,15 +21,15 @@ mod sources_copy;
 mod staged_files;
 mod state_files;
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-
 use clock::Timestamp;
-use disk::Disk;
+
+use crate::blocks::BlockStore;
+use crate::config::StoreConfig;
+use crate::error::Result;
+use crate::location::StoreLocation;
 
 pub use backing::FileBacking;
 pub use evidence::Evidence;
-pub use keys::StoreKeys;
 pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
 pub use positions::SOURCES_SINCE;
 pub(crate) use positions::{POSITIONS, PositionsFile};
@@ -38,28 +37,8 @@ pub use sources_copy::before_damage;
 pub use staged_files::CATCH_UP;
 pub(crate) use staged_files::StagedFiles;
 
-use crate::blocks::BlockStore;
-use crate::config::StoreConfig;
-use crate::error::Result;
-
 /// A stream's messages in block files.
 pub type FileStore = BlockStore<FileBacking>;
-
-/// Where a stream's files are and how they are protected.
-#[derive(Clone, Debug)]
-pub struct StoreLocation {
-    pub disk: Arc<dyn Disk>,
-    pub dir: PathBuf,
-    /// The keys of an encrypted store.
-    pub keys: Option<StoreKeys>,
-}
-
-impl StoreLocation {
-    /// A store that is not encrypted.
-    pub fn plain(disk: Arc<dyn Disk>, dir: &Path) -> Self {
-        Self { disk, dir: dir.to_owned(), keys: None }
-    }
-}
 
 impl FileStore {
     /// Begins a stream in the directory that [`StoreDirectory::create_stream`](crate::StoreDirectory::create_stream) has made.

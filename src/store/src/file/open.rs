@@ -14,29 +14,27 @@
 //! copies such a block to the quarantine, and only then rewrites it without the damage (`blocks/damage.rs`).
 
 use std::collections::VecDeque;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clock::Timestamp;
 use disk::OpenMode;
 use store_format::checksum::CHECKSUM_LEN;
-use store_format::cipher::AssetKey;
 use store_format::index::Index;
 use store_format::record::Record;
 use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
 use store_scan::index_status::{BlockKey, IndexStatus};
 use store_scan::loss::{AppliedLimits, Conclusion};
-use store_scan::paths::{META, SUM};
 use store_scan::stream_scan::StreamScan;
 use store_scan::witness::witnesses;
 
 use super::backing::FileBacking;
 use super::recovery::Recovery;
-use super::{Evidence, FileStore, StoreLocation};
+use super::{Evidence, FileStore};
 use crate::blocks::{Backing, Block, BlockStore, RecoveredState, remove_torn_batches};
 use crate::config::{Limits, StoreConfig};
-use crate::error::{Error, Result};
+use crate::error::Result;
+use crate::location::{StoreLocation, stream_key};
 
 /// Opens a store, and applies its limits as of `now`.
 pub(super) fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<FileStore> {
@@ -170,12 +168,6 @@ pub(super) fn create(location: StoreLocation, config: StoreConfig) -> Result<Fil
     Ok(store)
 }
 
-/// Adds the files and directories of a stream's creation in `dir` to those of a sync, whose blocks would be lost without them.
-pub(super) fn add_creation(dir: &Path, files: &mut Vec<PathBuf>, dirs: &mut Vec<PathBuf>) {
-    files.extend([META, SUM].map(|name| dir.join(name)));
-    dirs.extend(dir.ancestors().take(2).filter(|dir| !dir.as_os_str().is_empty()).map(Path::to_owned));
-}
-
 /// Syncs the blocks after the last sequence that is known to be durable. A killed server may have only written them, and from now
 /// on their messages are delivered, and acknowledged as duplicates.
 ///
@@ -192,22 +184,6 @@ fn sync_tail(store: &FileStore, durable_seq: u64) -> Result<()> {
         }
     }
     if backing.is_begun() { Ok(backing.disk().sync_dir(&backing.msgs_dir())?) } else { Ok(()) }
-}
-
-/// The key of the stream's state; `None` if the store is not encrypted.
-///
-/// Also refuses a store whose keys are missing before anything is touched.
-pub(super) fn stream_key(location: &StoreLocation, stream: &str) -> Result<Option<AssetKey>> {
-    const META_KEY: &str = "meta.key";
-    const META_KEY_LEN_MAX: u64 = 1024;
-    let refused = || Error::Key { file: META_KEY.to_owned() };
-    let file = match location.disk.read_past_damage(&location.dir.join(META_KEY), META_KEY_LEN_MAX) {
-        Ok(file) => file,
-        Err(error) if error.is_not_found() => return Ok(None),
-        Err(error) => return Err(error.into()),
-    };
-    let keys = location.keys.as_ref().ok_or_else(refused)?;
-    keys.open(stream, &file).map(Some).ok_or_else(refused)
 }
 
 fn from_index(

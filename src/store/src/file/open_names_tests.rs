@@ -1,5 +1,7 @@
 //! Removals on a file system where open files keep a name.
 
+use std::path::Path;
+
 use disk::{Disk, OpenMode, SimDisk};
 
 use super::unreadable_tests::{block, directory};

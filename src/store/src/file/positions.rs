@@ -20,8 +20,8 @@ use store_format::sources::Sources;
 use store_scan::files::FILE_LEN_MAX;
 use store_scan::paths::{jetstream_above, own_place};
 
-use super::StoreLocation;
 use crate::error::{Error, Result};
+use crate::location::StoreLocation;
 use crate::sync_request::{SyncRequest, sync_at_once};
 
 pub(crate) const POSITIONS: &str = "positions";

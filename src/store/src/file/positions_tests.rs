@@ -8,9 +8,10 @@ use disk::{CrashOutcome, SimDisk};
 use store_format::sources::{SourceEntry, Sources};
 use store_scan::consumer::Durability;
 
-use super::{FileStore, SOURCES_SINCE, StoreLocation};
+use super::{FileStore, SOURCES_SINCE};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
+use crate::location::StoreLocation;
 use crate::message::NewMessage;
 use crate::state::Purge;
 

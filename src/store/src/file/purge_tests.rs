@@ -1,5 +1,8 @@
 //! Purges and truncations: on a disk without a byte left, and what a start finds after them.
 
+use std::path::Path;
+use std::sync::Arc;
+
 use disk::{CrashOutcome, Fault, FaultKind, Operation, SimDisk};
 
 use super::*;

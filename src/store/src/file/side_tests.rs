@@ -16,8 +16,9 @@ use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{Scope, StoreRoot};
 use store_inspect::verify::{Depth, verify_stream};
 
-use super::{FileStore, StoreLocation};
+use super::FileStore;
 use crate::config::{Limits, StoreConfig};
+use crate::location::StoreLocation;
 use crate::message::NewMessage;
 use crate::state::{Purge, Removal};
 

@@ -1,29 +1,17 @@
 //! Opening the store of a replica in the state that its snapshot describes.
 
-use std::path::PathBuf;
-
-use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
-use store_scan::paths::{INDEX, own_place};
+use store_scan::paths::INDEX;
 
 use super::backing::FileBacking;
-use super::open::stream_key;
-use super::{FileStore, StagedFiles, StoreLocation};
+use super::{FileStore, StagedFiles};
 use crate::blocks::{Backing, BlockStore, RecoveredState};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
+use crate::location::{StoreLocation, stream_key};
 use crate::replica_store::ReplicaStore;
-use crate::snapshot_write::SNAPSHOT;
-
-/// The directory of a stream's snapshot.
-pub(super) fn dir_of(location: &StoreLocation) -> Result<PathBuf> {
-    own_place(&location.dir).ok_or_else(|| unfit("the stream is not in a store directory, so there is no place for it"))
-}
-
-fn unfit(what: &'static str) -> Error {
-    Error::Format { file: SNAPSHOT.to_owned(), source: FormatError::Inconsistent { what } }
-}
+use crate::snapshot_write::{SNAPSHOT, snapshot_dir, unfit};
 
 impl FileStore {
     /// Reads the snapshot of a stream, which is durable on return; `None` if it has none. It finishes an installation that a crash has
@@ -32,7 +20,7 @@ impl FileStore {
     /// # Errors
     /// [`Error::Format`] if it is damaged, [`Error::Key`], or the disk fails.
     pub fn read_snapshot(location: &StoreLocation, stream: &str) -> Result<Option<StoreSnapshot>> {
-        let dir = dir_of(location)?;
+        let dir = snapshot_dir(location)?;
         StagedFiles::new(location.clone(), stream).finish_installation()?;
         let file = match location.disk.read_past_damage(&dir.join(SNAPSHOT), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(None),

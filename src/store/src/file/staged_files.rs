@@ -11,14 +11,12 @@ use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
 use store_scan::paths::INDEX;
 
-use super::StoreLocation;
 use super::backing::FileBacking;
-use super::open::stream_key;
-use super::snapshot::dir_of;
 use crate::blocks::{Backing, Parsed, verify_block};
 use crate::error::{Error, Result};
+use crate::location::{StoreLocation, stream_key};
 use crate::meta_pair::create_dir_durably;
-use crate::snapshot_write::{SNAPSHOT, sync_new_replica};
+use crate::snapshot_write::{SNAPSHOT, snapshot_dir, sync_new_replica};
 use crate::staged::sealed;
 use crate::staging::{Base, Origin};
 
@@ -149,7 +147,7 @@ impl StagedFiles {
     pub(crate) fn put_snapshot(&self, snapshot: &StoreSnapshot) -> Result<()> {
         let bytes = snapshot.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
         let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
-        sync_new_replica(self.disk(), &self.location.dir, &dir_of(&self.location)?)?;
+        sync_new_replica(self.disk(), &self.location.dir, &snapshot_dir(&self.location)?)?;
         self.disk().sync_dir(&self.staged().msgs_dir())?;
         self.disk().sync_dir(&self.stored().msgs_dir())?;
         Ok(self.disk().replace(&self.dir().join(SNAPSHOT), &bytes)?)
@@ -186,7 +184,7 @@ impl StagedFiles {
             disk.rename(&staged.block_path(number), &stored.block_path(number))?;
         }
         disk.sync_dir(&stored.msgs_dir())?;
-        let own = dir_of(&self.location)?;
+        let own = snapshot_dir(&self.location)?;
         create_dir_durably(disk, &own)?;
         disk.replace(&own.join(SNAPSHOT), &snapshot)?;
         disk.remove_file(&self.dir().join(INSTALLING))?;

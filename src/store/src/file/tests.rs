@@ -1,5 +1,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use disk::{CrashOutcome, Disk, SimDisk};
@@ -12,7 +13,7 @@ use store_inspect::verify::{Depth, verify_stream};
 
 use super::*;
 use crate::fixtures::{Fixture, config_from_json, seeds, time_after};
-use crate::{Filter, Limits, NewMessage, Removal, StoredMessage, StreamStore};
+use crate::{Filter, Limits, NewMessage, Removal, StoreKeys, StoredMessage, StreamStore};
 
 const SINGLE: [&str; 11] = [
     "go-store-plain",

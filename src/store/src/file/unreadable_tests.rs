@@ -1,6 +1,7 @@
 //! Sectors that the device cannot return, in every file of a stream with one replica.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use disk::{CrashOutcome, Disk, Fault, FaultKind, Operation, SimDisk};
 use store_format::cipher::{Cipher, ServerKey};
