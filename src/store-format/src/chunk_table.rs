@@ -44,10 +44,12 @@ impl ChunkTable {
 
     /// Returns the chunks with `len` plain bytes from `offset` on.
     pub fn locate(&self, offset: u64, len: usize) -> Option<Chunks> {
-        let (offset, count) = (usize::try_from(offset).ok()?, self.starts.len() - 1);
+        let offset = usize::try_from(offset).ok()?;
+        let count = self.starts.len() - 1;
         let first = (offset / BLOCK_CHUNK_LEN).min(count.checked_sub(1)?);
         let end = offset.checked_add(len)?.div_ceil(BLOCK_CHUNK_LEN).min(count);
-        let (from, to) = (*self.starts.get(first)?, *self.starts.get(end)?);
+        let from = *self.starts.get(first)?;
+        let to = *self.starts.get(end)?;
         let tail_len = if end == count { CHECKSUM_LEN } else { 0 };
         Some(Chunks {
             file_offset: u64::from(from),

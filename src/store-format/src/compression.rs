@@ -155,7 +155,8 @@ fn put_bit_right(bytes: &[u8], used: usize, len: usize) -> Option<Chunk> {
         return None;
     }
     for bit in 0..tries {
-        let (at, mask) = (CHUNK_HEAD_LEN + bit / 8, 1 << (bit % 8));
+        let at = CHUNK_HEAD_LEN + bit / 8;
+        let mask = 1 << (bit % 8);
         *chunk.get_mut(at)? ^= mask;
         match read_chunk(&chunk) {
             Ok((found, _)) if found.is_valid => return Some(found),

@@ -187,7 +187,8 @@ impl ConsumerState {
     /// # Errors
     /// The bytes end too early.
     pub fn decode_exact(cursor: &mut Cursor<'_>) -> Result<Self, FormatError> {
-        let (mut state, mut first) = (Self::default(), cursor.uvarint("the ack floor")?);
+        let mut state = Self::default();
+        let mut first = cursor.uvarint("the ack floor")?;
         if first == HAS_SWITCHES {
             state.switches = Some(Box::new(SwitchState::decode(cursor)?));
             first = cursor.uvarint("the ack floor")?.min(HAS_SWITCHES - 1);

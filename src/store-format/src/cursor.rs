@@ -78,7 +78,8 @@ impl<'a> Cursor<'a> {
     /// An unsigned LEB128 number; one that does not fit 64 bits is refused.
     #[inline]
     pub fn uvarint(&mut self, part: &'static str) -> Result<u64, FormatError> {
-        let (mut value, rest) = (0_u64, self.rest());
+        let mut value = 0_u64;
+        let rest = self.rest();
         for group in 0..UVARINT_LEN_MAX {
             let Some(&byte) = rest.get(group) else { return Err(FormatError::Truncated { part }) };
             if group == UVARINT_LEN_MAX - 1 && byte > 1 {

@@ -17,7 +17,8 @@ const TRIED_LEN: usize = 4096;
 
 /// Whether one of the first records of a block, decrypted and decompressed, is valid under a number.
 pub fn begins_as(plain: &[u8], stream: &str, number: u64) -> bool {
-    let (hasher, mut at) = (Hasher::for_block(stream, number), 0);
+    let hasher = Hasher::for_block(stream, number);
+    let mut at = 0;
     while at < TRIED_LEN {
         let rest = plain.get(at..).unwrap_or_default();
         let Ok((_, len)) = Record::frame(rest) else { return false };

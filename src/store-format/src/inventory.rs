@@ -100,7 +100,8 @@ impl Inventory {
     /// The bytes are damaged.
     pub fn decode(bytes: &[u8]) -> Result<Self, FormatError> {
         let mut lines = bytes.splitn(2, |byte| *byte == b'\n');
-        let (sum, json) = (lines.next().unwrap_or_default(), lines.next().unwrap_or_default());
+        let sum = lines.next().unwrap_or_default();
+        let json = lines.next().unwrap_or_default();
         let inventory =
             serde_json::from_slice(json).map_err(|_| FormatError::Inconsistent { what: "it is not an inventory" })?;
         if sum == sum_text(&Hasher::named(INVENTORY), json).as_bytes() {

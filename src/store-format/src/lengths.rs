@@ -43,9 +43,12 @@ type Correction = (usize, Vec<u8>);
 impl Lengths {
     /// Takes the lengths from the plain bytes of a block that is known to be intact.
     pub fn of(plain: &[u8]) -> Self {
-        let (mut runs, mut lengths, mut at) = (Vec::new(), Vec::new(), 0);
+        let mut runs = Vec::new();
+        let mut lengths = Vec::new();
+        let mut at = 0;
         loop {
-            let (start, mut identity) = (at, 0);
+            let start = at;
+            let mut identity = 0;
             lengths.clear();
             for _ in 0..RUN_RECORDS_MAX {
                 let rest = plain.get(at..).unwrap_or_default();
@@ -70,7 +73,8 @@ impl Lengths {
 
     /// Corrects the lengths in the plain bytes of a block. Returns whether any was wrong.
     pub fn restore(&self, plain: &mut [u8]) -> bool {
-        let (mut runs, mut is_restored) = (Cursor::new(&self.runs), false);
+        let mut runs = Cursor::new(&self.runs);
+        let mut is_restored = false;
         while let (Ok(start), Ok(identity), Ok(lengths)) =
             (runs.uvarint("an offset"), runs.u64("an identity"), runs.counted("the lengths"))
         {
@@ -114,7 +118,8 @@ impl Lengths {
 ///
 /// It lets a reader of a single record check a piece of a block against what the piece was when the block was verified.
 pub fn summary(bytes: &[u8], span: usize) -> u32 {
-    let (mut at, mut hash) = (0, 0);
+    let mut at = 0;
+    let mut hash = 0;
     while at < span
         && let Some(rest) = bytes.get(at..)
         && let Some(word) = rest.first_chunk().map(|word| u32::from_le_bytes(*word))
@@ -132,7 +137,9 @@ pub fn summary(bytes: &[u8], span: usize) -> u32 {
 
 /// Returns the identity of the records from `at` on, and where their lengths differ from `lengths`.
 fn compare_run(plain: &[u8], mut at: usize, lengths: &[u8]) -> Option<(u64, Vec<Correction>)> {
-    let (mut lengths, mut identity, mut corrections) = (Cursor::new(lengths), 0, Vec::new());
+    let mut lengths = Cursor::new(lengths);
+    let mut identity = 0;
+    let mut corrections = Vec::new();
     while lengths.remaining() > 0 {
         let (word, body, checksum) = outline(plain.get(at..)?)?;
         identity = identify(identity, word, checksum);

@@ -69,7 +69,8 @@ pub fn encode(ids: &[MessageId], written: Timestamp) -> Vec<u8> {
 /// # Errors
 /// [`FormatError`]; the ids are forgotten then.
 pub fn decode(body: &[u8]) -> Result<MessageIds, FormatError> {
-    let (mut cursor, mut ids) = (Cursor::new(body), Vec::new());
+    let mut cursor = Cursor::new(body);
+    let mut ids = Vec::new();
     let written = Timestamp::from_nanos(cursor.varint("a time")?);
     while cursor.remaining() > 0 {
         let id = cursor.counted("a message id")?.to_vec();
@@ -90,7 +91,9 @@ pub fn frame(body: &[u8], hasher: &Hasher) -> Result<Vec<u8>, FormatError> {
 
 /// The bodies of the whole frames at the beginning of a file, and where the next frame belongs.
 pub fn frames<'a>(file: &'a [u8], hasher: &Hasher) -> (Vec<&'a [u8]>, u64) {
-    let (mut cursor, mut bodies, mut end) = (Cursor::new(file), Vec::new(), 0);
+    let mut cursor = Cursor::new(file);
+    let mut bodies = Vec::new();
+    let mut end = 0;
     while let Some(body) = next_body(&mut cursor, hasher) {
         end += (FRAME_HEAD_LEN + body.len()) as u64;
         bodies.push(body);

@@ -14,7 +14,9 @@ const COPY_FAR: u8 = 2;
 pub(crate) fn decode_prefix(block: &[u8], len_max: usize) -> Vec<u8> {
     let mut cursor = Cursor::new(block);
     let claimed = cursor.uvarint("a length").map_or(0, |len| usize::try_from(len).unwrap_or(usize::MAX));
-    let (len_max, mut out, mut distance) = (claimed.min(len_max), Vec::new(), 0);
+    let len_max = claimed.min(len_max);
+    let mut out = Vec::new();
+    let mut distance = 0;
     while out.len() < len_max && decode_element(&mut cursor, &mut distance, len_max, &mut out).is_some() {}
     out
 }

@@ -48,7 +48,8 @@ pub fn ends_within_record(damaged: &[u8]) -> bool {
 /// nothing of that was acknowledged. A record that is there in its full length without zeros has been damaged since, and so has one
 /// that is valid but for its length. `on_disk` are the same bytes as the file has them, since an encrypted file has its zeros there.
 pub fn written_to_end(damaged: &[u8], on_disk: &[u8], offset: usize, hasher: &Hasher) -> u64 {
-    let (mut count, mut at) = (0, 0);
+    let mut count = 0;
+    let mut at = 0;
     while let Some(Ok((record, len))) = damaged.get(at..).map(Record::frame) {
         let in_file = on_disk.get(at..at + len).unwrap_or_default();
         if in_file.last().is_none_or(|byte| *byte == 0) || has_unwritten_page(in_file, offset + at) {

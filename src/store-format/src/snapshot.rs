@@ -56,10 +56,13 @@ pub struct SnapshotSide {
     pub aging: (u64, Timestamp),
     /// When which message expires.
     pub expiries: Vec<(Timestamp, u64)>,
-    /// The schedules, and whether the log has all their changes.
-    pub schedules: (Schedules, bool),
-    /// The positions of sources, and whether the log has all their changes.
-    pub sources: (Sources, bool),
+    pub schedules: Schedules,
+    /// Whether the log has all changes of the schedules.
+    pub are_schedules_current: bool,
+    /// The positions of sources.
+    pub sources: Sources,
+    /// Whether the log has all changes of the positions.
+    pub are_sources_current: bool,
 }
 
 impl StoreSnapshot {
@@ -68,7 +71,8 @@ impl StoreSnapshot {
     /// # Errors
     /// [`FormatError`] if sealing fails.
     pub fn encode(&self, hasher: &Hasher, key: Option<&AssetKey>) -> Result<Vec<u8>, FormatError> {
-        let SnapshotSide { aging, expiries, schedules, sources } = &self.side;
+        let SnapshotSide { aging, expiries, schedules, are_schedules_current, sources, are_sources_current } =
+            &self.side;
         let mut body = Vec::new();
         put_counted(&mut body, &self.index.encode(hasher, None)?);
         put_uvarint(&mut body, self.tail_len);
@@ -78,16 +82,16 @@ impl StoreSnapshot {
             put_varint(out, due_at.nanos());
             put_uvarint(out, *seq);
         });
-        put_uvarint(&mut body, schedules.0.stamp);
-        body.push(schedules.1.into());
-        put_list(&mut body, &schedules.0.entries, |out, entry| {
+        put_uvarint(&mut body, schedules.stamp);
+        body.push(u8::from(*are_schedules_current));
+        put_list(&mut body, &schedules.entries, |out, entry| {
             put_counted(out, &entry.subject);
             put_varint(out, entry.due_at.nanos());
             put_uvarint(out, entry.seq);
         });
-        put_uvarint(&mut body, sources.0.stamp);
-        body.push(sources.1.into());
-        put_list(&mut body, &sources.0.entries, |out, entry| {
+        put_uvarint(&mut body, sources.stamp);
+        body.push(u8::from(*are_sources_current));
+        put_list(&mut body, &sources.entries, |out, entry| {
             put_counted(out, &entry.name);
             put_uvarint(out, entry.seq);
             put_counted(out, &entry.identity);
@@ -132,19 +136,25 @@ impl StoreSnapshot {
         let bytes = |cursor: &mut Cursor<'_>| cursor.counted("a name").map(<[u8]>::to_vec);
         let number = |cursor: &mut Cursor<'_>| cursor.uvarint("a number");
         let index = Index::decode(cursor.counted("the index")?, hasher, None)?;
-        let (tail_len, aging) = (number(cursor)?, (number(cursor)?, time(cursor)?));
+        let tail_len = number(cursor)?;
+        let aging = (number(cursor)?, time(cursor)?);
         let expiries = list(cursor, |cursor| Ok((time(cursor)?, number(cursor)?)))?;
-        let (stamp, is_current) = (number(cursor)?, cursor.u8("the schedules")? != 0);
+        let stamp = number(cursor)?;
+        let are_schedules_current = cursor.u8("the schedules")? != 0;
         let entries = list(cursor, |cursor| {
             Ok(ScheduleEntry { subject: bytes(cursor)?, due_at: time(cursor)?, seq: number(cursor)? })
         })?;
-        let schedules = (Schedules { stamp, entries }, is_current);
-        let (stamp, is_current) = (number(cursor)?, cursor.u8("the sources")? != 0);
+        let schedules = Schedules { stamp, entries };
+        let stamp = number(cursor)?;
+        let are_sources_current = cursor.u8("the sources")? != 0;
         let entries = list(cursor, |cursor| {
             Ok(SourceEntry { name: bytes(cursor)?, seq: number(cursor)?, identity: bytes(cursor)? })
         })?;
-        let side = SnapshotSide { aging, expiries, schedules, sources: (Sources { stamp, entries }, is_current) };
-        let (erasing, missing, lost) = (list(cursor, number)?, ranges(cursor)?, ranges(cursor)?);
+        let sources = Sources { stamp, entries };
+        let side = SnapshotSide { aging, expiries, schedules, are_schedules_current, sources, are_sources_current };
+        let erasing = list(cursor, number)?;
+        let missing = ranges(cursor)?;
+        let lost = ranges(cursor)?;
         let replica = cursor.counted("the replica")?.to_vec();
         if cursor.remaining() > 0 {
             return Err(FormatError::Inconsistent { what: "the snapshot is longer than its fields" });
@@ -166,9 +176,11 @@ pub fn put_ranges(out: &mut Vec<u8>, set: &SequenceSet) {
 /// # Errors
 /// The bytes end early, or the runs are not ascending.
 pub fn ranges(cursor: &mut Cursor<'_>) -> Result<SequenceSet, FormatError> {
-    let (mut set, mut before) = (SequenceSet::new(), 0);
+    let mut set = SequenceSet::new();
+    let mut before = 0;
     for _ in 0..cursor.uvarint("the number of runs")? {
-        let (first, last) = (cursor.uvarint("a sequence")?, cursor.uvarint("a sequence")?);
+        let first = cursor.uvarint("a sequence")?;
+        let last = cursor.uvarint("a sequence")?;
         if first <= before || last < first || last > SEQUENCE_MAX {
             return Err(FormatError::Inconsistent { what: "runs of sequences are not ascending" });
         }
@@ -180,7 +192,9 @@ pub fn ranges(cursor: &mut Cursor<'_>) -> Result<SequenceSet, FormatError> {
 
 fn put_list<T>(out: &mut Vec<u8>, items: &[T], put: impl Fn(&mut Vec<u8>, &T)) {
     put_uvarint(out, items.len() as u64);
-    items.iter().for_each(|item| put(out, item));
+    for item in items.iter() {
+        put(out, item);
+    }
 }
 
 /// Nothing is reserved for the count; one that is too high runs into the end.
@@ -212,8 +226,10 @@ mod tests {
         let side = SnapshotSide {
             aging: (6, at(-5)),
             expiries: vec![(at(11), 7)],
-            schedules: (schedules, true),
-            sources: (sources, false),
+            schedules: schedules,
+            are_schedules_current: true,
+            sources: sources,
+            are_sources_current: false,
         };
         let (mut missing, mut lost) = (SequenceSet::new(), SequenceSet::new());
         missing.insert_range(3, 5);

@@ -69,7 +69,8 @@ impl EncodedState {
         while count > 0 && !cursor.rest().is_empty() {
             if cursor.rest().first() == Some(&RANGE) {
                 cursor.u8("a range")?;
-                let (first, count) = (cursor.uvarint("a range's first")?, cursor.uvarint("a range's count")?);
+                let first = cursor.uvarint("a range's first")?;
+                let count = cursor.uvarint("a range's count")?;
                 let end = first.checked_add(count).filter(|end| *end <= state.last_seq.saturating_add(1));
                 let end = end
                     .ok_or(FormatError::Inconsistent { what: "a range of deletions goes beyond the last sequence" })?;
@@ -79,7 +80,9 @@ impl EncodedState {
             } else {
                 let (set, len) = sequence_set::decode(cursor.rest())?;
                 cursor.take(len, "a sequence set")?;
-                set.ranges().for_each(|(first, last)| state.deleted.insert_range(first, last));
+                for (first, last) in set.ranges() {
+                    state.deleted.insert_range(first, last);
+                }
             }
         }
         if state.deleted.len() != count {

@@ -88,7 +88,8 @@ impl RangeHasher {
         if self.open.as_ref().is_none_or(|(current, _)| *current != range) {
             self.close();
             self.open = Some((range, Sha256::new()));
-            let (first_seq, sha256) = (message.seq, String::new());
+            let first_seq = message.seq;
+            let sha256 = String::new();
             self.digests.push(RangeDigest { first_seq, last_seq: message.seq, msgs: 0, sha256 });
         }
         if let (Some((_, hasher)), Some(digest)) = (&mut self.open, self.digests.last_mut()) {

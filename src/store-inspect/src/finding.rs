@@ -184,7 +184,9 @@ impl Finding {
     /// Says which bytes of which block.
     #[must_use]
     pub const fn at(mut self, block: u64, offset: u64, len: u64) -> Self {
-        (self.block, self.offset, self.len) = (Some(block), Some(offset), Some(len));
+        self.block = Some(block);
+        self.offset = Some(offset);
+        self.len = Some(len);
         self
     }
 
@@ -194,7 +196,8 @@ impl Finding {
         self.lost = sequences
             .iter()
             .fold(0, |sum: u64, (first, last)| sum.saturating_add(last.saturating_sub(*first).saturating_add(1)));
-        (self.sequences, self.is_exact) = (sequences, is_exact);
+        self.sequences = sequences;
+        self.is_exact = is_exact;
         self
     }
 }

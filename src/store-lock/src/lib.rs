@@ -61,7 +61,8 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
         return survey;
     };
     for process in processes {
-        let (pid, program) = (process.pid, process.program());
+        let pid = process.pid;
+        let program = process.program();
         match process.has_open(&dir) {
             Some(true) => {
                 survey.holders.push(Holder::OpenFile { pid, program });

@@ -40,7 +40,8 @@ impl Process {
     /// have another path. So directories are compared by device and inode.
     pub(crate) fn has_open(&self, dir: &Path) -> Option<bool> {
         let files = fs::read_dir(self.folder.join("fd")).ok()?;
-        let (root, device) = (self.folder.join("root"), fs::metadata(dir).ok()?.dev());
+        let root = self.folder.join("root");
+        let device = fs::metadata(dir).ok()?.dev();
         let is_below = |file: &Path| {
             // Sockets, pipes and most files of other programs end here.
             let is_near = fs::metadata(file).is_ok_and(|open| open.dev() == device);

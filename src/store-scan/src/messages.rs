@@ -73,7 +73,8 @@ pub fn for_each<E: From<InspectError>>(
     selection: &Selection,
     mut visit: impl FnMut(FoundMessage<'_>) -> Result<ControlFlow<()>, E>,
 ) -> Result<(), E> {
-    let (mut last_seq, mut unread) = (0, None);
+    let mut last_seq = 0;
+    let mut unread = None;
     for number in contents.numbers().iter().copied() {
         let view = contents.block(number);
         if !selection.may_be_in(view) {

@@ -50,6 +50,14 @@ pub struct MetaFiles<'a> {
     pub hasher: Hasher,
 }
 
+/// The bytes that `meta.inf` should have.
+#[derive(Debug)]
+pub struct MetaBytes {
+    pub inf: Vec<u8>,
+    /// Whether the files are damaged or missing, so that the second copy was read.
+    pub is_from_copy: bool,
+}
+
 /// What the second copy says.
 pub struct SecondCopy {
     pub inf: Vec<u8>,
@@ -77,7 +85,7 @@ impl MetaFiles<'_> {
     /// The checksum that `meta.inf` has once a server has repaired it.
     pub fn checksum_if_repaired(&self, is_sealed: impl Fn(&[u8]) -> bool) -> Result<Option<Checksum>> {
         self.read_fitting(is_sealed)?
-            .map_or_else(|_| self.checksum(), |(inf, _)| Ok(Some(self.hasher.checksum(&[&inf]))))
+            .map_or_else(|_| self.checksum(), |found| Ok(Some(self.hasher.checksum(&[&found.inf]))))
     }
 
     /// The bytes of `meta.inf` if its checksum fits, else those of the second copy if it fits either of the two.
@@ -85,13 +93,13 @@ impl MetaFiles<'_> {
     pub fn read_fitting(
         &self,
         is_sealed: impl Fn(&[u8]) -> bool,
-    ) -> Result<std::result::Result<(Vec<u8>, bool), MetaProblem>> {
+    ) -> Result<std::result::Result<MetaBytes, MetaProblem>> {
         let inf = self.read_file(&self.dir.join(META), META_LEN_MAX)?;
         let sum = self.read_file(&self.dir.join(SUM), META_LEN_MAX)?;
         if let (Some(inf), Some(sum)) = (&inf, &sum)
             && sum_fits(&self.hasher, inf, sum)
         {
-            return Ok(Ok((inf.clone(), false)));
+            return Ok(Ok(MetaBytes { inf: inf.clone(), is_from_copy: false }));
         }
         let problem = match (&inf, &sum) {
             (None, _) => MetaProblem::Missing { file: META },
@@ -106,7 +114,11 @@ impl MetaFiles<'_> {
         });
         // One of the two has to vouch for the copy, unless a power cut has left nothing of either.
         let is_lost = !sum.is_some_and(|sum| is_sum(&sum)) && !inf.is_some_and(|inf| is_json(&inf) || is_sealed(&inf));
-        if fits_inf || fits_sum || is_lost { Ok(Ok((copy.inf, true))) } else { Ok(Err(problem)) }
+        if fits_inf || fits_sum || is_lost {
+            Ok(Ok(MetaBytes { inf: copy.inf, is_from_copy: true }))
+        } else {
+            Ok(Err(problem))
+        }
     }
 
     pub fn read_copy(&self) -> Result<Option<SecondCopy>> {

@@ -44,7 +44,8 @@ impl StreamReader {
     /// it is not known whether their messages were purged since.
     pub fn kept_blocks(&self) -> Result<Vec<KeptBlock>> {
         let Some(place) = self.quarantine() else { return Ok(Vec::new()) };
-        let (numbers, mut kept) = (self.block_numbers()?, Vec::<KeptBlock>::new());
+        let numbers = self.block_numbers()?;
+        let mut kept = Vec::<KeptBlock>::new();
         for entry in list_or_none(self.disk(), &place)? {
             let Some(name) = entry.name.strip_suffix(".json") else { continue };
             let number = name.split_once('-').and_then(|(number, _)| number.parse::<u64>().ok());
@@ -54,9 +55,13 @@ impl StreamReader {
             let note = read_or_none(self.disk(), &place.join(&entry.name), NOTE_LEN_MAX)?.unwrap_or_default();
             let Ok(note) = serde_json::from_slice::<Note>(&note) else { continue };
             let mut lost = SequenceSet::new();
-            note.lost_in_stream.iter().for_each(|(first, last)| lost.insert_range(*first, *last));
+            for (first, last) in note.lost_in_stream.iter() {
+                lost.insert_range(*first, *last);
+            }
             for earlier in &kept {
-                earlier.readable.iter().for_each(|seq| _ = lost.remove(seq));
+                for seq in earlier.readable.iter() {
+                    lost.remove(seq);
+                }
             }
             if lost.is_empty() {
                 continue;

@@ -48,7 +48,7 @@ pub fn witnesses(
     open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>,
 ) -> Vec<Witness> {
     let names = disk.list_dirs(&dir.join(CONSUMERS)).unwrap_or_default();
-    let consumers = names.iter().filter_map(|name| ask_consumer(disk, dir, (stream, name), open));
+    let consumers = names.iter().filter_map(|name| ask_consumer(disk, dir, stream, name, open));
     let read = |name: &str| {
         let path = dir.join("msgs").join(name);
         Some((disk.read(&path, SMALL_FILE_LEN_MAX).ok()?, disk.metadata(&path).ok()?.modified))
@@ -67,7 +67,8 @@ pub fn witnesses(
 fn ask_consumer(
     disk: &dyn Disk,
     stream_dir: &Path,
-    (stream, name): (&str, &str),
+    stream: &str,
+    name: &str,
     open: &dyn Fn(&str, &[u8]) -> Option<AssetKey>,
 ) -> Option<Witness> {
     let dir = stream_dir.join(CONSUMERS).join(name);
@@ -79,8 +80,9 @@ fn ask_consumer(
     let time = disk.metadata(&dir.join("o.dat")).ok()?.modified;
     let own_dir = own_place(stream_dir)?.join(OWN_CONSUMERS);
     let location = ConsumerFiles { disk, stream, name, dir: &dir, own_dir: &own_dir };
-    let (state, ..) = read_consumer_state(&location, key.as_ref()).ok()?;
-    let (delivered, floor) = (state.delivered, state.ack_floor);
+    let state = read_consumer_state(&location, key.as_ref()).ok()?.state;
+    let delivered = state.delivered;
+    let floor = state.ack_floor;
     // One that has delivered nothing may start at a sequence of the future.
     let is_sound = delivered.consumer_seq > 0
         && floor.stream_seq <= delivered.stream_seq

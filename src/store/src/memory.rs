@@ -38,7 +38,8 @@ impl MemoryStore {
             let source = FormatError::Inconsistent { what: "a block that it lists is missing" };
             let content = contents.remove(&block.number).ok_or(Error::Format { file: SNAPSHOT.to_owned(), source })?;
             block.raw_len = Some(content.bytes().len() + content.slots().len() * CHECKSUM_LEN);
-            (block.content, block.tombstones) = (Some(content), Some(SequenceSet::new()));
+            block.content = Some(content);
+            block.tombstones = Some(SequenceSet::new());
         }
         let mut store = Self::from_recovered(config, NoBacking, state);
         store.resume_applying(snapshot);

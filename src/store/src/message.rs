@@ -40,7 +40,8 @@ impl StoredMessage {
 
     /// Takes over a record, in the memory that is there.
     pub(crate) fn fill(&mut self, record: &Record<'_>) {
-        (self.seq, self.timestamp) = (record.seq, record.timestamp);
+        self.seq = record.seq;
+        self.timestamp = record.timestamp;
         let parts = [(&mut self.subject, record.subject), (&mut self.headers, record.headers)];
         for (part, bytes) in parts.into_iter().chain([(&mut self.payload, record.payload)]) {
             part.clear();

@@ -17,7 +17,7 @@ use store_format::cipher::{AssetKey, Cipher};
 use store_format::meta::sum_text;
 use store_scan::consumer::Durability;
 use store_scan::key_copy::{is_damaged, key_copy_path};
-use store_scan::meta_files::{META_LEN_MAX, MetaFiles, MetaProblem, is_json};
+use store_scan::meta_files::{META_LEN_MAX, MetaBytes, MetaFiles, MetaProblem, is_json};
 use store_scan::paths::{META, SUM};
 
 use crate::error::{Error, Result};
@@ -92,7 +92,7 @@ impl MetaPair {
     /// # Errors
     /// The disk fails. What is wrong with the metadata itself is the inner error.
     pub(crate) fn read(&self) -> Result<std::result::Result<Meta, MetaProblem>> {
-        let (inf, is_restored) = match self.read_fitting()? {
+        let MetaBytes { inf, is_from_copy } = match self.read_fitting()? {
             Ok(found) => found,
             Err(problem) => return Ok(Err(problem)),
         };
@@ -100,7 +100,7 @@ impl MetaPair {
             Ok(found) => found,
             Err(problem) => return Ok(Err(problem)),
         };
-        let is_restored = is_restored || found.as_ref().is_some_and(|found| found.restores.is_some());
+        let is_restored = is_from_copy || found.as_ref().is_some_and(|found| found.restores.is_some());
         let key = found.map(|found| found.key);
         let (json, is_plain) = match &key {
             None => (inf, true),
@@ -115,7 +115,7 @@ impl MetaPair {
     }
 
     /// See [`MetaFiles::read_fitting`].
-    fn read_fitting(&self) -> Result<std::result::Result<(Vec<u8>, bool), MetaProblem>> {
+    fn read_fitting(&self) -> Result<std::result::Result<MetaBytes, MetaProblem>> {
         Ok(self.files().read_fitting(|inf| self.opens(inf))?)
     }
 
@@ -147,7 +147,7 @@ impl MetaPair {
         if let Ok(Some(FoundKey { restores: Some(file), .. })) = self.open_key()? {
             files.push((KEY, file));
         }
-        if let Ok((inf, true)) = self.read_fitting()? {
+        if let Ok(MetaBytes { inf, is_from_copy: true }) = self.read_fitting()? {
             let sum = sum_text(&self.hasher(), &inf).into_bytes();
             files.extend([(META, inf), (SUM, sum)]);
         }
@@ -162,7 +162,7 @@ impl MetaPair {
     /// The disk fails or is full: there is no copy, which does no harm.
     pub(crate) fn keep_copy(&self) -> Result<()> {
         self.keep_key_copy()?;
-        let Ok((inf, false)) = self.read_fitting()? else { return Ok(()) };
+        let Ok(MetaBytes { inf, is_from_copy: false }) = self.read_fitting()? else { return Ok(()) };
         let copy = self.files().read_copy()?;
         if copy.as_ref().is_some_and(|copy| copy.inf == inf) {
             return Ok(());
@@ -281,7 +281,8 @@ impl MetaPair {
         let sync_names = |_: &Error| other_dirs.iter().for_each(|dir| _ = disk.sync_dir(parent(dir)));
         let (inf, key) = self.seal(json).inspect_err(sync_names)?;
         let copy = LateFile { path: self.copy.clone(), bytes: self.copy_bytes(&inf, Checksum::default()) };
-        let (hash_name, sum) = (self.hash_name.clone(), sum_text(&self.hasher(), &inf).into_bytes());
+        let hash_name = self.hash_name.clone();
+        let sum = sum_text(&self.hasher(), &inf).into_bytes();
         let creation = Creation { dir: self.dir.clone(), other_dirs: other_dirs.clone(), hash_name, inf, sum };
         let created = match journal {
             Some(journal) => journal.add(creation, copy),

@@ -89,7 +89,8 @@ impl SubjectIndex {
 
     /// Counts some messages of one block at once; `seq` is the last of them.
     pub(crate) fn add_many(&mut self, subject: &[u8], block: u64, seq: u64, count: u64) {
-        let (first_block, last_block) = (low(block), high(block));
+        let first_block = low(block);
+        let last_block = high(block);
         let change = |share: &mut SubjectShare| {
             share.total += count;
             share.first_block = share.first_block.min(first_block);

@@ -84,7 +84,9 @@ pub fn read_level(disk: &dyn Disk, store_dir: &Path, supported: Level) -> Result
 /// The file cannot be read or written.
 pub fn raise_level(disk: &dyn Disk, store_dir: &Path, level: Level) -> Result<(), LevelError> {
     let level = level.max(read_level(disk, store_dir, Level(u8::MAX))?);
-    let (path, text, names) = (store_dir.join(FILE), format!("{level}\n"), store_dir.join(NAMES));
+    let path = store_dir.join(FILE);
+    let text = format!("{level}\n");
+    let names = store_dir.join(NAMES);
     if level > Level::FIRST && !disk.read(&path, FILE_LEN_MAX).is_ok_and(|found| found == text.as_bytes()) {
         disk.create_dir_all(&names.join(level.to_string()))?;
         disk.sync_dir(&names)?;

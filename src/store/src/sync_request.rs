@@ -103,7 +103,8 @@ impl SyncRequest {
     /// Writes files aside and reads them back. Nothing depends on it but what was to be written.
     fn stage(&self) -> bool {
         let write = |(path, staged): &(PathBuf, Staged)| {
-            let (path, bytes) = (staging_path(path), staged.to_file());
+            let path = staging_path(path);
+            let bytes = staged.to_file();
             let file = self.disk.open(&path, OpenMode::CreateOrEmpty)?;
             file.write_all_at(&bytes, 0)?;
             file.sync_all()?;
@@ -112,7 +113,9 @@ impl SyncRequest {
         let is_written = self.staged.iter().all(|file| write(file).unwrap_or(false));
         if !is_written {
             // On a full disk they would take what others need.
-            self.staged.iter().for_each(|(path, _)| _ = self.disk.remove_file(&staging_path(path)));
+            for (path, _) in self.staged.iter() {
+                let _ = self.disk.remove_file(&staging_path(path));
+            }
         }
         is_written
     }

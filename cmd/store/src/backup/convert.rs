@@ -132,7 +132,8 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::load(&reader).map_err(inspect_error)?;
-    let (mut consumers, mut unknown) = (Vec::new(), Vec::new());
+    let mut consumers = Vec::new();
+    let mut unknown = Vec::new();
     for name in entry.consumers.iter().filter(|_| !args.no_consumers) {
         let consumer = ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
         if consumer.meta().json().is_none() {
@@ -178,12 +179,15 @@ fn write(
     consumers: &[(String, Value)],
     source: &Source<'_>,
 ) -> Result<Written, CommandError> {
-    let (mut counted, mut subjects) = (Totals::default(), BTreeSet::new());
+    let mut counted = Totals::default();
+    let mut subjects = BTreeSet::new();
     source(&mut |record| {
         if counted.msgs == 0 {
-            (counted.first_seq, counted.first_time) = (record.seq, record.timestamp);
+            counted.first_seq = record.seq;
+            counted.first_time = record.timestamp;
         }
-        (counted.last_seq, counted.last_time) = (record.seq, record.timestamp);
+        counted.last_seq = record.seq;
+        counted.last_time = record.timestamp;
         counted.msgs += 1;
         counted.bytes += record.encoded_len() as u64;
         subjects.insert(record.subject.to_vec());
@@ -275,6 +279,8 @@ fn pack(target: &Path, scratch: &Path, backup: &Backup, mut config: Value) -> Re
     counted?;
     let consumers = restored.consumers.len() as u64;
     write_sidecar(target, Some(&config), &archive_state(&totals, subjects.len() as u64, consumers))?;
-    let (messages, last_seq, bytes) = (restored.msgs, restored.last_seq, file.metadata()?.len());
+    let messages = restored.msgs;
+    let last_seq = restored.last_seq;
+    let bytes = file.metadata()?.len();
     Ok(Written { backup: text, messages, last_seq, consumers, bytes })
 }

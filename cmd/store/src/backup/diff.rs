@@ -36,7 +36,8 @@ struct Difference {
 
 /// Compares messages; differences end with the status of findings.
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let (one, other) = (hashes(&read(&args.one)?)?, hashes(&read(&args.other)?)?);
+    let one = hashes(&read(&args.one)?)?;
+    let other = hashes(&read(&args.other)?)?;
     let missing: Vec<u64> = one.keys().filter(|seq| !other.contains_key(seq)).copied().collect();
     let extra: Vec<u64> = other.keys().filter(|seq| !one.contains_key(seq)).copied().collect();
     let differs = |(seq, hash): &(&u64, &String)| other.get(seq).is_some_and(|theirs| theirs != *hash);

@@ -128,7 +128,9 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
             now: now(),
         };
         let restored = restore.run(&backup).map_err(failed)?;
-        (placed.messages, placed.last_seq, placed.consumers) = (restored.msgs, restored.last_seq, restored.consumers);
+        placed.messages = restored.msgs;
+        placed.last_seq = restored.last_seq;
+        placed.consumers = restored.consumers;
     }
     Ok(invocation.output.show(&placed)?)
 }

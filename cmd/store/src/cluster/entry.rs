@@ -59,7 +59,9 @@ impl<'a> EntryDecoder<'a> {
                 if !message.headers.is_empty() {
                     fields["headers"] = text(message.headers);
                 }
-                place.iter().for_each(|(seq, _)| fields["seq"] = json!(seq));
+                if let Some((seq, _)) = &place {
+                    fields["seq"] = json!(seq);
+                }
                 ("message", fields)
             }
             Change::Time(time) => ("time", json!({ "time": time.to_string() })),
@@ -147,7 +149,8 @@ fn consumer_change(change: &ConsumerChange<'_>) -> (&'static str, Value) {
 }
 
 fn named(operation: &str, mut fields: Value) -> Value {
-    (fields["kind"], fields["operation"]) = (json!("normal"), json!(operation));
+    fields["kind"] = json!("normal");
+    fields["operation"] = json!(operation);
     fields
 }
 

@@ -143,7 +143,9 @@ impl OpenGroup<'_> {
 
     /// Returns the file of its snapshot, if that can be read.
     pub(crate) fn snapshot_file(&self) -> Option<SnapshotFile> {
-        let (point, name, root) = (self.snapshot()?.point, self.snapshot_path(), &self.cluster.root);
+        let point = self.snapshot()?.point;
+        let name = self.snapshot_path();
+        let root = &self.cluster.root;
         let bytes = root.disk.metadata(&root.store_dir.join(&name)).map_or(0, |found| found.len);
         Some(SnapshotFile { term: point.term, index: point.index, name, bytes })
     }
@@ -182,7 +184,8 @@ impl OpenGroup<'_> {
     pub(crate) fn findings(&self) -> Vec<Finding> {
         let fault = self.replica.as_ref().and_then(|replica| replica.fault.as_ref());
         let mut findings = Vec::from_iter(fault.map(|fault| self.of_fault("the snapshot cannot be used", fault)));
-        let (name, trust) = (self.name(), &self.cluster.trust);
+        let name = self.name();
+        let trust = &self.cluster.trust;
         let note = |message: String| Finding { severity: Severity::Note, ..damage("nats-rs/raft/log", message) };
         let finding = match self.log() {
             None if self.snapshot().is_some() => Some(note(format!("{name} has a snapshot and no log"))),
@@ -246,7 +249,8 @@ impl OpenGroup<'_> {
         let is_newer = matches!(fault, LocalFault::Snapshot(_) | LocalFault::Unsupported { .. })
             || matches!(fault, LocalFault::Store(error) if error.is_newer())
             || matches!(fault, LocalFault::Entry { source, .. } if source.is_newer());
-        let (file, message) = (self.snapshot_path(), format!("{what}: {fault}"));
+        let file = self.snapshot_path();
+        let message = format!("{what}: {fault}");
         self.about(if is_newer {
             newer(&file, &message)
         } else {

@@ -98,7 +98,9 @@ impl ClusterStore {
     /// Returns the meta group, then the groups of streams in files, ordered by account and name.
     pub(crate) fn groups(&self) -> Vec<Group> {
         let mut logs: BTreeMap<StreamId, Vec<LogState>> = BTreeMap::from([(StreamId::META, Vec::new())]);
-        self.log.states().into_iter().for_each(|state| logs.entry(state.identity.stream).or_default().push(state));
+        for state in self.log.states() {
+            logs.entry(state.identity.stream).or_default().push(state);
+        }
         let directory = self.directory(Arc::new(Overlay::default()));
         let mut groups = Vec::new();
         if let Some(metadata) = &self.metadata {
@@ -178,12 +180,14 @@ impl ClusterStore {
         })?;
         let unsynced_on = LogTrust::unsynced_on(&*disk, scratch).map_err(of_log)?;
         let mut log = EngineLog::open(Arc::clone(&disk), scratch, EngineSettings::default()).map_err(of_log)?;
-        key.into_iter().for_each(|key| log.set_seal(Box::new(key)));
+        if let Some(key) = key {
+            log.set_seal(Box::new(key));
+        }
         // The store may have been copied from another machine, so its restarts are unknown.
         let start = Start { time: crate::store::now(), syncs_entries: true, machine_boot: unsynced_on.unwrap_or(0) };
         let trust =
             LogTrust::start(Arc::clone(&disk), scratch, &log, start, &mut Rng::from_system()).map_err(of_log)?;
-        let mut findings = Vec::from_iter(log.loss().map(|cause| lost_log(cause, &real, (&*disk, scratch))));
+        let mut findings = Vec::from_iter(log.loss().map(|cause| lost_log(cause, &real, &*disk, scratch)));
         if trust.cause() == Some(DataLossCause::NewServer) {
             let finding = damage("nats-rs/raft/doubt", "the record of the server's ID is missing or damaged");
             findings.push(finding.effect("the server gets a new ID, and its replicas are rebuilt from the others"));
@@ -242,7 +246,7 @@ fn configured_keys(ring: &KeyRing, lock: Option<Lock>) -> Option<DirectoryKeys> 
 }
 
 /// Describes a loss by the first file that opening the log has cut or set aside.
-fn lost_log(cause: DataLossCause, real: &Path, (disk, opened): (&dyn Disk, &Path)) -> Finding {
+fn lost_log(cause: DataLossCause, real: &Path, disk: &dyn Disk, opened: &Path) -> Finding {
     let len =
         |disk: &dyn Disk, dir: &Path, name: &str| disk.metadata(&dir.join("log").join(name)).map_or(0, |it| it.len);
     let names = RealDisk.list(&real.join("log")).unwrap_or_default().into_iter().map(|entry| entry.name);

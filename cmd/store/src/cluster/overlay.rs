@@ -110,7 +110,9 @@ impl Names {
     /// Removes a name. Returns its node, and those below it with relative paths.
     fn take_tree(&mut self, path: &Path) -> (Node, Vec<(PathBuf, Node)>) {
         let below: Vec<_> = self.below(path).map(|(rest, node)| (rest.to_owned(), node.clone())).collect();
-        below.iter().for_each(|(rest, _)| _ = self.0.remove(&path.join(rest)));
+        for (rest, _) in below.iter() {
+            self.0.remove(&path.join(rest));
+        }
         let node = self.node(path);
         self.0.insert(path.to_owned(), Node::Removed);
         (node, below)
@@ -213,7 +215,9 @@ impl Disk for Overlay {
         let mut names = self.names.lock();
         let is_missing = |dir: &&Path| names.metadata(dir).is_err_and(|error| error.is_not_found());
         let missing: Vec<&Path> = path.ancestors().take_while(is_missing).collect();
-        missing.into_iter().rev().for_each(|dir| names.set(dir, Node::Dir));
+        for dir in missing.into_iter().rev() {
+            names.set(dir, Node::Dir);
+        }
         Ok(())
     }
 
@@ -267,7 +271,8 @@ impl File for Handle {
             let mut tail = vec![0; (content.kept_len - offset) as usize];
             real.read_exact_at(&mut tail, offset)?;
             tail.append(&mut content.tail);
-            (content.kept_len, content.tail) = (offset, tail);
+            content.kept_len = offset;
+            content.tail = tail;
         }
         content.resize(content.metadata.len.max(offset + bytes.len() as u64));
         content.tail[(offset - content.kept_len) as usize..][..bytes.len()].copy_from_slice(bytes);

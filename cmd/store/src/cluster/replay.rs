@@ -30,7 +30,8 @@ pub(crate) struct Replayed {
 /// Applies the logs of the named streams, or of all in the scope. A replica whose log cannot be applied keeps its files, and a
 /// warning says so.
 pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) -> Result<Replayed, CommandError> {
-    let (root, mut place) = (&stored.root, stored.clone());
+    let root = &stored.root;
+    let mut place = stored.clone();
     // For each replica, why its log was not applied.
     let mut problems: BTreeMap<(String, String), Option<String>> = BTreeMap::new();
     let mut general = "no trusted Raft log continues it".to_owned();
@@ -42,7 +43,8 @@ pub(crate) fn replay(stored: &Place, names: &[String], invocation: &Invocation) 
                 invocation
                     .remark(&format!("warning: {}: {}; see 'nats-rs raft verify'", finding.file, finding.message));
             }
-            let (view, mut groups) = (Arc::new(Overlay::default()), cluster.groups());
+            let view = Arc::new(Overlay::default());
+            let mut groups = cluster.groups();
             groups.retain(|group| group.has_files() && group.is_selected(&stored.scope, names));
             for open in cluster.open_groups(&groups) {
                 let (Some((account, name)), disk) = (open.group.stream.clone(), Arc::clone(&open.disk)) else {

@@ -96,10 +96,12 @@ struct Row {
 pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     // By what is replicated, because a stream gets a new group when its quorum is recovered.
     let mut found: BTreeMap<(String, String), (String, Vec<History>)> = BTreeMap::new();
-    let (mut unknown, mut damaged) = (args.group.clone(), 0);
+    let mut unknown = args.group.clone();
+    let mut damaged = 0;
     for dir in &args.dirs {
         let place = StoreArgs::new(dir.clone(), args.account.clone(), args.keys.clone()).open(invocation)?;
-        let (groups, store) = (Groups::select(&place, &args.group)?, dir.display().to_string());
+        let groups = Groups::select(&place, &args.group)?;
+        let store = dir.display().to_string();
         if groups.cluster.is_none() && place.root.groups().map_err(inspect_error)?.is_empty() {
             let message = format!("{store} has no Raft groups: its server is not clustered");
             return Err(CommandError::message(CommandErrorKind::NotFound, message));
@@ -150,7 +152,9 @@ impl History {
         let mut history = Self { number: hash(group.name()), ..Self::default() };
         if let Some(file) = group.snapshots().map_err(inspect_error)?.last() {
             history.entries.insert(file.index, (file.term, None));
-            (history.last_index, history.last_term, history.commit) = (file.index, file.term, file.index);
+            history.last_index = file.index;
+            history.last_term = file.term;
+            history.commit = file.index;
         }
         let walked: Result<(), InspectError> = group.entries((0, u64::MAX), |index, entry| {
             history.damaged |= entry.is_err();
@@ -158,7 +162,8 @@ impl History {
                 let content: Vec<_> = entry.entries.iter().map(|it| (it.kind.name(), &it.data)).collect();
                 history.entries.insert(index, (entry.term, Some(hash(content))));
                 history.first_index = if history.first_index == 0 { index } else { history.first_index };
-                (history.last_index, history.last_term) = (index, entry.term);
+                history.last_index = index;
+                history.last_term = entry.term;
                 history.commit = history.commit.max(entry.commit);
             }
             Ok(ControlFlow::Continue(()))
@@ -174,11 +179,14 @@ impl History {
         history.cluster = metadata.and_then(|metadata| metadata.cluster_id()).map(|id| id.0);
         if let Some(snapshot) = open.snapshot() {
             history.entries.insert(snapshot.point.index, (snapshot.point.term, None));
-            (history.number, history.commit) = (snapshot.group.0, snapshot.point.index);
+            history.number = snapshot.group.0;
+            history.commit = snapshot.point.index;
         }
         if let Some(log) = open.log().map(|chosen| &chosen.log) {
             if history.number != log.state.identity.group.0 {
-                (history.number, history.commit, history.entries) = (log.state.identity.group.0, 0, BTreeMap::new());
+                history.number = log.state.identity.group.0;
+                history.commit = 0;
+                history.entries = BTreeMap::new();
             }
             history.entries.insert(log.state.start.index, (log.state.start.term, None));
             history.entries.extend(log.entries.iter().map(|entry| {
@@ -192,7 +200,8 @@ impl History {
             history.commit = history.commit.max(log.state.commit);
         }
         if let Some((index, (term, _))) = history.entries.last_key_value() {
-            (history.last_index, history.last_term) = (*index, *term);
+            history.last_index = *index;
+            history.last_term = *term;
         }
         match open.replay() {
             Ok(replayed) => history.digest = replayed.map(|(digest, _)| digest),
@@ -203,7 +212,8 @@ impl History {
 
     /// Returns the relation to a log that ends no later, the first entry that they do not share, and a sentence about it.
     fn compare(&self, other: &Self) -> (Relation, Option<u64>, String) {
-        let (ours, theirs) = (&self.store, &other.store);
+        let ours = &self.store;
+        let theirs = &other.store;
         if let Some(damaged) = [self, other].into_iter().find(|it| it.damaged) {
             return (Relation::Damaged, None, format!("{} is damaged; see 'nats-rs raft verify'", damaged.store));
         }
@@ -253,7 +263,8 @@ impl Row {
 }
 
 fn view(rows: &[Row]) -> Vec<Block> {
-    let (mut table, mut details) = (Table::new().text("Group").text("Last entries").text("Logs"), String::new());
+    let mut table = Table::new().text("Group").text("Last entries").text("Logs");
+    let mut details = String::new();
     for row in rows {
         let name = if row.replicates.is_empty() { &row.group } else { &row.replicates };
         let relation = match row.relation {

@@ -101,7 +101,9 @@ impl Printer<'_> {
                 Ok(entry) => {
                     row.entries = entry.entries.iter().map(AppendedEntry::to_json).collect();
                     row.time = row.entries.iter().find_map(|shown| shown["time"].as_str()).map(str::to_owned);
-                    (row.term, row.commit, row.leader) = (Some(entry.term), Some(entry.commit), entry.leader);
+                    row.term = Some(entry.term);
+                    row.commit = Some(entry.commit);
+                    row.leader = entry.leader;
                 }
                 Err(error) => row.error = Some(error.to_string()),
             }
@@ -114,14 +116,16 @@ impl Printer<'_> {
     fn print_own(&mut self, open: &OpenGroup<'_>) -> Result<(), CommandError> {
         let Some(log) = open.log().map(|chosen| &chosen.log) else { return Ok(()) };
         self.begin(&open.group.name, &open.group.replicates());
-        let (mut decoder, mut loaded) = (EntryDecoder::new(open), log.entries.iter().cloned());
+        let mut decoder = EntryDecoder::new(open);
+        let mut loaded = log.entries.iter().cloned();
         // Entries before the first wanted one are decoded too, because they name the consumers.
         for index in log.state.start.index + 1..=log.state.last.min(self.args.to) {
             // Loading ends at a damaged entry, but later ones may be intact.
             let read = LogRead { peer: log.state.identity.peer, first: index, last: index, bytes_max: 0 };
             let entry = loaded.next().or_else(|| open.cluster.log.read(&read).ok()?.pop());
             let mut row = Row { group: open.group.name.clone(), index, ..Row::default() };
-            (row.term, row.committed) = (entry.as_ref().map(|it| it.point.term), Some(index <= log.state.commit));
+            row.term = entry.as_ref().map(|it| it.point.term);
+            row.committed = Some(index <= log.state.commit);
             match entry.ok_or_else(|| "it cannot be read".to_owned()).and_then(|entry| decoder.decode(&entry)) {
                 Ok((time, changes)) => (row.time, row.entries) = (time.map(|time| time.to_string()), changes),
                 Err(error) => row.error = Some(error),

@@ -140,7 +140,8 @@ fn is_named(group: &GroupReader, name: &str) -> bool {
 fn verify(args: &VerifyArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
     let verified = cluster::verify(&place, &args.groups, Depth::Full);
-    let (mut findings, readers) = (verified.findings, readers(&place, &args.groups)?);
+    let mut findings = verified.findings;
+    let readers = readers(&place, &args.groups)?;
     // Damage can hide the name of a group.
     if !args.groups.is_empty() && fail_on_findings(&findings).is_ok() {
         Groups::select(&place, &args.groups)?.check_names(&args.groups)?;

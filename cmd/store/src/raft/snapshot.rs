@@ -60,7 +60,8 @@ struct Shown {
 pub(super) fn run(command: Command, invocation: &mut Invocation) -> Result<(), CommandError> {
     match command {
         Command::Ls(args) => {
-            let (groups, mut files) = (Groups::one(&args.store, &args.group, invocation)?, Vec::new());
+            let groups = Groups::one(&args.store, &args.group, invocation)?;
+            let mut files = Vec::new();
             for group in &groups.readers {
                 files.extend(group.snapshots().map_err(inspect_error)?);
             }
@@ -70,7 +71,8 @@ pub(super) fn run(command: Command, invocation: &mut Invocation) -> Result<(), C
             Ok(invocation.output.show_list(&files, |files| {
                 let mut table = Table::new().number("Term").number("Index").text("File").number("Size");
                 for file in files {
-                    let (term, index) = (file.term.to_string(), file.index.to_string());
+                    let term = file.term.to_string();
+                    let index = file.index.to_string();
                     table.push([term, index, file.name.clone(), quantity::bytes(file.bytes)]);
                 }
                 vec![Block::Table(table)]
@@ -99,13 +101,15 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     let snapshot = group.snapshot(&file).map_err(inspect_error)?;
     let state = state_json(group.name(), &snapshot.state)
         .map_err(|error| CommandError::message(CommandErrorKind::Findings, format!("{}: {error}", file.name)))?;
-    let (term, index) = (snapshot.term, snapshot.index);
+    let term = snapshot.term;
+    let index = snapshot.index;
     Ok(invocation.output.show(&Shown { group: args.group.clone(), term, index, peers: snapshot.peers, state })?)
 }
 
 /// Returns the snapshot of a group of nats-rs, which has at most one. It fails if there is one that cannot be read.
 fn own_file(open: &OpenGroup<'_>) -> Result<Option<SnapshotFile>, CommandError> {
-    let (file, mut findings) = (open.snapshot_file(), open.findings().into_iter().chain(open.cluster.findings.clone()));
+    let file = open.snapshot_file();
+    let mut findings = open.findings().into_iter().chain(open.cluster.findings.clone());
     match findings
         .find(|found| file.is_none() && found.severity != Severity::Note && found.file == open.snapshot_path())
     {
@@ -127,7 +131,8 @@ fn stream_state(snapshot: &FoundSnapshot) -> Value {
             "num_ack_pending": state.pending.len(),
         });
         if let Some(switches) = &state.switches {
-            (shown["active_keys"], shown["dying"]) = (json!(switches.heads.len()), json!(switches.dying.len()));
+            shown["active_keys"] = json!(switches.heads.len());
+            shown["dying"] = json!(switches.dying.len());
         }
         shown
     });

@@ -57,7 +57,8 @@ impl Log {
     /// Describes a log of nats-rs. One without entries ends where it was compacted.
     pub(super) fn of(open: &OpenGroup<'_>) -> Self {
         let Some(log) = open.log().map(|chosen| &chosen.log) else { return Self::default() };
-        let (start, last) = (log.state.start.index, log.state.last);
+        let start = log.state.start.index;
+        let last = log.state.last;
         Self {
             entries: last - start,
             first_index: if last > start { start + 1 } else { 0 },
@@ -96,9 +97,11 @@ fn state(group: &GroupReader) -> Result<State, CommandError> {
     let mut log = Log::default();
     let walked: Result<(), InspectError> = group.entries((0, u64::MAX), |index, entry| {
         log.first_index = if log.entries == 0 { index } else { log.first_index };
-        (log.entries, log.last_index) = (log.entries + 1, index);
+        log.entries = log.entries + 1;
+        log.last_index = index;
         if let Ok(entry) = entry {
-            (log.last_term, log.known_commit) = (entry.term, log.known_commit.max(entry.commit));
+            log.last_term = entry.term;
+            log.known_commit = log.known_commit.max(entry.commit);
         }
         Ok(ControlFlow::Continue(()))
     });
@@ -122,7 +125,8 @@ fn state(group: &GroupReader) -> Result<State, CommandError> {
 }
 
 fn own_state(open: OpenGroup<'_>) -> State {
-    let (log, membership) = (open.log().map(|chosen| chosen.log.state), open.membership());
+    let log = open.log().map(|chosen| chosen.log.state);
+    let membership = open.membership();
     let voted =
         |peer| membership.member(peer).map_or_else(|| format!("peer {peer}"), |it| open.cluster.server_name(it.server));
     let is_fault = |found: &&Finding| found.severity != Severity::Note;

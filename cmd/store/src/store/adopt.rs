@@ -48,7 +48,8 @@ pub struct Args {
 /// Takes over a stream or a clustered store.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
-    let (root, keys) = (&place.root, &place.keys);
+    let root = &place.root;
+    let keys = &place.keys;
     let plan = if let (Some(dir), Some(account)) = (&args.stream_dir, &args.into) {
         let dir = std::path::absolute(dir)?;
         let source =

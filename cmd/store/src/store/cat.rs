@@ -191,7 +191,8 @@ pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), Com
         if left == 0 {
             return Ok(ControlFlow::Break(()));
         }
-        (left, shown) = (left - 1, shown + 1);
+        left = left - 1;
+        shown = shown + 1;
         if args.raw {
             invocation.output.bytes(found.record.payload)?;
             invocation.output.bytes(b"\n")?;
@@ -247,7 +248,8 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
     };
     let mut out = BufWriter::with_capacity(1 << 20, target);
     let mut left = args.selection.count_max();
-    let (mut messages, mut last_seq) = (0, 0);
+    let mut messages = 0;
+    let mut last_seq = 0;
     let outcome: Result<(), ReadError> = for_each(&reader, &contents, &args.selection.selection(), |found| {
         if left == 0 {
             return Ok(ControlFlow::Break(()));
@@ -256,7 +258,8 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
         let text = serde_json::to_vec(&Message::of(&found)).map_err(std::io::Error::other)?;
         out.write_all(&text)?;
         out.write_all(b"\n")?;
-        (messages, last_seq) = (messages + 1, found.record.seq);
+        messages = messages + 1;
+        last_seq = found.record.seq;
         bar.inc(1);
         Ok(ControlFlow::Continue(()))
     });

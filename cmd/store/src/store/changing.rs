@@ -86,7 +86,8 @@ fn summary_text(plan: &Plan, summary: &Summary) -> String {
         }
         text
     };
-    let (losses, steps) = (list(&summary.losses), list(&summary.steps));
+    let losses = list(&summary.losses);
+    let steps = list(&summary.steps);
     let nothing = if losses.is_empty() { " nothing" } else { "" };
     let rest = if is_cut { "Print the whole plan with --dry-run --output json.\n" } else { "" };
     format!("Loses:{nothing}\n{losses}Plan: {} of {}\n{steps}{rest}", plan.title, plan.store_dir)

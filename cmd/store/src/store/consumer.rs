@@ -175,11 +175,9 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
         Command::Ls(args) => ls(&args, invocation),
         Command::Show(args) => show(&args, invocation),
         Command::Set(args) => {
-            change(&args.store, (&args.stream, &args.consumer), Some(args.next), &args.change, invocation).await
+            change(&args.store, &args.stream, &args.consumer, Some(args.next), &args.change, invocation).await
         }
-        Command::Reset(args) => {
-            change(&args.store, (&args.stream, &args.consumer), None, &args.change, invocation).await
-        }
+        Command::Reset(args) => change(&args.store, &args.stream, &args.consumer, None, &args.change, invocation).await,
     }
 }
 
@@ -265,7 +263,9 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     if matches!(file, StateFile::Locked) {
         return Err(inspect_error(InspectError::Key { file: reader.rel("meta.key") }));
     }
-    let (mut pending, mut keys, mut dead_letters) = (Vec::new(), Vec::new(), Vec::new());
+    let mut pending = Vec::new();
+    let mut keys = Vec::new();
+    let mut dead_letters = Vec::new();
     if let StateFile::Decoded(state) = &file {
         pending.extend(state.pending.iter().map(|(seq, of)| PendingRow {
             stream_seq: *seq,
@@ -306,7 +306,8 @@ impl View for Shown {
             let mut table = Table::titled("Pending").number("Stream").number("Consumer").text("Delivered at");
             table = table.number("Redelivered");
             for of in &self.pending {
-                let (seq, own) = (of.stream_seq.to_string(), of.consumer_seq.to_string());
+                let seq = of.stream_seq.to_string();
+                let own = of.consumer_seq.to_string();
                 table.push([seq, own, of.delivered_at.clone(), of.redeliveries.to_string()]);
             }
             blocks.push(Block::Table(table));
@@ -315,7 +316,9 @@ impl View for Shown {
         let letters = self.dead_letters.iter().map(|it| (it.stream_seq, &it.reason)).collect::<Vec<_>>();
         for (title, heading, rows) in [("Active Keys", "Key", keys), ("Dead Letters Waiting", "Reason", letters)] {
             let mut table = Table::titled(title).number("Stream").text(heading);
-            rows.iter().for_each(|(seq, text)| table.push([seq.to_string(), quantity::one_line(text)]));
+            for (seq, text) in rows.iter() {
+                table.push([seq.to_string(), quantity::one_line(text)]);
+            }
             blocks.extend((!rows.is_empty()).then_some(Block::Table(table)));
         }
         blocks
@@ -336,7 +339,8 @@ pub(super) fn warn_of_switches(stream: &str, name: &str, meta: &Value, invocatio
 
 async fn change(
     store: &StoreArgs,
-    (stream, consumer): (&String, &String),
+    stream: &String,
+    consumer: &String,
     next: Option<u64>,
     change: &ChangeArgs,
     invocation: &mut Invocation,

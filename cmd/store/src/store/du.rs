@@ -134,7 +134,8 @@ const SAMPLE_SPAN: Duration = Duration::from_secs(2);
 pub(super) fn estimate(args: &EstimateArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
     let started = Instant::now();
-    let (mut sampled, mut streams) = (0_u64, Vec::new());
+    let mut sampled = 0_u64;
+    let mut streams = Vec::new();
     let mut busy = Duration::ZERO;
     for entry in place.unlocked(place.streams(&[])?, invocation)? {
         let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;

@@ -57,7 +57,8 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
         let digests = digests.map_err(inspect_error)?;
         bar.finish_and_clear();
         if digests.is_empty() {
-            let (first_seq, last_seq) = (contents.totals.first_seq, contents.totals.last_seq);
+            let first_seq = contents.totals.first_seq;
+            let last_seq = contents.totals.last_seq;
             let sha256 = sha256_text(b"");
             rows.push(HashRow {
                 account: entry.account.clone(),
@@ -145,7 +146,7 @@ pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), C
     for (key, entry) in &ours {
         match theirs.get(key) {
             None => found.push(missing(key, "the other store does not have this stream")),
-            Some(their) => compare((&place, entry), (&other, their), &progress, &mut found)?,
+            Some(their) => compare(&place, entry, &other, their, &progress, &mut found)?,
         }
     }
     found.extend(
@@ -169,14 +170,17 @@ fn by_name(entries: Vec<StreamEntry>) -> BTreeMap<(String, String), StreamEntry>
 }
 
 fn missing((account, stream): &(String, String), detail: &str) -> Difference {
-    let (account, stream) = (account.clone(), stream.clone());
+    let account = account.clone();
+    let stream = stream.clone();
     Difference { account, stream, what: "state", sequences: Vec::new(), detail: detail.to_owned() }
 }
 
 /// Adds the differences between two streams to `found`.
 pub(super) fn compare(
-    (a, entry): (&Place, &StreamEntry),
-    (b, their): (&Place, &StreamEntry),
+    a: &Place,
+    entry: &StreamEntry,
+    b: &Place,
+    their: &StreamEntry,
     progress: &Progress,
     found: &mut Vec<Difference>,
 ) -> Result<(), CommandError> {
@@ -187,7 +191,8 @@ pub(super) fn compare(
         sequences,
         detail,
     };
-    let ((reader_a, picture_a), (reader_b, picture_b)) = (load(a, entry)?, load(b, their)?);
+    let (reader_a, picture_a) = load(a, entry)?;
+    let (reader_b, picture_b) = load(b, their)?;
     let names = differing_fields(reader_a.meta().json(), reader_b.meta().json());
     if !names.is_empty() {
         found.push(difference("config", Vec::new(), names.join(", ")));

@@ -111,7 +111,9 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
     let entry = place.stream(args.stream.as_ref())?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
     let contents = StreamContents::of_index(&reader).map_err(inspect_error)?;
-    let (account, stream, status) = (entry.account.clone(), entry.name.clone(), index_text(contents.status()));
+    let account = entry.account.clone();
+    let stream = entry.name.clone();
+    let status = index_text(contents.status());
     let Some(index) = contents.index() else {
         if !invocation.output.is_table() {
             invocation.output.show(&Shown { account, stream, status: status.clone(), told: None })?;

@@ -288,7 +288,9 @@ impl View for Info {
         }
         if let Some(subjects) = &self.subjects {
             let mut table = Table::titled("Subjects").text("Subject").number("Messages");
-            subjects.iter().for_each(|(subject, count)| table.push([subject.clone(), quantity::count(*count)]));
+            for (subject, count) in subjects.iter() {
+                table.push([subject.clone(), quantity::count(*count)]);
+            }
             blocks.push(Block::Table(table));
         }
         blocks

@@ -134,7 +134,9 @@ pub(super) async fn run(command: Command, invocation: &mut Invocation) -> Result
 fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
     let mut rows = rows(&place, args.all)?;
-    rows.iter_mut().for_each(|row| row.count(&place));
+    for row in rows.iter_mut() {
+        row.count(&place);
+    }
     invocation.output.show_list(&rows, view)?;
     let count = rows.iter().filter(|row| row.kind != Kind::Kept).count() as u64;
     if count == 0 {
@@ -166,8 +168,9 @@ fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError
     };
     let scope = Scope { account: Some(entry.account.clone()), stream: Some(entry.name.clone()) };
     let other = replay(&Place { root: other, scope, keys: place.keys.clone() }, &[], invocation)?.place;
-    let (assigned, mut found) = (other.stream(None)?, Vec::new());
-    compare((&Place { root, ..place }, &entry), (&other, &assigned), &invocation.progress(true), &mut found)?;
+    let assigned = other.stream(None)?;
+    let mut found = Vec::new();
+    compare(&Place { root, ..place }, &entry, &other, &assigned, &invocation.progress(true), &mut found)?;
     if !found.is_empty() {
         invocation.remark(&format!("missing: only in {}; extra: only in the assigned stream", row.dir));
     }
@@ -176,7 +179,8 @@ fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), CommandError
 
 async fn rm(args: &RmArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let place = args.store.open(invocation)?;
-    let (mut rows, mut dirs) = (rows(&place, true)?, Vec::new());
+    let mut rows = rows(&place, true)?;
+    let mut dirs = Vec::new();
     let selected: Vec<String> =
         args.names.iter().map(|name| Ok(named(&rows, name)?.dir.clone())).collect::<Result<_, CommandError>>()?;
     for row in rows.iter_mut().filter(|row| args.all || selected.contains(&row.dir)) {
@@ -244,7 +248,8 @@ fn is_in(scope: &Scope, account: &str, stream: &str) -> bool {
 
 /// Lists the orphans and what servers have set aside; with `all`, everything that no server uses.
 fn rows(place: &Place, all: bool) -> Result<Vec<Row>, CommandError> {
-    let (root, orphans) = (&place.root, orphans(place)?);
+    let root = &place.root;
+    let orphans = orphans(place)?;
     let mut rows = Vec::new();
     for (entry, reason) in orphans.iter().flatten() {
         let row = Row::new(root, &root.stream_dir(&entry.account, &entry.name), Kind::Orphan, reason);
@@ -263,7 +268,8 @@ fn add_set_aside(root: &StoreRoot, rows: &mut Vec<Row>) -> Inspected<()> {
         Ok(list_or_none(&*root.disk, dir)?.into_iter().filter(|it| it.is_dir).map(|it| it.name).collect())
     };
     for name in dirs_in(&root.own_dir().join("set-aside"))? {
-        let (store_dir, view) = (root.own_dir().join("set-aside").join(&name), Arc::new(Overlay::default()));
+        let store_dir = root.own_dir().join("set-aside").join(&name);
+        let view = Arc::new(Overlay::default());
         let aside = StoreRoot { disk: view.clone(), jetstream: store_dir.join(JETSTREAM_DIR), store_dir };
         if name.parse::<u64>().is_ok() {
             for entry in aside.streams(&Scope::default())? {
@@ -345,7 +351,8 @@ fn view(rows: &[Row]) -> Vec<Block> {
     table = table.text("Directory").text("Reason").minor();
     for row in rows {
         let [messages, last] = [row.messages, row.last_seq].map(|it| it.map(quantity::count).unwrap_or_default());
-        let (bytes, dir) = (quantity::bytes(row.disk_bytes), row.dir.clone());
+        let bytes = quantity::bytes(row.disk_bytes);
+        let dir = row.dir.clone();
         table.push([row.account.clone(), row.stream.clone(), messages, last, bytes, dir, row.reason.clone()]);
     }
     vec![Block::Table(table)]

@@ -146,7 +146,9 @@ impl Place {
         invocation: &Invocation,
     ) -> Result<Vec<StreamEntry>, CommandError> {
         let (open, locked) = self.split(streams)?;
-        locked.iter().for_each(|error| invocation.remark(&format!("warning: skipped: {error}")));
+        for error in locked.iter() {
+            invocation.remark(&format!("warning: skipped: {error}"));
+        }
         Ok(open)
     }
 
@@ -158,7 +160,8 @@ impl Place {
 
     /// The streams that the given keys open, and why the others stay closed.
     fn split(&self, streams: Vec<StreamEntry>) -> Result<(Vec<StreamEntry>, Vec<InspectError>), CommandError> {
-        let (mut open, mut locked) = (Vec::new(), Vec::new());
+        let mut open = Vec::new();
+        let mut locked = Vec::new();
         for entry in streams {
             let reader = StreamReader::open(&self.root, &entry, &self.keys).map_err(inspect_error)?;
             match reader.state_key() {

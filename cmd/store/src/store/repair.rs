@@ -155,7 +155,9 @@ fn make_plan(place: &Place, names: &[String], extent: Extent, invocation: &Invoc
     let mut plan = plan.map_err(inspect_error)?;
     if extent == Extent::All {
         let beyond = BeyondMessages::of(place, &streams, names)?;
-        beyond.findings.iter().filter(|found| found.severity != Severity::Note).for_each(|found| plan.leave(found));
+        for found in beyond.findings.iter().filter(|found| found.severity != Severity::Note) {
+            plan.leave(found);
+        }
     }
     Ok(plan)
 }
@@ -269,7 +271,9 @@ pub(super) async fn prepare_for_go(args: &PrepareArgs, invocation: &mut Invocati
     for entry in place.streams(&args.streams)? {
         for name in &entry.consumers {
             let reader = ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
-            reader.meta().json().into_iter().for_each(|meta| warn_of_switches(&entry.name, name, meta, invocation));
+            if let Some(meta) = reader.meta().json() {
+                warn_of_switches(&entry.name, name, meta, invocation);
+            }
         }
     }
     propose(&plan, &place, &args.change, None, invocation).await

@@ -82,7 +82,8 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
     }
     let progress = invocation.progress(depth == Depth::Full);
     let bar = progress.byte_bar("verify", total);
-    let (mut streams, mut findings) = (Vec::new(), cut_short(&place.root).map_err(inspect_error)?);
+    let mut streams = Vec::new();
+    let mut findings = cut_short(&place.root).map_err(inspect_error)?;
     for entry in &entries {
         let seen = verify_stream(&place.root, entry, &place.keys, depth, &mut |bytes| bar.inc(bytes));
         let seen = seen.map_err(inspect_error)?;
@@ -203,7 +204,8 @@ fn newer_configs(place: &Place, entry: &StreamEntry) -> Result<Vec<Finding>, Com
 /// Ends with the status of findings if there are errors or warnings.
 pub(crate) fn fail_on_findings(findings: &[Finding]) -> Result<(), CommandError> {
     let count = |severity| findings.iter().filter(|found| found.severity == severity).count() as u64;
-    let (errors, warnings) = (count(Severity::Error), count(Severity::Warning));
+    let errors = count(Severity::Error);
+    let warnings = count(Severity::Warning);
     if errors + warnings == 0 {
         return Ok(());
     }

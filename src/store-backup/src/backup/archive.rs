@@ -58,12 +58,15 @@ impl<R: Read> ArchiveReader<R> {
     pub(super) fn next_entry(&mut self) -> io::Result<Option<ArchiveEntry>> {
         let name_len = self.number()?;
         let timestamp = Timestamp::from_nanos(zigzag(self.number()?));
-        let (seq, headers_len, payload_len) = (self.number()?, self.number()?, self.number()?);
+        let seq = self.number()?;
+        let headers_len = self.number()?;
+        let payload_len = self.number()?;
         if name_len > NAME_LEN_MAX || headers_len.saturating_add(payload_len) > BODY_LEN_MAX {
             let len_max = usize::try_from(BODY_LEN_MAX).unwrap_or(usize::MAX);
             return Err(io::Error::new(io::ErrorKind::InvalidData, FormatError::TooLong { len_max }));
         }
-        let (name, headers) = (self.take(name_len)?, self.take(headers_len)?);
+        let name = self.take(name_len)?;
+        let headers = self.take(headers_len)?;
         let entry = ArchiveEntry { name, timestamp, seq, headers, payload: self.take(payload_len)? };
         Ok((!entry.is_end()).then_some(entry))
     }

@@ -100,7 +100,8 @@ enum Rest {
 }
 
 fn rest_of(plain: &mut impl Read) -> Result<Rest> {
-    let (mut rest, mut buffer) = (Rest::Nothing, vec![0; REST_LEN]);
+    let mut rest = Rest::Nothing;
+    let mut buffer = vec![0; REST_LEN];
     loop {
         let got = plain.read(&mut buffer).map_err(Error::Backup)?;
         match buffer.get(..got).unwrap_or_default() {

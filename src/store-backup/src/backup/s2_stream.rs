@@ -113,7 +113,9 @@ impl<R: Read> Read for S2Reader<R> {
         }
         let rest = self.plain.get(self.position..).unwrap_or_default();
         let taken = rest.len().min(out.len());
-        out.iter_mut().zip(rest).for_each(|(to, from)| *to = *from);
+        for (to, from) in out.iter_mut().zip(rest) {
+            *to = *from;
+        }
         self.position += taken;
         Ok(taken)
     }

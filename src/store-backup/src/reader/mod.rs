@@ -97,7 +97,8 @@ pub struct BackupSummary {
 
 /// The file with the content, which has one of two names.
 fn data_file(disk: &dyn Disk, dir: &Path) -> Result<PathBuf> {
-    let (file, newer) = (dir.join("stream.tar.s2"), dir.join("stream.arc.s2"));
+    let file = dir.join("stream.tar.s2");
+    let newer = dir.join("stream.arc.s2");
     if disk.metadata(&newer).is_err() {
         return Ok(file);
     }
@@ -143,8 +144,8 @@ impl Backup {
         let file = if is_dir { data_file(&*disk, path)? } else { path.to_owned() };
         let beside = file.parent().unwrap_or(path).join("backup.json");
         let sidecar = read_or_none(&*disk, &beside, 64 << 20)?.and_then(|text| serde_json::from_slice(&text).ok());
-        let (mut unpacked, mut room) =
-            (Unpacked::of(Arc::clone(&disk), &file, memory_max), Ok(ControlFlow::Continue(())));
+        let mut unpacked = Unpacked::of(Arc::clone(&disk), &file, memory_max);
+        let mut room = Ok(ControlFlow::Continue(()));
         let (version, archive_damage) = walk(&*disk, &file, reading, &mut |item| match item {
             BackupItem::File { path, bytes } => {
                 room = unpacked.add(path, bytes);
@@ -286,10 +287,13 @@ impl Backup {
     /// # Errors
     /// The backup is damaged.
     pub fn summary(&self) -> Result<BackupSummary> {
-        let (mut messages, mut first_seq, mut last_seq) = (0, 0, 0);
+        let mut messages = 0;
+        let mut first_seq = 0;
+        let mut last_seq = 0;
         let read = self.for_each(&Selection::default(), |found| {
             first_seq = if messages == 0 { found.record.seq } else { first_seq };
-            (messages, last_seq) = (messages + 1, found.record.seq);
+            messages = messages + 1;
+            last_seq = found.record.seq;
             Ok::<_, InspectError>(ControlFlow::Continue(()))
         });
         let is_cut = match read {
@@ -331,7 +335,8 @@ fn walk(
     visit: &mut dyn FnMut(BackupItem) -> ControlFlow<()>,
 ) -> Result<(BackupVersion, BackupDamage)> {
     let file = FileBytes { file: disk.open(path, OpenMode::Read)?, position: 0 };
-    let (file, visit) = (BufReader::with_capacity(BUFFER_LEN, file), &mut |item| Ok(visit(item)));
+    let file = BufReader::with_capacity(BUFFER_LEN, file);
+    let visit = &mut |item| Ok(visit(item));
     let read = match reading {
         Reading::Strict { plain_max } => {
             read_backup_within(file, plain_max, visit).map(|version| (version, BackupDamage::default()))
@@ -358,7 +363,9 @@ impl Read for FileBytes {
 
 fn found_message(message: &StoredMessage) -> FoundMessage<'_> {
     let StoredMessage { seq, timestamp, subject, headers, payload } = message;
-    let (kind, seq, timestamp) = (RecordKind::Message, *seq, *timestamp);
+    let kind = RecordKind::Message;
+    let seq = *seq;
+    let timestamp = *timestamp;
     let record = Record { kind, seq, timestamp, subject, headers, payload };
     FoundMessage { block: 0, offset: 0, len: record.encoded_len(), record, is_live: true }
 }
@@ -423,7 +430,8 @@ pub fn consumer_value(reader: &ConsumerReader) -> Result<Value> {
 pub fn raise_floor(consumer: &mut Value, first_seq: u64) {
     let number = |value: &Value| value["stream_seq"].as_u64().unwrap_or(0);
     let Some(state) = consumer.get_mut("state").filter(|state| state.is_object()) else { return };
-    let (delivered, floor) = (number(&state["delivered"]), number(&state["ack_floor"]));
+    let delivered = number(&state["delivered"]);
+    let floor = number(&state["ack_floor"]);
     let waiting = state.get("pending").and_then(Value::as_object).into_iter().flatten();
     let lowest_waiting = waiting.filter_map(|(seq, _)| seq.parse::<u64>().ok()).min().unwrap_or(u64::MAX);
     let raised = first_seq.min(lowest_waiting).saturating_sub(1).min(delivered);

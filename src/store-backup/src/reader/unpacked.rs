@@ -75,7 +75,8 @@ impl Unpacked {
         }
         let content = match &mut self.overflow {
             Some((file, used)) if memory_len > self.memory_max => {
-                let (from, len) = (*used, bytes.len() as u64);
+                let from = *used;
+                let len = bytes.len() as u64;
                 file.write_all_at(&bytes, from)?;
                 *used = from.saturating_add(len);
                 Content::Disk { file: Arc::clone(file), from, len }

@@ -126,7 +126,8 @@ struct Digest {
 impl Digest {
     fn add(&mut self, hasher: &Hasher, seq: u64, timestamp: Timestamp, parts: [&[u8]; 3]) {
         let [subject, headers, payload] = parts;
-        let (seq_bytes, time_bytes) = (seq.to_le_bytes(), timestamp.nanos().to_le_bytes());
+        let seq_bytes = seq.to_le_bytes();
+        let time_bytes = timestamp.nanos().to_le_bytes();
         let lens = [subject.len(), headers.len()].map(|len| (len as u64).to_le_bytes()).concat();
         self.chain = hasher.checksum(&[&self.chain, &seq_bytes, &time_bytes, &lens, subject, headers, payload]);
         self.msgs += 1;
@@ -170,7 +171,8 @@ impl Restore<'_> {
     /// [`Error::BadName`]; [`Error::AlreadyThere`]; [`Error::Backup`] for a backup that is damaged, cut, or holds
     /// another number of messages or consumers than its summary says; the disk fails or is full.
     pub fn prepare(&self, backup: &Backup) -> Result<Prepared> {
-        let (account, stream) = (self.account.to_owned(), self.config.name.clone());
+        let account = self.account.to_owned();
+        let stream = self.config.name.clone();
         let staged = self.directory.stage(&account, &stream)?;
         let mut prepared = Prepared {
             directory: self.directory.clone(),
@@ -207,7 +209,9 @@ impl Restore<'_> {
     }
 
     fn write_messages(&self, store: &mut dyn StreamStore, backup: &Backup) -> Result<Digest> {
-        let (mut digest, hasher, mut unsynced) = (Digest::default(), Hasher::named(&self.config.name), 0);
+        let mut digest = Digest::default();
+        let hasher = Hasher::named(&self.config.name);
+        let mut unsynced = 0;
         let totals = backup.totals().map_err(of_inspect)?;
         let walked: std::result::Result<(), Failure> = backup.for_each(&Selection::default(), |found| {
             let Record { seq, timestamp, subject, headers, payload, .. } = found.record;
@@ -238,7 +242,8 @@ impl Restore<'_> {
     }
 
     fn read_back(&self, mut store: FileStore) -> Result<Digest> {
-        let (mut digest, hasher) = (Digest::default(), Hasher::named(&self.config.name));
+        let mut digest = Digest::default();
+        let hasher = Hasher::named(&self.config.name);
         let all = [Filter::all()];
         while let Some(message) = store.load_next(&all, digest.last_seq + 1)? {
             let parts = [message.subject.as_slice(), &message.headers, &message.payload];
@@ -336,7 +341,8 @@ fn consumer_state(value: &Value) -> Option<ConsumerState> {
     let number = |value: &Value, name: &str| value.get(name).map_or(Some(0), Value::as_u64);
     let pair = |name: &str| {
         let pair = value.get(name).unwrap_or(&Value::Null);
-        let (consumer_seq, stream_seq) = (number(pair, "consumer_seq")?, number(pair, "stream_seq")?);
+        let consumer_seq = number(pair, "consumer_seq")?;
+        let stream_seq = number(pair, "stream_seq")?;
         Some(SequencePair { consumer_seq, stream_seq })
     };
     let entries = |name: &str| value.get(name).and_then(Value::as_object).into_iter().flatten();

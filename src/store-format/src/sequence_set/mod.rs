@@ -58,7 +58,8 @@ impl SequenceSet {
     /// Whether it holds none of `first..=last`. May say no where only a neighbour within 2048 is held.
     #[inline]
     pub fn is_disjoint(&self, first: u64, last: u64) -> bool {
-        let (first, last) = (first / CHUNK_LEN, last / CHUNK_LEN);
+        let first = first / CHUNK_LEN;
+        let last = last / CHUNK_LEN;
         let has_full = self.full.range(..=last).next_back().is_some_and(|(_, end)| *end >= first);
         !has_full && self.partial.range(first..=last).next().is_none()
     }
@@ -97,13 +98,19 @@ impl SequenceSet {
         let first_full = first.div_ceil(CHUNK_LEN);
         let end_full = (last / CHUNK_LEN) + u64::from(last % CHUNK_LEN == CHUNK_LEN - 1);
         if first_full >= end_full {
-            (first..=last).for_each(|seq| _ = self.insert(seq));
+            for seq in first..=last {
+                self.insert(seq);
+            }
             return;
         }
-        (first..first_full * CHUNK_LEN).for_each(|seq| _ = self.insert(seq));
+        for seq in first..first_full * CHUNK_LEN {
+            self.insert(seq);
+        }
         self.fill_chunks(first_full, end_full - 1);
         if let Some(after) = end_full.checked_mul(CHUNK_LEN) {
-            (after..=last).for_each(|seq| _ = self.insert(seq));
+            for seq in after..=last {
+                self.insert(seq);
+            }
         }
     }
 
@@ -122,7 +129,8 @@ impl SequenceSet {
 
     /// Records full chunks, joined with the runs that they touch.
     fn add_full(&mut self, first: u64, last: u64) {
-        let (mut first, mut last) = (first, last);
+        let mut first = first;
+        let mut last = last;
         let from = first.saturating_sub(1);
         while let Some((start, end)) =
             self.full.range(..=last.saturating_add(1)).next_back().map(|(start, end)| (*start, *end))
@@ -177,7 +185,9 @@ impl SequenceSet {
     /// Takes out all of `first..=last`.
     pub fn remove_range(&mut self, first: u64, last: u64) {
         let covered: Vec<u64> = self.ranges().flat_map(|(start, end)| start.max(first)..=end.min(last)).collect();
-        covered.into_iter().for_each(|seq| _ = self.remove(seq));
+        for seq in covered {
+            self.remove(seq);
+        }
     }
 
     /// Takes out everything below `seq`.
@@ -236,7 +246,8 @@ impl SequenceSet {
         if first > last {
             return 0;
         }
-        let (first_chunk, last_chunk) = (first / CHUNK_LEN, last / CHUNK_LEN);
+        let first_chunk = first / CHUNK_LEN;
+        let last_chunk = last / CHUNK_LEN;
         let overlapping = self.full.range(..=last_chunk).rev().take_while(|(_, end)| **end >= first_chunk);
         let full: u64 = overlapping
             .map(|(start, end)| {
@@ -310,7 +321,9 @@ impl SequenceSet {
 impl FromIterator<u64> for SequenceSet {
     fn from_iter<T: IntoIterator<Item = u64>>(seqs: T) -> Self {
         let mut set = Self::new();
-        seqs.into_iter().for_each(|seq| _ = set.insert(seq));
+        for seq in seqs {
+            set.insert(seq);
+        }
         set
     }
 }

@@ -19,7 +19,9 @@ pub fn damage(backup: &Backup) -> Result<BackupDamage> {
     let mut damage = backup.archive_damage()?;
     if backup.files().is_some() {
         for found in validate(backup)?.iter().filter(|found| found.lost > 0) {
-            found.sequences.iter().for_each(|(first, last)| damage.seqs.insert_range(*first, *last));
+            for (first, last) in found.sequences.iter() {
+                damage.seqs.insert_range(*first, *last);
+            }
         }
     }
     Ok(damage)

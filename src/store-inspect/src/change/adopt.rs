@@ -74,8 +74,10 @@ pub fn plan_adopt_stream(
         && let Ok(entry) = old_root.stream(&scope)
     {
         let reader = StreamReader::open(&old_root, &entry, keys)?;
-        let loses = source.plan_completion(&mut plan, (&old_root, &entry, &reader), account)?;
-        plan.actions.first_mut().into_iter().for_each(|copy| copy.loses.clone_from(&loses));
+        let loses = source.plan_completion(&mut plan, &old_root, &entry, &reader, account)?;
+        if let Some(copy) = plan.actions.first_mut() {
+            copy.loses.clone_from(&loses);
+        }
     }
     if replicas(config) > 1 {
         let does = format!("gives {name} one replica");
@@ -99,7 +101,8 @@ fn check_account(account: &str) -> Result<()> {
 /// The store has no consensus groups, a stream is locked, or the disk fails.
 pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRing, now: Timestamp) -> Result<Plan> {
     let mut plan = Plan::new("adopt", root, now);
-    let (mut has_snapshots, mut has_offers) = (false, false);
+    let mut has_snapshots = false;
+    let mut has_offers = false;
     let is_clustered = directory(root).is_clustered();
     for account in root.accounts()? {
         for entry in &account.streams {
@@ -169,7 +172,8 @@ pub fn plan_leave_cluster(root: &StoreRoot, cluster: &ClusterState, keys: &KeyRi
 /// Names what the meta group of a nats-server assigns, and this store has no files of.
 fn absent_from_nats_server(root: &StoreRoot, keys: &KeyRing) -> String {
     let Ok(Some(assigned)) = assigned_streams(root, keys) else { return format!("{ABSENT}, and such consumers") };
-    let (mut streams, mut consumers) = (Vec::new(), Vec::new());
+    let mut streams = Vec::new();
+    let mut consumers = Vec::new();
     for ((account, name), stream) in assigned.iter().filter(|(_, stream)| !stream.is_removed) {
         let dir = root.stream_dir(account, name);
         let exists = |path: &Path| root.disk.exists(path).unwrap_or(false);
@@ -200,7 +204,7 @@ pub(super) fn plan_detach(
     if !cluster.has(entry) && !root.disk.exists(&snapshot)? {
         return Ok(false);
     }
-    let loses = cluster.plan_completion(plan, (root, entry, reader), &entry.account)?;
+    let loses = cluster.plan_completion(plan, root, entry, reader, &entry.account)?;
     let action = Action::RemoveFile { file: root.relative(&snapshot) };
     plan.push(action, format!("detaches {} from its Raft log", entry.name), loses);
     Ok(true)

@@ -135,7 +135,7 @@ impl Changer {
                 journal.remove(&key_path(&reader, *block))
             }
             Action::RestoreMessages { asset, block, copy } => {
-                restore_messages(&self.reader(asset)?.1, (*block, copy), journal)
+                restore_messages(&self.reader(asset)?.1, *block, copy, journal)
             }
             Action::AppendRecords { asset, records } => {
                 append_records(&self.reader(asset)?.1, &asset.account, records, journal)
@@ -156,7 +156,7 @@ impl Changer {
             Action::SetConsumer { asset, next_seq } => self.set_consumer(asset, *next_seq, journal),
             Action::SealKey { file, key_account, key_context } => {
                 let new_key = self.new_key.as_ref().ok_or_else(|| InspectError::refused("the new key is missing"))?;
-                keys::seal_key(&self.root, &self.keys, new_key, (file, key_account, key_context), journal)
+                keys::seal_key(&self.root, &self.keys, new_key, file, key_account, key_context, journal)
             }
             Action::Decrypt { asset } => {
                 let (entry, reader) = self.reader(asset)?;
@@ -180,7 +180,8 @@ impl Changer {
     }
 
     fn reader(&self, asset: &AssetRef) -> Result<(StreamEntry, StreamReader)> {
-        let (account, name) = (asset.account.clone(), asset.stream.clone());
+        let account = asset.account.clone();
+        let name = asset.stream.clone();
         // A search lists all streams of the store, which takes too long for each step of a large plan.
         let entry = match self.root.disk.list_dirs(&self.root.stream_dir(&account, &name).join("obs")) {
             Ok(consumers) => {

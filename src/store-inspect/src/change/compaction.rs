@@ -35,7 +35,8 @@ pub fn reclaimable(reader: &StreamReader, contents: &StreamContents) -> Result<V
         let block = reader.read_block(number)?;
         let view = contents.block(number);
         let is_last = contents.numbers().last() == Some(&number);
-        let (mut live_bytes, mut seqs) = (0, SequenceSet::new());
+        let mut live_bytes = 0;
+        let mut seqs = SequenceSet::new();
         let damage = block.walk(&reader.hasher(number), |step| {
             let is_end = step.record().seq == contents.totals.last_seq;
             let (len, is_kept) = match step {

@@ -47,7 +47,9 @@ impl ClusterState {
     pub(super) fn plan_completion(
         &self,
         plan: &mut Plan,
-        (root, entry, reader): (&StoreRoot, &StreamEntry, &StreamReader),
+        root: &StoreRoot,
+        entry: &StreamEntry,
+        reader: &StreamReader,
         account: &str,
     ) -> Result<String> {
         let replica = match self.replicas.get(&(entry.account.clone(), entry.name.clone())) {

@@ -44,7 +44,8 @@ pub fn system_account(root: &StoreRoot) -> Result<String> {
 /// The stream is locked, or the disk fails.
 pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<()> {
     let reader = StreamReader::open(root, entry, keys)?;
-    let (contents, mut without_tombstone) = (StreamContents::load(&reader)?, SequenceSet::new());
+    let contents = StreamContents::load(&reader)?;
+    let mut without_tombstone = SequenceSet::new();
     for number in contents.numbers().iter().copied() {
         let view = contents.block(number);
         reader.read_block(number)?.walk(&reader.hasher(number), |step| match step.record() {
@@ -53,13 +54,14 @@ pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, k
             Record { .. } => {}
         });
     }
-    let (mut records, hasher) = (Vec::new(), reader.hasher(0));
-    without_tombstone
-        .iter()
-        .for_each(|seq| _ = Record::tombstone(seq, contents.totals.last_time).encode(&hasher, &mut records));
+    let mut records = Vec::new();
+    let hasher = reader.hasher(0);
+    for seq in without_tombstone.iter() {
+        Record::tombstone(seq, contents.totals.last_time).encode(&hasher, &mut records);
+    }
     if !records.is_empty() {
-        let (asset, does) =
-            (AssetRef::stream(&entry.account, &entry.name), format!("adds tombstones to {}", entry.name));
+        let asset = AssetRef::stream(&entry.account, &entry.name);
+        let does = format!("adds tombstones to {}", entry.name);
         plan.push(Action::AppendRecords { asset, records }, does, "");
     }
     Ok(())
@@ -70,14 +72,17 @@ pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, k
 /// # Errors
 /// The store has no guard, or the disk fails.
 pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> Result<(Plan, String)> {
-    let (mut plan, system) = (Plan::new("prepare-for-go", root, now), system_account(root)?);
+    let mut plan = Plan::new("prepare-for-go", root, now);
+    let system = system_account(root)?;
     let aside = root.own_dir().join("set-aside").join(stamp(now));
     let mut moves = Vec::new();
     let mut set_aside = |path: &Path| moves.push((path.to_owned(), aside.join(root.relative(path))));
     for entry in list_or_none(&*root.disk, &root.own_dir())? {
         set_aside(&root.own_dir().join(entry.name).join("streams"));
     }
-    store::CLUSTER_DIRECTORIES.into_iter().chain([INVENTORY]).for_each(|it| set_aside(&root.store_dir.join(it)));
+    for it in store::CLUSTER_DIRECTORIES.into_iter().chain([INVENTORY]) {
+        set_aside(&root.store_dir.join(it));
+    }
     let accounts = |of: &StoreRoot| Ok::<_, InspectError>(of.accounts()?.into_iter().map(|it| it.name));
     let mut names: Vec<String> = accounts(root)?.chain(accounts(staged)?).filter(|name| *name != system).collect();
     names.sort();
@@ -89,7 +94,8 @@ pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> R
         moves.push((staged.jetstream.join(name), place));
     }
     for (from, to) in moves.into_iter().filter(|(from, _)| root.disk.metadata(from).is_ok()) {
-        let (from, to) = (root.relative(&from), root.relative(&to));
+        let from = root.relative(&from);
+        let to = root.relative(&to);
         let does = format!("moves {from} to {to}");
         plan.push(Action::MoveDir { from, to }, does, "");
     }

@@ -117,7 +117,9 @@ impl Gathered {
             entry.first_seq = last.seq.saturating_add(1);
         } else {
             entry.deleted.insert_range(entry.first_seq, last.seq);
-            present.iter().for_each(|seq| _ = entry.deleted.remove(seq));
+            for seq in present.iter() {
+                entry.deleted.remove(seq);
+            }
         }
         self.deleted_len = self.deleted_len.saturating_add(sequence_set::encoded_len(&entry.deleted));
         self.index.blocks.push(entry);
@@ -125,10 +127,12 @@ impl Gathered {
 
     fn add_message(&mut self, entry: &mut IndexBlock, record: &Record<'_>, len: usize, is_first: bool) {
         if is_first {
-            (entry.first_seq, entry.first_time) = (record.seq, record.timestamp);
+            entry.first_seq = record.seq;
+            entry.first_time = record.timestamp;
         }
         if self.index.msgs == 0 {
-            (self.index.first_seq, self.index.first_time) = (record.seq, record.timestamp);
+            self.index.first_seq = record.seq;
+            self.index.first_time = record.timestamp;
         }
         self.index.msgs += 1;
         self.index.bytes += len as u64;
@@ -137,7 +141,8 @@ impl Gathered {
         entry.schedules += u64::from(header_value(record.headers, "Nats-Schedule").is_some());
         if !record.subject.is_empty() {
             let share = self.subjects.entry(record.subject.to_vec()).or_insert((0, entry.number, entry.number));
-            (share.0, share.2) = (share.0 + 1, entry.number);
+            share.0 = share.0 + 1;
+            share.2 = entry.number;
         }
     }
 }
@@ -148,7 +153,8 @@ impl Gathered {
 pub(super) fn pin_last(reader: &StreamReader, contents: &StreamContents, journal: &mut Journal) -> Result<()> {
     let last_seq = contents.totals.last_seq;
     let Some(number) = contents.numbers().last().copied() else { return Ok(()) };
-    let (mut stored, mut highest) = (None, 0);
+    let mut stored = None;
+    let mut highest = 0;
     let mut block = reader.read_block(number)?;
     let damage = block.walk(&reader.hasher(number), |step| {
         let record = step.record();

@@ -52,7 +52,8 @@ impl<'a> Groups<'a> {
         let servers = meta.peers().ok().flatten().unwrap_or_default().peers;
         let mut inventory = Inventory { end: meta.walk(|_, _| ())?, servers, streams: Vec::new() };
         for (key, stream) in assigned {
-            let (assigned, stored) = (listed(&stream.assignment, "stream", stream.is_in_memory()), stored.get(key));
+            let assigned = listed(&stream.assignment, "stream", stream.is_in_memory());
+            let stored = stored.get(key);
             let mut consumers = Vec::new();
             for (name, assignment) in &stream.consumers {
                 let config = &assignment["consumer"];
@@ -62,7 +63,8 @@ impl<'a> Groups<'a> {
                 let files = stored.and_then(|stored| stored.consumers.get(name).cloned());
                 consumers.push(ListedConsumer { name: name.clone(), assigned, files });
             }
-            let ((account, name), files) = (key.clone(), stored.map(|stored| stored.files));
+            let (account, name) = key.clone();
+            let files = stored.map(|stored| stored.files);
             inventory.streams.push(ListedStream { account, name, assigned, files, consumers });
         }
         Ok(inventory)
@@ -75,7 +77,8 @@ impl<'a> Groups<'a> {
         (entry, reader): (&StreamEntry, &StreamReader),
         stream: &AssignedStream,
     ) -> Result<Stored> {
-        let (contents, name) = (StreamContents::load(reader)?, &entry.name);
+        let contents = StreamContents::load(reader)?;
+        let name = &entry.name;
         let files =
             StreamFiles { end: LogEnd::default(), last_seq: contents.totals.last_seq, messages: contents.totals.msgs };
         let mut stored = Stored { files, consumers: BTreeMap::new(), loss: None };

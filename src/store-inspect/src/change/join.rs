@@ -92,11 +92,13 @@ fn plan_take_over(
     now: Timestamp,
 ) -> Result<()> {
     assigned.retain(|_, stream| !stream.is_removed);
-    let (groups, mut stored, mut orphans) = (Groups::list(root, keys)?, BTreeMap::new(), Vec::new());
+    let groups = Groups::list(root, keys)?;
+    let mut stored = BTreeMap::new();
+    let mut orphans = Vec::new();
     for entry in root.accounts()?.iter().flat_map(|account| &account.streams) {
         let key = (entry.account.clone(), entry.name.clone());
         match assigned.get(&key) {
-            Some(stream) => _ = stored.insert(key, plan_assigned(plan, (root, &groups), entry, stream, keys)?),
+            Some(stream) => _ = stored.insert(key, plan_assigned(plan, root, &groups, entry, stream, keys)?),
             None => {
                 let does = format!("keeps {} of {} as an orphan", entry.name, entry.account);
                 plan.push(label(root, entry, Label::Orphan, "nats-server did not assign it".to_owned()), does, "");
@@ -112,7 +114,8 @@ fn plan_take_over(
     plan.push(action, "records how far each replica is, so that the servers can choose the latest", "");
 
     // All groups move in one step. As long as they are there, no server of ours starts on the store.
-    let (mut losses, meta) = (lost_with_memory(&assigned), root.group_dir(&groups.system_account, META_GROUP));
+    let mut losses = lost_with_memory(&assigned);
+    let meta = root.group_dir(&groups.system_account, META_GROUP);
     let dir = meta.parent().unwrap_or(&meta);
     let to = root.own_dir().join("set-aside").join(stamp(now)).join(&groups.system_account);
     let action = Action::MoveDir { from: root.relative(dir), to: root.relative(&to) };
@@ -141,7 +144,8 @@ fn plan_take_over(
 
 /// Names the streams and consumers that begin again, as they do when nats-server restarts.
 fn lost_with_memory(assigned: &BTreeMap<(String, String), AssignedStream>) -> Vec<String> {
-    let (mut streams, mut consumers) = (Vec::new(), Vec::new());
+    let mut streams = Vec::new();
+    let mut consumers = Vec::new();
     for ((_, name), stream) in assigned {
         if stream.is_in_memory() {
             streams.push(name.clone());
@@ -159,14 +163,17 @@ fn lost_with_memory(assigned: &BTreeMap<(String, String), AssignedStream>) -> Ve
 /// Adds the steps that offer a stream, and returns what it holds.
 fn plan_assigned(
     plan: &mut Plan,
-    (root, groups): (&StoreRoot, &Groups<'_>),
+    root: &StoreRoot,
+    groups: &Groups<'_>,
     entry: &StreamEntry,
     stream: &AssignedStream,
     keys: &KeyRing,
 ) -> Result<Stored> {
-    let (reader, name, peers) = (StreamReader::open(root, entry, keys)?, &entry.name, stream.peers());
+    let reader = StreamReader::open(root, entry, keys)?;
+    let name = &entry.name;
+    let peers = stream.peers();
     reader.state_key()?;
-    let stored = groups.plan_completion(plan, (entry, &reader), stream)?;
+    let stored = groups.plan_completion(plan, entry, &reader, stream)?;
     // The cluster knows the replicas of a stream by their creation time.
     if let (Some(config), Some(created)) = (reader.meta().json(), stream.assignment.get("created"))
         && config.is_object()

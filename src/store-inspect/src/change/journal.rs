@@ -43,8 +43,8 @@ impl Head {
         let (stamp, title) = id.split_at_checked(STAMP_LEN).unwrap_or((id, ""));
         let title = title.strip_suffix(UNDONE).unwrap_or(title).trim_start_matches('-').to_owned();
         let digits = |range: std::ops::Range<usize>| stamp.get(range).unwrap_or_default();
-        let (date, time) =
-            ([digits(0..4), digits(4..6), digits(6..8)], [digits(9..11), digits(11..13), digits(13..15)]);
+        let date = [digits(0..4), digits(4..6), digits(6..8)];
+        let time = [digits(9..11), digits(11..13), digits(13..15)];
         Self { schema_version: 1, title, created: format!("{}T{}Z", date.join("-"), time.join(":")) }
     }
 }
@@ -348,7 +348,8 @@ fn check_unchanged(root: &StoreRoot, file: &str, old: Option<&str>, new: Option<
 fn take_back(root: &StoreRoot, dir: &Path, step: &Step) -> Result<()> {
     match step {
         Step::Move { from, to } => {
-            let (from, to) = (root.absolute(from)?, root.absolute(to)?);
+            let from = root.absolute(from)?;
+            let to = root.absolute(to)?;
             // After a crash between journal and move there is nothing to take back.
             if root.disk.exists(&to)? && !root.disk.exists(&from)? { move_path(root, &to, &from) } else { Ok(()) }
         }

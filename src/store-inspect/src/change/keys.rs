@@ -116,7 +116,9 @@ pub(super) fn seal_key(
     root: &StoreRoot,
     keys: &KeyRing,
     new_key: &ServerKey,
-    (file, key_account, key_context): (&str, &str, &str),
+    file: &str,
+    key_account: &str,
+    key_context: &str,
     journal: &mut Journal,
 ) -> Result<()> {
     let path = root.absolute(file)?;

@@ -178,7 +178,9 @@ pub(super) fn second_copies(
         Lock::Open(opened) => keys.as_configured(&opened),
     };
     let directory = StoreDirectory::new(Arc::clone(&root.disk), &root.store_dir, keys);
-    let (account, stream, consumer) = (&asset.account, &asset.stream, asset.consumer.as_deref());
+    let account = &asset.account;
+    let stream = &asset.stream;
+    let consumer = asset.consumer.as_deref();
     let dir = match consumer {
         None => directory.stream_location(account, stream).dir,
         Some(consumer) => directory.consumer_location(account, stream, consumer).dir,

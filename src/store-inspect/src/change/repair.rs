@@ -41,7 +41,9 @@ pub fn plan_repair(
 ) -> Result<Plan> {
     let title = if extent == Extent::All { "repair" } else { "prepare-for-go" };
     let mut plan = Plan::new(title, root, now);
-    cut_short(root)?.iter().for_each(|finding| plan.leave(finding));
+    for finding in cut_short(root)?.iter() {
+        plan.leave(finding);
+    }
     if extent == Extent::All && streams.len() == root.streams(&Scope::default())?.len() {
         plan_missing(&mut plan, root)?;
     }
@@ -53,9 +55,11 @@ pub fn plan_repair(
         let mut findings = seen.findings;
         if extent == Extent::All && crate::replica::is_replicated(root, entry, keys)? {
             let left = findings.extract_if(.., |finding| finding.is_repaired_by_cluster());
-            left.filter(|finding| finding.severity != Severity::Note).for_each(|finding| plan.leave(&finding));
+            for finding in left.filter(|finding| finding.severity != Severity::Note) {
+                plan.leave(&finding);
+            }
         }
-        plan_stream(&mut plan, entry, &findings, (extent, &restored), unindexed);
+        plan_stream(&mut plan, entry, &findings, extent, &restored, unindexed);
         if extent == Extent::ForGo {
             plan_logs(&mut plan, root, entry, keys)?;
         }
@@ -134,11 +138,13 @@ fn plan_stream(
     plan: &mut Plan,
     entry: &StreamEntry,
     findings: &[Finding],
-    (extent, restored): (Extent, &BTreeSet<Option<String>>),
+    extent: Extent,
+    restored: &BTreeSet<Option<String>>,
     unindexed: UnindexedState,
 ) {
     let asset = AssetRef::stream(&entry.account, &entry.name);
-    let (mut wants_index, mut blocks_done) = (false, Vec::new());
+    let mut wants_index = false;
+    let mut blocks_done = Vec::new();
     let is_renamed = findings.iter().any(|found| found.kind == FindingKind::MetaName && found.consumer.is_none());
     plan_names(plan, entry, findings);
     for finding in findings {
@@ -251,7 +257,8 @@ fn plan_restoring(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
     let asset = AssetRef::stream(&entry.account, &entry.name);
     let kept = findings.iter().filter(|found| found.kind == FindingKind::BlockKept);
     for finding in kept {
-        let (block, messages) = (finding.block.unwrap_or_default(), messages_text(&finding.sequences));
+        let block = finding.block.unwrap_or_default();
+        let messages = messages_text(&finding.sequences);
         let copy = finding.file.rsplit('/').next().and_then(|name| name.strip_suffix(".blk")).unwrap_or_default();
         let does = format!("puts {messages} back into {}, from {}", entry.name, finding.file);
         plan.push(Action::RestoreMessages { asset: asset.clone(), block, copy: copy.to_owned() }, does, "");
@@ -289,7 +296,9 @@ fn plan_names(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
 /// Messages that are lost whatever is done, reported once however many findings name them, and what the change costs besides.
 pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
     let mut set = SequenceSet::new();
-    lost.iter().for_each(|(first, last)| set.insert_range(*first, *last));
+    for (first, last) in lost.iter() {
+        set.insert_range(*first, *last);
+    }
     let runs = runs_of(&set);
     let lost = (!runs.is_empty()).then(|| format!("nothing more (already lost: {})", messages_text(&runs)));
     let parts: Vec<&str> = lost.as_deref().into_iter().chain(Some(cost).filter(|cost| !cost.is_empty())).collect();

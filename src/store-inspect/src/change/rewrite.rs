@@ -88,11 +88,7 @@ pub(super) fn live_records(
 }
 
 /// Writes a block with the messages that only a copy of it has, which a server has set aside, and the index with them.
-pub(super) fn restore_messages(
-    reader: &StreamReader,
-    (number, copy): (u64, &str),
-    journal: &mut Journal,
-) -> Result<()> {
+pub(super) fn restore_messages(reader: &StreamReader, number: u64, copy: &str, journal: &mut Journal) -> Result<()> {
     let not_found = || InspectError::NotFound { what: "copy of a block", name: copy.to_owned() };
     let kept = reader.kept_blocks()?.into_iter().find(|kept| kept.name == copy && kept.block.number == number);
     let kept = kept.ok_or_else(not_found)?;
@@ -100,7 +96,8 @@ pub(super) fn restore_messages(
     let block =
         if is_there { reader.read_block(number)? } else { BlockBytes { plain: Vec::new(), ..kept.block.clone() } };
     // Messages ascend; what deletes some may follow in any order.
-    let (mut messages, mut others) = (BTreeMap::new(), Vec::new());
+    let mut messages = BTreeMap::new();
+    let mut others = Vec::new();
     let bytes = |block: &BlockBytes, offset: usize, len: usize| {
         block.plain.get(offset..offset.saturating_add(len)).unwrap_or_default().to_vec()
     };
@@ -146,7 +143,8 @@ pub(super) fn append_records(
             BlockBytes { number: next, file_len: 0, plain: Vec::new(), is_compressed: false, key, fault: None }
         }
     };
-    let (path, hasher) = (block_path(reader, block.number), reader.hasher(block.number));
+    let path = block_path(reader, block.number);
+    let hasher = reader.hasher(block.number);
     let mut content = valid_records(reader, &block);
     while !records.is_empty() {
         let (record, len) = Record::frame(records).map_err(|_| invalid(&path, "the plan has a malformed record"))?;
@@ -162,7 +160,8 @@ fn new_block_key(reader: &StreamReader, account: &str, number: u64, journal: &mu
     let Some((keys, by)) = reader.other_key()?.and_then(|it| Some((reader.keys().as_configured(&it)?, it.by))) else {
         return Ok(None);
     };
-    let (key, path) = (AssetKey::generate(keys.cipher), key_path(reader, number));
+    let key = AssetKey::generate(keys.cipher);
+    let path = key_path(reader, number);
     let file = key.to_file(&keys.current, account, &reader.key_context(number));
     journal.write(&path, &file.map_err(InspectError::format(path.display().to_string()))?)?;
     Ok(Some(Opened { key, by }))

@@ -45,7 +45,8 @@ pub fn assigned_streams(
         return Ok(None);
     };
     let reader = GroupReader::open(root, &account, &group, keys)?;
-    let (mut streams, mut first) = (BTreeMap::new(), 0);
+    let mut streams = BTreeMap::new();
+    let mut first = 0;
     if let Some(file) = reader.snapshots()?.last() {
         let list = assignments(&reader.snapshot(file)?.state)
             .map_err(|source| InspectError::Format { file: format!("snapshots/{}", file.name), source })?;

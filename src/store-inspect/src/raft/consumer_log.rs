@@ -45,7 +45,9 @@ fn apply(store: &mut MemoryConsumerStore, cursor: &mut Cursor<'_>) -> Option<()>
     let mut number = || cursor.uvarint("a number").ok();
     let result = match code {
         7 => {
-            let (consumer_seq, stream_seq, count) = (number()?, number()?, number()?);
+            let consumer_seq = number()?;
+            let stream_seq = number()?;
+            let count = number()?;
             let at = Timestamp::from_nanos(cursor.varint("a time").ok()?);
             store.update_delivered(Delivery { consumer_seq, stream_seq, count, at })
         }

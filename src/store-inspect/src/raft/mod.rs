@@ -200,7 +200,8 @@ impl GroupReader {
     /// The entries that each new leader appends about itself do not count: a server that was elected during the stop may have
     /// applied less than the leader before it.
     pub(crate) fn walk(&self, mut visit: impl FnMut(EntryKind, &[u8])) -> Result<LogEnd> {
-        let (mut end, mut next) = (LogEnd::default(), None);
+        let mut end = LogEnd::default();
+        let mut next = None;
         if let Some(file) = self.snapshots()?.last() {
             visit(EntryKind::Snapshot, &self.snapshot(file)?.state);
             end = LogEnd { term: file.term, index: file.index };
@@ -210,7 +211,9 @@ impl GroupReader {
                 return Ok(ControlFlow::Break(()));
             };
             next = index.checked_add(1);
-            entry.entries.iter().for_each(|it| visit(it.kind, &it.data));
+            for it in entry.entries.iter() {
+                visit(it.kind, &it.data);
+            }
             if entry.entries.iter().any(|it| it.kind == EntryKind::Normal) {
                 end = end.max(LogEnd { term: entry.term, index });
             }

@@ -17,7 +17,8 @@ const LITERAL: u8 = 63 << 2;
 
 /// Writes the files of a group into `dir`, whose name is the group's. `peers` are the IDs of its servers. Nothing is synced.
 pub fn write_group(disk: &dyn Disk, dir: &Path, peers: &[String], state: &[u8]) -> Result<()> {
-    let (count, first) = (len_of(peers.len())?, 1_u64.to_le_bytes());
+    let count = len_of(peers.len())?;
+    let first = 1_u64.to_le_bytes();
     // The last field leaves open whether the domain extends another one, as at a first start.
     let members = [&count[..], &count, peers.concat().as_bytes(), &[0, 0]].concat();
     let mut snapshot = [&first[..], &first, &len_of(members.len())?, &members, state].concat();
@@ -35,7 +36,8 @@ pub fn write_group(disk: &dyn Disk, dir: &Path, peers: &[String], state: &[u8]) 
 /// # Errors
 /// They are too long for the format.
 pub fn meta_state(assignments: Vec<Value>) -> Result<Vec<u8>> {
-    let (json, mut block) = (Value::Array(assignments).to_string(), Vec::new());
+    let json = Value::Array(assignments).to_string();
+    let mut block = Vec::new();
     put_uvarint(&mut block, json.len() as u64);
     Ok([&block[..], &[LITERAL], &len_of(json.len() - 1)?, json.as_bytes()].concat())
 }

@@ -191,7 +191,9 @@ impl Tail {
         if place == self.batch.len() as u64 + 1 {
             self.batch.push(message);
             if is_commit {
-                std::mem::take(&mut self.batch).into_iter().for_each(|message| self.handle_message(message));
+                for message in std::mem::take(&mut self.batch) {
+                    self.handle_message(message);
+                }
             }
         }
         Some(())
@@ -230,7 +232,8 @@ impl Tail {
         if message.payload.is_empty() && !message.reply.is_empty() && message.headers.starts_with(b"NATS/1.0 100") {
             return;
         }
-        let (proposed, header) = (message.last_seq.saturating_add(1), |name| header_value(&message.headers, name));
+        let proposed = message.last_seq.saturating_add(1);
+        let header = |name| header_value(&message.headers, name);
         let last_id = std::mem::replace(&mut self.last_id, header("Nats-Msg-Id").map(<[u8]>::to_vec));
         let stored = self.stored_times.remove(&message.time).and_then(|seq| proposed.checked_sub(seq));
         let stored = stored.filter(|rejected| *rejected >= self.rejected);
@@ -241,7 +244,8 @@ impl Tail {
             self.is_count_unsure = stored.is_none() && (self.is_count_unsure || has_condition);
             // nats-server applies entries in order, so the blocks have all that precedes this one.
             if stored.is_some() || !self.has_messages {
-                (self.operations, self.has_messages) = (Vec::new(), false);
+                self.operations = Vec::new();
+                self.has_messages = false;
             }
             return;
         }
@@ -296,7 +300,9 @@ struct Replay<'a> {
 
 impl<'a> Replay<'a> {
     fn new(totals: Totals, last_seq: u64, config: &'a Value) -> Self {
-        let (subjects, removed, totals) = (BTreeMap::new(), SequenceSet::new(), Totals { last_seq, ..totals });
+        let subjects = BTreeMap::new();
+        let removed = SequenceSet::new();
+        let totals = Totals { last_seq, ..totals };
         Self { config, totals, subjects, removed, records: Vec::new(), hasher: Hasher::named("") }
     }
 
@@ -366,9 +372,12 @@ impl<'a> Replay<'a> {
             return Err(UNDECIDED);
         }
         record.encode(&self.hasher, &mut self.records);
-        (self.totals.last_seq, self.totals.last_time) = (seq, *time);
+        self.totals.last_seq = seq;
+        self.totals.last_time = *time;
         if self.allows_rollups() {
-            rollups(message).for_each(|subject| self.purge(subject, seq, 0));
+            for subject in rollups(message) {
+                self.purge(subject, seq, 0);
+            }
         }
         self.subjects.entry(subject.clone()).or_default().push(seq);
         Ok(())
@@ -377,7 +386,8 @@ impl<'a> Replay<'a> {
     /// Whether a message passes the checks that releases before 2.12 make after the log. Later ones make them before, so that a
     /// failure here does not prove a rejection. The totals already count the message.
     fn is_surely_stored(&self, message: &ProposedMessage) -> bool {
-        let (config, header) = (self.config, |name| header_value(&message.headers, name));
+        let config = self.config;
+        let header = |name| header_value(&message.headers, name);
         let is = |text: &[u8], seq: u64| text == seq.to_string().as_bytes();
         let exceeds = |limit: &str, total: u64| config[limit].as_u64().is_some_and(|max| max > 0 && total > max);
         let is_full = exceeds("max_msgs", self.totals.msgs)
@@ -410,7 +420,9 @@ impl<'a> Replay<'a> {
         let mut seqs = self.matching(subject);
         seqs.retain(|seq| *seq < below);
         seqs.truncate(seqs.len().saturating_sub(usize::try_from(keep).unwrap_or(usize::MAX)));
-        seqs.into_iter().for_each(|seq| self.remove(seq));
+        for seq in seqs {
+            self.remove(seq);
+        }
     }
 
     fn remove(&mut self, seq: u64) {

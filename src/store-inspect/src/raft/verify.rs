@@ -84,7 +84,8 @@ fn verify_log(
     add: &mut dyn FnMut(Severity, FindingKind, String, &str),
 ) -> Result<()> {
     const CUT: &str = "servers truncate the log here; the leader sends the rest again";
-    let (mut last_index, mut last_term) = (None, 0);
+    let mut last_index = None;
+    let mut last_term = 0;
     group.entries((0, u64::MAX), |index, entry| {
         match entry {
             Err(error) => {

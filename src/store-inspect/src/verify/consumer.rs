@@ -25,7 +25,7 @@ impl Check<'_> {
             return Ok(());
         }
         let opens_others = matches!(consumer.meta().lock, Lock::Locked) && self.reader.other_key()?.is_some();
-        let mut found = check_meta(consumer.meta(), &place("meta.inf"), (name, "Name"), opens_others);
+        let mut found = check_meta(consumer.meta(), &place("meta.inf"), name, "Name", opens_others);
         match consumer.state()? {
             StateFile::Missing | StateFile::Locked => {}
             StateFile::Damaged(error) if error.is_newer() => {
@@ -66,7 +66,8 @@ impl Check<'_> {
 /// What can't be true in a consumer's state.
 fn contradictions(state: &ConsumerState, stream_last: Option<u64>) -> Vec<String> {
     let mut found = Vec::new();
-    let (delivered, floor) = (state.delivered, state.ack_floor);
+    let delivered = state.delivered;
+    let floor = state.ack_floor;
     if floor.stream_seq > delivered.stream_seq || floor.consumer_seq > delivered.consumer_seq {
         found.push(format!(
             "acknowledged up to {}/{}, but delivered only up to {}/{} (consumer/stream sequence)",

@@ -30,7 +30,7 @@ impl Check<'_> {
         }
         let is_key_closed = matches!(self.reader.meta().lock, Lock::Locked);
         let opens_others = is_key_closed && self.reader.opens_blocks()?;
-        let found = check_meta(self.reader.meta(), &place, (&self.entry.name, "name"), opens_others);
+        let found = check_meta(self.reader.meta(), &place, &self.entry.name, "name", opens_others);
         let is_locked = is_key_closed && !opens_others;
         self.seen.findings.extend(found);
         Ok(is_locked)
@@ -102,7 +102,8 @@ impl Check<'_> {
             return Ok(());
         }
         for kept in self.reader.kept_blocks()? {
-            let (number, sequences) = (kept.block.number, runs_of(&kept.readable));
+            let number = kept.block.number;
+            let sequences = runs_of(&kept.readable);
             let messages = messages_text(&sequences);
             let file =
                 format!("nats-rs/{}/streams/{}/quarantine/{}.blk", self.entry.account, self.entry.name, kept.name);
@@ -117,7 +118,8 @@ impl Check<'_> {
     }
 
     fn are_sources_damaged(&self, file: &[u8]) -> bool {
-        let (dir, index) = (self.reader.path(""), self.reader.path("msgs/index.db"));
+        let dir = self.reader.path("");
+        let index = self.reader.path("msgs/index.db");
         before_damage(self.reader.disk(), &dir, &self.entry.name, &index, file).is_some()
     }
 
@@ -183,7 +185,8 @@ pub(super) fn never_created(place: &FindingPlace<'_>) -> Finding {
 pub(super) fn check_meta(
     meta: &AssetMeta,
     place: &FindingPlace<'_>,
-    (name, name_key): (&str, &str),
+    name: &str,
+    name_key: &str,
     opens_others: bool,
 ) -> Vec<Finding> {
     let what = if place.consumer.is_some() { "consumer" } else { "stream" };

@@ -69,7 +69,8 @@ impl Change {
             }
             Self::Starting { stream_seq } => {
                 let is_new = [state.delivered.stream_seq, state.ack_floor.stream_seq] != [*stream_seq; 2];
-                (state.delivered.stream_seq, state.ack_floor.stream_seq) = (*stream_seq, *stream_seq);
+                state.delivered.stream_seq = *stream_seq;
+                state.ack_floor.stream_seq = *stream_seq;
                 Ok(is_new)
             }
             Self::StartingRaised { stream_seq } => Ok(raise_starting(state, config.ack_policy, *stream_seq)),
@@ -98,7 +99,9 @@ impl Change {
     pub fn encode(&self, out: &mut Vec<u8>) {
         let mut put = |kind: u8, numbers: &[u64]| {
             out.push(kind);
-            numbers.iter().for_each(|number| put_uvarint(out, *number));
+            for number in numbers.iter() {
+                put_uvarint(out, *number);
+            }
         };
         match self {
             Self::Delivered(delivery) => {
@@ -133,7 +136,9 @@ impl Change {
         let mut number = || cursor.uvarint("a change");
         Ok(match kind {
             DELIVERED => {
-                let (consumer_seq, stream_seq, count) = (number()?, number()?, number()?);
+                let consumer_seq = number()?;
+                let stream_seq = number()?;
+                let count = number()?;
                 let at = Timestamp::from_nanos(cursor.varint("a delivery time")?);
                 Self::Delivered(Delivery { consumer_seq, stream_seq, count, at })
             }
@@ -214,10 +219,12 @@ fn apply_delivered(
     if !expects_acks {
         // Nothing is waited for: floor and last delivery move together.
         if consumer_seq > state.delivered.consumer_seq {
-            (state.delivered.consumer_seq, state.ack_floor.consumer_seq) = (consumer_seq, consumer_seq);
+            state.delivered.consumer_seq = consumer_seq;
+            state.ack_floor.consumer_seq = consumer_seq;
         }
         if stream_seq > state.delivered.stream_seq {
-            (state.delivered.stream_seq, state.ack_floor.stream_seq) = (stream_seq, stream_seq);
+            state.delivered.stream_seq = stream_seq;
+            state.ack_floor.stream_seq = stream_seq;
         }
         return Ok(true);
     }
@@ -286,7 +293,9 @@ fn ack_all(state: &mut ConsumerState, consumer_seq: u64, stream_seq: u64) {
         let walked = (Bound::Excluded(walk_end), Bound::Included(stream_seq));
         state.redelivered.range(walked).map(|(seq, _)| *seq).collect()
     };
-    gone.iter().for_each(|seq| _ = state.redelivered.remove(seq));
+    for seq in gone.iter() {
+        state.redelivered.remove(seq);
+    }
     if state.pending.is_empty() {
         // The acknowledged delivery may not be the last one: redeliveries count, too.
         state.ack_floor = state.delivered;

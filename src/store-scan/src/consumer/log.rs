@@ -131,7 +131,8 @@ impl LogCodec {
         let Some(((&got, rest), known_max)) = split(MAGIC).or_else(|| split(MAGIC_WITH_SWITCHES)) else {
             return Ok(());
         };
-        let (mut cursor, mut tail) = (Cursor::new(rest), Tail { len: 0, checksum: Checksum::default() });
+        let mut cursor = Cursor::new(rest);
+        let mut tail = Tail { len: 0, checksum: Checksum::default() };
         if self.next_body(&mut cursor, &mut tail).is_err() {
             return Ok(());
         }
@@ -183,7 +184,8 @@ impl LogCodec {
             && let Some((checksum, body, rest)) = split_frame(bytes)
             && self.checksum(before, body.len() as u32, body) == checksum
         {
-            (bytes, before) = (rest, checksum);
+            bytes = rest;
+            before = checksum;
             count += 1;
         }
         (count, bytes)
@@ -208,7 +210,8 @@ impl LogCodec {
         let mut cursor = Cursor::new(rest);
         let head = self.next_body(&mut cursor, &mut tail).and_then(|body| Head::decode(&body));
         let Ok(head) = head else { return Ok(None) };
-        let (state, state_files) = (head.state.clone(), head.state_file.into_iter().collect());
+        let state = head.state.clone();
+        let state_files = head.state_file.into_iter().collect();
         let mut replayed = Replayed { head, state, tail, state_files, is_ahead: false };
         for frame in 0..frames_max {
             let Ok(body) = self.next_body(&mut cursor, &mut tail) else { break };

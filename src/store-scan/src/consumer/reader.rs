@@ -90,8 +90,10 @@ impl ConsumerReader {
             Lock::Open(opened) => Some(&opened.key),
         };
         match read_consumer_state(&self.files(), key) {
-            Ok((_, ConsumerRecovery::StateFile, _)) if !self.has_state_file()? => Ok(StateFile::Missing),
-            Ok((state, ..)) => Ok(StateFile::Decoded(state)),
+            Ok(found) if found.recovery == ConsumerRecovery::StateFile && !self.has_state_file()? => {
+                Ok(StateFile::Missing)
+            }
+            Ok(found) => Ok(StateFile::Decoded(found.state)),
             Err(FileError::Format { source, .. }) => Ok(StateFile::Damaged(source)),
             Err(FileError::Disk(error)) => Err(error.into()),
         }
@@ -105,8 +107,8 @@ impl ConsumerReader {
             Lock::Open(opened) => Some(&opened.key),
         };
         match read_consumer_state(&self.files(), key) {
-            Ok((_, ConsumerRecovery::Log | ConsumerRecovery::SecondCopy, is_ahead)) => Ok(is_ahead),
-            Ok((_, ConsumerRecovery::StateFile, _)) | Err(FileError::Format { .. }) => Ok(false),
+            Ok(found) => Ok(found.recovery != ConsumerRecovery::StateFile && found.is_state_file_old),
+            Err(FileError::Format { .. }) => Ok(false),
             Err(FileError::Disk(error)) => Err(error.into()),
         }
     }

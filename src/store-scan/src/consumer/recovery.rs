@@ -63,16 +63,12 @@ pub enum ConsumerRecovery {
 ///
 /// # Errors
 /// The disk fails; [`FileError::Format`] if `o.dat` is damaged and there is no second copy.
-pub fn read_consumer_state(
-    location: &ConsumerFiles<'_>,
-    key: Option<&AssetKey>,
-) -> Result<(ConsumerState, ConsumerRecovery, bool)> {
+pub fn read_consumer_state(location: &ConsumerFiles<'_>, key: Option<&AssetKey>) -> Result<Found> {
     let codec = LogCodec::new(location.stream, location.name, key.cloned());
     let copy = location.own_dir.join(own_name(location.name, CONSUMER_META));
     let hasher = Hasher::named(&format!("{}/{}", location.stream, location.name));
     let meta = MetaFiles { disk: location.disk, dir: location.dir, copy: &copy, hasher };
-    let found = recover(location, &codec, key, meta.checksum_if_repaired(|_| false)?)?;
-    Ok((found.state, found.recovery, found.is_state_file_old))
+    recover(location, &codec, key, meta.checksum_if_repaired(|_| false)?)
 }
 
 /// What a consumer starts from.
@@ -142,7 +138,8 @@ pub fn recover(
             if !log.head.has_wall_times {
                 correct_times(location, &mut log.state)?;
             }
-            let (state, recovery) = (log.state, ConsumerRecovery::SecondCopy);
+            let state = log.state;
+            let recovery = ConsumerRecovery::SecondCopy;
             Ok(Found {
                 state,
                 recovery,
@@ -180,7 +177,8 @@ fn correct_times(location: &ConsumerFiles<'_>, state: &mut ConsumerState) -> Res
     let written = location.disk.metadata(&location.log_path())?.modified;
     let mut is_corrected = false;
     for pending in state.pending.values_mut().filter(|pending| pending.delivered_at > written) {
-        (pending.delivered_at, is_corrected) = (written, true);
+        pending.delivered_at = written;
+        is_corrected = true;
     }
     Ok(is_corrected)
 }

@@ -43,7 +43,9 @@ impl SwitchChange {
     pub fn encode(&self, first_kind: u8, out: &mut Vec<u8>) -> u8 {
         match self {
             Self::Head { scan, ended, is_given_up, next, key } => {
-                [*scan, *ended, u64::from(*is_given_up), *next].into_iter().for_each(|number| put_uvarint(out, number));
+                for number in [*scan, *ended, u64::from(*is_given_up), *next] {
+                    put_uvarint(out, number);
+                }
                 put_counted(out, key);
                 first_kind
             }
@@ -67,7 +69,10 @@ impl SwitchChange {
             });
         }
         let mut number = || cursor.uvarint("a head");
-        let (scan, ended, is_given_up, next) = (number()?, number()?, number()? != 0, number()?);
+        let scan = number()?;
+        let ended = number()?;
+        let is_given_up = number()? != 0;
+        let next = number()?;
         Ok(Self::Head { scan, ended, is_given_up, next, key: cursor.counted("a key")?.into() })
     }
 

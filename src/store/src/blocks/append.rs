@@ -54,7 +54,7 @@ impl<B: Backing> BlockStore<B> {
         self.make_room(len)?;
         if self.config.allows_batches {
             let is_in_new_block = self.catalog.blocks().len() > blocks_before;
-            super::batches::prepare_append(self, (headers, seq), is_in_new_block)?;
+            super::batches::prepare_append(self, headers, seq, is_in_new_block)?;
         }
         let has_ttl = self.catalog.push_message(&self.config.name, &record);
         self.side.add(&record, has_ttl && self.config.allows_ttl);
@@ -127,7 +127,8 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let used = block.raw_len.unwrap_or(0);
         let is_full = used > 0 && used.saturating_add(len) > self.config.block_len;
-        let (is_damaged, block_len) = (block.is_damaged, self.config.block_len);
+        let is_damaged = block.is_damaged;
+        let block_len = self.config.block_len;
         if !is_full {
             self.catalog.reserve(len, block_len);
         }

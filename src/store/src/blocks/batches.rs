@@ -32,7 +32,8 @@ struct Part {
 /// The high-water mark follows each batch, so that later damage to it is not taken for a tear.
 pub(super) fn prepare_append<B: Backing>(
     store: &mut BlockStore<B>,
-    (headers, seq): (&[u8], u64),
+    headers: &[u8],
+    seq: u64,
     is_in_new_block: bool,
 ) -> Result<()> {
     let is_synced = !B::IS_VOLATILE && store.config.durability == Durability::Synced;
@@ -92,7 +93,8 @@ pub(crate) fn remove_torn_batches<B: Backing>(
 
 /// Returns the sequences whose records a crash may have kept from being written, and the one after the last.
 fn torn_sequences<B: Backing>(store: &BlockStore<B>, durable_seq: u64, has_hole: bool) -> SequenceSet {
-    let (lost, last) = (&store.lost.seqs, store.catalog.last().seq);
+    let lost = &store.lost.seqs;
+    let last = store.catalog.last().seq;
     // The sequences of a torn end stay used, so their tombstones are pending.
     let reserved = || store.pending.tombstones.iter().map(|(seq, _)| *seq);
     // Without syncs, a power failure can also take an end that the high-water mark has, which is reported as lost.
@@ -119,7 +121,8 @@ fn has_next_block<B: Backing>(store: &BlockStore<B>, seq: u64) -> bool {
 
 /// Returns the messages of the batch to which `part`, at the sequence `known`, belongs.
 fn members<B: Backing>(store: &mut BlockStore<B>, part: &Part, known: u64) -> Result<Vec<u64>> {
-    let (mut members, mut next) = (Vec::new(), part.batch.1);
+    let mut members = Vec::new();
+    let mut next = part.batch.1;
     while let Some(seq) = store.catalog.next_live_seq(next) {
         if part_at(store, seq)?.is_some_and(|other| other.batch == part.batch) {
             members.push(seq);

@@ -185,7 +185,8 @@ impl Block {
 
     /// Live messages in `from..=to`.
     pub(crate) fn msgs_between(&self, from: u64, to: u64) -> u64 {
-        let (from, to) = (from.max(self.first.seq), to.min(self.last.seq));
+        let from = from.max(self.first.seq);
+        let to = to.min(self.last.seq);
         if from > to { 0 } else { to + 1 - from - self.deleted.count_range(from, to) }
     }
 

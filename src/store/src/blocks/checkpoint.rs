@@ -99,14 +99,17 @@ impl<B: Backing> BlockStore<B> {
             self.backing.drop_staged_state();
             self.maintenance.has_failed_aside = true;
         } else if self.backing.put_staged_state().is_ok_and(|is_put| is_put) {
-            (self.maintenance.checkpointed, self.maintenance.checkpointed_at) = (Some(position), Some(at));
+            self.maintenance.checkpointed = Some(position);
+            self.maintenance.checkpointed_at = Some(at);
             self.record_high_water(false);
         }
     }
 
     /// Notes that blocks look different from what the state says that is there, and from what is being written aside.
     pub(super) fn outdate_checkpoint(&mut self) {
-        (self.maintenance.checkpointed, self.maintenance.staged, self.maintenance.rewriting) = (None, None, None);
+        self.maintenance.checkpointed = None;
+        self.maintenance.staged = None;
+        self.maintenance.rewriting = None;
         self.backing.drop_staged_state();
     }
 

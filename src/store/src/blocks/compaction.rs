@@ -127,7 +127,8 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
         let Some(content) = &block.content else { return Ok(None) };
         let hasher = Hasher::for_block(&self.config.name, block.number);
-        let (mut bytes, kept) = (Vec::new(), listed.unwrap_or(block));
+        let mut bytes = Vec::new();
+        let kept = listed.unwrap_or(block);
         for slot in content.slots().filter(|slot| kept.is_live(slot.seq)) {
             if let Some(record) = content.record(slot) {
                 record.encode(&hasher, &mut bytes);
@@ -176,7 +177,8 @@ impl<B: Backing> BlockStore<B> {
             }
         };
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
-        let (number, time) = (block.number, block.last.time);
+        let number = block.number;
+        let time = block.last.time;
         let slots = block.content.iter().flat_map(|content| content.slots());
         let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
         dead.map_or(Ok(()), |dead| self.write_tombstone(dead, time))?;

@@ -113,7 +113,8 @@ impl Content {
 
     /// A content that stays in memory, with the records of a verified block.
     pub(crate) fn unsummed(mut records: &[u8]) -> Self {
-        let (mut content, unused) = (Self::in_memory(records.len()), Hasher::named(""));
+        let mut content = Self::in_memory(records.len());
+        let unused = Hasher::named("");
         while let Ok((record, len)) = Record::frame(records) {
             content.push(&record, &unused);
             records = records.get(len..).unwrap_or_default();

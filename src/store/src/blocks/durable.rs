@@ -72,7 +72,9 @@ impl<B: Backing> BlockStore<B> {
         }
         if let Some(first) = first {
             self.ledger.revoke_from(first);
-            self.side.sources.iter_mut().for_each(|positions| positions.revoke_unwritten());
+            if let Some(positions) = &mut self.side.sources {
+                positions.revoke_unwritten();
+            }
         }
         let is_cut = self.backing.cut_to_written().is_ok();
         let last = self.catalog.last();
@@ -306,7 +308,8 @@ impl<B: Backing> BlockStore<B> {
             self.backing.remove_block(retired.number)?;
             let position = self.ledger.assign();
             if let Some(retired) = self.pending.retired.get_mut(index) {
-                (retired.is_removed, retired.position) = (true, position);
+                retired.is_removed = true;
+                retired.position = position;
             }
         }
         if B::IS_VOLATILE {

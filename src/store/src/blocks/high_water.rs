@@ -72,7 +72,8 @@ impl HighWaterWriter {
         is_lazy: bool,
         is_synced: bool,
     ) {
-        let (blocks, seq) = (catalog.blocks(), self.seq);
+        let blocks = catalog.blocks();
+        let seq = self.seq;
         debug_assert!(seq <= catalog.last().seq);
         // The next start recognises the store by these files.
         let mut anchors: Vec<u64> = blocks.iter().rev().take(ANCHORS_MAX - 1).map(|block| block.number).collect();
@@ -84,7 +85,8 @@ impl HighWaterWriter {
         let first_block = first.map_or(0, |(number, _)| number);
         let allows_removal = self.first_block > 0 && (is_synced || first_block != self.first_block);
         self.first_block = first_block;
-        let (time, purging_below) = (catalog.visible_last_time(ledger), self.purging_below);
+        let time = catalog.visible_last_time(ledger);
+        let purging_below = self.purging_below;
         let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
         if allows_removal {
             // The file has two slots, and a start falls back to the older one if a later write is torn. That one would still

@@ -55,7 +55,8 @@ impl<B: Backing> BlockStore<B> {
 
 /// Checks that a block has no damage and all messages that a snapshot lists in it. The last file must also end as the snapshot says.
 pub(crate) fn verify_block(snapshot: &StoreSnapshot, number: u64, parsed: &Parsed, is_file: bool) -> Result<()> {
-    let (index, bytes) = (&snapshot.index, parsed.content.bytes());
+    let index = &snapshot.index;
+    let bytes = parsed.content.bytes();
     let listed = index.blocks.binary_search_by_key(&number, |block| block.number).ok();
     let ends_right =
         || bytes.len() as u64 == snapshot.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));

@@ -228,7 +228,9 @@ impl<B: Backing> BlockStore<B> {
 
     /// Adds messages to those that [`BlockStore::lost`] reports. They must not be in the store.
     pub fn record_lost(&mut self, seqs: &SequenceSet) {
-        seqs.ranges().for_each(|(first, last)| self.lost.seqs.insert_range(first, last));
+        for (first, last) in seqs.ranges() {
+            self.lost.seqs.insert_range(first, last);
+        }
     }
 
     /// Removes a message from the catalog that a tombstone on disk has deleted.

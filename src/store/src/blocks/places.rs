@@ -115,7 +115,8 @@ impl Places {
 
     /// Messages in `from..=to` that may be on a subject, ascending.
     pub(crate) fn candidates(&self, subject: &[u8], from: u64, to: u64) -> impl DoubleEndedIterator<Item = u64> + '_ {
-        let (from, to) = (self.place_of(from), self.place_of(to.saturating_add(1)));
+        let from = self.place_of(from);
+        let to = self.place_of(to.saturating_add(1));
         let places = self.subjects.as_ref().map(|subjects| subjects.places(subject, from, to));
         places.into_iter().flatten().map(|place| self.seq_at(place))
     }

@@ -23,7 +23,8 @@ impl<B: Backing> BlockStore<B> {
     /// of the messages may be gone then.
     pub fn purge(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let (before, last_seq) = (self.catalog.msgs(), what.last_seq_after(self.catalog.last().seq)?);
+        let before = self.catalog.msgs();
+        let last_seq = what.last_seq_after(self.catalog.last().seq)?;
         match what {
             Purge::All => self.purge_all(self.catalog.last())?,
             Purge::Below(seq) if *seq > self.catalog.last().seq => {
@@ -37,7 +38,9 @@ impl<B: Backing> BlockStore<B> {
         }
         if matches!(what, Purge::All | Purge::Below(_)) {
             let to = self.extent(what).0.min(self.catalog.last().seq);
-            self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(0, to));
+            if let Some(snapshots) = &mut self.snapshots {
+                snapshots.repair.remove_missing(0, to);
+            }
         }
         let position = self.change()?;
         Ok(Purged { msgs: before - self.catalog.msgs(), position })
@@ -46,7 +49,9 @@ impl<B: Backing> BlockStore<B> {
     /// Writes tombstones for all that limits and expiry have taken.
     pub(super) fn write_expiry_tombstones(&mut self) -> Result<()> {
         let expired = std::mem::take(&mut self.pending.expired);
-        expired.ranges().for_each(|(first, last)| self.pending.removed_by_limits.insert_range(first, last));
+        for (first, last) in expired.ranges() {
+            self.pending.removed_by_limits.insert_range(first, last);
+        }
         self.write_limit_tombstones()
     }
 
@@ -93,7 +98,9 @@ impl<B: Backing> BlockStore<B> {
         if let Some(content) = &mut block.content {
             content.push_bytes(&bytes);
         }
-        (0..self.catalog.blocks().len()).for_each(|index| self.save_for_holds(index));
+        for index in 0..self.catalog.blocks().len() {
+            self.save_for_holds(index);
+        }
         self.catalog.replace_blocks(block);
         self.forget_messages(last);
         self.pending = PendingWork { revoked: self.pending.revoked.take(), ..PendingWork::default() };
@@ -372,7 +379,8 @@ impl<B: Backing> BlockStore<B> {
 
     /// When something expires next, and why.
     pub fn next_deadline(&self) -> Option<(Timestamp, &'static str)> {
-        let (first, aging) = (self.catalog.first(), self.side.aging);
+        let first = self.catalog.first();
+        let aging = self.side.aging;
         let next = if self.config.allows_ttl && aging.seq > first.seq { aging } else { first };
         let has_messages = next.seq <= self.catalog.last().seq;
         let by_age = self.config.limits.age_max.filter(|_| has_messages).map(|age| (next.time + age, "maximum age"));

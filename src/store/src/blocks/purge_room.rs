@@ -65,7 +65,9 @@ impl<B: Backing> BlockStore<B> {
             shares.iter().try_for_each(|share| self.take_share_out(share))?;
             return self.purge_all(self.catalog.last());
         }
-        let (mut whole, mut freed, mut tombstones) = (Vec::new(), 0, 0);
+        let mut whole = Vec::new();
+        let mut freed = 0;
+        let mut tombstones = 0;
         for share in shares {
             if self.goes_whole(&share)? {
                 freed += self.backing.stored_len(share.0)?;
@@ -95,7 +97,8 @@ impl<B: Backing> BlockStore<B> {
     /// What a purge removes, block by block.
     fn shares(&mut self, filter: &Filter, to: u64, count_max: u64) -> Result<Vec<Share>> {
         let filters = std::slice::from_ref(filter);
-        let (mut shares, mut left) = (Vec::new(), usize::try_from(count_max).unwrap_or(usize::MAX));
+        let mut shares = Vec::new();
+        let mut left = usize::try_from(count_max).unwrap_or(usize::MAX);
         for number in self.catalog.numbers_with(filters) {
             let Some(index) = self.catalog.index_of(number) else { continue };
             let mut seqs = self.reader().matches_in(index, filters, to)?;

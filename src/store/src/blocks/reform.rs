@@ -47,7 +47,8 @@ impl<B: Backing> BlockStore<B> {
         if numbers.is_empty() {
             // Others may wait for a snapshot.
             if full + 1 == self.catalog.blocks().len() {
-                (self.maintenance.reform_from, self.maintenance.reforms_compression) = (None, false);
+                self.maintenance.reform_from = None;
+                self.maintenance.reforms_compression = false;
             }
             return Ok(false);
         }

@@ -25,13 +25,18 @@ impl<B: Backing> BlockStore<B> {
     pub fn remove(&mut self, seq: u64, how: Removal) -> Result<Option<Position>> {
         self.ledger.check_healthy()?;
         let Some(index) = self.catalog.live_index(seq) else {
-            self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(seq, seq));
+            if let Some(snapshots) = &mut self.snapshots {
+                snapshots.repair.remove_missing(seq, seq);
+            }
             return Ok(None);
         };
-        let (number, before) = (self.catalog.blocks().get(index).map_or(0, |block| block.number), self.catalog.msgs());
+        let number = self.catalog.blocks().get(index).map_or(0, |block| block.number);
+        let before = self.catalog.msgs();
         self.remove_with_tombstone(index, seq)?;
         // Reading its block may have shown that it is damaged.
-        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(seq, seq));
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.repair.remove_missing(seq, seq);
+        }
         if self.catalog.msgs() == before {
             return Ok(None);
         }
@@ -243,7 +248,8 @@ impl<B: Backing> BlockStore<B> {
             }
             let lowest_seq = block.content.as_ref().and_then(|content| content.lowest_seq()).unwrap_or(u64::MAX);
             let position = self.ledger.assign();
-            let (number, last_seq) = (block.number, block.last.seq);
+            let number = block.number;
+            let last_seq = block.last.seq;
             self.pending.retired.push_back(RetiredBlock { number, lowest_seq, last_seq, position, is_removed: false });
             if self.is_applying() {
                 // A replica never recovers from its blocks alone, so nothing in this one needs a tombstone.

@@ -56,7 +56,9 @@ impl Repair {
     /// Stops waiting for those of `seqs` that are missing, and returns them.
     pub(super) fn take_missing(&mut self, seqs: &SequenceSet) -> Vec<u64> {
         let taken: Vec<u64> = self.missing.iter().filter(|seq| seqs.contains(*seq)).collect();
-        taken.iter().for_each(|seq| _ = self.missing.remove(*seq));
+        for seq in taken.iter() {
+            self.missing.remove(*seq);
+        }
         taken
     }
 }
@@ -90,7 +92,8 @@ impl<B: Backing> BlockStore<B> {
         else {
             return Ok(());
         };
-        let (number, hasher) = (block.number, Hasher::for_block(&self.config.name, block.number));
+        let number = block.number;
+        let hasher = Hasher::for_block(&self.config.name, block.number);
         let bytes = merged(content.bytes(), messages, &hasher);
         if block.is_damaged {
             self.backing.quarantine(number, &self.damage_note(number))?;
@@ -102,10 +105,14 @@ impl<B: Backing> BlockStore<B> {
         }
         // Its key may have been lost.
         self.maintenance.reform_from = Some(0);
-        self.snapshots.iter_mut().for_each(|snapshots| snapshots.postpone_rewriting(number));
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.postpone_rewriting(number);
+        }
         self.catalog.adopt_repaired(index, Parsed::from_bytes(bytes, &hasher), messages);
         for message in messages {
-            self.snapshots.iter_mut().for_each(|snapshots| _ = snapshots.repair.missing.remove(message.seq));
+            if let Some(snapshots) = &mut self.snapshots {
+                snapshots.repair.missing.remove(message.seq);
+            }
             self.side.add_repaired(message, self.config.allows_ttl);
         }
         Ok(())
@@ -114,7 +121,8 @@ impl<B: Backing> BlockStore<B> {
 
 /// The valid records of a block, with these messages in their places.
 fn merged(bytes: &[u8], messages: &[&StoredMessage], hasher: &Hasher) -> Vec<u8> {
-    let (mut out, mut messages) = (Vec::with_capacity(bytes.len()), messages.iter().peekable());
+    let mut out = Vec::with_capacity(bytes.len());
+    let mut messages = messages.iter().peekable();
     let put = |out: &mut Vec<u8>, message: &StoredMessage| {
         let StoredMessage { seq, timestamp, subject, headers, payload } = message;
         let record = Record { kind: RecordKind::Message, seq: *seq, timestamp: *timestamp, subject, headers, payload };
@@ -131,6 +139,8 @@ fn merged(bytes: &[u8], messages: &[&StoredMessage], hasher: &Hasher) -> Vec<u8>
             out.extend_from_slice(bytes.get(offset..offset + len).unwrap_or_default());
         }
     }
-    messages.for_each(|message| put(&mut out, message));
+    for message in messages {
+        put(&mut out, message);
+    }
     out
 }

@@ -130,7 +130,9 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
     }
 
     fn set_allows_gaps(&mut self, allows_gaps: bool) {
-        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.set_allows_gaps(allows_gaps));
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.repair.set_allows_gaps(allows_gaps);
+        }
     }
 
     fn scrub_number(&mut self, number: u64) -> Result<u64> {
@@ -173,7 +175,9 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
             rest = after;
         }
         let has_damaged_blocks = self.catalog.blocks().iter().any(|block| block.is_damaged);
-        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.set_has_damaged_blocks(has_damaged_blocks));
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.repair.set_has_damaged_blocks(has_damaged_blocks);
+        }
         // The limits have not counted them meanwhile.
         self.enforce_limits()?;
         self.change().map(|_| ())

@@ -177,7 +177,7 @@ impl SideState {
         let stamp = last_seq + 1;
         let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
         let has_schedules = allows_schedules && schedules.coverage.is_current();
-        let (mut sources, are_sources_current) = self.sources(last_seq);
+        let mut sources = self.sources(last_seq);
         sources.entries.retain(|source| source.seq > 0 && source.name != SOURCES_SINCE);
         SideFiles {
             expiries: allows_ttl.then(|| Expiries { stamp, entries: expiries.iter().collect() }),
@@ -185,32 +185,32 @@ impl SideState {
                 stamp: schedules.unfinished_seq.map_or(stamp, |seq| seq.min(stamp)),
                 entries: schedules.entries(),
             }),
-            sources: are_sources_current.then_some(sources),
+            sources: self.are_sources_current().then_some(sources),
         }
     }
 
     /// All of it, for the snapshot of a store that ends with `last_seq`.
     pub(super) fn to_snapshot(&self, last_seq: u64) -> SnapshotSide {
         let Self { aging, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
-        let of_schedules = schedules.coverage;
         SnapshotSide {
             aging: (aging.seq, aging.time),
             expiries: expiries.iter().collect(),
-            schedules: (
-                Schedules { stamp: of_schedules.stamp(last_seq), entries: schedules.entries() },
-                of_schedules.is_current(),
-            ),
+            schedules: Schedules { stamp: schedules.coverage.stamp(last_seq), entries: schedules.entries() },
+            are_schedules_current: schedules.coverage.is_current(),
             sources: self.sources(last_seq),
+            are_sources_current: self.are_sources_current(),
         }
     }
 
-    /// Returns the positions of sources in a store that ends with `last_seq`, and whether the stream reports them.
-    fn sources(&self, last_seq: u64) -> (Sources, bool) {
-        let Some(positions) = &self.sources else { return (Sources { stamp: 0, entries: Vec::new() }, false) };
-        (
-            Sources { stamp: positions.coverage.stamp(last_seq), entries: positions.entries() },
-            positions.coverage.is_current(),
-        )
+    /// Returns the positions of sources in a store that ends with `last_seq`.
+    fn sources(&self, last_seq: u64) -> Sources {
+        let Some(positions) = &self.sources else { return Sources { stamp: 0, entries: Vec::new() } };
+        Sources { stamp: positions.coverage.stamp(last_seq), entries: positions.entries() }
+    }
+
+    /// Whether the stream reports every change of the positions.
+    fn are_sources_current(&self) -> bool {
+        self.sources.as_ref().is_some_and(|positions| positions.coverage.is_current())
     }
 
     /// Lets a sync of the blocks cover the positions of sources too.
@@ -222,15 +222,26 @@ impl SideState {
     }
 
     pub(super) fn from_snapshot(snapshotted: &SnapshotSide) -> Self {
-        let SnapshotSide { aging: (seq, time), expiries, schedules, sources } = snapshotted;
+        let SnapshotSide {
+            aging: (seq, time),
+            expiries,
+            schedules,
+            are_schedules_current,
+            sources,
+            are_sources_current,
+        } = snapshotted;
         let coverage = |stamp, is_current| if is_current { Coverage::Current } else { Coverage::Below(stamp) };
         let mut side = Self { aging: Edge { seq: *seq, time: *time }, ..Self::default() };
-        expiries.iter().for_each(|(due_at, seq)| side.expiries.insert(*seq, *due_at));
-        side.schedules.coverage = coverage(schedules.0.stamp, schedules.1);
-        schedules.0.entries.iter().for_each(|entry| side.schedules.set(&entry.subject, entry.seq, entry.due_at));
-        if *sources != side.sources(0) {
+        for (due_at, seq) in expiries.iter() {
+            side.expiries.insert(*seq, *due_at);
+        }
+        side.schedules.coverage = coverage(schedules.stamp, *are_schedules_current);
+        for entry in schedules.entries.iter() {
+            side.schedules.set(&entry.subject, entry.seq, entry.due_at);
+        }
+        if *are_sources_current || *sources != side.sources(0) {
             side.sources =
-                Some(Box::new(SourcePositions::of(&sources.0.entries, coverage(sources.0.stamp, sources.1))));
+                Some(Box::new(SourcePositions::of(&sources.entries, coverage(sources.stamp, *are_sources_current))));
         }
         side
     }

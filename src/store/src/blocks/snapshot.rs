@@ -96,10 +96,9 @@ impl Snapshots {
 
     /// Lets a block wait for another snapshot before it is rewritten: the present ones do not list the messages that were put back.
     pub(super) fn postpone_rewriting(&mut self, number: u64) {
-        self.durable
-            .iter_mut()
-            .chain(&mut self.making)
-            .for_each(|snapshotted| _ = snapshotted.rewriting.remove(&number));
+        for snapshotted in self.durable.iter_mut().chain(&mut self.making) {
+            snapshotted.rewriting.remove(&number);
+        }
     }
 
     /// Notes that a block has to be rewritten after the next snapshot.
@@ -169,8 +168,10 @@ impl<B: Backing> BlockStore<B> {
         super::keep_tail_lengths(&self.catalog, &mut self.backing);
         let tail = self.catalog.tail().filter(|_| B::IS_VOLATILE);
         let tail_len = tail.map_or(self.backing.written_len(), |content| content.bytes().len()) as u64;
-        let (missing, lost) = (self.missing().cloned().unwrap_or_default(), self.lost.seqs.clone());
-        let (index, side) = (self.catalog.to_index(&self.state()), self.side.to_snapshot(self.catalog.last().seq));
+        let missing = self.missing().cloned().unwrap_or_default();
+        let lost = self.lost.seqs.clone();
+        let index = self.catalog.to_index(&self.state());
+        let side = self.side.to_snapshot(self.catalog.last().seq);
         Ok(StoreSnapshot { index, tail_len, side, erasing, missing, lost, replica })
     }
 

@@ -79,7 +79,8 @@ impl SourcePositions {
         if let Coverage::Below(stamp) = std::mem::replace(&mut self.coverage, Coverage::Current) {
             self.written_stamp = stamp;
         }
-        let (mut before, mut unwritten) = (std::mem::take(&mut self.by_name), std::mem::take(&mut self.unwritten));
+        let mut before = std::mem::take(&mut self.by_name);
+        let mut unwritten = std::mem::take(&mut self.unwritten);
         for entry in entries {
             self.by_name.extend(before.remove_entry(&entry.name));
             self.unwritten.extend(unwritten.remove_entry(&entry.name));
@@ -128,7 +129,9 @@ impl SourcePositions {
         if !self.coverage.is_current() {
             return;
         }
-        self.file.iter_mut().for_each(|file| file.confirm());
+        if let Some(file) = &mut self.file {
+            file.confirm();
+        }
         self.unwritten.clear();
         self.written_stamp = stamp;
         self.is_all_due = false;

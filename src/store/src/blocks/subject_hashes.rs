@@ -36,11 +36,12 @@ impl SubjectHashes {
             *starts.get_mut(bucket_of(*hash, bucket_count) + 1)? += 1;
         }
         let mut sum = 0;
-        starts.iter_mut().for_each(|start| {
+        for start in starts.iter_mut() {
             sum += *start;
             *start = sum;
-        });
-        let (mut ends, mut entries) = (starts.clone(), vec![0_u32; count]);
+        }
+        let mut ends = starts.clone();
+        let mut entries = vec![0_u32; count];
         for (place, hash) in (0..).zip(hashes) {
             let end = ends.get_mut(bucket_of(hash, bucket_count))?;
             // What a subject hashes to has its fingerprint above the place.

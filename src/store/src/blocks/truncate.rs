@@ -40,7 +40,8 @@ impl<B: Backing> BlockStore<B> {
             return self.change();
         }
         let Some(border) = self.catalog.block_index(seq) else { return Ok(self.ledger.assigned()) };
-        let (mut carried, last_seq) = (Vec::new(), self.catalog.last().seq);
+        let mut carried = Vec::new();
+        let last_seq = self.catalog.last().seq;
         for index in border..self.catalog.blocks().len() {
             self.ensure_loaded(index)?;
             carried.extend(self.needed_tombstones(index).into_iter().filter(|(dead, _)| *dead < seq));
@@ -163,7 +164,9 @@ impl<B: Backing> BlockStore<B> {
             if block.first.seq > next {
                 deleted.insert_range(next, block.first.seq - 1);
             }
-            block.deleted.ranges().for_each(|(first, last)| deleted.insert_range(first, last));
+            for (first, last) in block.deleted.ranges() {
+                deleted.insert_range(first, last);
+            }
             next = block.last.seq + 1;
         }
         if self.catalog.msgs() > 0 && next <= self.catalog.last().seq {
@@ -176,7 +179,10 @@ impl<B: Backing> BlockStore<B> {
     /// sequence.
     pub fn encoded_state(&self, failed: u64) -> Vec<u8> {
         let state = self.state();
-        let (msgs, bytes, first_seq, last_seq) = (state.msgs, state.bytes, state.first_seq, state.last_seq);
+        let msgs = state.msgs;
+        let bytes = state.bytes;
+        let first_seq = state.first_seq;
+        let last_seq = state.last_seq;
         EncodedState { msgs, bytes, first_seq, last_seq, failed, deleted: self.deleted() }.encode()
     }
 }

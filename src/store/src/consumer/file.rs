@@ -224,7 +224,8 @@ impl FileConsumerStore {
         create_dir_durably(&*location.disk, &location.own_dir)?;
         let is_sealing = location.keys.is_some() && meta.is_plain;
         let mut store = Self::with_state(location, config, meta.key.clone(), found.state);
-        (store.has_state_file, store.is_name_inherited) = (found.has_state_file, found.has_state_file);
+        store.has_state_file = found.has_state_file;
+        store.is_name_inherited = found.has_state_file;
         store.is_state_file_old = found.is_state_file_old;
         store.is_log_damaged = found.is_log_damaged;
         let is_same_config =
@@ -443,9 +444,11 @@ impl FileConsumerStore {
             return self.fold_log_first();
         }
         self.disk().replace(&self.location.dir.join(STATE), &self.state_file()?)?;
-        (self.is_name_unsynced, self.is_name_inherited) = (false, false);
+        self.is_name_unsynced = false;
+        self.is_name_inherited = false;
         self.log = Log::default();
-        (self.is_state_file_old, self.has_state_file) = (false, true);
+        self.is_state_file_old = false;
+        self.has_state_file = true;
         self.fold_pace = None;
         self.ledger.advance(self.ledger.assigned());
         self.replace_log()
@@ -453,16 +456,20 @@ impl FileConsumerStore {
 
     /// Writes a log that fits both the present `o.dat` and the next one, then that one.
     fn fold_log_first(&mut self) -> Result<()> {
-        let (path, state_file) = (self.location.dir.join(STATE), self.state_file()?);
+        let path = self.location.dir.join(STATE);
+        let state_file = self.state_file()?;
         let checksum = state_hasher(&self.location.files()).checksum(&[&state_file]);
-        let ((head, tail), mut body) = (self.new_log()?, Vec::new());
+        let (head, tail) = self.new_log()?;
+        let mut body = Vec::new();
         Change::StateFile(FileStamp { checksum, modified: FileStamp::NOT_THERE }).encode(&mut body);
         let (frame, tail) = self.codec.frame(tail, &body).map_err(|source| self.log_error(source))?;
         self.disk().replace(&self.location.log_path(), &[head, frame].concat())?;
         self.log = Log { tail: Some(tail), ..Log::default() };
         self.ledger.advance(self.ledger.assigned());
         self.disk().replace(&path, &state_file)?;
-        (self.is_state_file_old, self.has_state_file, self.fold_pace) = (false, true, None);
+        self.is_state_file_old = false;
+        self.has_state_file = true;
+        self.fold_pace = None;
         let modified = self.disk().metadata(&path)?.modified;
         self.record_state_file(FileStamp { checksum, modified })?;
         self.log.close_unsynced();
@@ -531,7 +538,8 @@ impl FileConsumerStore {
             self.disk().open(&self.location.log_path(), OpenMode::Write)?.sync_data()?;
         }
         self.disk().rename(&staging_path(&path), &path)?;
-        (self.has_state_file, self.is_name_unsynced) = (true, true);
+        self.has_state_file = true;
+        self.is_name_unsynced = true;
         self.is_state_file_old = self.ledger.assigned() != written.position;
         self.fold_pace = None;
         if self.log.lacks_state_file_time {
@@ -557,7 +565,8 @@ impl Log {
     /// Closes the file of a consumer that has become idle, so that those with something to do have theirs open.
     fn close_unsynced(&mut self) {
         self.is_closed_unsynced |= !self.unsynced.is_empty();
-        (self.file, self.idle) = (None, None);
+        self.file = None;
+        self.idle = None;
         self.unsynced.clear();
     }
 }
@@ -704,7 +713,8 @@ impl ConsumerStore for FileConsumerStore {
     }
 
     fn drop_caches(&mut self) {
-        (self.log.file, self.log.idle) = (None, None);
+        self.log.file = None;
+        self.log.idle = None;
     }
 
     fn stop(&mut self) -> Result<()> {

@@ -103,7 +103,8 @@ impl StoreDirectory {
 impl KeptStream {
     /// Removes the files. The stream is hidden first, so that a crash leaves no part of it that could be brought back.
     pub fn discard(&self) -> Result<()> {
-        let (disk, streams) = (&self.directory.disk, self.directory.streams_dir(&self.account));
+        let disk = &self.directory.disk;
+        let streams = self.directory.streams_dir(&self.account);
         if disk.exists(&streams.join(&self.name))? {
             disk.rename(&streams.join(&self.name), &streams.join(DELETED))?;
             disk.sync_dir(&streams)?;

@@ -27,7 +27,8 @@ impl StoreDirectory {
     /// # Errors
     /// The disk fails. The next call continues.
     pub fn finish_fresh_start(&self) -> Result<Option<PathBuf>> {
-        let (aside, mut number) = (self.root.join(SET_ASIDE), 1_u64);
+        let aside = self.root.join(SET_ASIDE);
+        let mut number = 1_u64;
         let target = aside.join(UNFINISHED);
         if !self.disk.exists(&target)? {
             return Ok(None);
@@ -35,7 +36,8 @@ impl StoreDirectory {
         let own = self.disk.list(&self.root.join(OWN))?.into_iter().map(|entry| entry.name);
         let own = own.filter(|name| !STAYING.contains(&name.as_str()));
         for (part, names) in [(JETSTREAM, self.list(&self.root.join(JETSTREAM))?), (OWN, own.collect())] {
-            let (from, to) = (self.root.join(part), target.join(part));
+            let from = self.root.join(part);
+            let to = target.join(part);
             create_dir_durably(&*self.disk, &from)?;
             // A killed process may have left the target without a sync, and this comes before `sync_names`.
             self.disk.create_dir_all(&to)?;

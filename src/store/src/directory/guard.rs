@@ -35,7 +35,8 @@ impl StoreDirectory {
     /// The name is invalid, or the disk fails.
     pub fn place_guard(&self, system_account: &str) -> Result<()> {
         check_name(system_account)?;
-        let (account, guards) = (self.account_dir(system_account), self.guards()?);
+        let account = self.account_dir(system_account);
+        let guards = self.guards()?;
         let has_streams = !guards.contains(&account) && !self.list(&self.streams_dir(system_account))?.is_empty();
         let path = if has_streams { account.join(GROUPS) } else { account };
         if !guards.contains(&path) {
@@ -78,7 +79,8 @@ impl StoreDirectory {
         if self.disk.remove_dir(path).is_ok() {
             return Ok(());
         }
-        let (aside, mut number) = (self.root.join(SET_ASIDE), 1_u64);
+        let aside = self.root.join(SET_ASIDE);
+        let mut number = 1_u64;
         while self.disk.exists(&aside.join(format!("system-account-{number}")))? {
             number += 1;
         }

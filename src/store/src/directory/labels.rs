@@ -54,7 +54,8 @@ impl StoreDirectory {
 
     /// Sets what [`StoreDirectory::is_adopting`] returns. Durable on return.
     pub fn set_adopting(&self, is_adopting: bool) -> Result<()> {
-        let (dir, path) = (self.root.join(CLUSTER_DIRECTORIES[1]), self.root.join(ENTERING));
+        let dir = self.root.join(CLUSTER_DIRECTORIES[1]);
+        let path = self.root.join(ENTERING);
         if is_adopting {
             create_dir_durably(&*self.disk, &dir)?;
             return Ok(self.disk.replace(&path, b"")?);
@@ -97,7 +98,8 @@ impl StoreDirectory {
         if self.label(account, stream, label)?.as_deref() == text {
             return Ok(());
         }
-        let (dir, path) = (self.own_stream_dir(account, stream), label.path(&self.root, account, stream));
+        let dir = self.own_stream_dir(account, stream);
+        let path = label.path(&self.root, account, stream);
         if let Some(text) = text {
             create_dir_durably(&*self.disk, &dir)?;
             return Ok(self.disk.replace(&path, text.as_bytes())?);
@@ -111,7 +113,8 @@ impl StoreDirectory {
     pub fn set_aside(&self, account: &str, stream: &str) -> Result<PathBuf> {
         check_name(account)?;
         check_name(stream)?;
-        let (mut aside, has_own) = (self.clone(), self.disk.exists(&self.own_stream_dir(account, stream))?);
+        let mut aside = self.clone();
+        let has_own = self.disk.exists(&self.own_stream_dir(account, stream))?;
         for number in 1_u64.. {
             aside.root = self.root.join(SET_ASIDE).join(number.to_string()).into();
             // A crash between the two moves leaves our own files there. The rest follows them, unless there are new ones by now.
@@ -145,7 +148,9 @@ impl StoreDirectory {
 
     /// Returns directory, account and name of each stream that [`StoreDirectory::set_aside`] has moved and that still exists.
     pub fn streams_set_aside(&self) -> Result<Vec<(PathBuf, String, String)>> {
-        let (root, mut aside, mut found) = (self.root.join(SET_ASIDE), self.clone(), Vec::new());
+        let root = self.root.join(SET_ASIDE);
+        let mut aside = self.clone();
+        let mut found = Vec::new();
         // The offline commands name their directories by time.
         for number in self.list(&root)?.iter().filter(|name| name.parse::<u64>().is_ok()) {
             aside.root = root.join(number).into();

@@ -72,7 +72,9 @@ pub struct FoundAsset {
 impl StoreDirectory {
     /// The directory that a configuration names as `store_dir`.
     pub fn new(disk: Arc<dyn Disk>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
-        let (root, keys, creating_accounts) = (root.into(), keys.map(Arc::new), Arc::default());
+        let root = root.into();
+        let keys = keys.map(Arc::new);
+        let creating_accounts = Arc::default();
         Self { disk, root, keys, durability: Durability::Synced, journal: None, creating_accounts }
     }
 
@@ -193,7 +195,8 @@ impl StoreDirectory {
     /// The streams of an account of which nothing is left but what is ours alone, sorted: their directories are lost, or another
     /// server has deleted them.
     pub fn missing_streams(&self, account: &str) -> Result<Vec<String>> {
-        let (own, mut missing) = (self.root.join(OWN).join(account).join(STREAMS), Vec::new());
+        let own = self.root.join(OWN).join(account).join(STREAMS);
+        let mut missing = Vec::new();
         for name in self.list(&own)? {
             if self.disk.exists(&own.join(&name).join(OWN_META))?
                 && !self.disk.exists(&self.streams_dir(account).join(&name))?
@@ -423,7 +426,8 @@ impl StoreDirectory {
         self.create_account_dirs(account)?;
         // It may have been made without syncs.
         disk::sync_tree(&*self.disk, &staged.root, 0)?;
-        let (from, own) = (staged.own_stream_dir(account, stream), self.own_stream_dir(account, stream));
+        let from = staged.own_stream_dir(account, stream);
+        let own = self.own_stream_dir(account, stream);
         create_dir_durably(&*self.disk, &own)?;
         for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, LENGTHS] {
             if self.disk.exists(&from.join(part))? {

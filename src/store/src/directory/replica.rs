@@ -17,7 +17,8 @@ impl StoreDirectory {
     pub fn mend_stream(&self, account: &str, stream: &str, meta: &[u8], replaces_key: bool) -> Result<()> {
         check_name(account)?;
         check_name(stream)?;
-        let (pair, own) = (self.stream_meta(account, stream), self.own_stream_dir(account, stream));
+        let pair = self.stream_meta(account, stream);
+        let own = self.own_stream_dir(account, stream);
         self.create_account_dirs(account)?;
         create_dir_durably(&*self.disk, &pair.dir.join(MSGS))?;
         match pair.read()? {

@@ -48,7 +48,11 @@ impl StoreDirectory {
         note(self.disk.remove_tree(&self.root.join(OWN).join(RESTORING)).map_err(Into::into));
         note(self.remove_uploads());
         match self.list(&self.root.join(JETSTREAM)) {
-            Ok(accounts) => accounts.iter().for_each(|account| self.sweep_account(account, &mut note)),
+            Ok(accounts) => {
+                for account in &accounts {
+                    self.sweep_account(account, &mut note);
+                }
+            }
             Err(error) => note(Err(error)),
         }
         // Last, since what was finished above has passed through it.

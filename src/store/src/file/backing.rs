@@ -97,7 +97,8 @@ pub struct FileBacking {
 
 impl FileBacking {
     pub(super) fn new(location: StoreLocation, stream: &str, stream_key: Option<AssetKey>) -> Self {
-        let (evidence, open_files) = (Evidence::new(&location.dir, stream), location.disk.open_files());
+        let evidence = Evidence::new(&location.dir, stream);
+        let open_files = location.disk.open_files();
         Self {
             location,
             stream: stream.to_owned(),
@@ -159,7 +160,9 @@ impl FileBacking {
 
     /// Makes the directories, and finishes a purge that a crash has cut.
     pub(super) fn prepare_dirs(&self) -> Result<()> {
-        let (dir, new, old) = (&self.location.dir, self.location.dir.join(MSGS_NEW), self.location.dir.join(MSGS_OLD));
+        let dir = &self.location.dir;
+        let new = self.location.dir.join(MSGS_NEW);
+        let old = self.location.dir.join(MSGS_OLD);
         if self.disk().exists(&new)? {
             let entries = self.disk().list(&new)?;
             // A block gets its name there only once its bytes are durable: from then on the purge has happened.
@@ -269,7 +272,8 @@ impl FileBacking {
         Ok((
             schedules.and_then(|file| Schedules::decode(&file).ok()),
             sources.and_then(|file| {
-                let (dir, index) = (&self.location.dir, self.msgs_dir().join(INDEX));
+                let dir = &self.location.dir;
+                let index = self.msgs_dir().join(INDEX);
                 before_damage(self.disk(), dir, &self.stream, &index, &file).or_else(|| Sources::decode(&file).ok())
             }),
         ))
@@ -381,7 +385,9 @@ impl Backing for FileBacking {
         let file = self.disk().open(&self.block_path(number), OpenMode::CreateNew)?;
         self.is_dir_unsynced = true;
         if is_lazy && self.unsynced.len() >= LAZY_FILES_MAX {
-            std::mem::take(&mut self.unsynced).iter().for_each(|file| self.record_closed(&**file));
+            for file in std::mem::take(&mut self.unsynced).iter() {
+                self.record_closed(&**file);
+            }
         }
         let files_max =
             (UNSYNCED_LEN_MAX / self.current.written_len().max(1)).clamp(LAZY_FILES_MAX, UNSYNCED_FILES_MAX);
@@ -464,7 +470,9 @@ impl Backing for FileBacking {
 
     fn replace_all(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
         self.staged = None;
-        let (dir, new, old) = (&self.location.dir, self.location.dir.join(MSGS_NEW), self.location.dir.join(MSGS_OLD));
+        let dir = &self.location.dir;
+        let new = self.location.dir.join(MSGS_NEW);
+        let old = self.location.dir.join(MSGS_OLD);
         self.disk().remove_tree(&new)?;
         self.disk().create_dir_all(&new)?;
         self.disk().sync_dir(dir)?;
@@ -568,7 +576,8 @@ impl Backing for FileBacking {
     }
 
     fn take_unsynced(&mut self) -> Option<SyncRequest> {
-        let (files, mut closed) = (std::mem::take(&mut self.unsynced), std::mem::take(&mut self.closed_unsynced));
+        let files = std::mem::take(&mut self.unsynced);
+        let mut closed = std::mem::take(&mut self.closed_unsynced);
         let is_dir_unsynced = std::mem::take(&mut self.is_dir_unsynced);
         let mut dirs = if is_dir_unsynced { vec![self.msgs_dir()] } else { Vec::new() };
         let has_work = !files.is_empty() || !closed.is_empty() || !dirs.is_empty();
@@ -600,11 +609,15 @@ impl Backing for FileBacking {
     }
 
     fn request_snapshot(&mut self, snapshot: StoreSnapshot, is_first: bool) -> Result<Option<SnapshotWrite>> {
-        let (disk, dir) = (Arc::clone(&self.location.disk), snapshot_dir(&self.location)?);
-        let (stream, key, permit) = (self.stream.clone(), self.stream_key.as_deref().cloned(), Permit::default());
+        let disk = Arc::clone(&self.location.disk);
+        let dir = snapshot_dir(&self.location)?;
+        let stream = self.stream.clone();
+        let key = self.stream_key.as_deref().cloned();
+        let permit = Permit::default();
         // The first snapshot syncs that and more.
         self.is_creation_unsynced = false;
-        let (stream_dir, blocks) = (self.location.dir.clone(), self.take_unsynced());
+        let stream_dir = self.location.dir.clone();
+        let blocks = self.take_unsynced();
         Ok(Some(SnapshotWrite { disk, dir, stream_dir, stream, key, blocks, snapshot, is_first, permit }))
     }
 

@@ -51,12 +51,14 @@ impl CurrentBlock {
     /// Notes that the file was replaced by one that ends after `len` bytes.
     pub(super) fn replaced(&mut self, len: usize) {
         self.close();
-        (self.written_len, self.filled_len) = (len, len);
+        self.written_len = len;
+        self.filled_len = len;
     }
 
     /// Lets go of the file, which is not there any more, or not needed.
     pub(super) fn close(&mut self) {
-        (self.file, self.idle) = (None, None);
+        self.file = None;
+        self.idle = None;
     }
 
     /// Whether the file is longer than what was written.
@@ -74,7 +76,8 @@ impl CurrentBlock {
     /// Appends bytes. `may_fill`: a publisher waits for the sync, and zeros after the bytes do no harm.
     pub(super) fn append(&mut self, file: &dyn File, bytes: &[u8], may_fill: bool) -> disk::Result<()> {
         debug_assert!(!self.is_to_be_made && self.written_len <= self.filled_len);
-        let (start, end) = (self.written_len, self.written_len + bytes.len());
+        let start = self.written_len;
+        let end = self.written_len + bytes.len();
         let is_short = may_fill && self.key.is_none() && bytes.len() <= SHORT_LEN;
         self.short_writes = if is_short { self.short_writes.saturating_add(1) } else { 0 };
         if self.has_filling() && !is_short {

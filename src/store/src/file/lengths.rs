@@ -59,7 +59,9 @@ impl LengthFiles<'_> {
     pub(super) fn retain(&self, numbers: &[u64]) {
         let entries = self.dir().and_then(|dir| self.files.disk.list(&dir).ok()).unwrap_or_default();
         let found = entries.iter().filter_map(|entry| entry.name.parse().ok());
-        found.filter(|number| numbers.binary_search(number).is_err()).for_each(|number| self.remove(number));
+        for number in found.filter(|number| numbers.binary_search(number).is_err()) {
+            self.remove(number);
+        }
     }
 
     fn dir(&self) -> Option<PathBuf> {
@@ -68,10 +70,8 @@ impl LengthFiles<'_> {
 
     /// Writes in place: ext4 starts to write out a file at once if it replaces another one, or was emptied.
     fn write_file(&self, number: u64, lengths: &Lengths) -> Option<()> {
-        let (path, bytes) = (
-            self.files.lengths_path(number)?,
-            lengths.encode(&Hasher::named(self.files.name), self.key.as_ref()).ok()?,
-        );
+        let path = self.files.lengths_path(number)?;
+        let bytes = lengths.encode(&Hasher::named(self.files.name), self.key.as_ref()).ok()?;
         let open = || self.files.disk.open(&path, OpenMode::WriteOrCreate);
         let file = match open() {
             Err(error) if error.is_not_found() => {

@@ -31,7 +31,8 @@ impl FileBacking {
             body = key.seal(&body).map_err(format_error)?;
         }
         let frame = message_ids::frame(&body, &message_ids::hasher(self.stream())).map_err(format_error)?;
-        let (disk, place) = (self.disk(), path.parent().unwrap_or(&path));
+        let disk = self.disk();
+        let place = path.parent().unwrap_or(&path);
         let file = match disk.open(&path, OpenMode::Write) {
             Err(error) if error.is_not_found() => {
                 crate::meta_pair::create_dir_durably(disk, place)?;

@@ -30,7 +30,8 @@ impl FileBacking {
             }
         }
         let mut free = numbers.last().map_or(1, |last| last + 1);
-        let (mut count, mut copies) = (0, 0);
+        let mut count = 0;
+        let mut copies = 0;
         while let Some((number, home)) = misnamed.pop() {
             if self.disk().exists(&self.block_path(home))? {
                 let Some((resident, _)) = misnamed.iter_mut().find(|(number, _)| *number == home) else {

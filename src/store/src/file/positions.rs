@@ -138,7 +138,8 @@ impl PositionsFile {
 
     /// Merges the frames up to `stamp_max`; the first one counts up to `first_stamp_max`. Also returns where they end.
     fn merge(&self, bytes: &[u8], first_stamp_max: u64, stamp_max: u64) -> Result<(Sources, u64)> {
-        let (mut by_name, mut end) = (BTreeMap::new(), End::default());
+        let mut by_name = BTreeMap::new();
+        let mut end = End::default();
         let head_len = self.frame(&[])?.len();
         for body in frames(bytes, &self.hasher).0 {
             let Sources { stamp, entries } = Sources::decode(body).map_err(format_error)?;
@@ -166,7 +167,8 @@ impl PositionsFile {
 
     /// Writes a frame. [`PositionsFile::confirm`] or [`PositionsFile::take_back`] is next.
     pub(crate) fn append(&mut self, positions: &Sources) -> Result<()> {
-        let (bytes, file) = (self.frame(&positions.encode())?, self.wake()?);
+        let bytes = self.frame(&positions.encode())?;
+        let file = self.wake()?;
         file.write_all_at(&bytes, self.end.len)?;
         self.idle = Some(self.disk.open_files().rest(file));
         self.appended = Some(End { len: self.end.len + bytes.len() as u64, stamp: positions.stamp });

@@ -57,7 +57,8 @@ impl FileStore {
         snapshot: StoreSnapshot,
         salvages: bool,
     ) -> Result<Self> {
-        let (key, has_keys) = (stream_key(&location, &config.name)?, location.keys.is_some());
+        let key = stream_key(&location, &config.name)?;
+        let has_keys = location.keys.is_some();
         let mut backing = FileBacking::new(location, &config.name, key);
         backing.is_replica = true;
         backing.finish_conversions()?;
@@ -79,7 +80,8 @@ impl FileBacking {
     /// Returns the earlier blocks that the snapshot does not list. They may be many, so maintenance removes them. With `salvages`, also
     /// returns the blocks that do not fit, instead of failing.
     fn go_back_to(&mut self, snapshot: &StoreSnapshot, salvages: bool) -> Result<(Vec<u64>, Vec<u64>)> {
-        let (index, numbers) = (&snapshot.index, self.list_blocks()?);
+        let index = &snapshot.index;
+        let numbers = self.list_blocks()?;
         let last = index.last_block;
         let len = usize::try_from(snapshot.tail_len).unwrap_or(usize::MAX);
         // A last block without bytes need not have a file.

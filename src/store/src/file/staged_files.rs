@@ -81,7 +81,8 @@ impl StagedFiles {
     }
 
     pub(crate) fn find_base(&self, number: u64, snapshot: &StoreSnapshot) -> Base {
-        let (staged, stored) = (self.staged(), self.stored());
+        let staged = self.staged();
+        let stored = self.stored();
         let (backing, origin) = match self.disk().exists(&staged.block_path(number)) {
             Ok(false) => (&stored, Origin::Store),
             Ok(true) | Err(_) => (&staged, Origin::Staging),
@@ -127,7 +128,8 @@ impl StagedFiles {
 
     /// As [`Disk::put`], with a sync after each piece.
     fn put_in_pieces(&self, path: &Path, bytes: &[u8]) -> disk::Result<()> {
-        let (disk, unfinished) = (self.disk(), path.with_extension("blk.tmp"));
+        let disk = self.disk();
+        let unfinished = path.with_extension("blk.tmp");
         let file = disk.open(&unfinished, OpenMode::CreateOrEmpty)?;
         let written = bytes.chunks(PIECE_LEN).enumerate().try_for_each(|(number, piece)| {
             if number > 0 {
@@ -162,7 +164,9 @@ impl StagedFiles {
 
     /// Moves the files of an installation that has begun to their places. It can be repeated after a crash at any point.
     pub(super) fn finish_installation(&self) -> Result<()> {
-        let (disk, staged, mut stored) = (self.disk(), self.staged(), self.stored());
+        let disk = self.disk();
+        let staged = self.staged();
+        let mut stored = self.stored();
         let snapshot = match disk.read_past_damage(&self.dir().join(INSTALLING), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(()),
             read => read?,

@@ -114,7 +114,8 @@ impl CreationJournal {
     /// Adds a creation whose directories exist, and stages its metadata.
     pub(crate) fn add(&self, creation: Creation, late: LateFile) -> Result<()> {
         creation.stage(&*self.disk)?;
-        let (mut staged, creation) = (self.staged.lock(), Arc::new(creation));
+        let mut staged = self.staged.lock();
+        let creation = Arc::new(creation);
         staged.last_number += 1;
         let number = staged.last_number;
         staged.creations.push((number, Arc::clone(&creation), Arc::new(late)));
@@ -199,7 +200,8 @@ impl CreationJournal {
         self.rewrite_failed(&self.file.lock(), numbers)?;
         // Without the lock, so that other creations don't wait.
         let synced = self.sync_committed(numbers)?;
-        let (mut file, mut records) = (self.file.lock(), Vec::new());
+        let mut file = self.file.lock();
+        let mut records = Vec::new();
         for number in synced {
             // Another thread may have received the error of a sync that succeeded here.
             match self.pending.lock().get(number) {

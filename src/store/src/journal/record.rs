@@ -81,7 +81,8 @@ fn next_field<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
 }
 
 fn decode_creation(mut fields: &[u8], root: &Path) -> Option<Creation> {
-    let (inf, sum) = (next_field(&mut fields)?.to_vec(), next_field(&mut fields)?.to_vec());
+    let inf = next_field(&mut fields)?.to_vec();
+    let sum = next_field(&mut fields)?.to_vec();
     let hash_name = String::from_utf8(next_field(&mut fields)?.to_vec()).ok()?;
     let mut dirs = Vec::new();
     while !fields.is_empty() {

@@ -21,7 +21,8 @@ use super::staging::Staging;
 
 /// Removes what this server does not keep, writes the rest as the layout has it, and syncs all.
 pub(super) fn assemble(staging: &Staging, layout: &Layout, system_account: &str, keys: &KeyRing) -> Result<()> {
-    let (root, own) = (&staging.root, staging.report.server);
+    let root = &staging.root;
+    let own = staging.report.server;
     let write = |group: &Value, state: &[u8]| {
         let peers: Vec<String> = serde_json::from_value(group["peers"].clone()).unwrap_or_default();
         let dir = root.group_dir(system_account, group["name"].as_str().unwrap_or_default());
@@ -31,7 +32,8 @@ pub(super) fn assemble(staging: &Staging, layout: &Layout, system_account: &str,
     let kept: BTreeMap<_, _> = kept.map(|stream| ((&stream.record.account, &stream.record.name), stream)).collect();
     let mut plan = Plan::new("prepare-for-go", root, now());
     for entry in root.streams(&Scope::default())? {
-        let (StreamEntry { account, name, consumers }, dir) = (&entry, root.stream_dir(&entry.account, &entry.name));
+        let StreamEntry { account, name, consumers } = &entry;
+        let dir = root.stream_dir(&entry.account, &entry.name);
         let Some(stream) = kept.get(&(account, name)) else {
             root.disk.remove_tree(&dir)?;
             continue;
@@ -57,7 +59,7 @@ pub(super) fn assemble(staging: &Staging, layout: &Layout, system_account: &str,
                 plan.push(Action::WriteMeta { asset, config: consumer.meta.clone() }, "", "");
             }
             let state = if let StateFile::Decoded(state) = reader.state()? { state } else { ConsumerState::default() };
-            write(&consumer_group(layout, stream, (name, consumer)), &state.encode(now()))?;
+            write(&consumer_group(layout, stream, name, consumer), &state.encode(now()))?;
         }
     }
     apply(&Changer { root: root.clone(), keys: keys.clone(), new_key: None, now: now() }, &plan)?;
@@ -74,7 +76,7 @@ fn assignment(layout: &Layout, stream: &PlacedStream) -> Value {
     let consumers = stream.consumers.iter().map(|(name, consumer)| {
         let mut config = consumer.meta.as_object().cloned().unwrap_or_default();
         let (created, _) = (config.remove("Created"), config.remove("Name"));
-        let group = consumer_group(layout, stream, (name, consumer));
+        let group = consumer_group(layout, stream, name, consumer);
         json!({"client": client, "created": created, "name": name, "stream": record.name, "consumer": config, "group": group})
     });
     json!({
@@ -88,20 +90,14 @@ fn assignment(layout: &Layout, stream: &PlacedStream) -> Value {
 }
 
 fn stream_group(layout: &Layout, stream: &PlacedStream) -> Value {
-    group(layout, stream, ('S', ""), &stream.peers, stream.record.is_in_memory())
+    group(layout, stream, 'S', "", &stream.peers, stream.record.is_in_memory())
 }
 
-fn consumer_group(layout: &Layout, stream: &PlacedStream, (name, consumer): (&str, &PlacedConsumer)) -> Value {
-    group(layout, stream, ('C', name), &consumer.peers, consumer.meta["mem_storage"] == true)
+fn consumer_group(layout: &Layout, stream: &PlacedStream, name: &str, consumer: &PlacedConsumer) -> Value {
+    group(layout, stream, 'C', name, &consumer.peers, consumer.meta["mem_storage"] == true)
 }
 
-fn group(
-    layout: &Layout,
-    stream: &PlacedStream,
-    (kind, name): (char, &str),
-    peers: &[u64],
-    is_in_memory: bool,
-) -> Value {
+fn group(layout: &Layout, stream: &PlacedStream, kind: char, name: &str, peers: &[u64], is_in_memory: bool) -> Value {
     let (letter, store) = if is_in_memory { ('M', "memory") } else { ('F', "file") };
     let ids: Vec<String> = peers.iter().filter_map(|id| layout.servers.get(id)).map(|name| short_hash(name)).collect();
     let name = format!("{kind}-R{}{letter}-{}", ids.len(), token(stream, name));

@@ -111,14 +111,15 @@ impl Layout {
             return Err("two reports are from the same server".to_owned());
         }
         let mut layout = Self { version, servers: members(&reports, latest, without)?, ..Self::default() };
-        let (mut losses, mut notes) = (Remarks::default(), Remarks::default());
+        let mut losses = Remarks::default();
+        let mut notes = Remarks::default();
         if !can_stand_for(reports.len(), latest.servers.len()) {
             losses.add("the streams and settings that only these servers knew", without.join(", "));
         }
         for record in &latest.streams {
             if record.is_restoring {
                 losses.add("the unfinished restores", record.label());
-            } else if let Some(placed) = layout.place(record, &reports, (&mut losses, &mut notes))? {
+            } else if let Some(placed) = layout.place(record, &reports, &mut losses, &mut notes)? {
                 layout.streams.push(placed);
             }
         }
@@ -129,7 +130,8 @@ impl Layout {
                 losses.add("the orphans, whose files are set aside", format!("{name} of {account} on {server}"));
             }
         }
-        (layout.losses, layout.notes) = (losses.into_lines(), notes.into_lines());
+        layout.losses = losses.into_lines();
+        layout.notes = notes.into_lines();
         Ok(layout)
     }
 
@@ -141,7 +143,8 @@ impl Layout {
         &mut self,
         record: &Record,
         reports: &BTreeMap<u64, &Report>,
-        (losses, notes): (&mut Remarks, &mut Remarks),
+        losses: &mut Remarks,
+        notes: &mut Remarks,
     ) -> Result<Option<PlacedStream>, String> {
         let label = record.label();
         let mut config =
@@ -170,7 +173,8 @@ impl Layout {
                 losses.add("any changes that only the lost or damaged replicas have, of", label.clone());
             }
             if winners.len() * 2 <= peers.len() {
-                (peers, winners) = (vec![*server], vec![*server]);
+                peers = vec![*server];
+                winners = vec![*server];
             }
         } else if peers.is_empty() {
             losses.add("the streams whose servers are all lost", label);
@@ -222,7 +226,8 @@ impl PlacedStream {
         if config.mem_storage {
             losses.add("the positions of the memory consumers", label);
         }
-        let (mut meta, all) = (meta.clone(), self.peers.len());
+        let mut meta = meta.clone();
+        let all = self.peers.len();
         let is_ephemeral = config.durable_name.is_empty() && self.record.config["retention"] == "limits";
         let count = match usize::try_from(config.num_replicas).unwrap_or(0) {
             0 if is_ephemeral => 1,

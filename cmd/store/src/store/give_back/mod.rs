@@ -61,7 +61,8 @@ struct Written<'a> {
 
 impl View for Written<'_> {
     fn view(&self) -> Vec<Block> {
-        let (streams, file) = (quantity::counted(self.streams as u64, "stream"), self.file.display());
+        let streams = quantity::counted(self.streams as u64, "stream");
+        let file = self.file.display();
         vec![Block::sentence(format!("Report of {streams} written to {file}. Give those of all servers to --reports."))]
     }
 }
@@ -87,7 +88,9 @@ pub(super) async fn run(
     }
     let staging = Staging::build(place).map_err(inspect_error)?;
     for replica in &staging.report.replicas {
-        replica.consumers.iter().for_each(|(name, meta)| warn_of_switches(&replica.name, name, meta, invocation));
+        for (name, meta) in replica.consumers.iter() {
+            warn_of_switches(&replica.name, name, meta, invocation);
+        }
     }
     if let Some(file) = &args.report {
         let text =
@@ -130,7 +133,8 @@ fn plan(place: &Place, staging: &Staging, layout: &Layout) -> Result<Plan, Inspe
     assembly::assemble(staging, layout, &system_account(&place.root)?, &place.keys)?;
     let (mut plan, aside) = plan_give_back(&place.root, &staging.root, now())?;
     let consumers: usize = layout.streams.iter().map(|stream| stream.consumers.len()).sum();
-    let (streams, servers) = (layout.streams.len(), Vec::from_iter(layout.servers.values().cloned()).join(", "));
+    let streams = layout.streams.len();
+    let servers = Vec::from_iter(layout.servers.values().cloned()).join(", ");
     let hash = sha256_text(format!("{layout:?}").as_bytes());
     let mut steps = vec![format!(
         "gives streams ({streams}) and consumers ({consumers}) to nats-server {} on {servers}",

@@ -51,7 +51,8 @@ impl Staging {
         let cluster =
             opened?.ok_or_else(|| InspectError::refused("the store does not belong to a cluster of nats-rs"))?;
         let no_metadata = || InspectError::refused(format!("the cluster metadata cannot be read; {lost}"));
-        let (metadata, mut groups) = (cluster.metadata.as_ref().ok_or_else(no_metadata)?, cluster.groups());
+        let metadata = cluster.metadata.as_ref().ok_or_else(no_metadata)?;
+        let mut groups = cluster.groups();
         system_account(original)?;
         let meta = cluster.open_groups(groups.get(..1).unwrap_or_default()).next().ok_or_else(no_metadata)?;
         let snapshot = meta.snapshot().map(|it| Position::new(it.group, it.point)).unwrap_or_default();
@@ -74,7 +75,7 @@ impl Staging {
         let mut replicas = BTreeMap::new();
         for (group, logs) in cluster.with_logs(&groups) {
             let Some(name) = group.stream.clone() else { continue };
-            replicas.insert(name.clone(), staging.add_replica(original, (&cluster, group, logs), name)?);
+            replicas.insert(name.clone(), staging.add_replica(original, &cluster, group, logs, name)?);
         }
         let replicated: BTreeSet<&Name> = replicas.keys().collect();
         for name in entries.into_iter().map(|it| (it.account, it.name)).filter(|name| !replicated.contains(name)) {
@@ -88,14 +89,17 @@ impl Staging {
     fn add_replica(
         &mut self,
         original: &StoreRoot,
-        (cluster, group, logs): (&ClusterStore, &Group, Vec<StoredLog>),
+        cluster: &ClusterStore,
+        group: &Group,
+        logs: Vec<StoredLog>,
         name: Name,
     ) -> Result<Replica> {
         self.copy(original, &name, false)?;
         let Some(stored) = cluster.replica_in(&self.root.store_dir, group, logs) else { return Ok(Replica::default()) };
         if let Some(snapshot) = stored.snapshot() {
             let block = format!("msgs/{}.blk", snapshot.stored().index.last_block);
-            let (disk, path) = (&self.root.disk, self.root.stream_dir(&name.0, &name.1).join(block));
+            let disk = &self.root.disk;
+            let path = self.root.stream_dir(&name.0, &name.1).join(block);
             if disk.exists(&path)? {
                 disk.replace(&path, &disk.read(&path, u64::MAX)?)?;
             }
@@ -143,7 +147,8 @@ impl Staging {
         metadata: &ClusterMetadata,
         keys: &KeyRing,
     ) -> Result<()> {
-        let (root, entries) = (&self.root, self.root.streams(&Scope::default())?);
+        let root = &self.root;
+        let entries = self.root.streams(&Scope::default())?;
         let plan = plan_repair(root, &entries, keys, Extent::ForGo, now(), &mut |_| {})?;
         apply(&Changer { root: root.clone(), keys: keys.clone(), new_key: None, now: now() }, &plan)?;
         let lossy: Vec<_> = plan.actions.iter().filter(|planned| !planned.loses.is_empty()).collect();

@@ -28,7 +28,9 @@ pub(super) fn read(
     content_len_max: usize,
     visit: &mut ItemVisitor<'_>,
 ) -> Result<BackupDamage> {
-    let (mut damage, mut content, mut next) = (BackupDamage::default(), Vec::new(), Some(first));
+    let mut damage = BackupDamage::default();
+    let mut content = Vec::new();
+    let mut next = Some(first);
     while let Some(Plain { bytes, is_whole }) = next {
         damage.bytes += if is_whole { 0 } else { bytes.len() as u64 };
         content.extend_from_slice(&bytes);

@@ -52,8 +52,11 @@ impl Head {
     fn read(bytes: &[u8]) -> std::result::Result<Self, FormatError> {
         let mut cursor = Cursor::new(bytes);
         let mut number = || cursor.uvarint("a number");
-        let (name_len, timestamp, seq) = (number()?, zigzag(number()?), number()?);
-        let (headers_len, payload_len) = (number()?, number()?);
+        let name_len = number()?;
+        let timestamp = zigzag(number()?);
+        let seq = number()?;
+        let headers_len = number()?;
+        let payload_len = number()?;
         let len = bytes.len() - cursor.remaining();
         let [name_len, headers_len, payload_len] =
             [name_len, headers_len, payload_len].map(|len| usize::try_from(len).unwrap_or(usize::MAX));
@@ -75,7 +78,9 @@ impl Head {
             from += len;
             part
         };
-        let (name, headers, payload) = (part(self.name_len), part(self.headers_len), part(self.payload_len));
+        let name = part(self.name_len);
+        let headers = part(self.headers_len);
+        let payload = part(self.payload_len);
         ArchiveEntry { name, timestamp: Timestamp::from_nanos(self.timestamp), seq: self.seq, headers, payload }
     }
 }
@@ -111,10 +116,14 @@ impl<R: Read> Window<R> {
             let used = std::mem::take(&mut self.used);
             self.bytes.drain(..used);
             self.damaged.retain(|range| range.end > used);
-            self.damaged.iter_mut().for_each(|range| *range = range.start.saturating_sub(used)..range.end - used);
+            for range in self.damaged.iter_mut() {
+                *range = range.start.saturating_sub(used)..range.end - used;
+            }
         }
         let next = self.chunks.next()?;
-        next.iter().for_each(|plain| self.add(plain));
+        if let Some(plain) = &next {
+            self.add(plain);
+        }
         Ok(next.is_some())
     }
 
@@ -123,7 +132,8 @@ impl<R: Read> Window<R> {
     }
 
     fn damage_in(&self, from: usize, len: usize) -> Option<Range<usize>> {
-        let (start, end) = (self.used + from, self.used + from + len);
+        let start = self.used + from;
+        let end = self.used + from + len;
         self.damaged.iter().find(|range| range.start < end && start < range.end).cloned()
     }
 
@@ -160,7 +170,8 @@ impl<R: Read> Window<R> {
     }
 
     fn is_chain(&mut self, last_seq: u64) -> io::Result<bool> {
-        let (mut from, mut before) = (0, last_seq);
+        let mut from = 0;
+        let mut before = last_seq;
         for found in 0..CHAIN_LEN {
             let Some(head) = self.head_at(from)? else { return Ok(false) };
             if head.is_end() {
@@ -172,7 +183,8 @@ impl<R: Read> Window<R> {
             if head.seq <= before || head.timestamp <= 0 || name.is_empty() || !is_possible_subject(name) {
                 return Ok(false);
             }
-            (from, before) = (from + head.entry_len(), head.seq);
+            from = from + head.entry_len();
+            before = head.seq;
             if found + 1 == CHAIN_LEN {
                 return Ok(true);
             }
@@ -185,7 +197,9 @@ pub(super) fn read(chunks: Chunks<impl Read>, first: Plain, visit: &mut ItemVisi
     let mut window = Window { chunks, bytes: Vec::new(), used: 0, damaged: Vec::new(), damaged_len: 0 };
     window.add(&first);
     window.used = MAGIC.len();
-    let (mut damage, mut last_seq, mut is_behind_damage) = (BackupDamage::default(), 0, false);
+    let mut damage = BackupDamage::default();
+    let mut last_seq = 0;
+    let mut is_behind_damage = false;
     // The state comes first. Even if it may be damaged, it says best what should be there.
     let state =
         |found: Found, bytes: &[u8]| if let Found::Head(head) = found { head.entry(bytes).payload } else { Vec::new() };

@@ -56,7 +56,9 @@ impl<B: Backing> MessageReader<'_, B> {
         let Some(block) = self.catalog.blocks.get(index) else { return Ok(None) };
         let Some(places) = &block.places else { return Ok(None) };
         let Some(before) = places.offset_before(seq) else { return Ok(None) };
-        let (number, mut offset, mut wanted) = (block.number, u64::from(before), PART_LEN);
+        let number = block.number;
+        let mut offset = u64::from(before);
+        let mut wanted = PART_LEN;
         let hasher = Hasher::for_block(&self.config.name, number);
         for part in 0..PARTS_MAX {
             let bytes = match self.backing.read_part(number, offset, wanted) {
@@ -82,7 +84,8 @@ impl<B: Backing> MessageReader<'_, B> {
             if (start == 0 && len <= wanted) || len > RECORD_LEN_MAX {
                 return Ok(None);
             }
-            (offset, wanted) = (offset + start as u64, len.max(PART_LEN));
+            offset = offset + start as u64;
+            wanted = len.max(PART_LEN);
         }
         Ok(None)
     }
@@ -203,7 +206,8 @@ impl<B: Backing> MessageReader<'_, B> {
             let Some(time) = self.read_alone(index, seq, &mut |record, _| record.timestamp)? else { return Ok(None) };
             next = Some(Edge { seq, time });
         }
-        let (time, len) = (self.catalog.cache.alone.time, self.catalog.cache.alone.len);
+        let time = self.catalog.cache.alone.time;
+        let len = self.catalog.cache.alone.len;
         self.catalog.cache.subject.clone_from(&self.catalog.cache.alone.subject);
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok(None) };
         block.take_off(seq, len, |_| next);

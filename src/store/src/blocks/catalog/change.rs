@@ -72,7 +72,8 @@ impl Catalog {
             content.push(record, &self.tail_hasher.1);
         }
         let (ttls, schedules) = side_counts(record);
-        (block.ttls, block.schedules) = (block.ttls + ttls, block.schedules + schedules);
+        block.ttls = block.ttls + ttls;
+        block.schedules = block.schedules + schedules;
         self.subjects.add(record.subject, block.number, record.seq);
         self.last = edge;
         self.msgs += 1;
@@ -166,7 +167,9 @@ impl Catalog {
     /// Forgets all messages, after their blocks were removed.
     pub(crate) fn clear(&mut self, last: Edge) {
         debug_assert!(self.blocks.iter().all(Block::is_empty));
-        (self.last, self.msgs, self.bytes) = (last, 0, 0);
+        self.last = last;
+        self.msgs = 0;
+        self.bytes = 0;
         self.subjects.clear();
         self.cache.forget_sequences();
     }
@@ -199,8 +202,10 @@ impl Catalog {
         debug_assert!(last.seq < self.last.seq);
         let Some(block) = self.blocks.get_mut(index) else { return };
         block.go_back_to(last);
-        (block.raw_len, block.tombstones) = (Some(kept.bytes().len()), Some(tombstones));
-        (block.content, block.is_damaged) = (Some(kept), false);
+        block.raw_len = Some(kept.bytes().len());
+        block.tombstones = Some(tombstones);
+        block.content = Some(kept);
+        block.is_damaged = false;
         self.last = last;
         self.cache.forget_sequences();
     }
@@ -245,10 +250,13 @@ impl Catalog {
         *block = rebuilt;
         for message in messages {
             let share = self.subjects.get(&message.subject).unwrap_or(SubjectShare::new(0, number, number));
-            let (first_block, last_block) = (share.first_block().min(number), share.last_block().max(number));
+            let first_block = share.first_block().min(number);
+            let last_block = share.last_block().max(number);
             self.subjects.set(&message.subject, SubjectShare::new(share.total + 1, first_block, last_block));
         }
-        self.blocks.iter_mut().for_each(|block| block.are_lasts_known = false);
+        for block in self.blocks.iter_mut() {
+            block.are_lasts_known = false;
+        }
         self.cache.forget_sequences();
     }
 
@@ -279,7 +287,8 @@ impl Catalog {
         if total <= len_max {
             return None;
         }
-        let (mut buffer, has_subjects) = (None, self.is_searched_by_subject());
+        let mut buffer = None;
+        let has_subjects = self.is_searched_by_subject();
         cached.sort_unstable();
         for (_, index, len) in cached {
             if total <= len_max {
@@ -297,7 +306,8 @@ impl Catalog {
     /// Limits the places of messages too. Those of the last blocks may take `len_max` bytes. Those of earlier blocks may take as
     /// much again, without subjects, and the least recently loaded go first: each single read there would load the whole block.
     fn evict_places(&mut self, len_max: usize) {
-        let (mut total, mut earlier) = (0, Vec::new());
+        let mut total = 0;
+        let mut earlier = Vec::new();
         for block in self.blocks.iter_mut().rev() {
             let Some(places) = &mut block.places else { continue };
             total += places.memory_len();

@@ -73,7 +73,8 @@ impl<B: Backing> MessageReader<'_, B> {
         if self.catalog.subjects.len() <= subjects_max || filters.iter().any(Filter::is_all) {
             return Ok(false);
         }
-        let (widened, mut seen) = (Vec::from_iter(filters.iter().filter_map(Filter::widened)), 0);
+        let widened = Vec::from_iter(filters.iter().filter_map(Filter::widened));
+        let mut seen = 0;
         let visit = |_: &[u8], _| {
             seen += 1;
             if seen > subjects_max { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
@@ -84,7 +85,8 @@ impl<B: Backing> MessageReader<'_, B> {
     /// Durable matches behind a border for filters that may stand for many subjects.
     fn count_with(&mut self, counts: &mut BlockCounts, filters: &[Filter], border: Border, to: u64) -> Result<u64> {
         let Border { index, from, .. } = border;
-        let (len, first) = (self.catalog.blocks.len(), self.catalog.first().seq);
+        let len = self.catalog.blocks.len();
+        let first = self.catalog.first().seq;
         if self.count_unknown(counts, index + 1..len, to) > 1 && self.catalog.subjects.is_covered_by(filters) {
             self.record_certain(counts, (0, 0), to, true);
         }
@@ -131,7 +133,8 @@ impl<B: Backing> MessageReader<'_, B> {
     /// Counts durable matches after a border from the totals per subject; `None` if too many subjects need their blocks
     /// read.
     fn count_by_subjects(&mut self, filters: &[Filter], border: Border) -> Result<Option<u64>> {
-        let (mut sure, mut unsure) = (0, Vec::new());
+        let mut sure = 0;
+        let mut unsure = Vec::new();
         let is_before_all = border.from <= self.catalog.first().seq;
         let outcome = self.catalog.subjects.try_matching(filters, |subject, share| {
             match border.count_behind(&share).or(is_before_all.then_some(share.total)) {
@@ -199,7 +202,8 @@ impl<B: Backing> MessageReader<'_, B> {
     fn record_certain(&self, counts: &mut BlockCounts, (low, high): (u64, u64), to: u64, is_everything: bool) {
         for block in self.catalog.blocks.iter().filter(|block| !block.is_empty() && block.first.seq <= to) {
             if is_everything || block.number < low || block.number > high {
-                let (first, last) = (block.first.seq, block.last.seq.min(to));
+                let first = block.first.seq;
+                let last = block.last.seq.min(to);
                 let msgs = block.msgs_between(first, last);
                 let matches = if is_everything { msgs } else { 0 };
                 counts.note(block, BlockCount { first, last, msgs, matches });
@@ -268,7 +272,8 @@ impl<B: Backing> MessageReader<'_, B> {
 
     /// How many subjects that the filters stand for have their last message at `from` or later.
     pub fn count_last_per_subject(&mut self, filters: &[Filter], from: u64) -> Result<u64> {
-        let (mut count, mut unsure) = (0, Vec::new());
+        let mut count = 0;
+        let mut unsure = Vec::new();
         let visible_last = self.catalog.visible_last(self.ledger);
         self.catalog.subjects.for_matching(filters, |subject, share| {
             if share.last_seq == 0 || share.last_seq > visible_last {

@@ -211,7 +211,8 @@ impl Catalog {
 
     /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
     pub(crate) fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
-        let (mut messages, mut tombstones) = (Vec::new(), Vec::new());
+        let mut messages = Vec::new();
+        let mut tombstones = Vec::new();
         let Some(content) = self.blocks.back().and_then(|block| block.content.as_ref()) else {
             return (messages, tombstones);
         };

@@ -179,7 +179,9 @@ impl<B: Backing> MessageReader<'_, B> {
         self.catalog.cache.needs_recount = false;
         let gone: Vec<u64> =
             self.side.expiries.iter().map(|(_, seq)| seq).filter(|seq| self.lost.seqs.contains(*seq)).collect();
-        gone.into_iter().for_each(|seq| self.side.remove(seq));
+        for seq in gone {
+            self.side.remove(seq);
+        }
         Ok(())
     }
 
@@ -209,7 +211,9 @@ impl<B: Backing> MessageReader<'_, B> {
         let before = block.content.take();
         let outcome = self.parse_block(number);
         let len = outcome.as_ref().map_or(0, |parsed| parsed.content.bytes().len() as u64);
-        outcome.iter().for_each(|parsed| self.record_misplaced(index, parsed));
+        if let Ok(parsed) = &outcome {
+            self.record_misplaced(index, parsed);
+        }
         let Some(block) = self.catalog.blocks.get_mut(index) else { return Ok((0, None)) };
         match (outcome, before) {
             (Err(error), before) => {
