@@ -1,15 +1,6 @@
-//! The S2 stream on a compressed connection.
-//!
-//! | offset | size | field of a chunk |
-//! |---|---|---|
-//! | 0 | 1 | kind: 0 compressed, 1 plain, from 0x80 on without content |
-//! | 1 | 3 | length of the rest, little endian |
-//! | 4 | 4 | masked CRC-32C of the plain content, little endian |
-//! | 8 | | content |
+//! The S2 stream on a compressed connection. [`store_format::s2_frame`] has the form of its chunks.
 //!
 //! On a WebSocket connection, nats-server compresses the frames with their headers, so the stream is outside of them.
-//!
-//! Source: Snappy framing format; S2 uses it with another identifier and larger chunks.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -19,15 +10,12 @@ use std::sync::Arc;
 use minlz::s2;
 use parking_lot::Mutex;
 use server_core::Link;
+use store_format::FormatError;
+use store_format::s2_frame::{CHUNK_HEAD_LEN, CHUNK_RAW, CRC_LEN, IDENTIFIER, decode_content, frame, read_head};
 
 use crate::compression::Level;
 
-const IDENTIFIER: &[u8] = b"\xff\x06\x00\x00S2sTwO";
-const COMPRESSED: u8 = 0;
-const PLAIN: u8 = 1;
 const SKIPPABLE_MIN: u8 = 0x80;
-const HEAD_BYTES: usize = 4;
-const CRC_BYTES: usize = 4;
 /// Plain bytes of a chunk that this server writes.
 const WRITE_BYTES_MAX: usize = 64 * 1024;
 /// Shorter writes are not worth compressing.
@@ -63,32 +51,24 @@ pub enum Chunk<'a> {
 /// # Errors
 /// [`S2Error`]; nothing is allocated for a chunk that is too large.
 pub fn decode_chunk(input: &[u8], bytes_max: usize) -> Result<Chunk<'_>, S2Error> {
-    let Some(&[kind, low, middle, high]) = input.first_chunk() else { return Ok(Chunk::Partial(HEAD_BYTES)) };
-    let length = u32::from_le_bytes([low, middle, high, 0]) as usize;
-    if kind > PLAIN && kind < SKIPPABLE_MIN {
+    let Some(head) = input.first_chunk() else { return Ok(Chunk::Partial(CHUNK_HEAD_LEN)) };
+    let (kind, length) = read_head(*head);
+    if kind > CHUNK_RAW && kind < SKIPPABLE_MIN {
         return Err(S2Error::Damaged);
     }
-    if length > bytes_max + CRC_BYTES {
+    if length > bytes_max + CRC_LEN {
         return Err(S2Error::TooLarge);
     }
-    let end = HEAD_BYTES + length;
-    let Some(body) = input.get(HEAD_BYTES..end) else { return Ok(Chunk::Partial(end)) };
+    let end = CHUNK_HEAD_LEN + length;
+    let Some(body) = input.get(CHUNK_HEAD_LEN..end) else { return Ok(Chunk::Partial(end)) };
     if kind >= SKIPPABLE_MIN {
         return Ok(Chunk::Complete(Cow::default(), end));
     }
-    let (crc, block) = body.split_first_chunk().ok_or(S2Error::Damaged)?;
-    let content = if kind == PLAIN {
-        Cow::Borrowed(block)
-    } else if s2::decode_len(block).map_err(|_| S2Error::Damaged)?.0 > bytes_max {
-        return Err(S2Error::TooLarge);
-    } else {
-        Cow::Owned(s2::decode(block).map_err(|_| S2Error::Damaged)?)
-    };
-    if checksum(&content) == *crc { Ok(Chunk::Complete(content, end)) } else { Err(S2Error::Damaged) }
-}
-
-fn checksum(content: &[u8]) -> [u8; CRC_BYTES] {
-    crc32c::crc32c(content).rotate_right(15).wrapping_add(0xa282_ead8).to_le_bytes()
+    match decode_content(kind, body, bytes_max) {
+        Ok(content) if content.is_valid => Ok(Chunk::Complete(content.bytes, end)),
+        Err(FormatError::TooLong { .. }) => Err(S2Error::TooLarge),
+        Ok(_) | Err(_) => Err(S2Error::Damaged),
+    }
 }
 
 /// Compresses what a connection writes, once its handshake has agreed on that. The lock is held while writing.
@@ -178,13 +158,9 @@ impl<L: Link> CompressingLink<L> {
             Level::Better => Some(encoder.encode_better(content)),
             Level::Best => Some(encoder.encode_best(content)),
         });
-        let (kind, block) = encoded
-            .as_deref()
-            .filter(|block| block.len() < content.len())
-            .map_or((PLAIN, content), |block| (COMPRESSED, block));
-        let [low, middle, high, ..] = (block.len() + CRC_BYTES).to_le_bytes();
-        let identifier = if std::mem::replace(&mut state.has_identifier, true) { &[] } else { IDENTIFIER };
-        let parts = [identifier, &[kind, low, middle, high], &checksum(content), block];
+        let (head, body) = frame(content, encoded.as_deref());
+        let identifier: &[u8] = if std::mem::replace(&mut state.has_identifier, true) { &[] } else { &IDENTIFIER };
+        let parts = [identifier, &head, body];
         let mut sent = match self.link.try_write(&parts.map(IoSlice::new)) {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => 0,
             written => written?,
@@ -322,12 +298,12 @@ mod tests {
             outbound.append_protocol(text.as_bytes(), 1, pool);
             while outbound.resume(pool) != Flushed::Done {}
             let written = socket.0.lock().1.clone();
-            let mut chunk = written.strip_prefix(b"INFO {}\r\n").unwrap().strip_prefix(IDENTIFIER).unwrap().to_vec();
+            let mut chunk = written.strip_prefix(b"INFO {}\r\n").unwrap().strip_prefix(&IDENTIFIER).unwrap().to_vec();
             assert_eq!(chunk.len() < text.len(), level != Level::Uncompressed);
             assert!((0..chunk.len()).all(|end| matches!(decode_chunk(&chunk[..end], 2000), Ok(Chunk::Partial(_)))));
             assert_eq!(decode_chunk(&chunk, 2000), Ok(Chunk::Complete(text.as_bytes().into(), chunk.len())));
             assert_eq!(decode_chunk(&chunk, 1000), Err(S2Error::TooLarge));
-            chunk[HEAD_BYTES] ^= 1;
+            chunk[CHUNK_HEAD_LEN] ^= 1;
             assert_eq!(decode_chunk(&chunk, 2000), Err(S2Error::Damaged));
         }
     }

@@ -1,4 +1,4 @@
-//! Compressed blocks, and the S2 stream inside them.
+//! Compressed blocks, and the [S2 stream](crate::s2_frame) inside them.
 //!
 //! | offset | size | field |
 //! |---|---|---|
@@ -7,27 +7,23 @@
 //! | 4 | 1-10 | uvarint of the original length; not reliable in old stores |
 //! | | | S2 stream of the block without its last 8 bytes |
 //! | end - 8 | 8 | the last 8 bytes of the block as they are |
-//!
-//! Source: Snappy framing format; S2 uses it with another identifier and larger chunks.
 
 use minlz::s2;
 
 use crate::FormatError;
 use crate::checksum::CHECKSUM_LEN;
 use crate::cursor::{Cursor, put_uvarint};
+use crate::s2_frame::{
+    CHUNK_COMPRESSED, CHUNK_HEAD_LEN, CHUNK_RAW, CRC_LEN, IDENTIFIER, decode_content, frame, read_head,
+};
 use crate::s2_prefix::decode_prefix;
 
 const MAGIC: [u8; 4] = *b"cmp\x01";
 /// The magic bytes and a variable number are at most this long.
 const HEAD_LEN_MAX: usize = 14;
-const IDENTIFIER: [u8; 10] = *b"\xff\x06\x00\x00S2sTwO";
 const IDENTIFIER_SNAPPY: [u8; 10] = *b"\xff\x06\x00\x00sNaPpY";
-const CHUNK_COMPRESSED: u8 = 0x00;
-const CHUNK_RAW: u8 = 0x01;
 const CHUNK_INDEX: u8 = 0x99;
 const CHUNK_PADDING: u8 = 0xfe;
-const CHUNK_HEAD_LEN: usize = 4;
-const CRC_LEN: usize = 4;
 /// How much goes into one chunk; damage costs at most one chunk.
 pub const CHUNK_LEN: usize = 1 << 20;
 /// The same in a block, where reading a single message costs a chunk. That makes the file 5 to 20 % larger.
@@ -168,8 +164,14 @@ fn put_bit_right(bytes: &[u8], used: usize, len: usize) -> Option<Chunk> {
 
 /// Whether a chunk ends before its length says, while nothing speaks against what there is of it.
 fn is_cut(bytes: &[u8]) -> bool {
-    let [CHUNK_COMPRESSED | CHUNK_RAW, low, middle, high, ref body @ ..] = *bytes else { return false };
-    body.len() < u32::from_le_bytes([low, middle, high, 0]) as usize
+    split_content_chunk(bytes).is_some_and(|(len, rest)| rest.len() < len)
+}
+
+/// The length that a chunk with content at the start claims, and all bytes after its head.
+fn split_content_chunk(bytes: &[u8]) -> Option<(usize, &[u8])> {
+    let (head, rest) = bytes.split_first_chunk()?;
+    let (kind, len) = read_head(*head);
+    matches!(kind, CHUNK_COMPRESSED | CHUNK_RAW).then_some((len, rest))
 }
 
 /// Whether the end follows, or something that looks like the next chunk.
@@ -205,23 +207,10 @@ fn compress_in_chunks(data: &[u8], chunk_len: usize, out: &mut Vec<u8>) {
     out.extend_from_slice(&IDENTIFIER);
     for chunk in data.chunks(chunk_len) {
         let encoded = s2::encode(chunk);
-        if encoded.len() < chunk.len() {
-            put_chunk(CHUNK_COMPRESSED, chunk, &encoded, out);
-        } else {
-            put_chunk(CHUNK_RAW, chunk, chunk, out);
-        }
+        let (head, body) = frame(chunk, Some(&encoded));
+        out.extend_from_slice(&head);
+        out.extend_from_slice(body);
     }
-}
-
-fn put_chunk(kind: u8, data: &[u8], body: &[u8], out: &mut Vec<u8>) {
-    let [low, middle, high, _] = ((body.len() + CRC_LEN) as u32).to_le_bytes();
-    out.extend_from_slice(&[kind, low, middle, high]);
-    out.extend_from_slice(&masked_crc(data).to_le_bytes());
-    out.extend_from_slice(body);
-}
-
-fn masked_crc(data: &[u8]) -> u32 {
-    crc32c::crc32c(data).rotate_right(15).wrapping_add(0xa282_ead8)
 }
 
 /// The content of an S2 or Snappy stream of at most `len_max` bytes.
@@ -260,40 +249,19 @@ fn read_chunk(bytes: &[u8]) -> Result<(Chunk, &[u8]), FormatError> {
     let mut cursor = Cursor::new(bytes);
     let kind = cursor.u8("a chunk's kind")?;
     let [low, middle, high] = *cursor.take(3, "a chunk's length")? else { return Err(FormatError::Decompress) };
-    let len = u32::from_le_bytes([low, middle, high, 0]) as usize;
+    let (_, len) = read_head([kind, low, middle, high]);
     let body = cursor.take(len, "a chunk")?;
     let empty = Chunk { data: Vec::new(), is_valid: true };
     let chunk = match kind {
-        CHUNK_COMPRESSED | CHUNK_RAW => read_data(kind, body)?,
+        CHUNK_COMPRESSED | CHUNK_RAW => {
+            let content = decode_content(kind, body, CHUNK_LEN_MAX)?;
+            Chunk { data: content.bytes.into_owned(), is_valid: content.is_valid }
+        }
         0xff if bytes.starts_with(&IDENTIFIER) || bytes.starts_with(&IDENTIFIER_SNAPPY) => empty,
         _ if is_filler(kind) => empty,
         _ => return Err(FormatError::Decompress),
     };
     Ok((chunk, cursor.rest()))
-}
-
-fn read_data(kind: u8, body: &[u8]) -> Result<Chunk, FormatError> {
-    let mut cursor = Cursor::new(body);
-    let crc = cursor.u32("a chunk's checksum")?;
-    let rest = cursor.rest();
-    let data = if kind == CHUNK_RAW { rest.to_vec() } else { decode_block(rest, CHUNK_LEN_MAX)? };
-    if data.len() > CHUNK_LEN_MAX {
-        return Err(FormatError::TooLong { len_max: CHUNK_LEN_MAX });
-    }
-    let is_valid = masked_crc(&data) == crc;
-    Ok(Chunk { data, is_valid })
-}
-
-/// Decodes one S2 block that claims at most `len_max` bytes.
-///
-/// # Errors
-/// [`FormatError::Decompress`], or [`FormatError::TooLong`] before anything is allocated.
-pub fn decode_block(block: &[u8], len_max: usize) -> Result<Vec<u8>, FormatError> {
-    let (len, _) = s2::decode_len(block).map_err(|_| FormatError::Decompress)?;
-    if len > len_max {
-        return Err(FormatError::TooLong { len_max });
-    }
-    s2::decode(block).map_err(|_| FormatError::Decompress)
 }
 
 /// Skips to the next place where a whole chunk with a valid checksum starts, or to the end.
@@ -326,8 +294,7 @@ pub(crate) fn skip_chunk(bytes: &[u8]) -> Option<(usize, &[u8])> {
 
 /// What follows the chunk at the start, going by its head alone.
 fn after_chunk(bytes: &[u8]) -> Option<&[u8]> {
-    let [CHUNK_COMPRESSED | CHUNK_RAW, low, middle, high, ref body @ ..] = *bytes else { return None };
-    let len = u32::from_le_bytes([low, middle, high, 0]) as usize;
+    let (len, body) = split_content_chunk(bytes)?;
     if (CRC_LEN + 1..=CHUNK_LEN_MAX + CRC_LEN).contains(&len) { body.get(len..) } else { None }
 }
 
@@ -337,6 +304,7 @@ mod tests {
     use proptest::prelude::{any, prop_assert_eq, proptest};
 
     use super::*;
+    use crate::s2_frame::decode_block;
 
     fn sample(len: usize) -> Vec<u8> {
         (0..len).map(|n| ((n / 7) ^ (n * n / 1000)) as u8).collect()

@@ -5,7 +5,7 @@
 //!
 //! | file | module |
 //! |---|---|
-//! | `N.blk` | [`block_file`], [`record`], [`scan`], [`home`], [`compression`], [`chunk_table`], [`cipher`] |
+//! | `N.blk` | [`block_file`], [`record`], [`scan`], [`home`], [`compression`], [`s2_frame`], [`chunk_table`], [`cipher`] |
 //! | `index.db` | [`index`] with [`sequence_set`] |
 //! | `meta.inf`, `meta.sum` | [`meta`] |
 //! | `meta.key`, `N.key` | [`cipher`] |
@@ -33,6 +33,7 @@ pub mod lengths;
 pub mod message_ids;
 pub mod meta;
 pub mod record;
+pub mod s2_frame;
 mod s2_prefix;
 pub mod scan;
 pub mod schedule;

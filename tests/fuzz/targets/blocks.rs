@@ -83,7 +83,7 @@ pub fn run_lengths(input: &[u8]) {
 }
 
 pub fn run_compression(input: &[u8]) {
-    let _ = compression::decode_block(input, PLAIN_MAX);
+    let _ = store_format::s2_frame::decode_block(input, PLAIN_MAX);
     let _ = compression::decompress_stream(input, PLAIN_MAX);
     let _ = (compression::is_compressed(input), compression::decompress(input));
     let (_, _) = compression::salvage(input);

@@ -4,10 +4,10 @@ use std::io::{self, Read, Write};
 
 use store_format::FormatError;
 use store_format::compression::{CHUNK_LEN, compress_stream, decompress_stream, is_filler};
+use store_format::s2_frame::{CHUNK_HEAD_LEN, read_head};
 
 /// The longest chunk that is accepted, uncompressed; compressed ones are little longer than that at worst.
 const CHUNK_LEN_MAX: usize = 4 << 20;
-const CHUNK_HEAD_LEN: usize = 4;
 
 /// Compresses what is written to it.
 #[derive(Debug)]
@@ -85,18 +85,17 @@ impl<R: Read> S2Reader<R> {
             return Ok(false);
         }
         self.inner.read_exact(head.get_mut(1..).unwrap_or_default())?;
-        let [kind, low, middle, high] = head;
-        let len = u32::from_le_bytes([low, middle, high, 0]);
+        let (kind, len) = read_head(head);
         if is_filler(kind) {
-            let skipped = io::copy(&mut (&mut self.inner).take(u64::from(len)), &mut io::sink())?;
-            let is_whole = skipped == u64::from(len);
+            let skipped = io::copy(&mut (&mut self.inner).take(len as u64), &mut io::sink())?;
+            let is_whole = skipped == len as u64;
             return if is_whole { Ok(true) } else { Err(io::ErrorKind::UnexpectedEof.into()) };
         }
-        if len as usize > CHUNK_LEN_MAX + CHUNK_LEN_MAX / 4 {
+        if len > CHUNK_LEN_MAX + CHUNK_LEN_MAX / 4 {
             return Err(invalid(FormatError::TooLong { len_max: CHUNK_LEN_MAX }));
         }
         let mut chunk = head.to_vec();
-        (&mut self.inner).take(u64::from(len)).read_to_end(&mut chunk)?;
+        (&mut self.inner).take(len as u64).read_to_end(&mut chunk)?;
         self.plain = decompress_stream(&chunk, CHUNK_LEN_MAX).map_err(invalid)?;
         self.position = 0;
         self.left = self.left.checked_sub(self.plain.len() as u64).ok_or(io::ErrorKind::QuotaExceeded)?;

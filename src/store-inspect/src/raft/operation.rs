@@ -3,8 +3,9 @@
 use clock::Timestamp;
 use serde_json::{Value, json};
 use store_format::FormatError;
-use store_format::compression::{decode_block, decompress_stream};
+use store_format::compression::decompress_stream;
 use store_format::cursor::Cursor;
+use store_format::s2_frame::decode_block;
 
 /// No operation is longer after decompression.
 const LEN_MAX: usize = 256 << 20;

@@ -6,9 +6,9 @@
 
 use serde_json::{Value, json};
 use store_format::checksum::Hasher;
-use store_format::compression::decode_block;
 use store_format::consumer::ConsumerState;
 use store_format::cursor::Cursor;
+use store_format::s2_frame::decode_block;
 use store_format::{FormatError, sequence_set};
 
 use super::{META_GROUP, PeerState, checked};
