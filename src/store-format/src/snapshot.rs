@@ -226,9 +226,9 @@ mod tests {
         let side = SnapshotSide {
             aging: (6, at(-5)),
             expiries: vec![(at(11), 7)],
-            schedules: schedules,
+            schedules,
             are_schedules_current: true,
-            sources: sources,
+            sources,
             are_sources_current: false,
         };
         let (mut missing, mut lost) = (SequenceSet::new(), SequenceSet::new());

@@ -172,9 +172,10 @@ impl StreamScan {
         }
         let high_water = self.high_water.clone().filter(|mark| mark.counts_for(rules.last.seq, rules.last.time));
         let start = high_water.as_ref().and_then(|mark| rules.missing_start(mark));
+        let purging_below = high_water.as_ref().map_or(0, |mark| mark.purging_below);
         for listed in self.index().into_iter().flat_map(|index| &index.blocks) {
             if self.numbers.binary_search(&listed.number).is_err() {
-                rules.missing_block(listed, start);
+                rules.missing_block(listed, start, purging_below);
             }
         }
         if let Some(start) = start {
@@ -383,12 +384,14 @@ impl<'a> Rules<'a> {
 
     /// Decides about a block that the index lists, and that is gone.
     ///
-    /// A server removes a block when all of its messages are deleted. Most deletions leave tombstones, so what has none is lost.
-    /// The exceptions are at the start of a stream, where limits and purges remove whole blocks, and nats-server also does so for
+    /// A server removes a block when all of its messages are deleted. Most deletions leave tombstones, and a purge announces
+    /// itself in the high-water mark, so the rest is lost.
+    /// The exceptions are at the start of a stream, where limits remove whole blocks, and nats-server also does so for purges and
     /// acknowledgements. A missing block before all live messages is therefore lost only if the high-water mark names it, or if
     /// nats-rs has written the index and appended nothing since.
-    fn missing_block(&mut self, listed: &IndexBlock, start: Option<MissingStart>) {
-        let seqs = Runs::of(listed.first_seq, listed.last_seq).without(&listed.deleted).without(&self.scan.tombstones);
+    fn missing_block(&mut self, listed: &IndexBlock, start: Option<MissingStart>, purging_below: u64) {
+        let unpurged = Runs::of(listed.first_seq.max(purging_below), listed.last_seq);
+        let seqs = unpurged.without(&listed.deleted).without(&self.scan.tombstones);
         let mut loss = Loss::new(Cause::MissingBlock, listed.number, seqs, Certainty::Possible);
         let is_end_unchanged = self.scan.status == IndexStatus::Stale(Stale::BlockMissing);
         let has_no_later_block = self.scan.numbers.last() < Some(&self.scan.last_indexed_block());

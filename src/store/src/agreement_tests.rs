@@ -198,3 +198,28 @@ fn about_mutilated_stores_of_ours() {
     }
     assert_none(&differences, stores * rounds);
 }
+
+/// Nothing but the blocks shows these losses: the store is a copy without our notes.
+#[test]
+fn about_losses_that_look_like_a_torn_write_or_a_compaction() {
+    let dir = Path::new("/data/jetstream/A/streams/S");
+    let block = dir.join("msgs/2.blk");
+    // Two blocks of seven messages, of which the last is then deleted.
+    for (has_index, block_len, lost) in [(false, 2 * 57 + 10, (10, 13)), (true, 0, (8, 13))] {
+        let disk = SimDisk::new(1);
+        let config = StoreConfig { block_len: 400, ..StoreConfig::new("S") };
+        let location = StoreLocation::plain(Arc::new(disk.clone()), dir);
+        let mut store = FileStore::open(location, config, Timestamp::EPOCH).expect("it opens");
+        let message = NewMessage { subject: b"s.a", headers: b"", payload: &[7; 24] };
+        for _ in 0..14 {
+            store.append(message, Timestamp::EPOCH).expect("there is space");
+        }
+        assert!(!has_index || store.checkpoint().expect("there is space"));
+        store.remove(14, Removal::Tombstone).and_then(|_| store.sync_now()).expect("there is space");
+        drop(store);
+        disk.remove_tree(Path::new("/data/nats-rs")).expect("the disk works");
+        disk.insert(&block, &disk.contents(&block).expect("it exists")[..block_len]);
+        assert_eq!(by_start(&disk, dir, None).map(|verdict| verdict.lost), Some(vec![lost]));
+        assert_eq!(disagreement(&disk, dir, None), None);
+    }
+}

@@ -47,6 +47,7 @@ fn write(reader: &StreamReader, mut contents: StreamContents, journal: &mut Jour
     if contents.numbers().is_empty() || reader.state_key().is_err() {
         return journal.remove(&reader.path("msgs/index.db"));
     }
+    cut_filling(reader, &contents, journal)?;
     pin_last(reader, &contents, journal)?;
     let index = build(reader, &contents)?;
     let path = reader.path("msgs/index.db");
@@ -57,6 +58,21 @@ fn write(reader: &StreamReader, mut contents: StreamContents, journal: &mut Jour
         }
         None => journal.remove(&path),
     }
+}
+
+/// Cuts off the zeros with which a killed server had filled the last block in advance.
+///
+/// The index would end with them, like that of an empty block. nats-rs does not trust such an index. nats-server does, and appends
+/// after the zeros, where it does not find the messages again.
+fn cut_filling(reader: &StreamReader, contents: &StreamContents, journal: &mut Journal) -> Result<()> {
+    let Some(number) = contents.numbers().last().copied() else { return Ok(()) };
+    let block = reader.read_block(number)?;
+    let damage = block.walk(&reader.hasher(number), |_| {});
+    let Some(zeros) = damage.last().filter(|range| range.is_tail && range.is_zero && block.fault.is_none()) else {
+        return Ok(());
+    };
+    let records = block.plain.get(..zeros.offset).unwrap_or_default().to_vec();
+    journal.write(&block_path(reader, number), &file_of(&block, records, true))
 }
 
 /// The index of a stream; `None` if it would be too large.
