@@ -289,7 +289,7 @@ impl<B: Backing> BlockStore<B> {
     /// Messages from [`Sources::stamp`] on are not accounted for: after opening, the stream looks at their headers (a
     /// newer position counts), and then says with [`BlockStore::set_sources`] where each source is.
     pub fn sources(&self) -> Sources {
-        self.side.sources(self.catalog.last().seq).0
+        self.side.sources(self.catalog.last().seq)
     }
 
     /// Says where all sources are. From now on the stream reports every message that it takes from one by
