@@ -158,7 +158,8 @@ impl View for Report {
 /// # Errors
 /// No server can be queried; there are problems.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let diagnosis = args.examination.diagnose(invocation).await?;
+    let mut diagnosis = args.examination.diagnose(invocation).await?;
+    invocation.connection_flags().add_to_findings(&mut diagnosis.findings);
     let (critical, warnings) = (diagnosis.count(Severity::Critical), diagnosis.count(Severity::Warning));
     let healthy = critical + warnings == 0;
     invocation.output.show(&Report { healthy, diagnosis, is_complete: args.all })?;

@@ -324,6 +324,7 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
         has_lookup: look.lookup,
         is_raw: look.is_raw,
         is_read_only: args.read_only,
+        connection_flags: invocation.connection_flags(),
         has_subscriptions: look.subscriptions,
         filter: look.filter.clone(),
         view: match look.view {
@@ -403,7 +404,11 @@ fn host_of(server: &str) -> Result<String, CommandError> {
 
 fn top_error(error: tui::Error) -> CommandError {
     let hint = error.hint();
-    let made = cmd_server::monitoring_error(error);
+    let unknown = if let tui::Error::UnknownServer { name } = &error { Some(name.clone()) } else { None };
+    let mut made = cmd_server::monitoring_error(error);
+    if let Some(name) = unknown {
+        made = made.look_up(cmd_base::lookup::Lookup::Server(name));
+    }
     match hint {
         Some(hint) => made.hint(hint),
         None => made,

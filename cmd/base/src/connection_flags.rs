@@ -1,0 +1,111 @@
+//! Which flags of a run its suggested commands repeat: those that say how to connect, without secrets.
+
+use std::path::Path;
+
+pub use client::ConnectionFlags;
+
+use crate::global::GlobalArgs;
+
+/// Takes the context that was asked for, and the flags that were typed. A pasted command finds the variables by itself.
+pub(crate) fn of(global: &GlobalArgs) -> ConnectionFlags {
+    let GlobalArgs { server, login, tls, jetstream, .. } = global;
+    let mut flags = Vec::new();
+    if server.no_context {
+        flags.push(("--no-context", None));
+    } else if let Some(name) = server.context.clone().filter(|name| !name.is_empty()) {
+        flags.push(("--context", Some(name)));
+    }
+    let has_password = login.password.as_ref().is_some_and(|password| !password.is_empty());
+    let location = |value: &Option<String>| value.clone().filter(|value| is_location(value));
+    for (flag, value) in [
+        ("--server", server.server.as_deref().map(without_logins)),
+        // A user without a password is a token.
+        ("--user", login.user.clone().filter(|_| has_password)),
+        ("--creds", location(&login.creds)),
+        ("--nkey", location(&login.nkey)),
+        ("--jwt", location(&login.jwt)),
+        ("--seed", location(&login.seed)),
+        ("--tlscert", location(&tls.tlscert)),
+        ("--tlskey", location(&tls.tlskey)),
+        ("--tlsca", location(&tls.tlsca)),
+        ("--inbox-prefix", server.inbox_prefix.clone()),
+        ("--js-domain", jetstream.js_domain.clone()),
+        ("--js-api-prefix", jetstream.js_api_prefix.clone()),
+        ("--js-event-prefix", jetstream.js_event_prefix.clone()),
+    ] {
+        let id = flag.trim_start_matches('-').replace('-', "_");
+        if global.typed.contains(&id) && value.as_ref().is_some_and(|value| !value.is_empty()) {
+            flags.push((flag, value));
+        }
+    }
+    if tls.tlsfirst {
+        flags.push(("--tlsfirst", None));
+    }
+    ConnectionFlags(flags)
+}
+
+/// Whether a value says where credentials are. The flags also take the credentials themselves.
+fn is_location(value: &str) -> bool {
+    ["env://", "op://", "nsc://", "file://", "~/"].iter().any(|start| value.starts_with(start))
+        || Path::new(value).is_file()
+}
+
+/// Returns the servers after the last login. A password can have a comma, so nothing before that is surely an address.
+fn without_logins(servers: &str) -> String {
+    let Some((login, addresses)) = servers.rsplit_once('@') else { return servers.to_owned() };
+    let scheme = ["nats://", "tls://", "ws://", "wss://"].into_iter().find(|scheme| login.starts_with(scheme));
+    format!("{}{addresses}", scheme.unwrap_or_default())
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, Command, FromArgMatches};
+
+    use super::*;
+
+    fn flags(line: &str) -> ConnectionFlags {
+        let command = GlobalArgs::augment_args(Command::new("x")).mut_args(|flag| flag.env(None));
+        let matches = command.no_binary_name(true).get_matches_from(line.split_whitespace());
+        let mut global = GlobalArgs::from_arg_matches(&matches).expect("valid flags");
+        global.record_typed(&matches);
+        of(&global)
+    }
+
+    #[test]
+    fn no_secret_is_kept() {
+        for (given, kept) in [
+            ("--user ann --password SECRET", " --user ann"),
+            ("--user SECRET", ""),
+            ("--token SECRET --no-context", " --no-context"),
+            ("-s tls://ann:SECRET,SECRET@a:1,tls://SECRET@b:1,c", " --server tls://b:1,c"),
+            ("-s SECRET://x:SECRET@a", " --server a"),
+            ("--creds data:SECRET --seed SECRET --jwt SECRET --nkey SECRET --tlskey SECRET", ""),
+            ("--creds env://CREDS --tlsca Cargo.toml --tlsfirst", " --creds env://CREDS --tlsca Cargo.toml --tlsfirst"),
+            ("--context=-$x --domain hub --timeout 1s -o json", " '--context=-$x' --js-domain hub"),
+        ] {
+            assert_eq!(flags(given).added_to("nats-rs doctor"), format!("nats-rs doctor{kept}"));
+        }
+    }
+
+    #[test]
+    fn each_command_that_connects_gets_the_flags() {
+        let flags = flags("--context c --js-domain d");
+        for expected in [
+            "list them: nats-rs kv ls B{}",
+            "see 'nats-rs kv ls{}', or `nats-rs server ls{}`",
+            "correct it with 'nats-rs{} consumer edit --filter'.",
+            "'nats-rs stream info S --account '$G'{}' shows it",
+            "nats-rs{} kv ls -- --context",
+            "earlier values: nats-rs kv history B 'a: nats-rs kv ls'{}",
+            "'nats-rs context ls' and 'nats-rs store verify' need none, nor do nats-rs servers: nats-rs serve",
+        ] {
+            let text = expected.replace("{}", "");
+            assert_eq!(flags.added_to(&text), expected.replace("{}", " --context c --js-domain d"));
+        }
+        assert_eq!(flags.added_to("nats-rs meta info --js-domain e"), "nats-rs meta info --js-domain e --context c");
+        assert_eq!(
+            flags.added_to("nats-rs --js-domain e kv ls -- -B"),
+            "nats-rs --context c --js-domain e kv ls -- -B"
+        );
+    }
+}
