@@ -97,7 +97,7 @@ fn state(group: &GroupReader) -> Result<State, CommandError> {
     let mut log = Log::default();
     let walked: Result<(), InspectError> = group.entries((0, u64::MAX), |index, entry| {
         log.first_index = if log.entries == 0 { index } else { log.first_index };
-        log.entries = log.entries + 1;
+        log.entries += 1;
         log.last_index = index;
         if let Ok(entry) = entry {
             log.last_term = entry.term;

@@ -153,8 +153,8 @@ fn block_row(reader: &StreamReader, contents: &StreamContents, number: u64) -> R
             (Step::Message { len, .. }, _) => {
                 row.messages += 1;
                 if view.is_live(record.seq) {
-                    row.live = row.live + 1;
-                    row.live_bytes = row.live_bytes + len as u64;
+                    row.live += 1;
+                    row.live_bytes += len as u64;
                 }
             }
             (Step::Other { .. }, RecordKind::Tombstone) => row.tombstones += 1,

@@ -191,8 +191,8 @@ pub(super) fn cat(args: &CatArgs, invocation: &mut Invocation) -> Result<(), Com
         if left == 0 {
             return Ok(ControlFlow::Break(()));
         }
-        left = left - 1;
-        shown = shown + 1;
+        left -= 1;
+        shown += 1;
         if args.raw {
             invocation.output.bytes(found.record.payload)?;
             invocation.output.bytes(b"\n")?;
@@ -258,7 +258,7 @@ pub(super) fn export(args: &ExportArgs, invocation: &mut Invocation) -> Result<(
         let text = serde_json::to_vec(&Message::of(&found)).map_err(std::io::Error::other)?;
         out.write_all(&text)?;
         out.write_all(b"\n")?;
-        messages = messages + 1;
+        messages += 1;
         last_seq = found.record.seq;
         bar.inc(1);
         Ok(ControlFlow::Continue(()))

@@ -340,7 +340,7 @@ pub(super) fn warn_of_switches(stream: &str, name: &str, meta: &Value, invocatio
 async fn change(
     store: &StoreArgs,
     stream: &String,
-    consumer: &String,
+    consumer: &str,
     next: Option<u64>,
     change: &ChangeArgs,
     invocation: &mut Invocation,

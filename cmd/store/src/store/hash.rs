@@ -191,19 +191,19 @@ pub(super) fn compare(
         sequences,
         detail,
     };
-    let (reader_a, picture_a) = load(a, entry)?;
-    let (reader_b, picture_b) = load(b, their)?;
+    let (reader_a, contents_a) = load(a, entry)?;
+    let (reader_b, contents_b) = load(b, their)?;
     let names = differing_fields(reader_a.meta().json(), reader_b.meta().json());
     if !names.is_empty() {
         found.push(difference("config", Vec::new(), names.join(", ")));
     }
-    if picture_a.totals.last_seq != picture_b.totals.last_seq {
-        let detail = format!("last sequence {} and {}", picture_a.totals.last_seq, picture_b.totals.last_seq);
+    if contents_a.totals.last_seq != contents_b.totals.last_seq {
+        let detail = format!("last sequence {} and {}", contents_a.totals.last_seq, contents_b.totals.last_seq);
         found.push(difference("state", Vec::new(), detail));
     }
-    let bar = progress.bar(&entry.name, picture_a.totals.msgs + picture_b.totals.msgs);
-    let hashes_a = message_hashes(&reader_a, &picture_a, &|| bar.inc(1))?;
-    let hashes_b = message_hashes(&reader_b, &picture_b, &|| bar.inc(1))?;
+    let bar = progress.bar(&entry.name, contents_a.totals.msgs + contents_b.totals.msgs);
+    let hashes_a = message_hashes(&reader_a, &contents_a, &|| bar.inc(1))?;
+    let hashes_b = message_hashes(&reader_b, &contents_b, &|| bar.inc(1))?;
     bar.finish_and_clear();
     let missing: Vec<u64> = hashes_a.keys().filter(|seq| !hashes_b.contains_key(seq)).copied().collect();
     let extra: Vec<u64> = hashes_b.keys().filter(|seq| !hashes_a.contains_key(seq)).copied().collect();

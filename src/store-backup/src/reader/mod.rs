@@ -292,7 +292,7 @@ impl Backup {
         let mut last_seq = 0;
         let read = self.for_each(&Selection::default(), |found| {
             first_seq = if messages == 0 { found.record.seq } else { first_seq };
-            messages = messages + 1;
+            messages += 1;
             last_seq = found.record.seq;
             Ok::<_, InspectError>(ControlFlow::Continue(()))
         });

@@ -157,7 +157,7 @@ impl Gathered {
         entry.schedules += u64::from(header_value(record.headers, "Nats-Schedule").is_some());
         if !record.subject.is_empty() {
             let share = self.subjects.entry(record.subject.to_vec()).or_insert((0, entry.number, entry.number));
-            share.0 = share.0 + 1;
+            share.0 += 1;
             share.2 = entry.number;
         }
     }

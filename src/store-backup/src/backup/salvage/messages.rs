@@ -183,7 +183,7 @@ impl<R: Read> Window<R> {
             if head.seq <= before || head.timestamp <= 0 || name.is_empty() || !is_possible_subject(name) {
                 return Ok(false);
             }
-            from = from + head.entry_len();
+            from += head.entry_len();
             before = head.seq;
             if found + 1 == CHAIN_LEN {
                 return Ok(true);

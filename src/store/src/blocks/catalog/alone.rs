@@ -84,7 +84,7 @@ impl<B: Backing> MessageReader<'_, B> {
             if (start == 0 && len <= wanted) || len > RECORD_LEN_MAX {
                 return Ok(None);
             }
-            offset = offset + start as u64;
+            offset += start as u64;
             wanted = len.max(PART_LEN);
         }
         Ok(None)

@@ -72,8 +72,8 @@ impl Catalog {
             content.push(record, &self.tail_hasher.1);
         }
         let (ttls, schedules) = side_counts(record);
-        block.ttls = block.ttls + ttls;
-        block.schedules = block.schedules + schedules;
+        block.ttls += ttls;
+        block.schedules += schedules;
         self.subjects.add(record.subject, block.number, record.seq);
         self.last = edge;
         self.msgs += 1;
