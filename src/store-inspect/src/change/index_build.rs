@@ -62,8 +62,8 @@ fn write(reader: &StreamReader, mut contents: StreamContents, journal: &mut Jour
 
 /// Cuts off the zeros with which a killed server had filled the last block in advance.
 ///
-/// The index would end with them, like that of an empty block. nats-rs does not trust such an index. nats-server does, and appends
-/// after the zeros, where it does not find the messages again.
+/// The index would record them as the last checksum, as it does for an empty block. A start does not trust such an index, and
+/// would read the blocks all the same.
 fn cut_filling(reader: &StreamReader, contents: &StreamContents, journal: &mut Journal) -> Result<()> {
     let Some(number) = contents.numbers().last().copied() else { return Ok(()) };
     let block = reader.read_block(number)?;
