@@ -74,7 +74,8 @@ impl<'a> Groups<'a> {
     pub(super) fn plan_completion(
         &self,
         plan: &mut Plan,
-        (entry, reader): (&StreamEntry, &StreamReader),
+        entry: &StreamEntry,
+        reader: &StreamReader,
         stream: &AssignedStream,
     ) -> Result<Stored> {
         let contents = StreamContents::load(reader)?;
