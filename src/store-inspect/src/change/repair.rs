@@ -242,14 +242,20 @@ fn plan_stream(
         }
     }
     if wants_index {
-        let does = format!("rebuilds index.db of {} from the blocks", entry.name);
-        let gone = findings.iter().filter(|found| found.kind == FindingKind::BlockMissing && found.is_exact);
-        let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
-        plan.push(Action::RebuildIndex { asset: asset.clone() }, does, loss_text(&lost, ""));
+        plan_rebuilding(plan, entry, findings);
     }
     if extent == Extent::All {
         plan_restoring(plan, entry, findings);
     }
+}
+
+/// Plans a new index, which gives up the messages of missing blocks.
+fn plan_rebuilding(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
+    let asset = AssetRef::stream(&entry.account, &entry.name);
+    let does = format!("rebuilds index.db of {} from the blocks", entry.name);
+    let gone = findings.iter().filter(|found| found.kind == FindingKind::BlockMissing && found.is_exact);
+    let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
+    plan.push(Action::RebuildIndex { asset }, does, loss_text(&lost, ""));
 }
 
 /// Plans to put back the messages that the kept copies of blocks still have.
