@@ -3,9 +3,9 @@
 use std::num::NonZeroU32;
 use std::ops::ControlFlow;
 
+use store_format::index::Index;
+use store_scan::filter::Filter;
 use subject::SubjectTree;
-
-use crate::filter::Filter;
 
 /// What a stream holds on one subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +61,15 @@ impl std::fmt::Debug for SubjectIndex {
 }
 
 impl SubjectIndex {
+    /// The subjects as `index.db` has them.
+    pub(crate) fn from_index(index: &Index) -> Self {
+        let mut subjects = Self::default();
+        for subject in &index.subjects {
+            subjects.set(&subject.subject, SubjectShare::new(subject.total, subject.first_block, subject.last_block));
+        }
+        subjects
+    }
+
     pub(crate) fn len(&self) -> usize {
         self.shares.len()
     }
@@ -80,7 +89,8 @@ impl SubjectIndex {
 
     /// Counts some messages of one block at once; `seq` is the last of them.
     pub(crate) fn add_many(&mut self, subject: &[u8], block: u64, seq: u64, count: u64) {
-        let (first_block, last_block) = (low(block), high(block));
+        let first_block = low(block);
+        let last_block = high(block);
         let change = |share: &mut SubjectShare| {
             share.total += count;
             share.first_block = share.first_block.min(first_block);

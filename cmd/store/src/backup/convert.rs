@@ -17,12 +17,12 @@ use serde_json::{Value, json};
 use store::{StoreConfig, StoreDirectory};
 use store_backup::{BackupWriter, Restore, write_files_backup};
 use store_format::record::Record;
-use store_inspect::InspectError;
 use store_inspect::backup::{Backup, archive_state, consumer_value};
 use store_inspect::consumer::ConsumerReader;
+use store_inspect::contents::{StreamContents, Totals};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::{Picture, Totals};
 use store_inspect::stream::StreamReader;
+use store_inspect::{InspectError, store_error};
 
 use super::{PartialArgs, known_config, read};
 use crate::cluster::{Replayed, replay};
@@ -131,8 +131,9 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
         replay(&args.store.open(invocation)?, std::slice::from_ref(&args.stream), invocation)?;
     let entry = place.stream(Some(&args.stream))?;
     let reader = StreamReader::open(&place.root, &entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
-    let (mut consumers, mut unknown) = (Vec::new(), Vec::new());
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    let mut consumers = Vec::new();
+    let mut unknown = Vec::new();
     for name in entry.consumers.iter().filter(|_| !args.no_consumers) {
         let consumer = ConsumerReader::open(&place.root, &entry, name, &place.keys).map_err(inspect_error)?;
         if consumer.meta().json().is_none() {
@@ -142,7 +143,7 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
         consumers.push((name.clone(), consumer_value(&consumer).map_err(inspect_error)?));
     }
     let source = |give: &mut dyn FnMut(&Record<'_>) -> Result<(), ReadError>| {
-        for_each(&reader, &picture, &Selection::default(), |found| {
+        for_each(&reader, &contents, &Selection::default(), |found| {
             give(&found.record)?;
             Ok(ControlFlow::Continue(()))
         })
@@ -157,7 +158,7 @@ pub fn to_backup(args: &ToBackupArgs, invocation: &mut Invocation) -> Result<(),
     if is_incomplete {
         unknown.push("what only the Raft log has".to_owned());
     }
-    let written = write(&args.target, config, Some(picture.totals), &consumers, &source)?;
+    let written = write(&args.target, config, Some(contents.totals), &consumers, &source)?;
     invocation.output.show(&written)?;
     if unknown.is_empty() {
         return Ok(());
@@ -178,12 +179,15 @@ fn write(
     consumers: &[(String, Value)],
     source: &Source<'_>,
 ) -> Result<Written, CommandError> {
-    let (mut counted, mut subjects) = (Totals::default(), BTreeSet::new());
+    let mut counted = Totals::default();
+    let mut subjects = BTreeSet::new();
     source(&mut |record| {
         if counted.msgs == 0 {
-            (counted.first_seq, counted.first_time) = (record.seq, record.timestamp);
+            counted.first_seq = record.seq;
+            counted.first_time = record.timestamp;
         }
-        (counted.last_seq, counted.last_time) = (record.seq, record.timestamp);
+        counted.last_seq = record.seq;
+        counted.last_time = record.timestamp;
         counted.msgs += 1;
         counted.bytes += record.encoded_len() as u64;
         subjects.insert(record.subject.to_vec());
@@ -194,7 +198,7 @@ fn write(
     create_target(target)?;
     let file = File::create_new(target.join(ARCHIVE))?;
     let text = target.join(ARCHIVE).display().to_string();
-    let failed = || InspectError::of_store(text.clone());
+    let failed = || store_error(text.clone());
     let mut writer =
         BackupWriter::begin(file, state.to_string().as_bytes(), now()).map_err(failed()).map_err(inspect_error)?;
     for (name, value) in consumers {
@@ -242,7 +246,7 @@ fn write_files(target: &Path, backup: &Backup) -> Result<Written, CommandError> 
 
 fn pack(target: &Path, scratch: &Path, backup: &Backup, mut config: Value) -> Result<Written, CommandError> {
     let text = target.display().to_string();
-    let failed = |error| inspect_error(InspectError::of_store(text.clone())(error));
+    let failed = |error| inspect_error(store_error(text.clone())(error));
     let name = config.get("name").and_then(Value::as_str).unwrap_or_default().to_owned();
     let mut meta = config.clone();
     if let Some(fields) = meta.as_object_mut() {
@@ -275,6 +279,8 @@ fn pack(target: &Path, scratch: &Path, backup: &Backup, mut config: Value) -> Re
     counted?;
     let consumers = restored.consumers.len() as u64;
     write_sidecar(target, Some(&config), &archive_state(&totals, subjects.len() as u64, consumers))?;
-    let (messages, last_seq, bytes) = (restored.msgs, restored.last_seq, file.metadata()?.len());
+    let messages = restored.msgs;
+    let last_seq = restored.last_seq;
+    let bytes = file.metadata()?.len();
     Ok(Written { backup: text, messages, last_seq, consumers, bytes })
 }

@@ -14,10 +14,10 @@ use disk::RealDisk;
 use serde::Serialize;
 use serde_json::Value;
 use store_inspect::InspectError;
+use store_inspect::contents::StreamContents;
 use store_inspect::digest::{digest, sha256_text};
 use store_inspect::layout::{Scope, StoreRoot, StreamEntry};
 use store_inspect::messages::{Selection, for_each};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
 
 use super::place::{Place, StoreArgs, inspect_error};
@@ -51,13 +51,14 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
     let mut rows = Vec::new();
     let progress = invocation.progress(true);
     for entry in place.streams(&args.streams)? {
-        let (reader, picture) = load(&place, &entry)?;
-        let bar = progress.bar(&entry.name, picture.totals.msgs);
-        let digests = digest(&reader, &picture, &Selection::default(), args.ranges, &mut || bar.inc(1));
+        let (reader, contents) = load(&place, &entry)?;
+        let bar = progress.bar(&entry.name, contents.totals.msgs);
+        let digests = digest(&reader, &contents, &Selection::default(), args.ranges, &mut || bar.inc(1));
         let digests = digests.map_err(inspect_error)?;
         bar.finish_and_clear();
         if digests.is_empty() {
-            let (first_seq, last_seq) = (picture.totals.first_seq, picture.totals.last_seq);
+            let first_seq = contents.totals.first_seq;
+            let last_seq = contents.totals.last_seq;
             let sha256 = sha256_text(b"");
             rows.push(HashRow {
                 account: entry.account.clone(),
@@ -95,10 +96,10 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
     })?)
 }
 
-fn load(place: &Place, entry: &StreamEntry) -> Result<(StreamReader, Picture), CommandError> {
+fn load(place: &Place, entry: &StreamEntry) -> Result<(StreamReader, StreamContents), CommandError> {
     let reader = StreamReader::open(&place.root, entry, &place.keys).map_err(inspect_error)?;
-    let picture = Picture::load(&reader, &mut |_| {}).map_err(inspect_error)?;
-    Ok((reader, picture))
+    let contents = StreamContents::load(&reader).map_err(inspect_error)?;
+    Ok((reader, contents))
 }
 
 /// Arguments of `diff`.
@@ -145,7 +146,7 @@ pub(super) fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), C
     for (key, entry) in &ours {
         match theirs.get(key) {
             None => found.push(missing(key, "the other store does not have this stream")),
-            Some(their) => compare((&place, entry), (&other, their), &progress, &mut found)?,
+            Some(their) => compare(&place, entry, &other, their, &progress, &mut found)?,
         }
     }
     found.extend(
@@ -169,14 +170,17 @@ fn by_name(entries: Vec<StreamEntry>) -> BTreeMap<(String, String), StreamEntry>
 }
 
 fn missing((account, stream): &(String, String), detail: &str) -> Difference {
-    let (account, stream) = (account.clone(), stream.clone());
+    let account = account.clone();
+    let stream = stream.clone();
     Difference { account, stream, what: "state", sequences: Vec::new(), detail: detail.to_owned() }
 }
 
 /// Adds the differences between two streams to `found`.
 pub(super) fn compare(
-    (a, entry): (&Place, &StreamEntry),
-    (b, their): (&Place, &StreamEntry),
+    a: &Place,
+    entry: &StreamEntry,
+    b: &Place,
+    their: &StreamEntry,
     progress: &Progress,
     found: &mut Vec<Difference>,
 ) -> Result<(), CommandError> {
@@ -187,18 +191,19 @@ pub(super) fn compare(
         sequences,
         detail,
     };
-    let ((reader_a, picture_a), (reader_b, picture_b)) = (load(a, entry)?, load(b, their)?);
+    let (reader_a, contents_a) = load(a, entry)?;
+    let (reader_b, contents_b) = load(b, their)?;
     let names = differing_fields(reader_a.meta().json(), reader_b.meta().json());
     if !names.is_empty() {
         found.push(difference("config", Vec::new(), names.join(", ")));
     }
-    if picture_a.totals.last_seq != picture_b.totals.last_seq {
-        let detail = format!("last sequence {} and {}", picture_a.totals.last_seq, picture_b.totals.last_seq);
+    if contents_a.totals.last_seq != contents_b.totals.last_seq {
+        let detail = format!("last sequence {} and {}", contents_a.totals.last_seq, contents_b.totals.last_seq);
         found.push(difference("state", Vec::new(), detail));
     }
-    let bar = progress.bar(&entry.name, picture_a.totals.msgs + picture_b.totals.msgs);
-    let hashes_a = message_hashes(&reader_a, &picture_a, &|| bar.inc(1))?;
-    let hashes_b = message_hashes(&reader_b, &picture_b, &|| bar.inc(1))?;
+    let bar = progress.bar(&entry.name, contents_a.totals.msgs + contents_b.totals.msgs);
+    let hashes_a = message_hashes(&reader_a, &contents_a, &|| bar.inc(1))?;
+    let hashes_b = message_hashes(&reader_b, &contents_b, &|| bar.inc(1))?;
     bar.finish_and_clear();
     let missing: Vec<u64> = hashes_a.keys().filter(|seq| !hashes_b.contains_key(seq)).copied().collect();
     let extra: Vec<u64> = hashes_b.keys().filter(|seq| !hashes_a.contains_key(seq)).copied().collect();
@@ -222,11 +227,11 @@ fn differing_fields(a: Option<&Value>, b: Option<&Value>) -> Vec<String> {
 /// Half a SHA-256 of each message by its sequence.
 fn message_hashes(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     hashed: &dyn Fn(),
 ) -> Result<BTreeMap<u64, [u8; 16]>, CommandError> {
     let mut hashes = BTreeMap::new();
-    for_each(reader, picture, &Selection::default(), |message| {
+    for_each(reader, contents, &Selection::default(), |message| {
         let record = message.record;
         let nanos = record.timestamp.nanos().to_le_bytes();
         let text = [record.subject, b"\0", record.headers, b"\0", record.payload, &nanos].concat();

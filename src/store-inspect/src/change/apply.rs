@@ -7,7 +7,7 @@ use std::sync::Arc;
 use clock::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
-use store::rules::Evidence;
+use store::Evidence;
 use store_format::checksum::Hasher;
 use store_format::cipher::{AssetKey, ServerKey};
 use store_format::consumer::{ConsumerState, SequencePair};
@@ -25,13 +25,13 @@ use super::rewrite::{
 };
 use super::{index_build, keys};
 use crate::asset::{AssetMeta, AssetNames, Lock};
-use crate::block::Step;
+use crate::block_scan::Step;
 use crate::consumer::{ConsumerReader, StateFile};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
-use crate::picture::Picture;
 use crate::stream::{BLOCK_FILE_LEN_MAX, StreamReader};
-use crate::{InspectError, Result};
+use crate::{InspectError, Result, store_error};
 
 /// What actions are done with.
 #[derive(Clone, Debug)]
@@ -135,7 +135,7 @@ impl Changer {
                 journal.remove(&key_path(&reader, *block))
             }
             Action::RestoreMessages { asset, block, copy } => {
-                restore_messages(&self.reader(asset)?.1, (*block, copy), journal)
+                restore_messages(&self.reader(asset)?.1, *block, copy, journal)
             }
             Action::AppendRecords { asset, records } => {
                 append_records(&self.reader(asset)?.1, &asset.account, records, journal)
@@ -156,7 +156,7 @@ impl Changer {
             Action::SetConsumer { asset, next_seq } => self.set_consumer(asset, *next_seq, journal),
             Action::SealKey { file, key_account, key_context } => {
                 let new_key = self.new_key.as_ref().ok_or_else(|| InspectError::refused("the new key is missing"))?;
-                keys::seal_key(&self.root, &self.keys, new_key, (file, key_account, key_context), journal)
+                keys::seal_key(&self.root, &self.keys, new_key, file, key_account, key_context, journal)
             }
             Action::Decrypt { asset } => {
                 let (entry, reader) = self.reader(asset)?;
@@ -164,9 +164,9 @@ impl Changer {
             }
             Action::MoveDir { from, to } => journal.move_path(&self.root.absolute(from)?, &self.root.absolute(to)?),
             Action::RemoveDir { dir } => journal.remove_dir(&self.root.absolute(dir)?),
-            Action::Guard { account } => crate::replica::directory(&self.root)
-                .place_guard(account)
-                .map_err(InspectError::of_store(account.clone())),
+            Action::Guard { account } => {
+                crate::replica::directory(&self.root).place_guard(account).map_err(store_error(account.clone()))
+            }
             Action::CopyStream { from, asset } => self.copy_stream(Path::new(from), asset, journal),
         }
     }
@@ -180,7 +180,8 @@ impl Changer {
     }
 
     fn reader(&self, asset: &AssetRef) -> Result<(StreamEntry, StreamReader)> {
-        let (account, name) = (asset.account.clone(), asset.stream.clone());
+        let account = asset.account.clone();
+        let name = asset.stream.clone();
         // A search lists all streams of the store, which takes too long for each step of a large plan.
         let entry = match self.root.disk.list_dirs(&self.root.stream_dir(&account, &name).join("obs")) {
             Ok(consumers) => {
@@ -198,21 +199,21 @@ impl Changer {
         let content = valid_records(reader, &block);
         let is_last = is_last(reader, number)?;
         // What the damaged bytes had used up stays so without them.
-        let before = if is_last { Some(Picture::load(reader, &mut |_| {})?) } else { None };
+        let before = if is_last { Some(StreamContents::load(reader)?) } else { None };
         // A server deletes a block in which it finds nothing; the last one stays, so that numbers only grow.
         if content.is_empty() && !is_last {
             journal.remove(&block_path(reader, number))?;
             return journal.remove(&key_path(reader, number));
         }
         journal.write(&block_path(reader, number), &file_of(&block, content, is_last))?;
-        before.map_or(Ok(()), |picture| index_build::pin_last(reader, &picture, journal))
+        before.map_or(Ok(()), |contents| index_build::pin_last(reader, &contents, journal))
     }
 
     fn compact(&self, reader: &StreamReader, number: u64, journal: &mut Journal) -> Result<()> {
-        let picture = Picture::load(reader, &mut |_| {})?;
-        let elsewhere = records_elsewhere(reader, &picture, number)?;
+        let contents = StreamContents::load(reader)?;
+        let elsewhere = records_elsewhere(reader, &contents, number)?;
         let block = reader.read_block(number)?;
-        let content = live_records(reader, &picture, &block, |seq| elsewhere.contains(seq));
+        let content = live_records(reader, &contents, &block, |seq| elsewhere.contains(seq));
         let is_last = is_last(reader, number)?;
         if content.is_empty() && !is_last {
             journal.remove(&block_path(reader, number))?;
@@ -390,7 +391,7 @@ impl Changer {
 }
 
 /// Of the sequences that this block has tombstones for, those of messages whose records are in other blocks.
-fn records_elsewhere(reader: &StreamReader, picture: &Picture, number: u64) -> Result<SequenceSet> {
+fn records_elsewhere(reader: &StreamReader, contents: &StreamContents, number: u64) -> Result<SequenceSet> {
     let mut found = SequenceSet::new();
     let mut targets = SequenceSet::new();
     reader.read_block(number)?.walk(&reader.hasher(number), |step| {
@@ -401,7 +402,7 @@ fn records_elsewhere(reader: &StreamReader, picture: &Picture, number: u64) -> R
     if targets.is_empty() {
         return Ok(found);
     }
-    for other in picture.numbers.iter().copied().filter(|other| *other != number) {
+    for other in contents.numbers().iter().copied().filter(|other| *other != number) {
         let block = reader.read_block(other)?;
         block.walk(&reader.hasher(other), |step| {
             if let Step::Message { record, .. } = step

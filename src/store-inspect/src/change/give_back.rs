@@ -13,9 +13,9 @@ use store_format::record::{Record, RecordKind};
 use super::adopt::stamp;
 use super::journal::Step;
 use super::plan::{Action, AssetRef, Plan};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry, list_or_none};
-use crate::picture::Picture;
 use crate::raft::META_GROUP;
 use crate::replica::guards;
 use crate::stream::StreamReader;
@@ -44,20 +44,24 @@ pub fn system_account(root: &StoreRoot) -> Result<String> {
 /// The stream is locked, or the disk fails.
 pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Result<()> {
     let reader = StreamReader::open(root, entry, keys)?;
-    let (picture, mut unburied) = (Picture::load(&reader, &mut |_| {})?, SequenceSet::new());
-    for number in picture.numbers.iter().copied() {
-        let view = picture.block(number);
+    let contents = StreamContents::load(&reader)?;
+    let mut without_tombstone = SequenceSet::new();
+    for number in contents.numbers().iter().copied() {
+        let view = contents.block(number);
         reader.read_block(number)?.walk(&reader.hasher(number), |step| match step.record() {
-            Record { kind: RecordKind::Message, seq, .. } if !view.is_live(seq) => _ = unburied.insert(seq),
-            Record { kind: RecordKind::Tombstone, seq, .. } => _ = unburied.remove(seq),
+            Record { kind: RecordKind::Message, seq, .. } if !view.is_live(seq) => _ = without_tombstone.insert(seq),
+            Record { kind: RecordKind::Tombstone, seq, .. } => _ = without_tombstone.remove(seq),
             Record { .. } => {}
         });
     }
-    let (mut records, hasher) = (Vec::new(), reader.hasher(0));
-    unburied.iter().for_each(|seq| _ = Record::tombstone(seq, picture.totals.last_time).encode(&hasher, &mut records));
+    let mut records = Vec::new();
+    let hasher = reader.hasher(0);
+    for seq in without_tombstone.iter() {
+        Record::tombstone(seq, contents.totals.last_time).encode(&hasher, &mut records);
+    }
     if !records.is_empty() {
-        let (asset, does) =
-            (AssetRef::stream(&entry.account, &entry.name), format!("adds tombstones to {}", entry.name));
+        let asset = AssetRef::stream(&entry.account, &entry.name);
+        let does = format!("adds tombstones to {}", entry.name);
         plan.push(Action::AppendRecords { asset, records }, does, "");
     }
     Ok(())
@@ -68,14 +72,17 @@ pub fn plan_tombstones(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, k
 /// # Errors
 /// The store has no guard, or the disk fails.
 pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> Result<(Plan, String)> {
-    let (mut plan, system) = (Plan::new("prepare-for-go", root, now), system_account(root)?);
+    let mut plan = Plan::new("prepare-for-go", root, now);
+    let system = system_account(root)?;
     let aside = root.own_dir().join("set-aside").join(stamp(now));
     let mut moves = Vec::new();
     let mut set_aside = |path: &Path| moves.push((path.to_owned(), aside.join(root.relative(path))));
     for entry in list_or_none(&*root.disk, &root.own_dir())? {
         set_aside(&root.own_dir().join(entry.name).join("streams"));
     }
-    store::CLUSTER_DIRECTORIES.into_iter().chain([INVENTORY]).for_each(|it| set_aside(&root.store_dir.join(it)));
+    for it in store::CLUSTER_DIRECTORIES.into_iter().chain([INVENTORY]) {
+        set_aside(&root.store_dir.join(it));
+    }
     let accounts = |of: &StoreRoot| Ok::<_, InspectError>(of.accounts()?.into_iter().map(|it| it.name));
     let mut names: Vec<String> = accounts(root)?.chain(accounts(staged)?).filter(|name| *name != system).collect();
     names.sort();
@@ -87,7 +94,8 @@ pub fn plan_give_back(root: &StoreRoot, staged: &StoreRoot, now: Timestamp) -> R
         moves.push((staged.jetstream.join(name), place));
     }
     for (from, to) in moves.into_iter().filter(|(from, _)| root.disk.metadata(from).is_ok()) {
-        let (from, to) = (root.relative(&from), root.relative(&to));
+        let from = root.relative(&from);
+        let to = root.relative(&to);
         let does = format!("moves {from} to {to}");
         plan.push(Action::MoveDir { from, to }, does, "");
     }

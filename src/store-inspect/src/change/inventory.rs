@@ -8,9 +8,9 @@ use store_format::inventory::{Assigned, ConsumerFiles, Inventory, ListedConsumer
 use super::detach::is_same_position;
 use super::plan::{Action, AssetRef, Plan};
 use crate::consumer::{ConsumerReader, StateFile};
+use crate::contents::StreamContents;
 use crate::key_ring::KeyRing;
 use crate::layout::{StoreRoot, StreamEntry};
-use crate::picture::Picture;
 use crate::raft::{AssignedStream, GroupReader, META_GROUP, Unapplied, complete_consumer, peers};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
@@ -52,7 +52,8 @@ impl<'a> Groups<'a> {
         let servers = meta.peers().ok().flatten().unwrap_or_default().peers;
         let mut inventory = Inventory { end: meta.walk(|_, _| ())?, servers, streams: Vec::new() };
         for (key, stream) in assigned {
-            let (assigned, stored) = (listed(&stream.assignment, "stream", stream.is_in_memory()), stored.get(key));
+            let assigned = listed(&stream.assignment, "stream", stream.is_in_memory());
+            let stored = stored.get(key);
             let mut consumers = Vec::new();
             for (name, assignment) in &stream.consumers {
                 let config = &assignment["consumer"];
@@ -62,7 +63,8 @@ impl<'a> Groups<'a> {
                 let files = stored.and_then(|stored| stored.consumers.get(name).cloned());
                 consumers.push(ListedConsumer { name: name.clone(), assigned, files });
             }
-            let ((account, name), files) = (key.clone(), stored.map(|stored| stored.files));
+            let (account, name) = key.clone();
+            let files = stored.map(|stored| stored.files);
             inventory.streams.push(ListedStream { account, name, assigned, files, consumers });
         }
         Ok(inventory)
@@ -72,16 +74,18 @@ impl<'a> Groups<'a> {
     pub(super) fn plan_completion(
         &self,
         plan: &mut Plan,
-        (entry, reader): (&StreamEntry, &StreamReader),
+        entry: &StreamEntry,
+        reader: &StreamReader,
         stream: &AssignedStream,
     ) -> Result<Stored> {
-        let (picture, name) = (Picture::load(reader, &mut |_| {})?, &entry.name);
+        let contents = StreamContents::load(reader)?;
+        let name = &entry.name;
         let files =
-            StreamFiles { end: LogEnd::default(), last_seq: picture.totals.last_seq, messages: picture.totals.msgs };
+            StreamFiles { end: LogEnd::default(), last_seq: contents.totals.last_seq, messages: contents.totals.msgs };
         let mut stored = Stored { files, consumers: BTreeMap::new(), loss: None };
         if let Some(group) = self.open(&stream.assignment)? {
             let Unapplied { records, files, doubt } =
-                Unapplied::read(&group, reader, &picture, &stream.assignment["stream"])?;
+                Unapplied::read(&group, reader, &contents, &stream.assignment["stream"])?;
             stored.files = files;
             stored.loss = doubt.map(|doubt| {
                 format!("any messages of {name} after {} that no other server has: {doubt}", files.last_seq)

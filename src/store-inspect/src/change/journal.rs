@@ -19,7 +19,7 @@ use crate::digest::sha256_text;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity};
 use crate::layout::{StoreRoot, list_or_none, read_or_none};
 use crate::stream::BLOCK_FILE_LEN_MAX;
-use crate::{InspectError, Result};
+use crate::{InspectError, Result, store_error};
 
 const JOURNAL: &str = "journal.jsonl";
 const JOURNAL_LEN_MAX: u64 = 256 << 20;
@@ -43,8 +43,8 @@ impl Head {
         let (stamp, title) = id.split_at_checked(STAMP_LEN).unwrap_or((id, ""));
         let title = title.strip_suffix(UNDONE).unwrap_or(title).trim_start_matches('-').to_owned();
         let digits = |range: std::ops::Range<usize>| stamp.get(range).unwrap_or_default();
-        let (date, time) =
-            ([digits(0..4), digits(4..6), digits(6..8)], [digits(9..11), digits(11..13), digits(13..15)]);
+        let date = [digits(0..4), digits(4..6), digits(6..8)];
+        let time = [digits(9..11), digits(11..13), digits(13..15)];
         Self { schema_version: 1, title, created: format!("{}T{}Z", date.join("-"), time.join(":")) }
     }
 }
@@ -303,7 +303,7 @@ pub fn undo(root: &StoreRoot, id: &str) -> Result<u64> {
         record_undoing(root, &dir, len)?;
     }
     if later_use::restores_nats_server(&steps) {
-        crate::replica::directory(root).lift_guard().map_err(InspectError::of_store(root.relative(&root.jetstream)))?;
+        crate::replica::directory(root).lift_guard().map_err(store_error(root.relative(&root.jetstream)))?;
     }
     for step in steps.iter().rev() {
         take_back(root, &dir, step)?;
@@ -348,7 +348,8 @@ fn check_unchanged(root: &StoreRoot, file: &str, old: Option<&str>, new: Option<
 fn take_back(root: &StoreRoot, dir: &Path, step: &Step) -> Result<()> {
     match step {
         Step::Move { from, to } => {
-            let (from, to) = (root.absolute(from)?, root.absolute(to)?);
+            let from = root.absolute(from)?;
+            let to = root.absolute(to)?;
             // After a crash between journal and move there is nothing to take back.
             if root.disk.exists(&to)? && !root.disk.exists(&from)? { move_path(root, &to, &from) } else { Ok(()) }
         }

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use clock::Timestamp;
-use store::rules::key_copy_path;
 use store_format::checksum::Hasher;
 use store_format::cipher::ServerKey;
 use store_format::index::Index;
 use store_format::meta;
+use store_scan::key_copy::key_copy_path;
 
 use super::journal::{Journal, invalid};
 use super::plan::{Action, AssetRef, Plan};
@@ -100,7 +100,7 @@ pub fn plan_decrypt(root: &StoreRoot, streams: &[StreamEntry], keys: &KeyRing, n
         }
         crate::replica::refuse_if_replica(root, entry, keys)?;
         for number in reader.block_numbers()? {
-            if reader.block_tail(number)?.is_none() {
+            if reader.is_block_locked(number)? {
                 return Err(InspectError::Key { file: reader.rel(&format!("msgs/{number}.key")) });
             }
         }
@@ -116,7 +116,9 @@ pub(super) fn seal_key(
     root: &StoreRoot,
     keys: &KeyRing,
     new_key: &ServerKey,
-    (file, key_account, key_context): (&str, &str, &str),
+    file: &str,
+    key_account: &str,
+    key_context: &str,
     journal: &mut Journal,
 ) -> Result<()> {
     let path = root.absolute(file)?;

@@ -11,15 +11,14 @@ use super::journal::cut_short;
 use super::metadata::plan_restored;
 use super::plan::{Action, AssetRef, Plan};
 use crate::consumer::ConsumerReader;
+use crate::contents::StreamContents;
 use crate::finding::{Finding, FindingKind, Severity, messages_text};
 use crate::key_ring::KeyRing;
 use crate::layout::{Scope, StoreRoot, StreamEntry};
 use crate::messages::{Selection, for_each};
-use crate::picture::{IndexStatus, Picture};
 use crate::stream::{StreamReader, block_number};
 use crate::verify::{Depth, runs_of, verify_stream};
-use crate::{InspectError, Result};
-use crate::{missing_consumers, missing_streams};
+use crate::{InspectError, Result, missing_consumers, missing_streams};
 
 /// How much a repair does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,21 +41,25 @@ pub fn plan_repair(
 ) -> Result<Plan> {
     let title = if extent == Extent::All { "repair" } else { "prepare-for-go" };
     let mut plan = Plan::new(title, root, now);
-    cut_short(root)?.iter().for_each(|finding| plan.leave(finding));
+    for finding in cut_short(root)?.iter() {
+        plan.leave(finding);
+    }
     if extent == Extent::All && streams.len() == root.streams(&Scope::default())?.len() {
         plan_missing(&mut plan, root)?;
     }
     for entry in streams {
         let seen = verify_stream(root, entry, keys, Depth::Full, on_bytes)?;
         let before = plan.actions.len();
-        let untold = Untold::of(root, entry, keys);
+        let unindexed = UnindexedState::of(root, entry, keys);
         let restored = plan_metadata(&mut plan, root, &seen.findings, keys)?;
         let mut findings = seen.findings;
         if extent == Extent::All && crate::replica::is_replicated(root, entry, keys)? {
             let left = findings.extract_if(.., |finding| finding.is_repaired_by_cluster());
-            left.filter(|finding| finding.severity != Severity::Note).for_each(|finding| plan.leave(&finding));
+            for finding in left.filter(|finding| finding.severity != Severity::Note) {
+                plan.leave(&finding);
+            }
         }
-        plan_stream(&mut plan, entry, &findings, (extent, &restored), untold);
+        plan_stream(&mut plan, entry, &findings, extent, &restored, unindexed);
         if extent == Extent::ForGo {
             plan_logs(&mut plan, root, entry, keys)?;
         }
@@ -103,20 +106,20 @@ fn plan_logs(plan: &mut Plan, root: &StoreRoot, entry: &StreamEntry, keys: &KeyR
 
 /// State that is in the blocks but not in `index.db`, and so is lost with their damaged bytes.
 #[derive(Clone, Copy)]
-struct Untold {
+struct UnindexedState {
     /// From which sequence on deletions may be noted in the blocks alone, beside those that were deleted after the index was written.
     after: Option<u64>,
     last_block: u64,
 }
 
-impl Untold {
+impl UnindexedState {
     fn of(root: &StoreRoot, entry: &StreamEntry, keys: &KeyRing) -> Self {
         let reader = StreamReader::open(root, entry, keys);
-        let Ok(picture) = reader.and_then(|reader| Picture::of_index(&reader)) else {
+        let Ok(contents) = reader.and_then(|reader| StreamContents::of_index(&reader)) else {
             return Self { after: Some(0), last_block: 0 };
         };
-        let after = (picture.status != IndexStatus::Fits).then(|| picture.index().map_or(0, |index| index.last_seq));
-        Self { after, last_block: picture.numbers.last().copied().unwrap_or(0) }
+        let after = (!contents.index_fits()).then(|| contents.index().map_or(0, |index| index.last_seq));
+        Self { after, last_block: contents.numbers().last().copied().unwrap_or(0) }
     }
 
     /// What it costs besides messages that bytes of a block are given up.
@@ -135,11 +138,13 @@ fn plan_stream(
     plan: &mut Plan,
     entry: &StreamEntry,
     findings: &[Finding],
-    (extent, restored): (Extent, &BTreeSet<Option<String>>),
-    untold: Untold,
+    extent: Extent,
+    restored: &BTreeSet<Option<String>>,
+    unindexed: UnindexedState,
 ) {
     let asset = AssetRef::stream(&entry.account, &entry.name);
-    let (mut wants_index, mut blocks_done) = (false, Vec::new());
+    let mut wants_index = false;
+    let mut blocks_done = Vec::new();
     let is_renamed = findings.iter().any(|found| found.kind == FindingKind::MetaName && found.consumer.is_none());
     plan_names(plan, entry, findings);
     for finding in findings {
@@ -158,8 +163,11 @@ fn plan_stream(
                     let losses = findings.iter().filter(|other| other.block == Some(block) && other.lost > 0);
                     let lost: Vec<(u64, u64)> = losses.flat_map(|other| other.sequences.clone()).collect();
                     // What is torn at the end was never written whole.
-                    let cost =
-                        if finding.kind == FindingKind::TailTorn { String::new() } else { untold.cost(block, false) };
+                    let cost = if finding.kind == FindingKind::TailTorn {
+                        String::new()
+                    } else {
+                        unindexed.cost(block, false)
+                    };
                     let does = format!("rewrites block {block} of {} with its valid records only", entry.name);
                     plan.push(Action::RewriteBlock { asset: asset.clone(), block }, does, loss_text(&lost, &cost));
                 }
@@ -167,7 +175,7 @@ fn plan_stream(
             FindingKind::BlockKey => {
                 wants_index = true;
                 let does = format!("sets block {block} of {} aside, which cannot be decrypted", entry.name);
-                let loses = loss_text(&finding.sequences, &untold.cost(block, true));
+                let loses = loss_text(&finding.sequences, &unindexed.cost(block, true));
                 plan.push(Action::RemoveBlock { asset: asset.clone(), block }, does, loses);
             }
             FindingKind::BlockMisnamed
@@ -234,14 +242,20 @@ fn plan_stream(
         }
     }
     if wants_index {
-        let does = format!("rebuilds index.db of {} from the blocks", entry.name);
-        let gone = findings.iter().filter(|found| found.kind == FindingKind::BlockMissing && found.is_exact);
-        let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
-        plan.push(Action::RebuildIndex { asset: asset.clone() }, does, loss_text(&lost, ""));
+        plan_rebuilding(plan, entry, findings);
     }
     if extent == Extent::All {
         plan_restoring(plan, entry, findings);
     }
+}
+
+/// Plans a new index, which gives up the messages of missing blocks.
+fn plan_rebuilding(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
+    let asset = AssetRef::stream(&entry.account, &entry.name);
+    let does = format!("rebuilds index.db of {} from the blocks", entry.name);
+    let gone = findings.iter().filter(|found| found.kind == FindingKind::BlockMissing && found.is_exact);
+    let lost: Vec<(u64, u64)> = gone.flat_map(|found| found.sequences.clone()).collect();
+    plan.push(Action::RebuildIndex { asset }, does, loss_text(&lost, ""));
 }
 
 /// Plans to put back the messages that the kept copies of blocks still have.
@@ -249,7 +263,8 @@ fn plan_restoring(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
     let asset = AssetRef::stream(&entry.account, &entry.name);
     let kept = findings.iter().filter(|found| found.kind == FindingKind::BlockKept);
     for finding in kept {
-        let (block, messages) = (finding.block.unwrap_or_default(), messages_text(&finding.sequences));
+        let block = finding.block.unwrap_or_default();
+        let messages = messages_text(&finding.sequences);
         let copy = finding.file.rsplit('/').next().and_then(|name| name.strip_suffix(".blk")).unwrap_or_default();
         let does = format!("puts {messages} back into {}, from {}", entry.name, finding.file);
         plan.push(Action::RestoreMessages { asset: asset.clone(), block, copy: copy.to_owned() }, does, "");
@@ -287,7 +302,9 @@ fn plan_names(plan: &mut Plan, entry: &StreamEntry, findings: &[Finding]) {
 /// Messages that are lost whatever is done, reported once however many findings name them, and what the change costs besides.
 pub(super) fn loss_text(lost: &[(u64, u64)], cost: &str) -> String {
     let mut set = SequenceSet::new();
-    lost.iter().for_each(|(first, last)| set.insert_range(*first, *last));
+    for (first, last) in lost.iter() {
+        set.insert_range(*first, *last);
+    }
     let runs = runs_of(&set);
     let lost = (!runs.is_empty()).then(|| format!("nothing more (already lost: {})", messages_text(&runs)));
     let parts: Vec<&str> = lost.as_deref().into_iter().chain(Some(cost).filter(|cost| !cost.is_empty())).collect();
@@ -323,8 +340,8 @@ pub fn plan_consumer(
     match next_seq {
         Some(next_seq) => {
             let reader = StreamReader::open(root, stream, keys)?;
-            let picture = Picture::load(&reader, &mut |_| {})?;
-            let last_seq = picture.totals.last_seq;
+            let contents = StreamContents::load(&reader)?;
+            let last_seq = contents.totals.last_seq;
             if next_seq > last_seq.saturating_add(1) {
                 let reason =
                     format!("{} ends with message {last_seq}, so {next_seq} cannot be the next one", stream.name);
@@ -332,7 +349,7 @@ pub fn plan_consumer(
             }
             let asset = AssetRef::consumer(&stream.account, &stream.name, name);
             let does = format!("moves {name} to message {next_seq}; all earlier messages count as acknowledged");
-            let deleted = deleted_as_acknowledged(&reader, &picture, &consumer, next_seq)?;
+            let deleted = deleted_as_acknowledged(&reader, &contents, &consumer, next_seq)?;
             let loses = format!("its list of pending and redelivered messages{deleted}");
             plan.push(Action::SetConsumer { asset, next_seq }, does, loses);
         }
@@ -353,7 +370,7 @@ pub fn plan_consumer(
 /// as acknowledged.
 fn deleted_as_acknowledged(
     reader: &StreamReader,
-    picture: &Picture,
+    contents: &StreamContents,
     consumer: &ConsumerReader,
     next_seq: u64,
 ) -> Result<String> {
@@ -370,7 +387,7 @@ fn deleted_as_acknowledged(
     let filters = texts.filter(|text| !text.is_empty()).map(|text| Filter::new(text.as_bytes())).collect();
     let selection = Selection { last_seq: next_seq.checked_sub(1), filters, ..Selection::default() };
     let mut acknowledged = SequenceSet::new();
-    for_each(reader, picture, &selection, |message| {
+    for_each(reader, contents, &selection, |message| {
         acknowledged.insert(message.record.seq);
         Ok::<_, InspectError>(ControlFlow::Continue(()))
     })?;

@@ -22,10 +22,10 @@ use store_format::cursor::Cursor;
 use store_format::inventory::LogEnd;
 
 use super::asset::AssetMeta;
+use super::contents::StreamContents;
 use super::key_ring::KeyRing;
 use super::layout::{StoreRoot, list_or_none, read_or_none};
 use super::messages::{Selection, for_each};
-use super::picture::Picture;
 use super::stream::StreamReader;
 use super::{InspectError, Result};
 
@@ -187,9 +187,9 @@ impl GroupReader {
         (from, to): (u64, u64),
         mut visit: impl FnMut(u64, std::result::Result<AppendEntry, FormatError>) -> std::result::Result<ControlFlow<()>, E>,
     ) -> std::result::Result<(), E> {
-        let picture = Picture::load(&self.log, &mut |_| {})?;
+        let contents = StreamContents::load(&self.log)?;
         let selection = Selection { first_seq: from, last_seq: Some(to), ..Selection::default() };
-        for_each(&self.log, &picture, &selection, |message| {
+        for_each(&self.log, &contents, &selection, |message| {
             visit(message.record.seq, AppendEntry::decode(message.record.payload))
         })
     }
@@ -200,7 +200,8 @@ impl GroupReader {
     /// The entries that each new leader appends about itself do not count: a server that was elected during the stop may have
     /// applied less than the leader before it.
     pub(crate) fn walk(&self, mut visit: impl FnMut(EntryKind, &[u8])) -> Result<LogEnd> {
-        let (mut end, mut next) = (LogEnd::default(), None);
+        let mut end = LogEnd::default();
+        let mut next = None;
         if let Some(file) = self.snapshots()?.last() {
             visit(EntryKind::Snapshot, &self.snapshot(file)?.state);
             end = LogEnd { term: file.term, index: file.index };
@@ -210,7 +211,9 @@ impl GroupReader {
                 return Ok(ControlFlow::Break(()));
             };
             next = index.checked_add(1);
-            entry.entries.iter().for_each(|it| visit(it.kind, &it.data));
+            for it in entry.entries.iter() {
+                visit(it.kind, &it.data);
+            }
             if entry.entries.iter().any(|it| it.kind == EntryKind::Normal) {
                 end = end.max(LogEnd { term: entry.term, index });
             }

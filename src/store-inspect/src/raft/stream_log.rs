@@ -23,8 +23,8 @@ use subject::SubjectTransform;
 
 use super::operation::ProposedMessage;
 use super::{EntryKind, GroupReader, state_json};
+use crate::contents::{StreamContents, Totals};
 use crate::messages::{Selection, for_each};
-use crate::picture::{IndexStatus, Picture, Totals};
 use crate::stream::StreamReader;
 use crate::{InspectError, Result};
 
@@ -51,17 +51,21 @@ pub(crate) struct Unapplied {
 
 impl Unapplied {
     /// Compares a stream with the log of its group. `config` is that of its assignment.
-    pub(crate) fn read(group: &GroupReader, reader: &StreamReader, picture: &Picture, config: &Value) -> Result<Self> {
-        let mut tail = Tail::of(reader, picture, config)?;
-        let stored = StreamFiles { end: LogEnd::default(), last_seq: tail.stored_seq, messages: picture.totals.msgs };
+    pub(crate) fn read(
+        group: &GroupReader,
+        reader: &StreamReader,
+        contents: &StreamContents,
+        config: &Value,
+    ) -> Result<Self> {
+        let mut tail = Tail::of(reader, contents, config)?;
+        let stored = StreamFiles { end: LogEnd::default(), last_seq: tail.stored_seq, messages: contents.totals.msgs };
         let end = match group.walk(|kind, data| tail.handle_entry(kind, data)) {
             Err(error @ InspectError::Disk(_)) => return Err(error),
             end => end.ok().filter(|_| !tail.is_damaged).ok_or(DAMAGED),
         };
-        let mut replay = Replay::new(picture.totals, tail.stored_seq, config);
-        replay.load_subjects(reader, picture, &tail.operations)?;
-        let is_live =
-            |seq| seq > stored.last_seq || (seq >= picture.totals.first_seq && !picture.is_known_deleted(seq));
+        let mut replay = Replay::new(contents.totals, tail.stored_seq, config);
+        replay.load_subjects(reader, contents, &tail.operations)?;
+        let is_live = |seq| seq > stored.last_seq || (seq >= contents.totals.first_seq && !contents.is_deleted(seq));
         let replayed = tail.operations.iter().try_for_each(|operation| replay.apply(operation, &is_live));
         Ok(match replayed.and(end) {
             Ok(end) => {
@@ -114,11 +118,11 @@ struct Tail {
 }
 
 impl Tail {
-    fn of(reader: &StreamReader, picture: &Picture, config: &Value) -> Result<Self> {
+    fn of(reader: &StreamReader, contents: &StreamContents, config: &Value) -> Result<Self> {
         let rule = |field: &str| config["subject_transform"][field].as_str();
         let transform = rule("dest").and_then(|to| SubjectTransform::new(rule("src").unwrap_or_default(), to).ok());
         let mut tail = Self { transform, ..Self::default() };
-        for number in picture.numbers.iter().rev().copied() {
+        for number in contents.numbers().iter().rev().copied() {
             let mut has_sequences = false;
             reader.read_block(number)?.walk(&reader.hasher(number), |step| {
                 let Record { kind, seq, timestamp, .. } = step.record();
@@ -133,8 +137,8 @@ impl Tail {
             }
         }
         // Otherwise the totals also count torn records, and messages that only the position of a consumer shows.
-        if picture.status == IndexStatus::Fits {
-            tail.stored_seq = picture.totals.last_seq;
+        if contents.index_fits() {
+            tail.stored_seq = contents.totals.last_seq;
         }
         Ok(tail)
     }
@@ -187,7 +191,9 @@ impl Tail {
         if place == self.batch.len() as u64 + 1 {
             self.batch.push(message);
             if is_commit {
-                std::mem::take(&mut self.batch).into_iter().for_each(|message| self.handle_message(message));
+                for message in std::mem::take(&mut self.batch) {
+                    self.handle_message(message);
+                }
             }
         }
         Some(())
@@ -226,7 +232,8 @@ impl Tail {
         if message.payload.is_empty() && !message.reply.is_empty() && message.headers.starts_with(b"NATS/1.0 100") {
             return;
         }
-        let (proposed, header) = (message.last_seq.saturating_add(1), |name| header_value(&message.headers, name));
+        let proposed = message.last_seq.saturating_add(1);
+        let header = |name| header_value(&message.headers, name);
         let last_id = std::mem::replace(&mut self.last_id, header("Nats-Msg-Id").map(<[u8]>::to_vec));
         let stored = self.stored_times.remove(&message.time).and_then(|seq| proposed.checked_sub(seq));
         let stored = stored.filter(|rejected| *rejected >= self.rejected);
@@ -237,7 +244,8 @@ impl Tail {
             self.is_count_unsure = stored.is_none() && (self.is_count_unsure || has_condition);
             // nats-server applies entries in order, so the blocks have all that precedes this one.
             if stored.is_some() || !self.has_messages {
-                (self.operations, self.has_messages) = (Vec::new(), false);
+                self.operations = Vec::new();
+                self.has_messages = false;
             }
             return;
         }
@@ -292,12 +300,19 @@ struct Replay<'a> {
 
 impl<'a> Replay<'a> {
     fn new(totals: Totals, last_seq: u64, config: &'a Value) -> Self {
-        let (subjects, removed, totals) = (BTreeMap::new(), SequenceSet::new(), Totals { last_seq, ..totals });
+        let subjects = BTreeMap::new();
+        let removed = SequenceSet::new();
+        let totals = Totals { last_seq, ..totals };
         Self { config, totals, subjects, removed, records: Vec::new(), hasher: Hasher::named("") }
     }
 
     /// Reads the whole stream, if an operation depends on the subjects of its messages.
-    fn load_subjects(&mut self, reader: &StreamReader, picture: &Picture, operations: &[Operation]) -> Result<()> {
+    fn load_subjects(
+        &mut self,
+        reader: &StreamReader,
+        contents: &StreamContents,
+        operations: &[Operation],
+    ) -> Result<()> {
         let mut named = BTreeSet::new();
         for operation in operations {
             if let Operation::Store(_, message) = operation {
@@ -310,7 +325,7 @@ impl<'a> Replay<'a> {
             return Ok(());
         }
         let patterns: Vec<_> = named.iter().map(|it| Filter::new(it)).filter(|it| it.literal().is_none()).collect();
-        for_each(reader, picture, &Selection::default(), |message| {
+        for_each(reader, contents, &Selection::default(), |message| {
             let Record { subject, seq, .. } = message.record;
             if named.contains(subject) || patterns.iter().any(|pattern| pattern.matches(subject)) {
                 self.subjects.entry(subject.to_vec()).or_default().push(seq);
@@ -357,9 +372,12 @@ impl<'a> Replay<'a> {
             return Err(UNDECIDED);
         }
         record.encode(&self.hasher, &mut self.records);
-        (self.totals.last_seq, self.totals.last_time) = (seq, *time);
+        self.totals.last_seq = seq;
+        self.totals.last_time = *time;
         if self.allows_rollups() {
-            rollups(message).for_each(|subject| self.purge(subject, seq, 0));
+            for subject in rollups(message) {
+                self.purge(subject, seq, 0);
+            }
         }
         self.subjects.entry(subject.clone()).or_default().push(seq);
         Ok(())
@@ -368,7 +386,8 @@ impl<'a> Replay<'a> {
     /// Whether a message passes the checks that releases before 2.12 make after the log. Later ones make them before, so that a
     /// failure here does not prove a rejection. The totals already count the message.
     fn is_surely_stored(&self, message: &ProposedMessage) -> bool {
-        let (config, header) = (self.config, |name| header_value(&message.headers, name));
+        let config = self.config;
+        let header = |name| header_value(&message.headers, name);
         let is = |text: &[u8], seq: u64| text == seq.to_string().as_bytes();
         let exceeds = |limit: &str, total: u64| config[limit].as_u64().is_some_and(|max| max > 0 && total > max);
         let is_full = exceeds("max_msgs", self.totals.msgs)
@@ -401,7 +420,9 @@ impl<'a> Replay<'a> {
         let mut seqs = self.matching(subject);
         seqs.retain(|seq| *seq < below);
         seqs.truncate(seqs.len().saturating_sub(usize::try_from(keep).unwrap_or(usize::MAX)));
-        seqs.into_iter().for_each(|seq| self.remove(seq));
+        for seq in seqs {
+            self.remove(seq);
+        }
     }
 
     fn remove(&mut self, seq: u64) {

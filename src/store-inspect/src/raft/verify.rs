@@ -3,8 +3,8 @@
 use std::ops::ControlFlow;
 
 use super::{GroupReader, state_json};
+use crate::contents::StreamContents;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity};
-use crate::picture::Picture;
 use crate::{InspectError, Result};
 
 const NEXT: &str =
@@ -84,7 +84,8 @@ fn verify_log(
     add: &mut dyn FnMut(Severity, FindingKind, String, &str),
 ) -> Result<()> {
     const CUT: &str = "servers truncate the log here; the leader sends the rest again";
-    let (mut last_index, mut last_term) = (None, 0);
+    let mut last_index = None;
+    let mut last_term = 0;
     group.entries((0, u64::MAX), |index, entry| {
         match entry {
             Err(error) => {
@@ -115,7 +116,7 @@ fn verify_log(
     })?;
     let ends_at = last_index.unwrap_or_default().max(base_index);
     if let Some(listed) =
-        Picture::of_index(group.log())?.index().map(|index| index.last_seq).filter(|seq| *seq > ends_at)
+        StreamContents::of_index(group.log())?.index().map(|index| index.last_seq).filter(|seq| *seq > ends_at)
     {
         let message = format!("the log ends with entry {ends_at}; its index.db lists entries up to {listed}");
         let effect = "the log was truncated, or is an older copy; the leader sends missing entries again";

@@ -4,20 +4,20 @@ use std::path::Path;
 
 use disk::Disk;
 use serde_json::Value;
-use store::CATCH_UP;
-use store::rules::{before_damage, is_unmade, meta_copy_path};
+use store::{CATCH_UP, before_damage, is_unmade};
 use store_format::checksum::Hasher;
 use store_format::schedule::Schedules;
 use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
+use store_scan::key_copy::meta_copy_path;
 
 use super::{Check, Depth, runs_of};
 use crate::Result;
 use crate::asset::{AssetMeta, Config, Lock, Sum};
+use crate::contents::Totals;
 use crate::finding::{Finding, FindingKind, FindingPlace, Severity, messages_text};
 use crate::layout::{StoreRoot, read_or_none};
-use crate::picture::Totals;
 use crate::stream::block_number;
 
 impl Check<'_> {
@@ -30,7 +30,7 @@ impl Check<'_> {
         }
         let is_key_closed = matches!(self.reader.meta().lock, Lock::Locked);
         let opens_others = is_key_closed && self.reader.opens_blocks()?;
-        let found = check_meta(self.reader.meta(), &place, (&self.entry.name, "name"), opens_others);
+        let found = check_meta(self.reader.meta(), &place, &self.entry.name, "name", opens_others);
         let is_locked = is_key_closed && !opens_others;
         self.seen.findings.extend(found);
         Ok(is_locked)
@@ -102,7 +102,8 @@ impl Check<'_> {
             return Ok(());
         }
         for kept in self.reader.kept_blocks()? {
-            let (number, sequences) = (kept.block.number, runs_of(&kept.readable));
+            let number = kept.block.number;
+            let sequences = runs_of(&kept.readable);
             let messages = messages_text(&sequences);
             let file =
                 format!("nats-rs/{}/streams/{}/quarantine/{}.blk", self.entry.account, self.entry.name, kept.name);
@@ -117,17 +118,18 @@ impl Check<'_> {
     }
 
     fn are_sources_damaged(&self, file: &[u8]) -> bool {
-        let (dir, index) = (self.reader.path(""), self.reader.path("msgs/index.db"));
+        let dir = self.reader.path("");
+        let index = self.reader.path("msgs/index.db");
         before_damage(self.reader.disk(), &dir, &self.entry.name, &index, file).is_some()
     }
 
     /// Reads what `thw.db` says of messages, if they are going to be looked at.
-    pub(super) fn read_told_expiries(&mut self) -> Result<()> {
+    pub(super) fn read_listed_expiries(&mut self) -> Result<()> {
         if self.depth == Depth::Full
             && let Some(bytes) = self.reader.small_file("msgs/thw.db")?
-            && let Ok(told) = Expiries::decode(&bytes)
+            && let Ok(listed) = Expiries::decode(&bytes)
         {
-            self.told_expiries = told.entries.into_iter().map(|(at, seq)| (seq, at)).collect();
+            self.listed_expiries = listed.entries.into_iter().map(|(at, seq)| (seq, at)).collect();
         }
         Ok(())
     }
@@ -144,8 +146,8 @@ impl Check<'_> {
             let place = self.place(name);
             let last_seq = totals.map_or(u64::MAX, |totals| totals.last_seq);
             let message = match stamp {
-                Ok(_) if name == "msgs/thw.db" && !self.told_wrong.is_empty() => {
-                    let messages = messages_text(&runs_of(&self.told_wrong));
+                Ok(_) if name == "msgs/thw.db" && !self.wrong_expiries.is_empty() => {
+                    let messages = messages_text(&runs_of(&self.wrong_expiries));
                     format!("it gives {messages} another end than their own headers; nats-server deletes them by it")
                 }
                 Ok(_) if name == "sources.db" && self.are_sources_damaged(&bytes) => {
@@ -183,7 +185,8 @@ pub(super) fn never_created(place: &FindingPlace<'_>) -> Finding {
 pub(super) fn check_meta(
     meta: &AssetMeta,
     place: &FindingPlace<'_>,
-    (name, name_key): (&str, &str),
+    name: &str,
+    name_key: &str,
     opens_others: bool,
 ) -> Vec<Finding> {
     let what = if place.consumer.is_some() { "consumer" } else { "stream" };

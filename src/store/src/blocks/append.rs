@@ -6,9 +6,11 @@ use clock::Timestamp;
 use store_format::record::{
     RECORD_LEN_MAX, RECORD_LEN_MIN, Record, RecordKind, SEQUENCE_MAX, encoded_len, is_possible_subject,
 };
+use store_scan::block_scan::Edge;
+use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Edge};
-use crate::config::{Durability, Limits};
+use super::{Backing, BlockStore};
+use crate::config::Limits;
 use crate::error::{Error, Refusal, Result};
 use crate::ledger::Position;
 use crate::message::{NewMessage, header_value};
@@ -52,7 +54,7 @@ impl<B: Backing> BlockStore<B> {
         self.make_room(len)?;
         if self.config.allows_batches {
             let is_in_new_block = self.catalog.blocks().len() > blocks_before;
-            super::batches::prepare_append(self, (headers, seq), is_in_new_block)?;
+            super::batches::prepare_append(self, headers, seq, is_in_new_block)?;
         }
         let has_ttl = self.catalog.push_message(&self.config.name, &record);
         self.side.add(&record, has_ttl && self.config.allows_ttl);
@@ -109,11 +111,11 @@ impl<B: Backing> BlockStore<B> {
         Ok(())
     }
 
-    /// Lets the last block take `len` more bytes, behind what is owed to it. What is in the way is kept for [`BlockStore::obstacle`].
+    /// Lets the last block take `len` more bytes, after the pending tombstones. What is in the way is kept for [`BlockStore::obstacle`].
     fn make_room(&mut self, len: usize) -> Result<()> {
-        let made = self.prepare_tail(len).and_then(|()| self.write_owed());
+        let made = self.prepare_tail(len).and_then(|()| self.write_pending_tombstones());
         if let Err(Error::Disk(error)) = &made {
-            self.debts.obstacle = Some(error.to_string());
+            self.pending.obstacle = Some(error.to_string());
         }
         made
     }
@@ -125,7 +127,8 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
         let used = block.raw_len.unwrap_or(0);
         let is_full = used > 0 && used.saturating_add(len) > self.config.block_len;
-        let (is_damaged, block_len) = (block.is_damaged, self.config.block_len);
+        let is_damaged = block.is_damaged;
+        let block_len = self.config.block_len;
         if !is_full {
             self.catalog.reserve(len, block_len);
         }
@@ -140,7 +143,7 @@ impl<B: Backing> BlockStore<B> {
         super::keep_tail_lengths(&self.catalog, &mut self.backing);
         let next = self.create_next(full + 1)?;
         self.catalog.add_block(next, &self.config, &self.ledger, B::IS_VOLATILE);
-        self.debts.unsealed.push_back(full);
+        self.pending.unsealed.push_back(full);
         Ok(())
     }
 

@@ -8,9 +8,9 @@
 //! Source: ADR-50, batch publishing.
 
 use store_format::SequenceSet;
+use store_scan::consumer::Durability;
 
 use super::{Backing, BlockStore};
-use crate::config::Durability;
 use crate::error::Result;
 use crate::message::header_value;
 use crate::state::Removal;
@@ -32,7 +32,8 @@ struct Part {
 /// The high-water mark follows each batch, so that later damage to it is not taken for a tear.
 pub(super) fn prepare_append<B: Backing>(
     store: &mut BlockStore<B>,
-    (headers, seq): (&[u8], u64),
+    headers: &[u8],
+    seq: u64,
     is_in_new_block: bool,
 ) -> Result<()> {
     let is_synced = !B::IS_VOLATILE && store.config.durability == Durability::Synced;
@@ -59,7 +60,7 @@ pub(crate) fn remove_torn_batches<B: Backing>(
     durable_seq: u64,
     has_hole: bool,
 ) -> Result<()> {
-    let mut doomed = SequenceSet::new();
+    let mut removed = SequenceSet::new();
     let mut reported = SequenceSet::new();
     for (first, last) in torn_sequences(store, durable_seq, has_hole).ranges() {
         let before = first.saturating_sub(1);
@@ -68,7 +69,7 @@ pub(crate) fn remove_torn_batches<B: Backing>(
         for (part, seq) in [(head, before), (rest, last + 1)] {
             let Some(part) = part else { continue };
             for member in members(store, &part, seq)? {
-                doomed.insert(member);
+                removed.insert(member);
                 // If the hole is reported, it may be damage after all.
                 if store.lost.seqs.contains(first) {
                     reported.insert(member);
@@ -76,11 +77,11 @@ pub(crate) fn remove_torn_batches<B: Backing>(
             }
         }
     }
-    if doomed.is_empty() {
+    if removed.is_empty() {
         return Ok(());
     }
     // In ascending order, so that the start after another crash finds the message beside the tear.
-    for seq in doomed.iter() {
+    for seq in removed.iter() {
         store.remove(seq, Removal::Tombstone)?;
     }
     store.record_lost(&reported);
@@ -92,13 +93,14 @@ pub(crate) fn remove_torn_batches<B: Backing>(
 
 /// Returns the sequences whose records a crash may have kept from being written, and the one after the last.
 fn torn_sequences<B: Backing>(store: &BlockStore<B>, durable_seq: u64, has_hole: bool) -> SequenceSet {
-    let (lost, last) = (&store.lost.seqs, store.catalog.last().seq);
-    // The sequences of a torn end stay used, so their tombstones are owed.
-    let owed = || store.debts.tombstones.iter().map(|(seq, _)| *seq);
+    let lost = &store.lost.seqs;
+    let last = store.catalog.last().seq;
+    // The sequences of a torn end stay used, so their tombstones are pending.
+    let reserved = || store.pending.tombstones.iter().map(|(seq, _)| *seq);
     // Without syncs, a power failure can also take an end that the high-water mark has, which is reported as lost.
-    let is_end_lost = store.config.durability == Durability::Written && owed().any(|seq| seq == last);
+    let is_end_lost = store.config.durability == Durability::Written && reserved().any(|seq| seq == last);
     let mut torn = SequenceSet::new();
-    for seq in owed().filter(|seq| !lost.contains(*seq)) {
+    for seq in reserved().filter(|seq| !lost.contains(*seq)) {
         torn.insert(seq);
     }
     for (first, end) in lost.ranges().filter(|(_, end)| has_hole || (is_end_lost && *end == last)) {
@@ -119,7 +121,8 @@ fn has_next_block<B: Backing>(store: &BlockStore<B>, seq: u64) -> bool {
 
 /// Returns the messages of the batch to which `part`, at the sequence `known`, belongs.
 fn members<B: Backing>(store: &mut BlockStore<B>, part: &Part, known: u64) -> Result<Vec<u64>> {
-    let (mut members, mut next) = (Vec::new(), part.batch.1);
+    let mut members = Vec::new();
+    let mut next = part.batch.1;
     while let Some(seq) = store.catalog.next_live_seq(next) {
         if part_at(store, seq)?.is_some_and(|other| other.batch == part.batch) {
             members.push(seq);

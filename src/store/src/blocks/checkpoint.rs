@@ -55,12 +55,12 @@ impl<B: Backing> BlockStore<B> {
     fn write_state(&mut self) -> Result<()> {
         debug_assert!(self.ledger.first_in_flight().is_none());
         let place = self.backing.location().map(|location| (location, self.config.name.as_str()));
-        if let Some(book) = &mut self.side.sources {
-            book.write_with_state(place, self.catalog.last().seq + 1)?;
+        if let Some(positions) = &mut self.side.sources {
+            positions.write_with_state(place, self.catalog.last().seq + 1)?;
         }
         let Some((index, side)) = self.present_state()? else { return Ok(()) };
         self.backing.write_state(&index, &side)?;
-        self.debts.obstacle = None;
+        self.pending.obstacle = None;
         // Everything is synced, the files that a purge has removed as well.
         self.high_water.set_purging_below(0);
         self.record_high_water(true);
@@ -99,14 +99,17 @@ impl<B: Backing> BlockStore<B> {
             self.backing.drop_staged_state();
             self.maintenance.has_failed_aside = true;
         } else if self.backing.put_staged_state().is_ok_and(|is_put| is_put) {
-            (self.maintenance.checkpointed, self.maintenance.checkpointed_at) = (Some(position), Some(at));
+            self.maintenance.checkpointed = Some(position);
+            self.maintenance.checkpointed_at = Some(at);
             self.record_high_water(false);
         }
     }
 
     /// Notes that blocks look different from what the state says that is there, and from what is being written aside.
     pub(super) fn outdate_checkpoint(&mut self) {
-        (self.maintenance.checkpointed, self.maintenance.staged, self.maintenance.rewriting) = (None, None, None);
+        self.maintenance.checkpointed = None;
+        self.maintenance.staged = None;
+        self.maintenance.rewriting = None;
         self.backing.drop_staged_state();
     }
 

@@ -3,8 +3,9 @@
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::{RECORD_LEN_MIN, Record};
+use store_scan::block_scan::Edge;
 
-use super::{Backing, Block, BlockStore, Edge};
+use super::{Backing, Block, BlockStore};
 use crate::error::Result;
 
 impl<B: Backing> BlockStore<B> {
@@ -26,7 +27,7 @@ impl<B: Backing> BlockStore<B> {
         if self.mend_next(now)? || self.checkpoint_if_due(now)? {
             return Ok(true);
         }
-        if let Some(number) = self.debts.unsealed.pop_front() {
+        if let Some(number) = self.pending.unsealed.pop_front() {
             self.seal(number)?;
             return Ok(true);
         }
@@ -62,7 +63,7 @@ impl<B: Backing> BlockStore<B> {
 
     /// Whether the next maintenance syncs what was written: for the state, or before a block is rewritten.
     pub(super) fn is_maintenance_slow(&self, now: Timestamp) -> bool {
-        let is_unsealed = self.config.is_compressed && !self.debts.unsealed.is_empty();
+        let is_unsealed = self.config.is_compressed && !self.pending.unsealed.is_empty();
         is_unsealed
             || self.is_checkpoint_due(now)
             || self.catalog.blocks().iter().take(self.catalog.last_index()).any(is_mostly_dead)
@@ -126,7 +127,8 @@ impl<B: Backing> BlockStore<B> {
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
         let Some(content) = &block.content else { return Ok(None) };
         let hasher = Hasher::for_block(&self.config.name, block.number);
-        let (mut bytes, kept) = (Vec::new(), listed.unwrap_or(block));
+        let mut bytes = Vec::new();
+        let kept = listed.unwrap_or(block);
         for slot in content.slots().filter(|slot| kept.is_live(slot.seq)) {
             if let Some(record) = content.record(slot) {
                 record.encode(&hasher, &mut bytes);
@@ -148,7 +150,7 @@ impl<B: Backing> BlockStore<B> {
     /// Prepares a full block to be compressed by a sync. `None` if none is due.
     pub(super) fn prepare_sealing(&mut self) -> Result<Option<Rewriting>> {
         while self.config.is_compressed
-            && let Some(number) = self.debts.unsealed.front().copied()
+            && let Some(number) = self.pending.unsealed.front().copied()
         {
             let full = self.catalog.last_index();
             if let Some(index) = self.catalog.blocks().iter().take(full).position(|block| block.number == number) {
@@ -158,7 +160,7 @@ impl<B: Backing> BlockStore<B> {
                     return Ok(Some(Rewriting { number, bytes: content.bytes().to_vec(), is_same: true }));
                 }
             }
-            self.debts.unsealed.pop_front();
+            self.pending.unsealed.pop_front();
         }
         Ok(None)
     }
@@ -175,10 +177,11 @@ impl<B: Backing> BlockStore<B> {
             }
         };
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(None) };
-        let (number, time) = (block.number, block.last.time);
+        let number = block.number;
+        let time = block.last.time;
         let slots = block.content.iter().flat_map(|content| content.slots());
         let dead = slots.map(|slot| slot.seq).find(|seq| !block.is_live(*seq));
-        dead.map_or(Ok(()), |dead| self.bury(dead, time))?;
+        dead.map_or(Ok(()), |dead| self.write_tombstone(dead, time))?;
         // Reading may have shown that it is damaged.
         if !self.catalog.blocks().get(index).is_some_and(is_mostly_dead) {
             return Ok(None);
@@ -200,7 +203,7 @@ impl<B: Backing> BlockStore<B> {
             self.maintenance.has_failed_aside = true;
             return;
         }
-        self.debts.unsealed.retain(|unsealed| *unsealed != number);
+        self.pending.unsealed.retain(|unsealed| *unsealed != number);
         self.outdate_checkpoint();
         if !is_same {
             self.save_for_holds(index);

@@ -6,9 +6,9 @@
 //! blocks, but must never claim more than they have: that would be reported as a loss.
 
 use store_format::high_water::{ANCHORS_MAX, HighWater};
+use store_scan::consumer::Durability;
 
-use super::{Backing, BlockStore, Catalog, Edge};
-use crate::config::Durability;
+use super::{Backing, BlockStore, Catalog};
 use crate::error::Result;
 use crate::ledger::Ledger;
 
@@ -72,7 +72,8 @@ impl HighWaterWriter {
         is_lazy: bool,
         is_synced: bool,
     ) {
-        let (blocks, seq) = (catalog.blocks(), self.seq);
+        let blocks = catalog.blocks();
+        let seq = self.seq;
         debug_assert!(seq <= catalog.last().seq);
         // The next start recognises the store by these files.
         let mut anchors: Vec<u64> = blocks.iter().rev().take(ANCHORS_MAX - 1).map(|block| block.number).collect();
@@ -84,7 +85,8 @@ impl HighWaterWriter {
         let first_block = first.map_or(0, |(number, _)| number);
         let allows_removal = self.first_block > 0 && (is_synced || first_block != self.first_block);
         self.first_block = first_block;
-        let (time, purging_below) = (catalog.visible_last_time(ledger), self.purging_below);
+        let time = catalog.visible_last_time(ledger);
+        let purging_below = self.purging_below;
         let mark = HighWater { seq, time, first, purging_below, ..HighWater::default() };
         if allows_removal {
             // The file has two slots, and a start falls back to the older one if a later write is torn. That one would still
@@ -107,15 +109,13 @@ impl<B: Backing> BlockStore<B> {
         self.high_water.write(&mut self.backing, &self.catalog, &self.ledger, is_lazy, is_synced);
     }
 
-    /// Compares an opened store with its mark: reports a missing end, and finishes a purge that a crash has interrupted. `known` is
-    /// the last sequence in the blocks and the written state. A mark of another store is removed.
-    pub(crate) fn resume_high_water(&mut self, known: u64, mark: Option<HighWater>) -> Result<()> {
-        let last = self.catalog.last();
-        let Some(mark) = mark.filter(|mark| mark.counts_for(last.seq, last.time)) else {
+    /// Continues from the mark that a start has found, and finishes a purge that a crash has interrupted. Without one that counts,
+    /// the file is removed: it may be that of another store.
+    pub(crate) fn resume_high_water(&mut self, mark: Option<&HighWater>) -> Result<()> {
+        let Some(mark) = mark else {
             let _ = self.backing.forget_high_water();
             return Ok(());
         };
-        self.record_missing_tail(known, Edge { seq: mark.seq, time: mark.time }, mark.purging_below);
         self.high_water.seq = mark.seq;
         self.finish_purge(mark.purging_below)?;
         if let Some((number, _)) = mark.first.filter(|(number, _)| *number > 0) {

@@ -1,14 +1,23 @@
 //! Keeping the blocks of a state for a transfer, and checking blocks against the snapshot of that state.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
+use parking_lot::Mutex;
 use store_format::FormatError;
 use store_format::snapshot::StoreSnapshot;
 
-use super::catalog::missing_ranges;
-use super::{Backing, Block, BlockStore, Parsed};
+use super::{Backing, BlockStore, Parsed};
 use crate::error::{Error, Result};
-use crate::held_snapshot::Hold;
+
+/// While this exists, maintenance removes and rewrites no block file of the store.
+#[derive(Debug, Default)]
+pub struct Hold {
+    /// In memory: the last block that a transfer needs.
+    pub(crate) last_block: u64,
+    /// In memory: what those blocks held before they were first changed or dropped.
+    pub(crate) saved: Mutex<BTreeMap<u64, Vec<u8>>>,
+}
 
 /// The holds on a store's blocks, including some that have ended.
 #[derive(Debug, Default)]
@@ -46,14 +55,17 @@ impl<B: Backing> BlockStore<B> {
 
 /// Checks that a block has no damage and all messages that a snapshot lists in it. The last file must also end as the snapshot says.
 pub(crate) fn verify_block(snapshot: &StoreSnapshot, number: u64, parsed: &Parsed, is_file: bool) -> Result<()> {
-    let (index, bytes) = (&snapshot.index, parsed.content.bytes());
+    let index = &snapshot.index;
+    let bytes = parsed.content.bytes();
     let listed = index.blocks.binary_search_by_key(&number, |block| block.number).ok();
     let ends_right =
         || bytes.len() as u64 == snapshot.tail_len && (bytes.is_empty() || bytes.ends_with(&index.last_checksum));
     let what = match listed.and_then(|place| index.blocks.get(place)) {
         None => "the snapshot does not list it",
-        Some(_) if !parsed.damage.is_empty() => "it is damaged",
-        Some(listed) if !missing_ranges(&Block::from_index(listed), parsed).is_empty() => "it lacks messages",
+        Some(_) if !parsed.scan.damage.is_empty() => "it is damaged",
+        Some(listed) if !parsed.scan.absent(listed.first_seq, listed.last_seq, &listed.deleted).is_empty() => {
+            "it lacks messages"
+        }
         Some(_) if is_file && number == index.last_block && !ends_right() => "it does not end as the snapshot says",
         Some(_) => return Ok(()),
     };

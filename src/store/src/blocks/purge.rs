@@ -3,12 +3,14 @@
 use clock::Timestamp;
 use store_format::checksum::Hasher;
 use store_format::record::Record;
+use store_scan::block_scan::Edge;
+use store_scan::consumer::Durability;
+use store_scan::filter::Filter;
 
-use super::{Backing, Block, BlockStore, Content, Debts, Edge};
-use crate::config::{Durability, StoreConfig};
+use super::{Backing, Block, BlockStore, Content, PendingWork};
+use crate::config::StoreConfig;
 use crate::error::Result;
 use crate::expiry::lives_for_ever;
-use crate::filter::Filter;
 use crate::ledger::Position;
 use crate::message::StoredMessage;
 use crate::state::{Purge, Purged};
@@ -21,7 +23,8 @@ impl<B: Backing> BlockStore<B> {
     /// of the messages may be gone then.
     pub fn purge(&mut self, what: &Purge) -> Result<Purged> {
         self.ledger.check_healthy()?;
-        let (before, last_seq) = (self.catalog.msgs(), what.last_seq_after(self.catalog.last().seq)?);
+        let before = self.catalog.msgs();
+        let last_seq = what.last_seq_after(self.catalog.last().seq)?;
         match what {
             Purge::All => self.purge_all(self.catalog.last())?,
             Purge::Below(seq) if *seq > self.catalog.last().seq => {
@@ -35,17 +38,21 @@ impl<B: Backing> BlockStore<B> {
         }
         if matches!(what, Purge::All | Purge::Below(_)) {
             let to = self.extent(what).0.min(self.catalog.last().seq);
-            self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.remove_missing(0, to));
+            if let Some(snapshots) = &mut self.snapshots {
+                snapshots.repair.remove_missing(0, to);
+            }
         }
         let position = self.change()?;
         Ok(Purged { msgs: before - self.catalog.msgs(), position })
     }
 
     /// Writes tombstones for all that limits and expiry have taken.
-    pub(super) fn bury_expired(&mut self) -> Result<()> {
-        let expired = std::mem::take(&mut self.debts.expired);
-        expired.ranges().for_each(|(first, last)| self.debts.ghosts.insert_range(first, last));
-        self.bury_ghosts()
+    pub(super) fn write_expiry_tombstones(&mut self) -> Result<()> {
+        let expired = std::mem::take(&mut self.pending.expired);
+        for (first, last) in expired.ranges() {
+            self.pending.removed_by_limits.insert_range(first, last);
+        }
+        self.write_limit_tombstones()
     }
 
     /// Up to which sequence a purge removes messages, and how many at the most.
@@ -64,7 +71,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes everything and pins `last` as the last sequence used, in one step as far as crashes are concerned.
     pub(super) fn purge_all(&mut self, last: Edge) -> Result<()> {
         if !B::IS_VOLATILE && self.is_applying() {
-            return self.doom_all(last);
+            return self.retire_all(last);
         }
         let number = self.catalog.blocks().back().map_or(0, |block| block.number) + 1;
         let pin = Record::tombstone(last.seq, last.time);
@@ -91,29 +98,31 @@ impl<B: Backing> BlockStore<B> {
         if let Some(content) = &mut block.content {
             content.push_bytes(&bytes);
         }
-        (0..self.catalog.blocks().len()).for_each(|index| self.save_for_holds(index));
+        for index in 0..self.catalog.blocks().len() {
+            self.save_for_holds(index);
+        }
         self.catalog.replace_blocks(block);
         self.forget_messages(last);
-        self.debts = Debts { revoked: self.debts.revoked.take(), ..Debts::default() };
+        self.pending = PendingWork { revoked: self.pending.revoked.take(), ..PendingWork::default() };
         if bytes.is_empty() && last.seq > 0 && !B::IS_VOLATILE {
-            self.debts.tombstones.push((last.seq, last.time));
+            self.pending.tombstones.push((last.seq, last.time));
         }
         Ok(())
     }
 
     /// As [`BlockStore::purge_all`], but the files stay until a snapshot no longer lists them.
-    fn doom_all(&mut self, last: Edge) -> Result<()> {
+    fn retire_all(&mut self, last: Edge) -> Result<()> {
         self.catalog.restart_after(last);
         if let Err(error) = self.rotate() {
             self.ledger.poison(error.to_string());
             return Err(error);
         }
         while self.catalog.blocks().len() > 1 {
-            self.doom(0);
+            self.retire_block(0);
         }
         self.forget_messages(last);
-        self.debts = Debts { doomed: std::mem::take(&mut self.debts.doomed), ..Debts::default() };
-        if last.seq > 0 { self.bury(last.seq, last.time) } else { Ok(()) }
+        self.pending = PendingWork { retired: std::mem::take(&mut self.pending.retired), ..PendingWork::default() };
+        if last.seq > 0 { self.write_tombstone(last.seq, last.time) } else { Ok(()) }
     }
 
     /// Forgets all messages, after their blocks were removed.
@@ -152,7 +161,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes an empty block and its file. A replica keeps the file until a snapshot no longer lists it.
     pub(super) fn discard_block(&mut self, index: usize) -> Result<()> {
         if self.is_applying() {
-            self.doom(index);
+            self.retire_block(index);
             return Ok(());
         }
         let Some(block) = self.catalog.blocks().get(index) else { return Ok(()) };
@@ -166,14 +175,14 @@ impl<B: Backing> BlockStore<B> {
     fn purge_below(&mut self, seq: u64) -> Result<()> {
         debug_assert!(seq <= self.catalog.last().seq);
         let whole = self.catalog.blocks().partition_point(|block| block.last.seq < seq).min(self.catalog.last_index());
-        self.bury_ghosts()?;
+        self.write_limit_tombstones()?;
         // First the tombstones of what stays in a file, then the files that go whole.
         self.ensure_loaded(whole)?;
         let live = self.catalog.blocks().get(whole).map(live_seqs).unwrap_or_default();
         for below in live.into_iter().filter(|live| *live < seq) {
             if let Some(time) = self.take_out(whole, below)? {
                 self.record_purged(whole);
-                self.bury(below, time)?;
+                self.write_tombstone(below, time)?;
             }
         }
         for index in 0..whole {
@@ -183,7 +192,7 @@ impl<B: Backing> BlockStore<B> {
                 self.take_out(index, seq)?;
             }
             for (seq, time) in self.needed_tombstones(index) {
-                self.bury(seq, time)?;
+                self.write_tombstone(seq, time)?;
             }
         }
         if whole == 0 {
@@ -361,7 +370,7 @@ impl<B: Backing> BlockStore<B> {
     /// Removes a message that is too old. It needs no tombstone: time does not go back, so it expires again, if it still may.
     fn remove_by_age(&mut self, index: usize, seq: u64) -> Result<()> {
         if self.take_out(index, seq)?.is_some() && !B::IS_VOLATILE {
-            self.debts.expired.insert(seq);
+            self.pending.expired.insert(seq);
         }
         // A start that misses a block of an unchanged store reports it as lost, unless the block's last sequence has expired. If
         // that was deleted or skipped, it may still be young. A tombstone shows that the store has changed.
@@ -370,14 +379,15 @@ impl<B: Backing> BlockStore<B> {
             && index < self.catalog.last_index()
             && !self.is_applying()
         {
-            self.bury(seq, last.time)?;
+            self.write_tombstone(seq, last.time)?;
         }
         self.drop_if_empty(seq)
     }
 
     /// When something expires next, and why.
     pub fn next_deadline(&self) -> Option<(Timestamp, &'static str)> {
-        let (first, aging) = (self.catalog.first(), self.side.aging);
+        let first = self.catalog.first();
+        let aging = self.side.aging;
         let next = if self.config.allows_ttl && aging.seq > first.seq { aging } else { first };
         let has_messages = next.seq <= self.catalog.last().seq;
         let by_age = self.config.limits.age_max.filter(|_| has_messages).map(|age| (next.time + age, "maximum age"));
@@ -401,7 +411,7 @@ impl<B: Backing> BlockStore<B> {
         if config.limits != self.config.limits {
             // Messages that the old limits removed have no tombstones. Under wider limits, a crash would bring them
             // back.
-            self.bury_expired()?;
+            self.write_expiry_tombstones()?;
         }
         let was_ttl_allowed = self.config.allows_ttl;
         let durability = if self.is_applying() { Durability::Written } else { config.durability };

@@ -1,10 +1,10 @@
 //! Purges on a full disk: files that go whole free space for the tombstones of the rest; what needs more is refused.
 
 use store_format::record::RECORD_LEN_MIN;
+use store_scan::filter::Filter;
 
 use super::{Backing, BlockStore};
 use crate::error::Result;
-use crate::filter::Filter;
 use crate::state::{Purge, Purged};
 
 /// What a file system may take beside the tombstones themselves.
@@ -34,9 +34,9 @@ impl<B: Backing> BlockStore<B> {
             }
             Purge::All | Purge::Below(_) | Purge::Matching { .. } | Purge::Keeping { .. } => {}
         }
-        if !matches!(what, Purge::All) && !self.debts.expired.is_empty() {
+        if !matches!(what, Purge::All) && !self.pending.expired.is_empty() {
             // If the clock is set back, a crash would bring back messages that had expired before the purge.
-            self.bury_expired()?;
+            self.write_expiry_tombstones()?;
         }
         let purged = self.purge(what)?;
         Ok(Purged { msgs: before - self.catalog.msgs(), ..purged })
@@ -65,7 +65,9 @@ impl<B: Backing> BlockStore<B> {
             shares.iter().try_for_each(|share| self.take_share_out(share))?;
             return self.purge_all(self.catalog.last());
         }
-        let (mut whole, mut freed, mut tombstones) = (Vec::new(), 0, 0);
+        let mut whole = Vec::new();
+        let mut freed = 0;
+        let mut tombstones = 0;
         for share in shares {
             if self.goes_whole(&share)? {
                 freed += self.backing.stored_len(share.0)?;
@@ -88,14 +90,15 @@ impl<B: Backing> BlockStore<B> {
             let index = self.catalog.index_of(share.0);
             index.map_or(Ok(()), |index| self.discard_block(index))?;
         }
-        self.debts.obstacle = None;
+        self.pending.obstacle = None;
         Ok(())
     }
 
     /// What a purge removes, block by block.
     fn shares(&mut self, filter: &Filter, to: u64, count_max: u64) -> Result<Vec<Share>> {
         let filters = std::slice::from_ref(filter);
-        let (mut shares, mut left) = (Vec::new(), usize::try_from(count_max).unwrap_or(usize::MAX));
+        let mut shares = Vec::new();
+        let mut left = usize::try_from(count_max).unwrap_or(usize::MAX);
         for number in self.catalog.numbers_with(filters) {
             let Some(index) = self.catalog.index_of(number) else { continue };
             let mut seqs = self.reader().matches_in(index, filters, to)?;

@@ -4,13 +4,15 @@ use std::sync::Arc;
 
 use clock::Timestamp;
 use store_format::SequenceSet;
+use store_scan::consumer::Durability;
 
 use super::compaction::is_mostly_dead;
 use super::snapshot::Snapshotted;
 use super::{Backing, BlockStore};
-use crate::config::{Durability, Limits};
+use crate::blocks::Hold;
+use crate::config::Limits;
 use crate::error::Result;
-use crate::held_snapshot::{HeldSnapshot, Hold};
+use crate::held_snapshot::HeldSnapshot;
 use crate::message::{NewMessage, StoredMessage};
 use crate::replica_store::{Ahead, ReplicaStore};
 use crate::snapshot_write::{SnapshotFailure, SnapshotOutcome, SnapshotWrite};
@@ -79,7 +81,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
 
     fn blocks_awaiting_snapshot(&self) -> usize {
         let Some(snapshots) = self.snapshots.as_ref().filter(|_| !B::IS_VOLATILE) else { return 0 };
-        snapshots.blocks_awaiting(&self.catalog, &self.debts.doomed)
+        snapshots.blocks_awaiting(&self.catalog, &self.pending.retired)
     }
 
     fn has_purged_blocks(&self) -> bool {
@@ -90,7 +92,7 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
         let Some(snapshots) = &mut self.snapshots else { return };
         for number in std::mem::take(&mut snapshots.purged) {
             if self.catalog.index_of(number).is_some() {
-                snapshots.owe_erasure(number, self.ledger.assigned());
+                snapshots.schedule_erasure(number, self.ledger.assigned());
             }
         }
     }
@@ -128,7 +130,9 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
     }
 
     fn set_allows_gaps(&mut self, allows_gaps: bool) {
-        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.set_allows_gaps(allows_gaps));
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.repair.set_allows_gaps(allows_gaps);
+        }
     }
 
     fn scrub_number(&mut self, number: u64) -> Result<u64> {
@@ -171,7 +175,9 @@ impl<B: Backing> ReplicaStore for BlockStore<B> {
             rest = after;
         }
         let has_damaged_blocks = self.catalog.blocks().iter().any(|block| block.is_damaged);
-        self.snapshots.iter_mut().for_each(|snapshots| snapshots.repair.set_has_damaged_blocks(has_damaged_blocks));
+        if let Some(snapshots) = &mut self.snapshots {
+            snapshots.repair.set_has_damaged_blocks(has_damaged_blocks);
+        }
         // The limits have not counted them meanwhile.
         self.enforce_limits()?;
         self.change().map(|_| ())

@@ -17,17 +17,15 @@ use store_format::schedule::{ScheduleEntry, Schedules};
 use store_format::snapshot::SnapshotSide;
 use store_format::sources::{SourceEntry, Sources};
 use store_format::ttl::Expiries;
+use store_scan::block_scan::Edge;
 
-use super::source_book::SourceBook;
-use super::{Backing, BlockStore, Edge};
+use super::source_positions::SourcePositions;
+use super::{Backing, BlockStore, SideFiles};
 use crate::error::Result;
-use crate::expiry::{ExpiryQueue, has_ttl, is_told_right, message_ttl, own_expiry};
+use crate::expiry::{ExpiryQueue, is_listed_expiry_right, message_ttl, own_expiry};
 use crate::file::SOURCES_SINCE;
-use crate::message::{StoredMessage, header_value};
+use crate::message::StoredMessage;
 use crate::sync_request::SyncRequest;
-
-/// The header that makes a message a schedule.
-const SCHEDULE_HEADER: &str = "Nats-Schedule";
 
 /// Expiries, schedules and positions of sources.
 #[derive(Debug, Default)]
@@ -37,25 +35,14 @@ pub(crate) struct SideState {
     pub(super) are_expiries_unverified: bool,
     /// No message before this sequence goes by its age, and none behind it is older than the time.
     pub(super) aging: Edge,
-    schedules: ScheduleBook,
+    schedules: ScheduleIndex,
     /// Most streams have none.
-    pub(super) sources: Option<Box<SourceBook>>,
-}
-
-/// What is written beside the state; `None` leaves a file as it is.
-#[derive(Clone, Debug, Default)]
-pub struct SideFiles {
-    /// `thw.db`.
-    pub expiries: Option<Expiries>,
-    /// `sched.db`.
-    pub schedules: Option<Schedules>,
-    /// `sources.db`; one without entries is removed.
-    pub sources: Option<Sources>,
+    pub(super) sources: Option<Box<SourcePositions>>,
 }
 
 /// Schedules by subject, and the way back from their messages.
 #[derive(Debug, Default)]
-struct ScheduleBook {
+struct ScheduleIndex {
     by_subject: BTreeMap<Vec<u8>, (Timestamp, u64)>,
     by_seq: BTreeMap<u64, Vec<u8>>,
     coverage: Coverage,
@@ -63,7 +50,7 @@ struct ScheduleBook {
     unfinished_seq: Option<u64>,
 }
 
-/// Which messages a book accounts for.
+/// Which messages the schedules or the positions account for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Coverage {
     /// Those below a sequence, as a file said.
@@ -91,7 +78,7 @@ impl Coverage {
     }
 }
 
-impl ScheduleBook {
+impl ScheduleIndex {
     fn set(&mut self, subject: &[u8], seq: u64, due_at: Timestamp) {
         self.remove_subject(subject);
         self.by_subject.insert(subject.to_vec(), (due_at, seq));
@@ -149,7 +136,7 @@ impl SideState {
             }
         }
         if let Some(sources) = sources.filter(|sources| is_of_store(sources.stamp)) {
-            self.sources = Some(Box::new(SourceBook::of(&sources.entries, Coverage::Below(sources.stamp))));
+            self.sources = Some(Box::new(SourcePositions::of(&sources.entries, Coverage::Below(sources.stamp))));
         }
     }
 
@@ -190,7 +177,7 @@ impl SideState {
         let stamp = last_seq + 1;
         let Self { aging: _, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
         let has_schedules = allows_schedules && schedules.coverage.is_current();
-        let (mut sources, are_sources_current) = self.sources(last_seq);
+        let mut sources = self.sources(last_seq);
         sources.entries.retain(|source| source.seq > 0 && source.name != SOURCES_SINCE);
         SideFiles {
             expiries: allows_ttl.then(|| Expiries { stamp, entries: expiries.iter().collect() }),
@@ -198,61 +185,66 @@ impl SideState {
                 stamp: schedules.unfinished_seq.map_or(stamp, |seq| seq.min(stamp)),
                 entries: schedules.entries(),
             }),
-            sources: are_sources_current.then_some(sources),
+            sources: self.are_sources_current().then_some(sources),
         }
     }
 
     /// All of it, for the snapshot of a store that ends with `last_seq`.
     pub(super) fn to_snapshot(&self, last_seq: u64) -> SnapshotSide {
         let Self { aging, are_expiries_unverified: _, expiries, schedules, sources: _ } = self;
-        let of_schedules = schedules.coverage;
         SnapshotSide {
             aging: (aging.seq, aging.time),
             expiries: expiries.iter().collect(),
-            schedules: (
-                Schedules { stamp: of_schedules.stamp(last_seq), entries: schedules.entries() },
-                of_schedules.is_current(),
-            ),
+            schedules: Schedules { stamp: schedules.coverage.stamp(last_seq), entries: schedules.entries() },
+            are_schedules_current: schedules.coverage.is_current(),
             sources: self.sources(last_seq),
+            are_sources_current: self.are_sources_current(),
         }
     }
 
-    /// Returns the positions of sources in a store that ends with `last_seq`, and whether the stream reports them.
-    fn sources(&self, last_seq: u64) -> (Sources, bool) {
-        let Some(book) = &self.sources else { return (Sources { stamp: 0, entries: Vec::new() }, false) };
-        (Sources { stamp: book.coverage.stamp(last_seq), entries: book.entries() }, book.coverage.is_current())
+    /// Returns the positions of sources in a store that ends with `last_seq`.
+    fn sources(&self, last_seq: u64) -> Sources {
+        let Some(positions) = &self.sources else { return Sources { stamp: 0, entries: Vec::new() } };
+        Sources { stamp: positions.coverage.stamp(last_seq), entries: positions.entries() }
+    }
+
+    /// Whether the stream reports every change of the positions.
+    fn are_sources_current(&self) -> bool {
+        self.sources.as_ref().is_some_and(|positions| positions.coverage.is_current())
     }
 
     /// Lets a sync of the blocks cover the positions of sources too.
     pub(super) fn join_sync(&mut self, request: Option<SyncRequest>) -> Option<SyncRequest> {
         match &mut self.sources {
-            Some(book) => book.join_sync(request),
+            Some(positions) => positions.join_sync(request),
             None => request,
         }
     }
 
     pub(super) fn from_snapshot(snapshotted: &SnapshotSide) -> Self {
-        let SnapshotSide { aging: (seq, time), expiries, schedules, sources } = snapshotted;
+        let SnapshotSide {
+            aging: (seq, time),
+            expiries,
+            schedules,
+            are_schedules_current,
+            sources,
+            are_sources_current,
+        } = snapshotted;
         let coverage = |stamp, is_current| if is_current { Coverage::Current } else { Coverage::Below(stamp) };
         let mut side = Self { aging: Edge { seq: *seq, time: *time }, ..Self::default() };
-        expiries.iter().for_each(|(due_at, seq)| side.expiries.insert(*seq, *due_at));
-        side.schedules.coverage = coverage(schedules.0.stamp, schedules.1);
-        schedules.0.entries.iter().for_each(|entry| side.schedules.set(&entry.subject, entry.seq, entry.due_at));
-        if *sources != side.sources(0) {
-            side.sources = Some(Box::new(SourceBook::of(&sources.0.entries, coverage(sources.0.stamp, sources.1))));
+        for (due_at, seq) in expiries.iter() {
+            side.expiries.insert(*seq, *due_at);
+        }
+        side.schedules.coverage = coverage(schedules.stamp, *are_schedules_current);
+        for entry in schedules.entries.iter() {
+            side.schedules.set(&entry.subject, entry.seq, entry.due_at);
+        }
+        if *are_sources_current || *sources != side.sources(0) {
+            side.sources =
+                Some(Box::new(SourcePositions::of(&sources.entries, coverage(sources.stamp, *are_sources_current))));
         }
         side
     }
-}
-
-/// Whether a message has a time to live, and whether it is a schedule: both are counted in a block, so that those
-/// without are not read for it.
-pub(crate) fn side_counts(record: &Record<'_>) -> (u64, u64) {
-    if record.headers.is_empty() {
-        return (0, 0);
-    }
-    let is_schedule = header_value(record.headers, SCHEDULE_HEADER).is_some_and(|pattern| !pattern.is_empty());
-    (u64::from(has_ttl(record.headers)), u64::from(is_schedule))
 }
 
 impl<B: Backing> BlockStore<B> {
@@ -261,8 +253,8 @@ impl<B: Backing> BlockStore<B> {
     /// Messages from [`Schedules::stamp`] on are not accounted for: after opening, the stream looks at these, and then
     /// says with [`BlockStore::set_schedules`] which schedules there are.
     pub fn schedules(&self) -> Schedules {
-        let book = &self.side.schedules;
-        Schedules { stamp: book.coverage.stamp(self.catalog.last().seq), entries: book.entries() }
+        let schedules = &self.side.schedules;
+        Schedules { stamp: schedules.coverage.stamp(self.catalog.last().seq), entries: schedules.entries() }
     }
 
     /// Says which schedules there are. From now on the stream reports every change by [`BlockStore::set_schedule`] and
@@ -297,7 +289,7 @@ impl<B: Backing> BlockStore<B> {
     /// Messages from [`Sources::stamp`] on are not accounted for: after opening, the stream looks at their headers (a
     /// newer position counts), and then says with [`BlockStore::set_sources`] where each source is.
     pub fn sources(&self) -> Sources {
-        self.side.sources(self.catalog.last().seq).0
+        self.side.sources(self.catalog.last().seq)
     }
 
     /// Says where all sources are. From now on the stream reports every message that it takes from one by
@@ -306,14 +298,14 @@ impl<B: Backing> BlockStore<B> {
     ///
     /// Both calls have no effect between a full disk and the [`BlockStore::flush`] that reports it: the stream may be ahead.
     pub fn set_sources(&mut self, sources: Vec<SourceEntry>) {
-        if self.debts.revoked.is_none() {
+        if self.pending.revoked.is_none() {
             self.side.sources.get_or_insert_default().set_all(&sources);
         }
     }
 
     /// Notes the last sequence that was taken from a source, and which stream of that name it is.
     pub fn set_source(&mut self, name: &[u8], seq: u64, identity: &[u8]) {
-        if self.debts.revoked.is_none() {
+        if self.pending.revoked.is_none() {
             self.side.sources.get_or_insert_default().set(name, seq, identity);
         }
     }
@@ -340,7 +332,7 @@ impl<B: Backing> BlockStore<B> {
     /// Forgets, on disk too, what holds of messages above the sequence to which the store is taken back. Positions of
     /// sources can't be taken back: the stream has to find them in the messages again.
     pub(super) fn forget_side_files(&mut self) -> Result<()> {
-        self.side.sources.take().map_or(Ok(()), |book| book.forget())?;
+        self.side.sources.take().map_or(Ok(()), |positions| positions.forget())?;
         self.backing.remove_side_files()
     }
 
@@ -368,7 +360,7 @@ impl<B: Backing> BlockStore<B> {
             let Some(index) = self.reader().live_block(seq)? else { continue };
             let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
             let Some(record) = content.and_then(|content| content.record(content.slot(seq)?)) else { continue };
-            if !is_told_right(due_at, own_expiry(record.headers, record.timestamp)) {
+            if !is_listed_expiry_right(due_at, own_expiry(record.headers, record.timestamp)) {
                 return self.switch_expiries(true);
             }
         }

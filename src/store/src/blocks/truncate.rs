@@ -4,8 +4,9 @@ use store_format::SequenceSet;
 use store_format::checksum::Hasher;
 use store_format::record::{Record, RecordKind};
 use store_format::stream_state::EncodedState;
+use store_scan::block_scan::Edge;
 
-use super::{Backing, BlockStore, Content, Edge};
+use super::{Backing, BlockStore, Content};
 use crate::error::{Error, Result};
 use crate::ledger::Position;
 use crate::state::Purged;
@@ -28,7 +29,7 @@ impl<B: Backing> BlockStore<B> {
         // Numbers of blocks are given out again, too.
         self.maintenance.rewriting = None;
         if !B::IS_VOLATILE {
-            self.bury_all_ghosts()?;
+            self.write_all_limit_tombstones()?;
             self.backing.remove_state()?;
         }
         self.forget_side_files()?;
@@ -39,7 +40,8 @@ impl<B: Backing> BlockStore<B> {
             return self.change();
         }
         let Some(border) = self.catalog.block_index(seq) else { return Ok(self.ledger.assigned()) };
-        let (mut carried, last_seq) = (Vec::new(), self.catalog.last().seq);
+        let mut carried = Vec::new();
+        let last_seq = self.catalog.last().seq;
         for index in border..self.catalog.blocks().len() {
             self.ensure_loaded(index)?;
             carried.extend(self.needed_tombstones(index).into_iter().filter(|(dead, _)| *dead < seq));
@@ -55,9 +57,9 @@ impl<B: Backing> BlockStore<B> {
                 self.backing.remove_block(above.number)?;
             }
         }
-        self.debts.unsealed.clear();
+        self.pending.unsealed.clear();
         // These sequences are assigned again. A later tombstone for an expired message would delete the new one.
-        self.debts.expired.remove_range(seq + 1, last_seq);
+        self.pending.expired.remove_range(seq + 1, last_seq);
         self.ledger.revoke_from(seq + 1);
         self.high_water.restart();
         if !B::IS_VOLATILE {
@@ -69,10 +71,10 @@ impl<B: Backing> BlockStore<B> {
     /// Writes durable tombstones for all records before the first message.
     ///
     /// A limit removes messages without tombstones, because it would remove them again at the next start. After a truncation it
-    /// would not, as there is room again. The list of ghosts is not enough: those from before a restart are known only to the
+    /// would not, as there is room again. `removed_by_limits` is not enough: those from before a restart are known only to the
     /// written state, which the truncation discards.
-    fn bury_all_ghosts(&mut self) -> Result<()> {
-        // A sync applies the limits to the messages that it makes durable, which can add ghosts.
+    fn write_all_limit_tombstones(&mut self) -> Result<()> {
+        // A sync applies the limits to the messages that it makes durable, which can remove more.
         self.sync_now()?;
         let first = self.catalog.first().seq;
         let blocks = self.catalog.blocks().partition_point(|block| block.last.seq < first) + 1;
@@ -80,10 +82,10 @@ impl<B: Backing> BlockStore<B> {
             self.ensure_loaded(index)?;
             let content = self.catalog.blocks().get(index).and_then(|block| block.content.as_ref());
             for slot in content.into_iter().flat_map(Content::slots).filter(|slot| slot.seq < first) {
-                self.debts.ghosts.insert(slot.seq);
+                self.pending.removed_by_limits.insert(slot.seq);
             }
         }
-        self.bury_ghosts()?;
+        self.write_limit_tombstones()?;
         self.sync_now().map(|_| ())
     }
 
@@ -162,7 +164,9 @@ impl<B: Backing> BlockStore<B> {
             if block.first.seq > next {
                 deleted.insert_range(next, block.first.seq - 1);
             }
-            block.deleted.ranges().for_each(|(first, last)| deleted.insert_range(first, last));
+            for (first, last) in block.deleted.ranges() {
+                deleted.insert_range(first, last);
+            }
             next = block.last.seq + 1;
         }
         if self.catalog.msgs() > 0 && next <= self.catalog.last().seq {
@@ -175,7 +179,10 @@ impl<B: Backing> BlockStore<B> {
     /// sequence.
     pub fn encoded_state(&self, failed: u64) -> Vec<u8> {
         let state = self.state();
-        let (msgs, bytes, first_seq, last_seq) = (state.msgs, state.bytes, state.first_seq, state.last_seq);
+        let msgs = state.msgs;
+        let bytes = state.bytes;
+        let first_seq = state.first_seq;
+        let last_seq = state.last_seq;
         EncodedState { msgs, bytes, first_seq, last_seq, failed, deleted: self.deleted() }.encode()
     }
 }

@@ -25,19 +25,19 @@ use std::sync::Arc;
 
 use disk::Disk;
 use parking_lot::Mutex;
-use store_format::cipher::{Cipher, ServerKey};
+use store_scan::consumer::{ConsumerStoreConfig, Durability};
+use store_scan::key_copy::STREAM_KEY;
+use store_scan::key_ring::DirectoryKeys;
+use store_scan::meta_files::MetaProblem;
+use store_scan::own_name::own_name;
+use store_scan::paths::{CONSUMER_META, CONSUMERS, HIGH_WATER, LENGTHS, MSGS, OWN_CONSUMERS, OWN_META};
 
-use crate::config::Durability;
-use crate::consumer::{CONSUMER_META, ConsumerLocation, FileConsumerStore};
-use crate::consumer_store::ConsumerStoreConfig;
+use crate::consumer::{ConsumerLocation, FileConsumerStore};
 use crate::error::{Error, Result};
-use crate::file::{
-    Evidence, HIGH_WATER, LENGTHS, MESSAGE_IDS, MSGS, OLD_MESSAGE_IDS, POSITIONS, StoreKeys, StoreLocation,
-};
+use crate::file::{Evidence, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS};
 use crate::journal::CreationJournal;
-use crate::key_copy::STREAM_KEY;
-use crate::meta_pair::{Meta, MetaPair, MetaProblem, create_dir, create_dir_durably};
-use crate::own_name::own_name;
+use crate::location::{StoreKeys, StoreLocation};
+use crate::meta_pair::{Meta, MetaPair, create_dir, create_dir_durably};
 use crate::snapshot_write::SNAPSHOT;
 
 const JETSTREAM: &str = "jetstream";
@@ -46,21 +46,6 @@ const OWN: &str = "nats-rs";
 const REMOVED: &str = ".removed";
 const RESTORING: &str = ".restoring";
 const STREAMS: &str = "streams";
-pub(crate) const CONSUMERS: &str = "obs";
-/// The directory with our own files of a stream's consumers.
-pub const OWN_CONSUMERS: &str = "consumers";
-/// The name of the second copy of a stream's `meta.inf`.
-pub const OWN_META: &str = "stream.meta";
-
-/// The configured keys of a server, before an account's name makes them [`StoreKeys`].
-#[derive(Clone, Debug)]
-pub struct DirectoryKeys {
-    /// The cipher of new files.
-    pub cipher: Cipher,
-    pub current: ServerKey,
-    /// The key before.
-    pub previous: Option<ServerKey>,
-}
 
 /// Everything under one `store_dir`.
 #[derive(Clone, Debug)]
@@ -87,7 +72,9 @@ pub struct FoundAsset {
 impl StoreDirectory {
     /// The directory that a configuration names as `store_dir`.
     pub fn new(disk: Arc<dyn Disk>, root: &Path, keys: Option<DirectoryKeys>) -> Self {
-        let (root, keys, creating_accounts) = (root.into(), keys.map(Arc::new), Arc::default());
+        let root = root.into();
+        let keys = keys.map(Arc::new);
+        let creating_accounts = Arc::default();
         Self { disk, root, keys, durability: Durability::Synced, journal: None, creating_accounts }
     }
 
@@ -208,7 +195,8 @@ impl StoreDirectory {
     /// The streams of an account of which nothing is left but what is ours alone, sorted: their directories are lost, or another
     /// server has deleted them.
     pub fn missing_streams(&self, account: &str) -> Result<Vec<String>> {
-        let (own, mut missing) = (self.root.join(OWN).join(account).join(STREAMS), Vec::new());
+        let own = self.root.join(OWN).join(account).join(STREAMS);
+        let mut missing = Vec::new();
         for name in self.list(&own)? {
             if self.disk.exists(&own.join(&name).join(OWN_META))?
                 && !self.disk.exists(&self.streams_dir(account).join(&name))?
@@ -438,7 +426,8 @@ impl StoreDirectory {
         self.create_account_dirs(account)?;
         // It may have been made without syncs.
         disk::sync_tree(&*self.disk, &staged.root, 0)?;
-        let (from, own) = (staged.own_stream_dir(account, stream), self.own_stream_dir(account, stream));
+        let from = staged.own_stream_dir(account, stream);
+        let own = self.own_stream_dir(account, stream);
         create_dir_durably(&*self.disk, &own)?;
         for part in [OWN_META, STREAM_KEY, OWN_CONSUMERS, MESSAGE_IDS, OLD_MESSAGE_IDS, POSITIONS, LENGTHS] {
             if self.disk.exists(&from.join(part))? {
@@ -471,22 +460,6 @@ fn own_stream_dir(store_dir: &Path, account: &str, stream: &str) -> PathBuf {
     store_dir.join(OWN).join(account).join(STREAMS).join(stream)
 }
 
-/// Where a consumer is in a store directory, without keys: for reading what needs none.
-pub fn consumer_place(
-    disk: Arc<dyn Disk>,
-    (store_dir, dir): (&Path, &Path),
-    (account, stream, consumer): (&str, &str, &str),
-) -> ConsumerLocation {
-    ConsumerLocation {
-        disk,
-        stream: stream.to_owned(),
-        name: consumer.to_owned(),
-        dir: dir.to_owned(),
-        own_dir: own_stream_dir(store_dir, account, stream).join(OWN_CONSUMERS),
-        keys: None,
-    }
-}
-
 /// Checks the name of an account, stream or consumer. It becomes a directory, which must not be elsewhere or hidden.
 ///
 /// # Errors
@@ -500,6 +473,7 @@ pub fn check_name(name: &str) -> Result<()> {
 mod tests {
     use clock::Timestamp;
     use disk::{CrashOutcome, Operation, SimDisk};
+    use store_format::cipher::{Cipher, ServerKey};
 
     use super::*;
     use crate::fixtures::Fixture;

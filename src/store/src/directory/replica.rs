@@ -1,9 +1,10 @@
 //! The directory of a replica, whose metadata follows from its snapshot or its leader.
 
+use store_scan::key_copy::STREAM_KEY;
+use store_scan::paths::{MSGS, QUARANTINE};
+
 use super::{StoreDirectory, check_name};
 use crate::error::Result;
-use crate::file::{MSGS, QUARANTINE};
-use crate::key_copy::STREAM_KEY;
 use crate::meta_pair::create_dir_durably;
 use crate::snapshot_write::SNAPSHOT;
 
@@ -16,7 +17,8 @@ impl StoreDirectory {
     pub fn mend_stream(&self, account: &str, stream: &str, meta: &[u8], replaces_key: bool) -> Result<()> {
         check_name(account)?;
         check_name(stream)?;
-        let (pair, own) = (self.stream_meta(account, stream), self.own_stream_dir(account, stream));
+        let pair = self.stream_meta(account, stream);
+        let own = self.own_stream_dir(account, stream);
         self.create_account_dirs(account)?;
         create_dir_durably(&*self.disk, &pair.dir.join(MSGS))?;
         match pair.read()? {

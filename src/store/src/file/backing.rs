@@ -6,7 +6,6 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::{Buffers, Disk, File, IdleFile, OpenFiles, OpenMode};
 use store_format::block_file::BlockFile;
-use store_format::block_stamps::BlockStamp;
 use store_format::checksum::{CHECKSUM_LEN, Hasher};
 use store_format::cipher::AssetKey;
 use store_format::high_water::HighWater;
@@ -16,8 +15,9 @@ use store_format::schedule::Schedules;
 use store_format::snapshot::StoreSnapshot;
 use store_format::sources::Sources;
 use store_format::ttl::Expiries;
+use store_scan::files::{FILE_LEN_MAX, StreamFiles};
+use store_scan::paths::{INDEX, META, MSGS, SUM};
 
-use super::StoreLocation;
 use super::chunk_tables::ChunkTables;
 use super::current_block::CurrentBlock;
 use super::evidence::Evidence;
@@ -25,16 +25,15 @@ use super::sources_copy::before_damage;
 use super::state_files::StateFiles;
 use crate::blocks::{Backing, SideFiles};
 use crate::error::{Error, Result};
+use crate::location::StoreLocation;
 use crate::meta_pair::create_dir_durably;
 use crate::permit::Permit;
-use crate::snapshot_write::SnapshotWrite;
+use crate::snapshot_write::{SnapshotWrite, snapshot_dir};
 use crate::staged::{Staged, sealed};
 use crate::sync_request::{SyncRequest, staging_path, sync_at_once, sync_closed};
 
 /// Key files are short; anything longer is none.
 pub(super) const KEY_FILE_LEN_MAX: u64 = 1024;
-/// The longest file that is read whole.
-pub(super) const FILE_LEN_MAX: u64 = 1 << 30;
 
 /// At most this many files that wait for a sync stay open in a store that is synced seldom.
 const LAZY_FILES_MAX: usize = 8;
@@ -52,21 +51,16 @@ const BUFFER_LEN_MAX: usize = 16 << 20;
 /// A file with a higher number is no block.
 const BLOCK_NUMBER_MAX: u64 = 1 << 62;
 
-pub(super) const INDEX: &str = "index.db";
 const META_KEY: &str = "meta.key";
 pub(super) const EXPIRIES: &str = "thw.db";
 pub(super) const SCHEDULES: &str = "sched.db";
 pub(super) const SOURCES: &str = "sources.db";
-/// Where the blocks are.
-pub(crate) const MSGS: &str = "msgs";
 /// A file that is written for a moment, to see whether there is room.
 const ROOM: &str = "room.tmp";
 /// More is not tried, since it is written.
 const ROOM_LEN_MAX: usize = 4 << 20;
 /// With so much free space beside what is needed, nothing is tried.
 const ROOM_PLENTY: u64 = 256 << 20;
-/// How far above a stream's directory that of all accounts is at least.
-const ACCOUNTS_DEPTH: usize = 3;
 const MSGS_NEW: &str = "__new_msgs__";
 const MSGS_OLD: &str = "__msgs__";
 
@@ -103,7 +97,8 @@ pub struct FileBacking {
 
 impl FileBacking {
     pub(super) fn new(location: StoreLocation, stream: &str, stream_key: Option<AssetKey>) -> Self {
-        let (evidence, open_files) = (Evidence::new(&location.dir, stream), location.disk.open_files());
+        let evidence = Evidence::new(&location.dir, stream);
+        let open_files = location.disk.open_files();
         Self {
             location,
             stream: stream.to_owned(),
@@ -132,16 +127,20 @@ impl FileBacking {
         &self.stream
     }
 
+    pub(super) fn files(&self) -> StreamFiles<'_> {
+        StreamFiles { disk: self.disk(), dir: &self.location.dir, name: &self.stream }
+    }
+
     pub(super) fn msgs_dir(&self) -> PathBuf {
         self.location.dir.join(MSGS)
     }
 
     pub(super) fn block_path(&self, number: u64) -> PathBuf {
-        self.msgs_dir().join(format!("{number}.blk"))
+        self.files().block_path(number)
     }
 
     pub(super) fn key_path(&self, number: u64) -> PathBuf {
-        self.msgs_dir().join(format!("{number}.key"))
+        self.files().key_path(number)
     }
 
     pub(super) fn key_context(&self, number: u64) -> String {
@@ -161,7 +160,9 @@ impl FileBacking {
 
     /// Makes the directories, and finishes a purge that a crash has cut.
     pub(super) fn prepare_dirs(&self) -> Result<()> {
-        let (dir, new, old) = (&self.location.dir, self.location.dir.join(MSGS_NEW), self.location.dir.join(MSGS_OLD));
+        let dir = &self.location.dir;
+        let new = self.location.dir.join(MSGS_NEW);
+        let old = self.location.dir.join(MSGS_OLD);
         if self.disk().exists(&new)? {
             let entries = self.disk().list(&new)?;
             // A block gets its name there only once its bytes are durable: from then on the purge has happened.
@@ -252,24 +253,6 @@ impl FileBacking {
         index.or_else(|_| Index::decode(&file, &hasher, None)).ok()
     }
 
-    /// When the state was written.
-    pub(super) fn index_time(&self) -> Result<Timestamp> {
-        Ok(self.disk().metadata(&self.msgs_dir().join(INDEX))?.modified)
-    }
-
-    /// How the file system knows a block's file.
-    pub(super) fn block_stamp(&self, number: u64) -> Result<BlockStamp> {
-        let found = self.disk().metadata(&self.block_path(number))?;
-        Ok(BlockStamp { number, inode: found.inode, len: found.len, modified: found.modified.nanos() })
-    }
-
-    /// What the blocks looked like when the state that is there was written; `None` if that was not noted, or if
-    /// another server has written the state.
-    pub(super) fn read_stamps(&self) -> Option<Vec<BlockStamp>> {
-        let file = self.disk().read(&self.msgs_dir().join(INDEX), FILE_LEN_MAX).ok()?;
-        self.evidence.read_stamps(self.disk(), *file.last_chunk::<CHECKSUM_LEN>()?)
-    }
-
     /// How far the store had come, if that is known and the store is still the same.
     pub(super) fn read_high_water(&mut self) -> Option<HighWater> {
         let Self { location, evidence, .. } = self;
@@ -289,7 +272,8 @@ impl FileBacking {
         Ok((
             schedules.and_then(|file| Schedules::decode(&file).ok()),
             sources.and_then(|file| {
-                let (dir, index) = (&self.location.dir, self.msgs_dir().join(INDEX));
+                let dir = &self.location.dir;
+                let index = self.msgs_dir().join(INDEX);
                 before_damage(self.disk(), dir, &self.stream, &index, &file).or_else(|| Sources::decode(&file).ok())
             }),
         ))
@@ -351,7 +335,7 @@ impl FileBacking {
     }
 
     /// Takes note of a state that is there, or about to be.
-    pub(super) fn heed_state(&mut self, index: &Index) {
+    pub(super) fn record_state_end(&mut self, index: &Index) {
         self.empty_in_state = (index.last_checksum == [0; CHECKSUM_LEN]).then_some(index.last_block);
     }
 
@@ -401,7 +385,9 @@ impl Backing for FileBacking {
         let file = self.disk().open(&self.block_path(number), OpenMode::CreateNew)?;
         self.is_dir_unsynced = true;
         if is_lazy && self.unsynced.len() >= LAZY_FILES_MAX {
-            std::mem::take(&mut self.unsynced).iter().for_each(|file| self.record_closed(&**file));
+            for file in std::mem::take(&mut self.unsynced).iter() {
+                self.record_closed(&**file);
+            }
         }
         let files_max =
             (UNSYNCED_LEN_MAX / self.current.written_len().max(1)).clamp(LAZY_FILES_MAX, UNSYNCED_FILES_MAX);
@@ -484,7 +470,9 @@ impl Backing for FileBacking {
 
     fn replace_all(&mut self, number: u64, bytes: &[u8]) -> Result<()> {
         self.staged = None;
-        let (dir, new, old) = (&self.location.dir, self.location.dir.join(MSGS_NEW), self.location.dir.join(MSGS_OLD));
+        let dir = &self.location.dir;
+        let new = self.location.dir.join(MSGS_NEW);
+        let old = self.location.dir.join(MSGS_OLD);
         self.disk().remove_tree(&new)?;
         self.disk().create_dir_all(&new)?;
         self.disk().sync_dir(dir)?;
@@ -588,12 +576,13 @@ impl Backing for FileBacking {
     }
 
     fn take_unsynced(&mut self) -> Option<SyncRequest> {
-        let (files, mut closed) = (std::mem::take(&mut self.unsynced), std::mem::take(&mut self.closed_unsynced));
+        let files = std::mem::take(&mut self.unsynced);
+        let mut closed = std::mem::take(&mut self.closed_unsynced);
         let is_dir_unsynced = std::mem::take(&mut self.is_dir_unsynced);
         let mut dirs = if is_dir_unsynced { vec![self.msgs_dir()] } else { Vec::new() };
         let has_work = !files.is_empty() || !closed.is_empty() || !dirs.is_empty();
         if has_work && std::mem::take(&mut self.is_creation_unsynced) {
-            super::open::add_creation(&self.location.dir, &mut closed, &mut dirs);
+            add_creation(&self.location.dir, &mut closed, &mut dirs);
         }
         has_work.then(|| SyncRequest::new(Arc::clone(&self.location.disk), files, dirs).with_closed(closed))
     }
@@ -620,11 +609,15 @@ impl Backing for FileBacking {
     }
 
     fn request_snapshot(&mut self, snapshot: StoreSnapshot, is_first: bool) -> Result<Option<SnapshotWrite>> {
-        let (disk, dir) = (Arc::clone(&self.location.disk), super::snapshot::dir_of(&self.location)?);
-        let (stream, key, permit) = (self.stream.clone(), self.stream_key.as_deref().cloned(), Permit::default());
+        let disk = Arc::clone(&self.location.disk);
+        let dir = snapshot_dir(&self.location)?;
+        let stream = self.stream.clone();
+        let key = self.stream_key.as_deref().cloned();
+        let permit = Permit::default();
         // The first snapshot syncs that and more.
         self.is_creation_unsynced = false;
-        let (stream_dir, blocks) = (self.location.dir.clone(), self.take_unsynced());
+        let stream_dir = self.location.dir.clone();
+        let blocks = self.take_unsynced();
         Ok(Some(SnapshotWrite { disk, dir, stream_dir, stream, key, blocks, snapshot, is_first, permit }))
     }
 
@@ -665,7 +658,7 @@ impl Backing for FileBacking {
     }
 
     fn record_high_water(&mut self, mark: HighWater, blocks: &[u64], is_synced: bool) -> Result<()> {
-        let stamps = blocks.iter().filter_map(|number| self.block_stamp(*number).ok());
+        let stamps = blocks.iter().filter_map(|number| self.files().block_stamp(*number).ok());
         let anchors = stamps.map(|stamp| (stamp.number, stamp.inode)).collect();
         let Self { location, evidence, .. } = self;
         Ok(evidence.write_high_water(&*location.disk, HighWater { anchors, ..mark }, is_synced)?)
@@ -749,13 +742,8 @@ impl Backing for FileBacking {
     }
 }
 
-/// Where what is ours alone about a stream is kept: beside `jetstream`, where no other server looks.
-pub fn own_place(dir: &Path) -> Option<PathBuf> {
-    let jetstream = jetstream_above(dir)?;
-    Some(jetstream.parent()?.join("nats-rs").join(dir.strip_prefix(jetstream).ok()?))
-}
-
-/// The directory of all accounts, above that of a stream. Accounts and streams may be called the same.
-pub(super) fn jetstream_above(dir: &Path) -> Option<&Path> {
-    dir.ancestors().skip(ACCOUNTS_DEPTH).find(|above| above.file_name().is_some_and(|name| name == "jetstream"))
+/// Adds the files and directories of a stream's creation in `dir` to those of a sync, whose blocks would be lost without them.
+fn add_creation(dir: &Path, files: &mut Vec<PathBuf>, dirs: &mut Vec<PathBuf>) {
+    files.extend([META, SUM].map(|name| dir.join(name)));
+    dirs.extend(dir.ancestors().take(2).filter(|dir| !dir.as_os_str().is_empty()).map(Path::to_owned));
 }

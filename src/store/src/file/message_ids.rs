@@ -6,8 +6,10 @@ use clock::Timestamp;
 use disk::OpenMode;
 use store_format::FormatError;
 use store_format::message_ids::{self, KeptMessageIds, MessageId, MessageIds};
+use store_scan::files::FILE_LEN_MAX;
+use store_scan::paths::own_place;
 
-use super::backing::{FILE_LEN_MAX, FileBacking, own_place};
+use super::backing::FileBacking;
 use crate::error::{Error, Result};
 
 pub(crate) const MESSAGE_IDS: &str = "message-ids";
@@ -29,7 +31,8 @@ impl FileBacking {
             body = key.seal(&body).map_err(format_error)?;
         }
         let frame = message_ids::frame(&body, &message_ids::hasher(self.stream())).map_err(format_error)?;
-        let (disk, place) = (self.disk(), path.parent().unwrap_or(&path));
+        let disk = self.disk();
+        let place = path.parent().unwrap_or(&path);
         let file = match disk.open(&path, OpenMode::Write) {
             Err(error) if error.is_not_found() => {
                 crate::meta_pair::create_dir_durably(disk, place)?;

@@ -8,7 +8,6 @@ mod chunk_tables;
 mod conversion;
 mod current_block;
 mod evidence;
-mod keys;
 mod lengths;
 mod message_ids;
 mod names;
@@ -18,53 +17,28 @@ mod quarantine;
 mod reading;
 mod recovery;
 mod snapshot;
-pub(crate) mod sources_copy;
+mod sources_copy;
 mod staged_files;
 mod state_files;
 
-use std::path::{Path, PathBuf};
-use std::sync::Arc;
-
 use clock::Timestamp;
-use disk::Disk;
-
-pub(crate) use backing::MSGS;
-pub use backing::{FileBacking, own_place};
-pub use evidence::Evidence;
-pub(crate) use evidence::HIGH_WATER;
-pub use keys::StoreKeys;
-pub(crate) use lengths::LENGTHS;
-pub use lengths::LengthFiles;
-pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
-pub(crate) use open::books_of;
-pub use positions::SOURCES_SINCE;
-pub(crate) use positions::{POSITIONS, PositionsFile};
-pub use quarantine::QUARANTINE;
-pub use staged_files::CATCH_UP;
-pub(crate) use staged_files::StagedFiles;
 
 use crate::blocks::BlockStore;
 use crate::config::StoreConfig;
 use crate::error::Result;
+use crate::location::StoreLocation;
+
+pub use backing::FileBacking;
+pub use evidence::Evidence;
+pub(crate) use message_ids::{MESSAGE_IDS, OLD_MESSAGE_IDS};
+pub use positions::SOURCES_SINCE;
+pub(crate) use positions::{POSITIONS, PositionsFile};
+pub use sources_copy::before_damage;
+pub use staged_files::CATCH_UP;
+pub(crate) use staged_files::StagedFiles;
 
 /// A stream's messages in block files.
 pub type FileStore = BlockStore<FileBacking>;
-
-/// Where a stream's files are and how they are protected.
-#[derive(Clone, Debug)]
-pub struct StoreLocation {
-    pub disk: Arc<dyn Disk>,
-    pub dir: PathBuf,
-    /// The keys of an encrypted store.
-    pub keys: Option<StoreKeys>,
-}
-
-impl StoreLocation {
-    /// A store that is not encrypted.
-    pub fn plain(disk: Arc<dyn Disk>, dir: &Path) -> Self {
-        Self { disk, dir: dir.to_owned(), keys: None }
-    }
-}
 
 impl FileStore {
     /// Begins a stream in the directory that [`StoreDirectory::create_stream`](crate::StoreDirectory::create_stream) has made.
@@ -85,15 +59,7 @@ impl FileStore {
     /// # Errors
     /// The disk fails, or the keys do not fit: then no file was touched.
     pub fn open(location: StoreLocation, config: StoreConfig, now: Timestamp) -> Result<Self> {
-        let (mut store, missing) = open::open(location, config)?;
-        store.backing().leave_previous_key()?;
-        // Before limits count by subject.
-        store.reader().settle_subjects();
-        store.enforce_limits()?;
-        store.expire(now)?;
-        store.record_missing_blocks(missing, now);
-        store.take_usage_change();
-        Ok(store)
+        open::open(location, config, now)
     }
 }
 

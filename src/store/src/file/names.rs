@@ -2,14 +2,15 @@
 
 use disk::OpenMode;
 use store_format::block_file::BlockFile;
-use store_format::block_stamps::BlockStamp;
-use store_format::checksum::{CHECKSUM_LEN, Hasher};
+use store_format::checksum::Hasher;
 use store_format::compression;
-use store_format::home::{begins_as, possible_homes};
+use store_format::home::begins_as;
 use store_format::record::Record;
+use store_scan::block_names::home_of;
+use store_scan::files::FILE_LEN_MAX;
 
-use super::backing::{FILE_LEN_MAX, FileBacking, INDEX};
-use crate::error::Result;
+use super::backing::FileBacking;
+use crate::error::{Error, Result};
 
 /// Of more blocks than this, only those are looked into that have changed since the state was written.
 const BLOCKS_ASKED_MAX: usize = 4;
@@ -23,18 +24,23 @@ impl FileBacking {
     /// One that has to make room waits under an unused number, so that a crash leaves nothing but misnamed blocks.
     pub(super) fn restore_names(&self, numbers: &[u64]) -> Result<(u64, u64)> {
         let mut misnamed = Vec::new();
-        for number in self.strangers(numbers)? {
-            misnamed.extend(self.home_of(number, numbers)?.map(|home| (number, home)));
+        for number in self.possibly_misnamed(numbers)? {
+            if let Some(home) = home_of(self.files(), number, numbers, |_, _| Ok::<_, Error>(None))? {
+                misnamed.push((number, home.number));
+            }
         }
-        let (mut free, mut count, mut copies) = (numbers.last().map_or(1, |last| last + 1), 0, 0);
+        let mut free = numbers.last().map_or(1, |last| last + 1);
+        let mut count = 0;
+        let mut copies = 0;
         while let Some((number, home)) = misnamed.pop() {
             if self.disk().exists(&self.block_path(home))? {
-                let Some(resident) = misnamed.iter_mut().find(|(number, _)| *number == home) else {
+                let Some((resident, _)) = misnamed.iter_mut().find(|(number, _)| *number == home) else {
                     copies += u64::from(self.set_copy_aside(number, home)?);
                     continue;
                 };
                 self.rename_block(home, free)?;
-                (resident.0, free) = (free, free + 1);
+                *resident = free;
+                free += 1;
             }
             self.rename_block(number, home)?;
             count += 1;
@@ -56,15 +62,16 @@ impl FileBacking {
     }
 
     /// Blocks that begin with records of which not one is valid under their number.
-    fn strangers(&self, numbers: &[u64]) -> Result<Vec<u64>> {
+    fn possibly_misnamed(&self, numbers: &[u64]) -> Result<Vec<u64>> {
         if self.location.keys.is_some() {
             return Ok(Vec::new());
         }
-        let stamps = if numbers.len() > BLOCKS_ASKED_MAX { self.stamps_of_state() } else { None }.unwrap_or_default();
-        let mut strangers = Vec::new();
+        let stamps =
+            if numbers.len() > BLOCKS_ASKED_MAX { self.files().stamps_of_index() } else { None }.unwrap_or_default();
+        let mut possibly_misnamed = Vec::new();
         for number in numbers.iter().copied() {
             let stamp = stamps.binary_search_by_key(&number, |stamp| stamp.number).ok().and_then(|at| stamps.get(at));
-            if stamp.is_some() && stamp == self.block_stamp(number).ok().as_ref() {
+            if stamp.is_some() && stamp == self.files().block_stamp(number).ok().as_ref() {
                 continue;
             }
             let mut head = vec![0; HEAD_LEN];
@@ -75,28 +82,10 @@ impl FileBacking {
                 head = compression::salvage(&head).0;
             }
             if Record::frame(&head).is_ok() && !begins_as(&head, self.stream(), number) {
-                strangers.push(number);
+                possibly_misnamed.push(number);
             }
         }
-        Ok(strangers)
-    }
-
-    /// What the blocks looked like when the state was written, without reading all of that.
-    fn stamps_of_state(&self) -> Option<Vec<BlockStamp>> {
-        let file = self.disk().open(&self.msgs_dir().join(INDEX), OpenMode::Read).ok()?;
-        let mut checksum = [0; CHECKSUM_LEN];
-        file.read_exact_at(&mut checksum, file.len().ok()?.checked_sub(CHECKSUM_LEN as u64)?).ok()?;
-        self.evidence.read_stamps(self.disk(), checksum)
-    }
-
-    fn home_of(&self, number: u64, numbers: &[u64]) -> Result<Option<u64>> {
-        let file = self.disk().read_past_damage(&self.block_path(number), FILE_LEN_MAX)?;
-        let plain =
-            if compression::is_compressed(&file) { compression::decompress(&file).unwrap_or(file) } else { file };
-        if begins_as(&plain, self.stream(), number) {
-            return Ok(None);
-        }
-        Ok(possible_homes(number, numbers).into_iter().find(|home| begins_as(&plain, self.stream(), *home)))
+        Ok(possibly_misnamed)
     }
 
     fn rename_block(&self, from: u64, to: u64) -> Result<()> {

@@ -6,10 +6,12 @@ use std::sync::Arc;
 use clock::Timestamp;
 use disk::{CrashOutcome, SimDisk};
 use store_format::sources::{SourceEntry, Sources};
+use store_scan::consumer::Durability;
 
-use super::{FileStore, SOURCES_SINCE, StoreLocation};
-use crate::config::{Durability, StoreConfig};
+use super::{FileStore, SOURCES_SINCE};
+use crate::config::StoreConfig;
 use crate::error::{Error, Result};
+use crate::location::StoreLocation;
 use crate::message::NewMessage;
 use crate::state::Purge;
 

@@ -4,8 +4,9 @@ use disk::OpenMode;
 use store_format::block_file::BlockFile;
 use store_format::checksum::Hasher;
 use store_format::compression;
+use store_scan::files::FILE_LEN_MAX;
 
-use super::backing::{FILE_LEN_MAX, FileBacking};
+use super::backing::FileBacking;
 use crate::error::Result;
 
 impl FileBacking {
@@ -47,18 +48,6 @@ impl FileBacking {
             key.apply_keystream(&mut bytes, 0);
         }
         Ok(bytes)
-    }
-
-    /// The last bytes of a block's file, decrypted; zeros if it is shorter. It fails if they are unreadable.
-    pub(super) fn read_tail<const N: usize>(&self, number: u64) -> Result<[u8; N]> {
-        let file = self.disk().open(&self.block_path(number), OpenMode::Read)?;
-        let mut tail = [0; N];
-        let Some(offset) = file.len()?.checked_sub(N as u64) else { return Ok(tail) };
-        file.read_exact_at(&mut tail, offset)?;
-        if let Some(key) = self.block_key(number)? {
-            key.apply_keystream(&mut tail, offset);
-        }
-        Ok(tail)
     }
 
     /// Whether a block's file claims to be compressed. It fails if the first bytes are unreadable.

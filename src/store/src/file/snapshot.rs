@@ -1,28 +1,17 @@
 //! Opening the store of a replica in the state that its snapshot describes.
 
-use std::path::PathBuf;
-
-use store_format::FormatError;
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
+use store_scan::paths::INDEX;
 
-use super::backing::{FileBacking, INDEX, own_place};
-use super::open::{books_of, stream_key};
-use super::{FileStore, StagedFiles, StoreLocation};
-use crate::blocks::{Backing, BlockStore};
+use super::backing::FileBacking;
+use super::{FileStore, StagedFiles};
+use crate::blocks::{Backing, BlockStore, RecoveredState};
 use crate::config::StoreConfig;
 use crate::error::{Error, Result};
+use crate::location::{StoreLocation, stream_key};
 use crate::replica_store::ReplicaStore;
-use crate::snapshot_write::SNAPSHOT;
-
-/// The directory of a stream's snapshot.
-pub(super) fn dir_of(location: &StoreLocation) -> Result<PathBuf> {
-    own_place(&location.dir).ok_or_else(|| unfit("the stream is not in a store directory, so there is no place for it"))
-}
-
-fn unfit(what: &'static str) -> Error {
-    Error::Format { file: SNAPSHOT.to_owned(), source: FormatError::Inconsistent { what } }
-}
+use crate::snapshot_write::{SNAPSHOT, snapshot_dir, unfit};
 
 impl FileStore {
     /// Reads the snapshot of a stream, which is durable on return; `None` if it has none. It finishes an installation that a crash has
@@ -31,7 +20,7 @@ impl FileStore {
     /// # Errors
     /// [`Error::Format`] if it is damaged, [`Error::Key`], or the disk fails.
     pub fn read_snapshot(location: &StoreLocation, stream: &str) -> Result<Option<StoreSnapshot>> {
-        let dir = dir_of(location)?;
+        let dir = snapshot_dir(location)?;
         StagedFiles::new(location.clone(), stream).finish_installation()?;
         let file = match location.disk.read_past_damage(&dir.join(SNAPSHOT), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(None),
@@ -68,14 +57,15 @@ impl FileStore {
         snapshot: StoreSnapshot,
         salvages: bool,
     ) -> Result<Self> {
-        let (key, has_keys) = (stream_key(&location, &config.name)?, location.keys.is_some());
+        let key = stream_key(&location, &config.name)?;
+        let has_keys = location.keys.is_some();
         let mut backing = FileBacking::new(location, &config.name, key);
         backing.is_replica = true;
         backing.finish_conversions()?;
         let (dead, damaged) = backing.go_back_to(&snapshot, salvages)?;
-        let mut store = BlockStore::from_books(config, backing, books_of(&snapshot.index));
+        let mut store = BlockStore::from_recovered(config, backing, RecoveredState::from_index(&snapshot.index));
         store.resume_applying(snapshot);
-        store.doom_files(dead);
+        store.retire_files(dead);
         damaged.into_iter().try_for_each(|number| store.scrub_number(number).map(drop))?;
         store.backing().leave_previous_key()?;
         if has_keys {
@@ -90,7 +80,8 @@ impl FileBacking {
     /// Returns the earlier blocks that the snapshot does not list. They may be many, so maintenance removes them. With `salvages`, also
     /// returns the blocks that do not fit, instead of failing.
     fn go_back_to(&mut self, snapshot: &StoreSnapshot, salvages: bool) -> Result<(Vec<u64>, Vec<u64>)> {
-        let (index, numbers) = (&snapshot.index, self.list_blocks()?);
+        let index = &snapshot.index;
+        let numbers = self.list_blocks()?;
         let last = index.last_block;
         let len = usize::try_from(snapshot.tail_len).unwrap_or(usize::MAX);
         // A last block without bytes need not have a file.

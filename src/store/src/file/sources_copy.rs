@@ -8,8 +8,8 @@ use std::path::Path;
 use disk::{Disk, OpenMode};
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::sources::Sources;
+use store_scan::paths::own_place;
 
-use super::backing::own_place;
 use super::evidence::create_place;
 
 const COPY: &str = "sources";

@@ -9,15 +9,14 @@ use std::path::{Path, PathBuf};
 use disk::{Advice, Disk, OpenMode};
 use store_format::checksum::Hasher;
 use store_format::snapshot::StoreSnapshot;
+use store_scan::paths::INDEX;
 
-use super::StoreLocation;
-use super::backing::{FileBacking, INDEX};
-use super::open::stream_key;
-use super::snapshot::dir_of;
+use super::backing::FileBacking;
 use crate::blocks::{Backing, Parsed, verify_block};
 use crate::error::{Error, Result};
+use crate::location::{StoreLocation, stream_key};
 use crate::meta_pair::create_dir_durably;
-use crate::snapshot_write::{SNAPSHOT, sync_new_replica};
+use crate::snapshot_write::{SNAPSHOT, snapshot_dir, sync_new_replica};
 use crate::staged::sealed;
 use crate::staging::{Base, Origin};
 
@@ -82,7 +81,8 @@ impl StagedFiles {
     }
 
     pub(crate) fn find_base(&self, number: u64, snapshot: &StoreSnapshot) -> Base {
-        let (staged, stored) = (self.staged(), self.stored());
+        let staged = self.staged();
+        let stored = self.stored();
         let (backing, origin) = match self.disk().exists(&staged.block_path(number)) {
             Ok(false) => (&stored, Origin::Store),
             Ok(true) | Err(_) => (&staged, Origin::Staging),
@@ -93,11 +93,11 @@ impl StagedFiles {
             || stored.list_blocks().is_ok_and(|numbers| numbers.last().is_some_and(|last| number < *last));
         let Ok(file) = backing.read_block_in_pieces(number, PIECE_LEN) else { return Base::default() };
         let parsed = Parsed::from_bytes(file.plain, &Hasher::for_block(&self.stream, number));
-        if origin == Origin::Store && parsed.damage.iter().any(|damage| damage.before_seq.is_some()) {
+        if origin == Origin::Store && parsed.scan.damage.iter().any(|damage| damage.before_seq.is_some()) {
             // The leader has the messages, so the transfer does not depend on the copy.
             let _ = stored.keep_damaged(number, &format!("{{\"block\":{number},\"lost_in_stream\":[]}}\n"));
         }
-        let good = parsed.damage.first().map(|damage| damage.offset);
+        let good = parsed.scan.damage.first().map(|damage| damage.offset);
         let can_stay = is_final && !file.is_damaged && verify_block(snapshot, number, &parsed, true).is_ok();
         let mut bytes = parsed.content.into_bytes();
         bytes.truncate(good.unwrap_or(usize::MAX));
@@ -128,7 +128,8 @@ impl StagedFiles {
 
     /// As [`Disk::put`], with a sync after each piece.
     fn put_in_pieces(&self, path: &Path, bytes: &[u8]) -> disk::Result<()> {
-        let (disk, unfinished) = (self.disk(), path.with_extension("blk.tmp"));
+        let disk = self.disk();
+        let unfinished = path.with_extension("blk.tmp");
         let file = disk.open(&unfinished, OpenMode::CreateOrEmpty)?;
         let written = bytes.chunks(PIECE_LEN).enumerate().try_for_each(|(number, piece)| {
             if number > 0 {
@@ -148,7 +149,7 @@ impl StagedFiles {
     pub(crate) fn put_snapshot(&self, snapshot: &StoreSnapshot) -> Result<()> {
         let bytes = snapshot.encode(&Hasher::named(&self.stream), stream_key(&self.location, &self.stream)?.as_ref());
         let bytes = bytes.map_err(|source| Error::Format { file: SNAPSHOT.to_owned(), source })?;
-        sync_new_replica(self.disk(), &self.location.dir, &dir_of(&self.location)?)?;
+        sync_new_replica(self.disk(), &self.location.dir, &snapshot_dir(&self.location)?)?;
         self.disk().sync_dir(&self.staged().msgs_dir())?;
         self.disk().sync_dir(&self.stored().msgs_dir())?;
         Ok(self.disk().replace(&self.dir().join(SNAPSHOT), &bytes)?)
@@ -163,7 +164,9 @@ impl StagedFiles {
 
     /// Moves the files of an installation that has begun to their places. It can be repeated after a crash at any point.
     pub(super) fn finish_installation(&self) -> Result<()> {
-        let (disk, staged, mut stored) = (self.disk(), self.staged(), self.stored());
+        let disk = self.disk();
+        let staged = self.staged();
+        let mut stored = self.stored();
         let snapshot = match disk.read_past_damage(&self.dir().join(INSTALLING), u64::MAX) {
             Err(error) if error.is_not_found() => return Ok(()),
             read => read?,
@@ -185,7 +188,7 @@ impl StagedFiles {
             disk.rename(&staged.block_path(number), &stored.block_path(number))?;
         }
         disk.sync_dir(&stored.msgs_dir())?;
-        let own = dir_of(&self.location)?;
+        let own = snapshot_dir(&self.location)?;
         create_dir_durably(disk, &own)?;
         disk.replace(&own.join(SNAPSHOT), &snapshot)?;
         disk.remove_file(&self.dir().join(INSTALLING))?;

@@ -16,12 +16,12 @@ use serde_json::Value;
 use store::StoreDirectory;
 use store_inspect::change::{Changer, Extent, STAGING, apply, plan_repair, system_account};
 use store_inspect::consumer::ConsumerReader;
+use store_inspect::contents::StreamContents;
 use store_inspect::digest::sha256_text;
 use store_inspect::key_ring::KeyRing;
 use store_inspect::layout::{JETSTREAM_DIR, Scope, StoreRoot, StreamEntry};
-use store_inspect::picture::Picture;
 use store_inspect::stream::StreamReader;
-use store_inspect::{InspectError, Result};
+use store_inspect::{InspectError, Result, store_error};
 
 use super::super::place::{Place, now};
 use super::report::{Position, Replica, Report};
@@ -51,7 +51,8 @@ impl Staging {
         let cluster =
             opened?.ok_or_else(|| InspectError::refused("the store does not belong to a cluster of nats-rs"))?;
         let no_metadata = || InspectError::refused(format!("the cluster metadata cannot be read; {lost}"));
-        let (metadata, mut groups) = (cluster.metadata.as_ref().ok_or_else(no_metadata)?, cluster.groups());
+        let metadata = cluster.metadata.as_ref().ok_or_else(no_metadata)?;
+        let mut groups = cluster.groups();
         system_account(original)?;
         let meta = cluster.open_groups(groups.get(..1).unwrap_or_default()).next().ok_or_else(no_metadata)?;
         let snapshot = meta.snapshot().map(|it| Position::new(it.group, it.point)).unwrap_or_default();
@@ -74,7 +75,7 @@ impl Staging {
         let mut replicas = BTreeMap::new();
         for (group, logs) in cluster.with_logs(&groups) {
             let Some(name) = group.stream.clone() else { continue };
-            replicas.insert(name.clone(), staging.add_replica(original, (&cluster, group, logs), name)?);
+            replicas.insert(name.clone(), staging.add_replica(original, &cluster, group, logs, name)?);
         }
         let replicated: BTreeSet<&Name> = replicas.keys().collect();
         for name in entries.into_iter().map(|it| (it.account, it.name)).filter(|name| !replicated.contains(name)) {
@@ -88,14 +89,17 @@ impl Staging {
     fn add_replica(
         &mut self,
         original: &StoreRoot,
-        (cluster, group, logs): (&ClusterStore, &Group, Vec<StoredLog>),
+        cluster: &ClusterStore,
+        group: &Group,
+        logs: Vec<StoredLog>,
         name: Name,
     ) -> Result<Replica> {
         self.copy(original, &name, false)?;
         let Some(stored) = cluster.replica_in(&self.root.store_dir, group, logs) else { return Ok(Replica::default()) };
         if let Some(snapshot) = stored.snapshot() {
             let block = format!("msgs/{}.blk", snapshot.stored().index.last_block);
-            let (disk, path) = (&self.root.disk, self.root.stream_dir(&name.0, &name.1).join(block));
+            let disk = &self.root.disk;
+            let path = self.root.stream_dir(&name.0, &name.1).join(block);
             if disk.exists(&path)? {
                 disk.replace(&path, &disk.read(&path, u64::MAX)?)?;
             }
@@ -109,7 +113,7 @@ impl Staging {
             }
         };
         let directory = StoreDirectory::new(Arc::clone(&self.root.disk), &self.root.store_dir, None);
-        directory.remove_snapshot(&name.0, &name.1).map_err(InspectError::of_store(name.1.clone()))?;
+        directory.remove_snapshot(&name.0, &name.1).map_err(store_error(name.1.clone()))?;
         self.states.insert(name, state);
         Ok(replica)
     }
@@ -143,7 +147,8 @@ impl Staging {
         metadata: &ClusterMetadata,
         keys: &KeyRing,
     ) -> Result<()> {
-        let (root, entries) = (&self.root, self.root.streams(&Scope::default())?);
+        let root = &self.root;
+        let entries = self.root.streams(&Scope::default())?;
         let plan = plan_repair(root, &entries, keys, Extent::ForGo, now(), &mut |_| {})?;
         apply(&Changer { root: root.clone(), keys: keys.clone(), new_key: None, now: now() }, &plan)?;
         let lossy: Vec<_> = plan.actions.iter().filter(|planned| !planned.loses.is_empty()).collect();
@@ -157,7 +162,7 @@ impl Staging {
             let found = lost.map(|it| format!("{}; loses {}", it.does, it.loses));
             let found = found.or_else(|| unsolved.map(|it| format!("{}: {}", it.file, it.message)));
             let reader = StreamReader::open(root, &entry, keys)?;
-            let totals = Picture::load(&reader, &mut |_| {})?.totals;
+            let totals = StreamContents::load(&reader)?.totals;
             // The engine may have found damage while it stopped. Its index then omits those messages, so no check names them.
             let missing = replica.messages.saturating_sub(totals.msgs);
             let dropped = (missing > 0).then(|| format!("{missing} of its messages cannot be read"));

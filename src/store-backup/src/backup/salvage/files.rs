@@ -28,7 +28,9 @@ pub(super) fn read(
     content_len_max: usize,
     visit: &mut ItemVisitor<'_>,
 ) -> Result<BackupDamage> {
-    let (mut damage, mut content, mut next) = (BackupDamage::default(), Vec::new(), Some(first));
+    let mut damage = BackupDamage::default();
+    let mut content = Vec::new();
+    let mut next = Some(first);
     while let Some(Plain { bytes, is_whole }) = next {
         damage.bytes += if is_whole { 0 } else { bytes.len() as u64 };
         content.extend_from_slice(&bytes);
@@ -61,7 +63,7 @@ fn read_until_damage(archive: &mut tar::Archive<&[u8]>, visit: &mut ItemVisitor<
         let Ok(mut entry) = entry else { break };
         let path = String::from_utf8(entry.path_bytes().into_owned()).unwrap_or_default();
         let is_usable = entry.header().entry_type().is_file()
-            && path.split('/').all(|name| store::rules::check_name(name).is_ok())
+            && path.split('/').all(|name| store::check_name(name).is_ok())
             && entry.size() <= FILE_LEN_MAX;
         if !is_usable {
             continue;

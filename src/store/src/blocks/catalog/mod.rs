@@ -17,15 +17,15 @@ use clock::Timestamp;
 use store_format::checksum::{CHECKSUM_LEN, Checksum, Hasher};
 use store_format::index::{Index, IndexSubject};
 use store_format::record::{Record, RecordKind};
+use store_scan::block_scan::Edge;
+use store_scan::filter::Filter;
 
-pub use reader::MessageReader;
-pub(super) use reader::missing_ranges;
-
-use super::{Block, Content, Edge};
-use crate::filter::Filter;
+use super::{Block, Content};
 use crate::ledger::Ledger;
 use crate::per_subject::SubjectIndex;
 use crate::state::StreamState;
+
+pub use reader::MessageReader;
 
 /// The messages of a store, durable or not.
 #[derive(Debug)]
@@ -211,7 +211,8 @@ impl Catalog {
 
     /// Messages and tombstones behind byte `written` of the last block. A skipped sequence becomes a tombstone.
     pub(crate) fn unwritten(&self, written: usize) -> (Vec<u64>, Vec<(u64, Timestamp)>) {
-        let (mut messages, mut tombstones) = (Vec::new(), Vec::new());
+        let mut messages = Vec::new();
+        let mut tombstones = Vec::new();
         let Some(content) = self.blocks.back().and_then(|block| block.content.as_ref()) else {
             return (messages, tombstones);
         };
