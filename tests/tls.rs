@@ -318,6 +318,18 @@ fn half_handshakes_are_dropped_in_time_while_others_go_on() {
 }
 
 #[test]
+fn a_client_that_leaves_during_its_handshake_is_counted_and_a_probe_is_not() {
+    let server = Credentials::new().start(Implementation::NatsRs, "timeout: 600 }");
+    for sent in ["", "\x16\x03\x01"] {
+        let mut peer = server.open().expect("a connection");
+        peer.info().expect("an INFO");
+        peer.send(sent).expect("sent");
+    }
+    let is_counted = || Ok(server.monitor("/metrics")?.text().contains(r#"{reason="tls_failed"} 1"#).then_some(()));
+    wait_until("one failed handshake", Duration::from_secs(30), is_counted).expect("counted");
+}
+
+#[test]
 fn garbage_is_closed_at_once_and_harms_nobody() {
     let credentials = Credentials::new();
     let server = credentials.start(Implementation::NatsRs, "timeout: 600 }");

@@ -9,8 +9,8 @@ const ACCOUNTS: &str = r#"accounts {
   APP { jetstream: { max_file: 1GB, disk_max_stream_bytes: 1MB }, users: [
     { user: app, password: app }
     { user: worker, password: worker, permissions: { publish: { deny: ["$JS.ACK.>", "patients.>"] } } }
-  ] }
-  FULL { users: [{ user: full, password: full }], limits: { max_connections: 1 } }
+  ], imports: [{ service: { account: FULL, subject: charge } }] }
+  FULL { exports: [{ service: charge }], users: [{ user: full, password: full }], limits: { max_connections: 1 } }
   SYS { users: [{ user: sys, password: sys }] }
 }
 system_account: SYS
@@ -101,6 +101,14 @@ fn refusals_are_findings_and_normal_life_is_not() {
         retry(reason, || Ok((counted(&cluster, leader, reason, "total") == 1).then_some(()).ok_or("not counted")?))
             .unwrap();
     }
+    app.send_request("charge", &[], b"").unwrap();
+    let varz = format!("$SYS.REQ.SERVER.{}.VARZ", cluster.monitor(0, "/varz").unwrap()["server_id"].as_str().unwrap());
+    let mut system = cluster.client_as(0, "sys").unwrap();
+    retry("the example of an import", || {
+        let report = system.request(&varz, &[], br#"{"symptoms": true}"#)?.json().to_string();
+        Ok(report.contains("which it imports from account FULL").then_some(()).ok_or("not there")?)
+    })
+    .unwrap();
     let metrics = cluster.server(0).monitor("/metrics").unwrap().text();
     for series in [r#"reason="publish_denied",account="APP"} 3"#, r#"reason="slow_consumer"} 0"#] {
         assert!(metrics.contains(series), "{series} in {metrics}");

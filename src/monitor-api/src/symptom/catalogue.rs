@@ -189,7 +189,7 @@ catalogue! {
         "requests on $SYS are denied or have no responder, as when tools test their rights", "";
     NoResponders = "no_responders", lasting(20, 3), lasting(30, 30), Connections,
         "requests have no responders",
-        "Start the service, or check the subject, the account and its imports. A publish to JetStream also gets this if no stream has its subject. The client's error has the subject, and 'nats-rs trace SUBJECT' as its user shows where it ends.";
+        "Start the service, or check the subject, the account and its imports. A publish to JetStream also gets this if no stream has its subject. The client's error has the subject, and the trace command, run as its user, shows where it ends.";
     MappingDropped = "mapping_dropped", NEVER, NEVER, Account,
         "messages are dropped by a subject mapping", "";
 
@@ -278,10 +278,10 @@ catalogue! {
         "Create it again, or restart the workers if they create it. If its inactive_threshold has removed it, raise that.";
     PullRefused = "pull_refused", lasting(5, 5), lasting(30, 20), Consumers,
         "pull requests are refused by the settings of a consumer",
-        "Correct the worker, or change the consumer with 'nats-rs consumer edit'.";
+        "Correct the worker, or change the consumer.";
     PullTooSmall = "pull_too_small", NEVER, lasting(5, 5), Consumers,
         "a consumer is stuck: its next message is larger than the max_bytes of the pull requests",
-        "Raise max_bytes in the workers, or save the message with 'nats-rs stream get' and delete it with 'nats-rs stream rmm'.";
+        "Raise max_bytes in the workers, or save the message and delete it from the stream.";
     MaxWaiting = "max_waiting", lasting(20, 10), NEVER, Consumers,
         "pull requests are refused: too many wait for a consumer",
         "Unless that is intended, use fewer workers, or create the consumer again with a higher max_waiting.";

@@ -116,7 +116,7 @@ impl ClientSession {
         let message = Message::new(publish.subject, publish.reply, publish.header_length, publish.body);
         let delivered = self.publish_message(batch, account, &message, trace);
         if delivered == Some(false) && !publish.reply.is_empty() {
-            self.record_no_responders(batch, publish.subject);
+            self.record_no_responders(batch, account, publish.subject);
             if self.options.no_responders {
                 self.send_no_responders(batch, account, publish);
             }

@@ -4,6 +4,7 @@ use monitor_api::{Symptom, shown_subject};
 use protocol::ServerError;
 
 use super::ClientSession;
+use crate::account_state::AccountState;
 use crate::batch::Batch;
 use crate::symptoms::labelled;
 
@@ -69,10 +70,10 @@ impl ClientSession {
         self.connection.record(Symptom::MappingDropped, batch.now.mono, || "one of its messages".to_owned());
     }
 
-    pub(super) fn record_no_responders(&self, batch: &Batch, subject: &[u8]) {
+    pub(super) fn record_no_responders(&self, batch: &Batch, account: &AccountState, subject: &[u8]) {
         let symptom = if subject.starts_with(b"$SYS.") { Symptom::SystemRequestRefused } else { Symptom::NoResponders };
         self.connection.record(symptom, batch.now.mono, || {
-            let entry = self.identity.account.as_ref().and_then(|account| self.view.accounts.get(&account.name));
+            let entry = self.view.accounts.get(&account.name);
             let import = entry.and_then(|entry| entry.view.services_for(subject).first().copied());
             let origin = import.map(|it| format!(", which it imports from account {}", it.account.as_str()));
             format!("a request to {}{}", shown_subject(subject), origin.unwrap_or_default())
