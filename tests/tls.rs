@@ -325,7 +325,7 @@ fn a_client_that_leaves_during_its_handshake_is_counted_and_a_probe_is_not() {
         peer.info().expect("an INFO");
         peer.send(sent).expect("sent");
     }
-    let is_counted = || Ok(server.monitor("/metrics")?.text().contains(r#"{reason="tls_failed"} 1"#).then_some(()));
+    let is_counted = || Ok(server.monitor("/metrics")?.text().contains(r#"reason="tls_failed"} 1"#).then_some(()));
     wait_until("one failed handshake", Duration::from_secs(30), is_counted).expect("counted");
 }
 
