@@ -9,6 +9,7 @@ import asyncio
 import json
 import pathlib
 import queue
+import re
 import signal
 import subprocess
 import sys
@@ -26,8 +27,8 @@ from support.server import HOST, JETSTREAM, Server, Workspace  # noqa: E402
 from support.wait import PATIENCE_SECONDS, wait_until  # noqa: E402
 
 SYSTEM = "SYS { users: [{ user: admin, password: p }] }"
-# The start of every token: `{"` in base64.
-TOKEN_START = "eyJ"
+# The header or the claims of a token. The random IDs of events, which may contain `eyJ` too, are shorter.
+TOKEN_PART = re.compile(r"eyJ[\w-]{20}")
 
 
 def response(server, **login):
@@ -236,7 +237,8 @@ def service_accounts_use_every_port(workspace):
     reports = [server.monitor(path) for path in ["/connz?auth=1&state=all", "/varz", "/leafz"]]
     assert any("AUTH.ERR" in event.subject for event in events.early)
     for text in [server.log(), leaf.log(), json.dumps(reports), *(event.payload.decode() for event in events.early)]:
-        assert TOKEN_START not in text, text[max(text.index(TOKEN_START) - 300, 0) :][:400]
+        found = TOKEN_PART.search(text)
+        assert not found, text[max(found.start() - 300, 0) :][:400]
 
     server.stop()
     command = [program("NATS_RS_BIN"), "store", "prepare-for-go", server.directory, "--config", server.config_file, "--dry-run"]
