@@ -296,6 +296,9 @@ catalogue! {
     ApiLimit = "api_limit", times(1), times(3), Account,
         "streams or consumers cannot be created or changed: a limit is reached",
         "Delete those that are not used, or raise the limit that the error names.";
+    NoPlacement = "no_placement", NEVER, times(3), JetStream,
+        "streams cannot be created or changed: too few servers are suitable for their replicas",
+        "Ask for fewer replicas or another placement, or add or start servers that have the tags and the storage.";
     ApiOverloaded = "api_overloaded", NEVER, times(1), JetStream,
         "JetStream API requests are dropped: too many wait",
         "Find the clients that create or query streams and consumers in a loop, or raise request_queue_limit.";

@@ -28,12 +28,11 @@ const NO_STORAGE: [ErrorCode; 4] = [
 ];
 /// A change of the leader ends open batches.
 const LOST_BATCHES: [ErrorCode; 2] = [ErrorCode::AtomicPublishIncompleteBatch, ErrorCode::BatchPublishUnknownBatchId];
-const LIMITS: [ErrorCode; 5] = [
+const LIMITS: [ErrorCode; 4] = [
     ErrorCode::MaximumStreamsLimit,
     ErrorCode::MaximumConsumersLimit,
     ErrorCode::StreamMaxStreamBytesExceeded,
     ErrorCode::NoLimits,
-    ErrorCode::ClusterNoPeers,
 ];
 const UNAVAILABLE: [ErrorCode; 9] = [
     ErrorCode::ClusterNotAvail,
@@ -154,6 +153,8 @@ impl Symptom {
             Self::StreamMissing
         } else if is_probe || error.code == 404 || is_among(error, &EXPECTED) {
             Self::ApiExpected
+        } else if error.is(ErrorCode::ClusterNoPeers) {
+            Self::NoPlacement
         } else if is_among(error, &LIMITS) || is_among(error, &NO_STORAGE) {
             Self::ApiLimit
         } else if is_among(error, &UNAVAILABLE) {

@@ -43,6 +43,10 @@ fn the_ordinary_errors_of_applications_are_no_findings() {
     let of_creation = |code: ErrorCode| Symptom::of_api_error("$JS.API.CONSUMER.CREATE.S.c", &code.error());
     assert_eq!(of_creation(ErrorCode::MaximumConsumersLimit), Symptom::ApiLimit);
     assert_eq!(of_creation(ErrorCode::StreamNotFound), Symptom::StreamMissing);
+    assert_eq!(
+        Symptom::of_api_error("$JS.API.STREAM.CREATE.S", &ErrorCode::ClusterNoPeers.error()),
+        Symptom::NoPlacement
+    );
 }
 
 #[test]
