@@ -43,15 +43,6 @@ impl fmt::Display for Stale {
     }
 }
 
-/// What the key file of a block turned out to be.
-#[derive(Debug)]
-pub enum BlockKey<K = AssetKey> {
-    /// There is none, as in a store that is not encrypted.
-    Missing,
-    Unusable,
-    Open(K),
-}
-
 impl IndexStatus {
     /// Compares an intact index with the blocks `numbers`, which ascend. `key_of` is asked for the key of the index's last block.
     ///
@@ -61,13 +52,13 @@ impl IndexStatus {
         files: StreamFiles<'_>,
         index: &Index,
         numbers: &[u64],
-        key_of: impl FnOnce(u64) -> Result<BlockKey, E>,
+        key_of: impl FnOnce(u64) -> Result<Option<AssetKey>, E>,
     ) -> Result<Self, E> {
         let exists = |number: u64| numbers.binary_search(&number).is_ok();
         if !exists(index.last_block) {
             return Ok(Self::Stale(Stale::LastBlockMissing));
         }
-        let stale = match read_end(files, index.last_block, &key_of(index.last_block)?)? {
+        let stale = match read_end(files, index.last_block, key_of(index.last_block)?.as_ref())? {
             // An index records an empty block as zeros, and a torn write may end with zeros too.
             Some(end) if end.checksum == [0; CHECKSUM_LEN] && end.file_len > 0 => Some(Stale::LastRecordDiffers),
             Some(end) if end.checksum != index.last_checksum => Some(Stale::LastRecordDiffers),
@@ -91,8 +82,8 @@ struct BlockEnd {
     is_compressed: bool,
 }
 
-/// `None` if the key is unusable, or the device cannot return the bytes.
-fn read_end(files: StreamFiles<'_>, number: u64, key: &BlockKey) -> disk::Result<Option<BlockEnd>> {
+/// `None` if the device cannot return the bytes. Without its key, an encrypted block ends like no index.
+fn read_end(files: StreamFiles<'_>, number: u64, key: Option<&AssetKey>) -> disk::Result<Option<BlockEnd>> {
     let read = || {
         let file = files.disk.open(&files.block_path(number), OpenMode::Read)?;
         let file_len = file.len()?;
@@ -101,13 +92,9 @@ fn read_end(files: StreamFiles<'_>, number: u64, key: &BlockKey) -> disk::Result
         if let Some(offset) = file_len.checked_sub(CHECKSUM_LEN as u64) {
             file.read_exact_at(&mut checksum, offset)?;
             disk::read_past_damage(&*file, &mut head, 0)?;
-            match key {
-                BlockKey::Missing => {}
-                BlockKey::Unusable => return Ok(None),
-                BlockKey::Open(key) => {
-                    key.apply_keystream(&mut head, 0);
-                    key.apply_keystream(&mut checksum, offset);
-                }
+            if let Some(key) = key {
+                key.apply_keystream(&mut head, 0);
+                key.apply_keystream(&mut checksum, offset);
             }
         }
         Ok(Some(BlockEnd { file_len, checksum, is_compressed: compression::is_compressed(&head) }))

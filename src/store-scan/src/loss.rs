@@ -294,7 +294,7 @@ impl<'a> Rules<'a> {
         let first = range.after_seq.max(neighbours.highest_before).saturating_add(1);
         let next_record = range.before_seq.or(neighbours.next_record);
         let last = match next_record {
-            Some(next) => next - 1,
+            Some(next) => next.saturating_sub(1),
             None => self.end_of_stream(block, neighbours, range, first),
         };
         let held = sequences_in(range, first, last);
@@ -390,7 +390,7 @@ impl<'a> Rules<'a> {
     /// acknowledgements. A missing block before all live messages is therefore lost only if the high-water mark names it, or if
     /// nats-rs has written the index and appended nothing since.
     fn missing_block(&mut self, listed: &IndexBlock, start: Option<MissingStart>, purging_below: u64) {
-        let unpurged = Runs::of(listed.first_seq.max(purging_below), listed.last_seq);
+        let unpurged = Runs::of(listed.first_seq.max(purging_below).max(1), listed.last_seq);
         let seqs = unpurged.without(&listed.deleted).without(&self.scan.tombstones);
         let mut loss = Loss::new(Cause::MissingBlock, listed.number, seqs, Certainty::Possible);
         let is_end_unchanged = self.scan.status == IndexStatus::Stale(Stale::BlockMissing);

@@ -16,7 +16,7 @@ use crate::block::{BlockBytes, BlockFault, ScannedBlock};
 use crate::block_names::{Home, home_of};
 use crate::error::{InspectError, Result};
 use crate::files::StreamFiles;
-use crate::index_status::{BlockKey, IndexStatus};
+use crate::index_status::IndexStatus;
 use crate::key_ring::{KeyRing, Opened};
 use crate::layout::{StoreRoot, StreamEntry, list_or_none, read_key_file, read_or_none};
 use crate::witness::{Witness, witnesses};
@@ -220,7 +220,7 @@ impl StreamReader {
         }
     }
 
-    fn read_file(&self, path: &Path, key: BlockKey<Opened>, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
+    fn read_file(&self, path: &Path, key: BlockKey, number: u64, buffer: Vec<u8>) -> Result<BlockBytes> {
         let mut file = self.disk.read_into(path, BLOCK_FILE_LEN_MAX, buffer)?;
         let file_len = file.len() as u64;
         let mut block = BlockBytes::new(number, file_len);
@@ -261,11 +261,11 @@ impl StreamReader {
         format!("{}:{number}", self.names.key_context)
     }
 
-    fn block_key(&self, number: u64) -> Result<BlockKey<Opened>> {
+    fn block_key(&self, number: u64) -> Result<BlockKey> {
         self.open_block_key(&self.path(&format!("msgs/{number}.key")), number)
     }
 
-    fn open_block_key(&self, path: &Path, number: u64) -> Result<BlockKey<Opened>> {
+    fn open_block_key(&self, path: &Path, number: u64) -> Result<BlockKey> {
         let file = read_key_file(self.disk.as_ref(), path)?;
         let Some(file) = file else { return Ok(BlockKey::Missing) };
         Ok(self
@@ -325,12 +325,9 @@ impl StreamReader {
     }
 
     pub(crate) fn index_status(&self, index: &Index, numbers: &[u64]) -> Result<IndexStatus> {
-        IndexStatus::of(self.files(), index, numbers, |number| {
-            Ok(match self.block_key(number)? {
-                BlockKey::Missing => BlockKey::Missing,
-                BlockKey::Unusable => BlockKey::Unusable,
-                BlockKey::Open(opened) => BlockKey::Open(opened.key),
-            })
+        IndexStatus::of(self.files(), index, numbers, |number| match self.block_key(number)? {
+            BlockKey::Open(opened) => Ok(Some(opened.key)),
+            BlockKey::Missing | BlockKey::Unusable => Ok(None),
         })
     }
 
@@ -342,6 +339,12 @@ impl StreamReader {
         let has_bytes = self.block_file_len(number)? >= CHECKSUM_LEN as u64;
         Ok(has_bytes && matches!(self.block_key(number)?, BlockKey::Unusable))
     }
+}
+
+enum BlockKey {
+    Missing,
+    Unusable,
+    Open(Opened),
 }
 
 /// The number in a block's name: `12.blk` is 12.

@@ -137,7 +137,9 @@ impl StreamScan {
         }
         self.highest.raise_to(highest);
         self.lowest_added = block.lowest.or(self.lowest_added);
-        let absent = self.listed(number).map(|listed| block.absent(listed.first_seq, listed.last_seq, &listed.deleted));
+        // An index may list a block that never had a message as one from 0 to 0.
+        let absent =
+            self.listed(number).map(|listed| block.absent(listed.first_seq.max(1), listed.last_seq, &listed.deleted));
         let is_any_live =
             || block.present().iter().any(|(first, last)| (first..=last).any(|seq| !self.is_deleted(seq)));
         let summary = BlockSummary {

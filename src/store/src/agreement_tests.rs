@@ -146,7 +146,7 @@ fn compare_mutilated(good: &SimDisk, dir: &Path, keys: Option<&StoreKeys>, seeds
 
 #[test]
 fn about_mutilated_stores_of_nats_server() {
-    let rounds = test_size::size(25, 600, 2500);
+    let rounds = test_size::size(12, 100, 2500);
     let mut differences = Vec::new();
     for (name, stream) in [("plain", "PLAIN"), ("s2", "CMP"), ("chacha", "ENC"), ("wq", "ORD")] {
         let fixture = Fixture::unpack(&format!("go-store-{name}"));

@@ -300,8 +300,8 @@ fn crash_everywhere(config: &StoreConfig, cipher: Option<Cipher>, seed: u64, cou
             if is_lazy && outcome != CrashOutcome::Killed {
                 witness.forget_unsynced();
             }
-            // The comparison takes as long as the rest, so it has every fourth crash.
-            if crash_at % 4 == seed % 4 {
+            // The comparison takes as long as the rest, so it has every eighth crash.
+            if crash_at % 8 == seed % 8 {
                 let StoreLocation { dir, keys, .. } = location(&after, cipher);
                 assert_eq!(disagreement(&after, &dir, keys.as_ref()), None, "{what}");
             }

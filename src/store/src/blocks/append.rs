@@ -137,6 +137,10 @@ impl<B: Backing> BlockStore<B> {
         if is_full || is_damaged { self.rotate() } else { Ok(()) }
     }
 
+    /// Ends the last block, and begins the next one.
+    ///
+    /// The full block is written first. If a kill left records in the new block and none for the end of the old one, a start could not
+    /// tell that gap from deleted messages.
     pub(super) fn rotate(&mut self) -> Result<()> {
         let Some(full) = self.catalog.blocks().back().map(|block| block.number) else { return Ok(()) };
         self.write_tail()?;

@@ -26,12 +26,14 @@ impl<B: Backing> BlockStore<B> {
             // Between two snapshots, blocks only grow.
             return Err(Error::OutOfOrder { got: seq + 1, last: self.catalog.last().seq });
         }
-        // Numbers of blocks are given out again, too.
+        // Numbers of blocks are given out again, too. A rewrite that is under way would replace a new block with an old one.
         self.maintenance.rewriting = None;
         if !B::IS_VOLATILE {
             self.write_all_limit_tombstones()?;
             self.backing.remove_state()?;
         }
+        // The side files and the high-water mark speak of the sequences that are about to go. After a crash, a start would take them
+        // as proof of a lost end, and skip those sequences.
         self.forget_side_files()?;
         self.high_water.pause(&mut self.backing)?;
         if seq < self.catalog.first().seq {
@@ -40,6 +42,7 @@ impl<B: Backing> BlockStore<B> {
             return self.change();
         }
         let Some(border) = self.catalog.block_index(seq) else { return Ok(self.ledger.assigned()) };
+        // Tombstones in the part that is cut off may delete messages that stay. Without them, those would be back at the next start.
         let mut carried = Vec::new();
         let last_seq = self.catalog.last().seq;
         for index in border..self.catalog.blocks().len() {

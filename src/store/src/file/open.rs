@@ -23,7 +23,7 @@ use store_format::index::Index;
 use store_format::record::Record;
 use store_scan::block_scan::Edge;
 use store_scan::consumer::Durability;
-use store_scan::index_status::{BlockKey, IndexStatus};
+use store_scan::index_status::IndexStatus;
 use store_scan::loss::{AppliedLimits, Conclusion};
 use store_scan::stream_scan::StreamScan;
 use store_scan::witness::witnesses;
@@ -98,8 +98,7 @@ fn recover(mut backing: FileBacking, config: StoreConfig, numbers: Vec<u64>) -> 
     let mut status = IndexStatus::Missing;
     if let Some(index) = &index {
         backing.record_state_end(index);
-        let key_of = |number| backing.block_key(number).map(|key| key.map_or(BlockKey::Missing, BlockKey::Open));
-        status = IndexStatus::of(backing.files(), index, &numbers, key_of)?;
+        status = IndexStatus::of(backing.files(), index, &numbers, |number| backing.block_key(number))?;
     }
     // The first state follows the first sync.
     backing.is_creation_unsynced = index.is_none();
