@@ -45,6 +45,11 @@ const CONNECTING: [&str; 35] = [
     "wait",
 ];
 
+/// Commands in the advice of findings that a user of the system account cannot run. The findings mostly come from such a user, whose
+/// flags would lead to the wrong account.
+const OF_ACCOUNT_USERS: [&str; 7] =
+    ["consumer edit", "consumer rm", "consumer unpin", "stream edit", "stream get", "stream redrive", "stream rmm"];
+
 /// Flags with their values, none of which is a secret.
 #[derive(Clone, Debug, Default)]
 pub struct ConnectionFlags(pub Vec<(&'static str, Option<String>)>);
@@ -52,7 +57,7 @@ pub struct ConnectionFlags(pub Vec<(&'static str, Option<String>)>);
 impl ConnectionFlags {
     pub fn add_to_findings(&self, findings: &mut [Finding]) {
         for finding in findings {
-            finding.advice = self.added_to(&finding.advice);
+            finding.advice = self.added_except(&finding.advice, &OF_ACCOUNT_USERS);
             finding.command = self.added_to(&finding.command);
         }
     }
@@ -62,6 +67,10 @@ impl ConnectionFlags {
     /// A command stands in quotes within a sentence. Or it follows a colon, or nothing, and runs to the end of the text. Only the
     /// latter can have names with spaces, so the search ends there, and no name is taken for a command.
     pub fn added_to(&self, text: &str) -> String {
+        self.added_except(text, &[])
+    }
+
+    fn added_except(&self, text: &str, excepted: &[&str]) -> String {
         // "Did you mean" quotes a name, which can look like a command.
         if text.ends_with("\"?") {
             return text.to_owned();
@@ -77,17 +86,18 @@ impl ConnectionFlags {
                 _ => None,
             };
             let (command, after) = from_command.split_at(end.unwrap_or(PROGRAM.len()));
-            result += &self.added_to_command(command);
+            result += &self.added_to_command(command, excepted);
             rest = after;
         }
         result + rest
     }
 
-    fn added_to_command(&self, command: &str) -> String {
+    fn added_to_command(&self, command: &str, excepted: &[&str]) -> String {
         let words = command.strip_prefix(PROGRAM).unwrap_or(command);
         // A finding in another JetStream domain starts with that flag if it has names after `--`.
         let verbs = words.strip_prefix("--js-domain ").and_then(|rest| Some(rest.split_once(' ')?.1)).unwrap_or(words);
-        if !CONNECTING.iter().any(|known| format!("{verbs} ").starts_with(&format!("{known} "))) {
+        let is_among = |list: &[&str]| list.iter().any(|known| format!("{verbs} ").starts_with(&format!("{known} ")));
+        if !is_among(&CONNECTING) || is_among(excepted) {
             return command.to_owned();
         }
         let own: Vec<&str> = words.split(' ').take_while(|word| *word != "--").collect();
@@ -118,4 +128,18 @@ fn closing_quote(text: &str, quote: char) -> Option<usize> {
         is_in_name = !is_in_name;
     }
     None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::diagnosis::{Rule, Severity};
+
+    #[test]
+    fn advice_does_not_send_the_system_user_to_a_command_of_an_account() {
+        let mut findings = [Finding::new(Severity::Notice, Rule::Deleted, String::new())];
+        findings[0].advice = "See `nats-rs consumer pending`, then `nats-rs stream rmm`.".to_owned();
+        ConnectionFlags(vec![("--context", Some("admin".to_owned()))]).add_to_findings(&mut findings);
+        assert_eq!(findings[0].advice, "See `nats-rs consumer pending --context admin`, then `nats-rs stream rmm`.");
+    }
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use clock::{Rng, Timestamp};
 use disk::{CrashOutcome, Disk, SimDisk};
+use store_format::SequenceSet;
 use store_format::cipher::{Cipher, ServerKey};
 use store_inspect::InspectError;
 use store_inspect::contents::StreamContents;
@@ -17,6 +18,7 @@ use store_inspect::layout::{StoreRoot, StreamEntry};
 use store_inspect::messages::{Selection, for_each};
 use store_inspect::stream::StreamReader;
 use store_inspect::verify::{Depth, verify_stream};
+use store_scan::loss::Certainty;
 
 use crate::fixtures::{Fixture, mutilate};
 use crate::stream_store::StreamStore;
@@ -55,6 +57,13 @@ fn by_tools(disk: &SimDisk, dir: &Path, keys: Option<&StoreKeys>) -> Option<(Ver
     let verified = verify_stream(&root, &entry, &keys, Depth::Full, &mut |_| {}).expect("the disk works");
     let losses = verified.findings.iter().filter(|finding| finding.lost > 0 && finding.severity != Severity::Note);
     let lost = losses.flat_map(|finding| &finding.sequences).flat_map(|(first, last)| *first..=*last);
+    // `verify` also shows what is normal after a kill, as where a power cut has torn the stamps that mark the index as ours.
+    let mut doubtful = SequenceSet::new();
+    for loss in contents.scan().conclude(&[]).losses.iter().filter(|loss| loss.certainty == Certainty::IfStoppedCleanly)
+    {
+        loss.seqs.add_to(&mut doubtful);
+    }
+    let lost = lost.filter(|seq| !doubtful.contains(*seq));
     let verdict = Verdict { live: runs(live), last_seq: contents.totals.last_seq, lost: runs(lost) };
     Some((verdict, verified.findings))
 }

@@ -375,6 +375,8 @@ fn nothing_promised_is_broken_by_a_crash_at_any_operation() {
     crash_everywhere(&plain(), None, 39, &mut count);
     // Both slots of the high-water mark are torn after a purge.
     crash_everywhere(&plain(), None, 52, &mut count);
+    // The stamps are torn, and the first block is gone without its tombstone.
+    crash_everywhere(&StoreConfig { durability: Durability::Written, ..plain() }, None, 63, &mut count);
     count.tell("streams", 1400);
 }
 

@@ -348,11 +348,9 @@ fn backups_are_read_converted_and_made_from_stores() {
     let made = store.tool.folder().join("made").to_str().expect("text").to_owned();
     store.run("store to-backup DIR PLAIN {}", &[&made]).succeeds();
     let placed = store.tool.folder().join("placed").to_str().expect("text").to_owned();
-    for name in ["a b.c", "x>", ""] {
-        store
-            .tool
-            .run("backup to-store {} {} --rename {}", &[&old, &placed, name])
-            .fails(2, "is not a valid stream name");
+    let invalid = "is not a valid stream name";
+    for (name, error) in [("a b.c", invalid), ("x>", invalid), ("", "is empty")] {
+        store.tool.run("backup to-store {} {} --rename {}", &[&old, &placed, name]).fails(2, error);
     }
     assert!(!Path::new(&placed).exists());
     let cat = |line: &str, rest: &[&str]| store.tool.run(line, rest).succeeds().to_owned();
