@@ -260,13 +260,11 @@ fn p99(client: &mut Client, span: Duration) -> Result<Duration> {
     Ok(times[times.len() * 99 / 100])
 }
 
+/// Only a long run selects this test.
 #[test]
 fn a_flood_of_100_connections_keeps_its_rate_and_spares_others() -> Result<()> {
     const RATE: u64 = 10_000;
     const SPAN: Duration = Duration::from_secs(10);
-    if !test_size::is_long() {
-        return Ok(());
-    }
     let users = [user("noisy", &format!("msgs_per_second: {RATE}")), user("quiet", "")].concat();
     let server = launch(&format!("accounts {{ A {{ users: [{users}] }} }}")).start()?;
     let mut quiet = Client::connect(server.address(), "quiet")?;
