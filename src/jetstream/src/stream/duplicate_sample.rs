@@ -13,7 +13,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// The latest comparison of a duplicate with the stored message.
 #[derive(Debug, Default)]
 pub(super) struct DuplicateSample {
-    taken_at: Option<Moment>,
+    due_at: Moment,
     content: Content,
 }
 
@@ -27,10 +27,10 @@ impl DuplicateSample {
         payload: &[u8],
         now: Moment,
     ) {
-        if self.taken_at.is_some_and(|at| now.since(at) < INTERVAL) {
+        if now < self.due_at {
             return;
         }
-        self.taken_at = Some(now);
+        self.due_at = now + INTERVAL;
         self.content = match store.load_seq(seq) {
             Ok(Some(stored)) if stored.subject == subject && stored.payload == payload => Content::Same,
             Ok(Some(_)) => Content::Different,

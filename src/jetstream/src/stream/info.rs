@@ -14,7 +14,7 @@ impl Stream {
     pub fn info(&self, wants_deleted: bool, now: Now) -> StreamInfo {
         StreamInfo {
             state: self.state(wants_deleted),
-            domain: self.domain.clone().unwrap_or_default(),
+            domain: self.domain.as_deref().unwrap_or_default().to_owned(),
             ts: Some(now.wall),
             mirror: self.sourcing.mirror_info(now.mono),
             sources: self.sourcing.source_infos(now.mono),

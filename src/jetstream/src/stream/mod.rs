@@ -100,7 +100,7 @@ pub struct StreamParts {
 pub struct Stream {
     config: Arc<StreamConfig>,
     created: Timestamp,
-    domain: Option<String>,
+    domain: Option<Box<str>>,
     store: Box<dyn StreamStore>,
     rounds: Rounds,
     rules: Rules,
@@ -115,7 +115,7 @@ pub struct Stream {
     is_purged: bool,
     in_flight: InFlight,
     held_acks: HeldAcks,
-    postponed: PostponedRequests,
+    postponed: Option<Box<PostponedRequests>>,
     dedupe: Dedupe,
     duplicate_sample: DuplicateSample,
     left_ids: LeftIds,
@@ -185,7 +185,7 @@ impl Stream {
             is_purged: false,
             in_flight: InFlight::default(),
             held_acks: HeldAcks::default(),
-            postponed: PostponedRequests::default(),
+            postponed: None,
             dedupe: Dedupe::new(config.duplicate_window.to_duration()),
             duplicate_sample: DuplicateSample::default(),
             left_ids: LeftIds::default(),
@@ -196,7 +196,7 @@ impl Stream {
             loaded: StoredMessage::default(),
             config: Arc::new(config),
             created,
-            domain,
+            domain: domain.map(String::into_boxed_str),
             store,
         };
         stream.recover(now)?;

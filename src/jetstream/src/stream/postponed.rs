@@ -45,8 +45,9 @@ pub(super) struct PostponedRequests {
 }
 
 impl PostponedRequests {
-    fn has_room_for(&self, input: &Input<'_>) -> bool {
-        self.waiting.len() < REQUESTS_MAX && self.bytes + len_bytes(input) <= BYTES_MAX
+    fn has_room_for(requests: Option<&Self>, input: &Input<'_>) -> bool {
+        let bytes = requests.map_or(0, |it| it.bytes) + len_bytes(input);
+        requests.is_none_or(|it| it.waiting.len() < REQUESTS_MAX) && bytes <= BYTES_MAX
     }
 
     fn push(&mut self, position: Position, input: &Input<'_>) {
@@ -83,14 +84,17 @@ impl Stream {
         misses: impl Fn(&mut Self, &Input<'_>) -> bool,
         context: &mut StreamContext<'_>,
     ) -> bool {
-        if self.in_flight.is_empty() || !self.postponed.has_room_for(input) || !misses(self, input) {
+        if self.in_flight.is_empty()
+            || !PostponedRequests::has_room_for(self.postponed.as_deref(), input)
+            || !misses(self, input)
+        {
             return false;
         }
         // The store may have made messages durable since.
         self.handle_durable(context);
         match self.last_unsettled() {
             Some(position) if misses(self, input) => {
-                self.postponed.push(position, input);
+                self.postponed.get_or_insert_default().push(position, input);
                 true
             }
             Some(_) | None => false,
@@ -99,11 +103,9 @@ impl Stream {
 
     /// Responds to the requests whose messages are settled.
     pub(super) fn answer_postponed(&mut self, context: &mut StreamContext<'_>) {
-        if self.postponed.waiting.is_empty() {
-            return;
-        }
+        let Some(postponed) = self.postponed.as_mut().filter(|it| !it.waiting.is_empty()) else { return };
         let in_flight = &self.in_flight;
-        let settled = self.postponed.take(|position| in_flight.first_position().is_none_or(|first| first > position));
+        let settled = postponed.take(|position| in_flight.first_position().is_none_or(|first| first > position));
         for request in settled {
             if request.kind == InputKind::DirectGet {
                 self.answer_direct_get(&request.input(), context);
