@@ -137,8 +137,14 @@ mod tests {
 
     #[test]
     fn advice_does_not_send_the_system_user_to_a_command_of_an_account() {
-        let mut findings = [Finding::new(Severity::Notice, Rule::Deleted, String::new())];
-        findings[0].advice = "See `nats-rs consumer pending`, then `nats-rs stream rmm`.".to_owned();
+        let mut findings = [Finding {
+            severity: Severity::Notice,
+            rule: Rule::Deleted,
+            summary: String::new(),
+            evidence: Vec::new(),
+            advice: "See `nats-rs consumer pending`, then `nats-rs stream rmm`.".to_owned(),
+            command: String::new(),
+        }];
         ConnectionFlags(vec![("--context", Some("admin".to_owned()))]).add_to_findings(&mut findings);
         assert_eq!(findings[0].advice, "See `nats-rs consumer pending --context admin`, then `nats-rs stream rmm`.");
     }

@@ -291,7 +291,7 @@ impl<'a> Rules<'a> {
     /// a block, they are a torn write, after which the next start began a new block. And if tombstones delete all that they held,
     /// they are a message that was being overwritten by an erasure, which syncs its tombstone first.
     fn damaged_range(&mut self, block: &BlockSummary, neighbours: Neighbours, range: &DamagedRange) {
-        let first = range.after_seq.max(neighbours.highest_before).saturating_add(1);
+        let first = self.lowest_in(neighbours, range);
         let next_record = range.before_seq.or(neighbours.next_record);
         let last = match next_record {
             Some(next) => next.saturating_sub(1),
@@ -313,6 +313,17 @@ impl<'a> Rules<'a> {
         self.add(Loss { is_upper_bound, ..Loss::new(cause, block.number, seqs, certainty) });
     }
 
+    /// The lowest sequence that damaged bytes can have held.
+    ///
+    /// Limits may have removed every block before a torn record. Its bytes would then seem to have held the whole stream. But the
+    /// start that found them has reserved its sequence with a tombstone, which confirms the sequence in its head.
+    fn lowest_in(&self, neighbours: Neighbours, range: &DamagedRange) -> u64 {
+        match (range.after_seq.max(neighbours.highest_before), range.hints.as_slice()) {
+            (0, [only]) if self.scan.tombstones.contains(*only) => (*only).max(1),
+            (before, _) => before.saturating_add(1),
+        }
+    }
+
     /// Returns the last sequence that is lost with damaged bytes after which the stream has no message. `first` is the lowest one
     /// that they can have held.
     ///
@@ -327,7 +338,10 @@ impl<'a> Rules<'a> {
             return self.last_indexed;
         }
         let by_bytes = (first - 1).saturating_add(range.complete.max(range.unreadable));
-        let proven = by_bytes.max(self.last_indexed).max(range.next_tombstone).max(neighbours.later_tombstone);
+        // A tombstone in a later block may be a reservation of an earlier start. Without a record before the bytes, it would prove
+        // every sequence from 1 on.
+        let later_tombstone = if first > 1 { neighbours.later_tombstone } else { 0 };
+        let proven = by_bytes.max(self.last_indexed).max(range.next_tombstone).max(later_tombstone);
         self.files_end = self.files_end.max(proven);
         self.last.seq = self.last.seq.max(proven);
         // The engine fills the last block with zeros in advance, and cuts them off at a start.

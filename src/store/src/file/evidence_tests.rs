@@ -59,6 +59,27 @@ fn live(store: &mut FileStore) -> Vec<u64> {
     (1..=store.state().last_seq).filter(|seq| store.load_seq(*seq).expect("readable").is_some()).collect()
 }
 
+#[test]
+fn expired_messages_before_a_torn_record_are_no_loss() {
+    let disk = SimDisk::new(1);
+    let mut store = open(&disk);
+    append(&mut store, 1..=14);
+    store.append(NewMessage { subject: b"s.a", headers: b"", payload: &[7; 24] }, at(15)).expect("the disk works");
+    store.flush().expect("the disk works");
+    drop(store);
+    disk.insert(&block(3), &disk.contents(&block(3)).expect("the last block")[..20]);
+    let limits = Limits { age_max: Some(std::time::Duration::from_micros(50)), ..Limits::default() };
+    for start in 1..=4 {
+        let mut store = FileStore::open(location(&disk), StoreConfig { limits, ..config() }, at(100)).expect("opens");
+        assert_eq!(store.lost().seqs.len(), 0, "start {start}: {:?}", store.lost());
+        if start == 3 {
+            store.append(NewMessage { subject: b"s.a", headers: b"", payload: b"" }, at(100)).expect("the disk works");
+        }
+        store.sync_now().expect("the disk works");
+        assert_eq!(disk.contents(&block(1)), None);
+    }
+}
+
 /// Checks that what is not there of 24 messages is reported, and that no sequence is given out again.
 fn check_reported(disk: &SimDisk, what: &str) {
     let mut store = open(disk);
