@@ -2,7 +2,9 @@
 
 import base64
 import json
+import os
 import pathlib
+import signal
 import ssl
 import subprocess
 import time
@@ -40,12 +42,17 @@ class Provider:
         self.http = urllib.request.build_opener(urllib.request.ProxyHandler({}), https)
         command = [program("NODE"), NODE_SOURCES / "provider.mjs", str(port), pem_file]
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True}
-        self.process = workspace.enter_context(subprocess.Popen(command, env=node_environment(NODE_SOURCES), **pipes))
+        process = subprocess.Popen(command, env=node_environment(NODE_SOURCES), start_new_session=True, **pipes)
+        self.process = workspace.enter_context(process)
         workspace.callback(self.kill)
 
     def kill(self):
-        self.process.kill()
-        self.process.wait()
+        """Kills the whole process group, because the Node that pip installs is a script that starts the real one."""
+        if self.process.poll() is None:
+            os.killpg(self.process.pid, signal.SIGKILL)
+            self.process.wait()
+            # The output ends when the last process has closed its files.
+            self.process.stdout.read()
 
     def replace_key(self, algorithm):
         print(algorithm, file=self.process.stdin, flush=True)
