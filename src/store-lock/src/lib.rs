@@ -68,7 +68,8 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
                 survey.holders.push(Holder::OpenFile { pid, program });
                 continue;
             }
-            None if program.contains("nats") => {
+            // A process that has ended meanwhile has no name any more, and no files.
+            None if process.program().contains("nats") => {
                 survey.doubt = Some(format!("the files of process {pid} ({program}) cannot be seen"));
             }
             Some(false) | None => {}

@@ -80,7 +80,7 @@ const ON_BACKUPS: &[&str] = &[
     "backup cat BACKUP",
     "backup convert BACKUP NEW",
     "backup diff BACKUP BACKUP",
-    "backup to-store BACKUP NEW",
+    "backup to-store BACKUP NEW --server-stopped",
 ];
 
 /// Commands that are not walked through: they need a server, measure the disk, or have tests of their own because they
