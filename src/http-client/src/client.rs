@@ -66,7 +66,7 @@ impl Client {
         self.follow(url, upload, |_| true, timeout)
     }
 
-    /// As [`Self::send`] with GET, for a response that nobody must be able to replace.
+    /// As [`Self::send`] with GET, for a response that must not be replaced on its way.
     ///
     /// # Errors
     /// Also [`Error::Tls`], if `is_protected` rejects the URL or that of a redirect.

@@ -78,7 +78,7 @@ impl Node {
         self.core.lock().set_over_limit(is_over_limit)
     }
 
-    /// Whether the disk is so full that publishers are rejected.
+    /// Whether publishers are rejected for lack of disk space.
     pub fn lacks_space(&self) -> bool {
         self.liveness().lacks_space(self.id)
     }

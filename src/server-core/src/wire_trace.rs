@@ -62,7 +62,7 @@ pub fn object_without(verb: &str, json: &[u8], hidden: &[&str]) -> String {
     operation("<<-", verb, Value::Object(fields).to_string().as_bytes())
 }
 
-/// Whether a field is a secret: by its name, a token in any field, or a seed that somebody took for the key.
+/// Whether a field is a secret: by its name, a token in any field, or a seed in the place of the key.
 fn is_secret(name: &str, value: &Value) -> bool {
     let is_named = SECRETS.iter().any(|secret| name.eq_ignore_ascii_case(secret));
     let is_seed = name.eq_ignore_ascii_case("nkey") && value.as_str().is_some_and(|key| key.starts_with('S'));

@@ -90,7 +90,7 @@ pub(super) struct OwnHealth {
     /// The problem that was last logged.
     logged: Option<HealthProblem>,
     step_down_due: Moment,
-    /// Whether the other servers were told that this one leads nothing.
+    /// Whether this server has announced that it leads nothing.
     has_withdrawn: bool,
 }
 

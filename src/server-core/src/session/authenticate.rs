@@ -322,7 +322,7 @@ pub(super) fn shown_user(user: &str) -> &str {
     if account::looks_like_token(user) { REDACTED } else { user }
 }
 
-/// The key that the client names; a seed or a token, which somebody took for it, never shows.
+/// The key that the client names; a seed or a token that it has sent instead is redacted.
 fn claimed_key(options: &ConnectOptions) -> String {
     if options.nkey.starts_with('S') { REDACTED.to_owned() } else { shown_user(&options.nkey).to_owned() }
 }

@@ -1,6 +1,6 @@
 //! What the configured users and accounts may do, as texts that are equal on servers that grant the same.
 //!
-//! No password or token enters them, not even as a hash: whoever reads a hash can test guesses against it.
+//! No password or token enters them, not even as a hash: a hash would allow testing guesses.
 
 use std::collections::{BTreeMap, BTreeSet};
 

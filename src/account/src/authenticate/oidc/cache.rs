@@ -11,7 +11,7 @@ use super::{KeySet, KeySource};
 const FETCH_INTERVAL: Duration = Duration::from_mins(5);
 const FILE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Logins with unknown keys cause at most one load in this time, because anybody can send them.
+/// Logins with unknown keys cause at most one load in this time, because any client can send them.
 const FETCH_DEMAND_PAUSE: Duration = Duration::from_secs(30);
 const FILE_DEMAND_PAUSE: Duration = Duration::from_secs(1);
 

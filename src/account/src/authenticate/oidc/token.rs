@@ -66,7 +66,7 @@ impl OidcToken {
     }
 }
 
-/// Shows what the checks look at, for the log. Nobody can log in with that.
+/// Shows what the checks look at, for the log. It omits the signature, so it is no credential.
 impl fmt::Debug for OidcToken {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let audience = self.claims.values("aud").join(", ");
