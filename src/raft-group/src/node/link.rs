@@ -175,7 +175,7 @@ pub struct LinkReader {
 /// Who takes an item that has arrived.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Received {
-    /// No server.
+    /// The item is ignored.
     Dropped,
     /// [`NodeCore::handle_hello`](super::NodeCore::handle_hello).
     Hello { hello: Hello, is_first: bool },
