@@ -8,6 +8,7 @@ use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::global::GlobalArgs;
 use cmd_base::invocation::Invocation;
+use cmd_base::sort;
 use jetstream_api::key_value::BucketName;
 use jetstream_api::object_store::bucket_of_stream;
 
@@ -80,7 +81,7 @@ impl Named {
             Self::Bucket => buckets(&names, BucketName::of_stream),
             Self::ObjectStore => buckets(&names, bucket_of_stream),
         };
-        names.sort();
+        sort::ascending(&mut names);
         Ok(names)
     }
 }

@@ -5,6 +5,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use clock::Timestamp;
 use ratatui::text::Span;
 
 const KIBIBYTE: f64 = 1024.0;
@@ -43,6 +44,31 @@ pub(crate) fn whole(rate: f64) -> u64 {
     if rate.is_finite() && rate > 0.0 { rate.min(1e18) as u64 } else { 0 }
 }
 
+/// Bytes per second with their sign.
+pub(crate) fn signed_bytes(rate: f64, is_raw: bool) -> String {
+    let sign = if rate < 0.0 { "-" } else { "" };
+    format!("{sign}{}", bytes(whole(rate.abs()), is_raw))
+}
+
+/// A round trip with one unit: `350µs`, `2.1ms`, `1.20s`.
+pub(crate) fn round_trip(time: Duration) -> String {
+    let micros = time.as_micros();
+    match micros {
+        0..1_000 => format!("{micros}µs"),
+        1_000..1_000_000 => format!("{:.1}ms", time.as_secs_f64() * 1_000.0),
+        _ => format!("{:.2}s", time.as_secs_f64()),
+    }
+}
+
+/// How long ago `time` was, by the server's clock.
+pub(crate) fn age(now: Option<Timestamp>, time: Option<Timestamp>) -> String {
+    match (now, time) {
+        (Some(now), Some(time)) if now.since(time) < Duration::from_secs(1) => "0s".to_owned(),
+        (Some(now), Some(time)) => span(now.since(time)),
+        (None, _) | (_, None) => String::new(),
+    }
+}
+
 /// A span in its two largest units: `850ms`, `12s`, `3m5s`, `4h2m`, `9d1h`.
 pub(crate) fn span(span: Duration) -> String {
     let seconds = span.as_secs();
@@ -56,7 +82,7 @@ pub(crate) fn span(span: Duration) -> String {
 }
 
 /// The time of day in UTC.
-pub(crate) fn time_of_day(time: clock::Timestamp) -> String {
+pub(crate) fn time_of_day(time: Timestamp) -> String {
     let seconds = time.nanos().div_euclid(1_000_000_000).rem_euclid(86_400);
     format!("{:02}:{:02}:{:02}", seconds / 3_600, seconds / 60 % 60, seconds % 60)
 }

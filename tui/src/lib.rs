@@ -11,7 +11,7 @@
 
 mod account;
 mod advisories;
-mod asset_columns;
+mod columns;
 pub mod conn;
 mod dns;
 mod error;
@@ -45,12 +45,10 @@ pub use options::{Options, StartView};
 pub use secret::read_secret;
 pub use state::advisories::advisory_text;
 pub use state::app::App;
-pub use state::asset_sort::{ConsumerKey, StreamKey, UnknownAssetKey};
 pub use state::assets::{Assets, Consumer, ConsumerId, ConsumerRates, Stream, StreamId, StreamRates, Totals, Writes};
 pub use state::connection::{Connection, ConnectionState, Connections};
-pub use state::groups::GroupKey;
 pub use state::server::{Identity, Load, Server};
-pub use state::servers::{Latencies, ServerKey, ServerLinks, ServerReport, ServersSample};
+pub use state::servers::{Latencies, ServerLinks, ServerReport, ServersSample};
 pub use state::sort::{SortKey, UnknownSortKey};
 pub use state::traffic::{Rates, Traffic};
 pub use style::{ColorChoice, Theme};

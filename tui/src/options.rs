@@ -2,12 +2,10 @@
 
 use std::time::Duration;
 
+use crate::columns::Names;
 use crate::state::app::Screen;
-use crate::state::asset_sort::{ConsumerKey, StreamKey};
 use crate::state::connection::ConnectionState;
-use crate::state::groups::GroupKey;
-use crate::state::servers::ServerKey;
-use crate::state::sort::SortKey;
+use crate::state::sort::{SortKey, UnknownSortKey, order_named};
 use crate::style::ColorChoice;
 
 /// The most connections that are asked for in one request.
@@ -20,14 +18,8 @@ pub struct Options {
     pub limit: u32,
     /// The order in which connections are asked for and shown.
     pub sort: SortKey,
-    /// The order in which streams are shown.
-    pub stream_sort: StreamKey,
-    /// The order in which consumers are shown.
-    pub consumer_sort: ConsumerKey,
-    /// The order in which servers are shown.
-    pub server_sort: ServerKey,
-    /// The order in which Raft groups are shown.
-    pub group_sort: GroupKey,
+    /// The order of a first screen that lists something else, unless that is its default. See [`Options::sort_by`].
+    pub list_sort: Option<&'static str>,
     /// Whether the order of the first screen is turned round.
     pub is_reversed: bool,
     /// Open, closed or all connections.
@@ -58,10 +50,7 @@ impl Default for Options {
         Self {
             limit: 1024,
             sort: SortKey::default(),
-            stream_sort: StreamKey::default(),
-            consumer_sort: ConsumerKey::default(),
-            server_sort: ServerKey::default(),
-            group_sort: GroupKey::default(),
+            list_sort: None,
             is_reversed: false,
             state: ConnectionState::Open,
             interval: Duration::from_secs(1),
@@ -75,6 +64,18 @@ impl Default for Options {
             is_read_only: false,
             connection_flags: client::ConnectionFlags::default(),
         }
+    }
+}
+
+impl Options {
+    /// Orders the first screen by a name, or by the beginning of exactly one name.
+    pub fn sort_by(&mut self, text: &str) -> Result<(), UnknownSortKey> {
+        if self.view.screen().lists_connections() {
+            self.sort = text.parse()?;
+        } else {
+            self.list_sort = Some(order_named(text, Names::of(self.view.screen()).orders)?);
+        }
+        Ok(())
     }
 }
 

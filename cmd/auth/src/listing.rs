@@ -3,7 +3,7 @@
 use clock::Timestamp;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View, to_yaml};
+use cmd_base::output::{Block, Columns, View, to_yaml};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -69,12 +69,13 @@ impl ListArgs {
 
 pub(crate) fn show_rows(invocation: &mut Invocation, title: &str, rows: &[Row]) -> Result {
     Ok(invocation.output.show_list(rows, |rows| {
-        let mut table = Table::titled(title).text("Name").text("Key").text("Expires").text("Status");
-        for row in rows {
-            table
-                .push([&row.name, &row.key, row.expires.as_deref().unwrap_or("never"), &row.status].map(str::to_owned));
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(rows)
+            .text("Name", |row| &row.name)
+            .text("Key", |row| &row.key)
+            .text("Expires", |row| row.expires.as_deref().unwrap_or("never"))
+            .text("Status", |row| &row.status)
+            .titled(title);
+        vec![table]
     })?)
 }
 
@@ -86,12 +87,14 @@ pub(crate) fn show_items(
     columns: &[(&str, &str)],
 ) -> Result {
     Ok(invocation.output.show_list(items, |items| {
-        let mut table = columns.iter().fold(Table::titled(title), |table, (heading, _)| table.text(heading));
         let cell = |value: &Value| {
             if value.is_null() || value.is_string() { text(value).to_owned() } else { value.to_string() }
         };
-        items.iter().for_each(|item| table.push(columns.iter().map(|(_, name)| cell(&item[name]))));
-        vec![Block::Table(table)]
+        let mut table = Columns::of(items);
+        for (heading, name) in columns {
+            table = table.text(heading, move |item| cell(&item[name]));
+        }
+        vec![table.titled(title)]
     })?)
 }
 

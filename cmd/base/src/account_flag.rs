@@ -9,6 +9,7 @@ use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
 use crate::lookup::Lookup;
 use crate::shell;
+use crate::sort;
 use crate::system_account::system_error;
 
 /// The flag of commands about one account.
@@ -114,7 +115,7 @@ impl AccountsFlag {
         } else {
             rows(jetstream.streams(subject).await?, Row::from)
         };
-        listed.items.sort_by(|a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
+        sort::by(&mut listed.items, |a, b| (&a.account, &a.config.name).cmp(&(&b.account, &b.config.name)));
         Ok(listed)
     }
 
@@ -139,7 +140,7 @@ impl AccountsFlag {
                 }
             }
         }
-        listed.items.sort_by_cached_key(Row::title);
+        sort::by_cached_key(&mut listed.items, Row::title);
         Ok(listed)
     }
 }

@@ -1,6 +1,5 @@
 //! The table of connections that `server report connections` and `account report connections` print.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -13,8 +12,7 @@ use crate::condition;
 use crate::error::CommandError;
 use crate::invocation::Invocation;
 use crate::official;
-use crate::output::{Block, Table};
-use crate::quantity;
+use crate::output::{Block, Columns};
 
 /// Which connections, and in which order.
 #[derive(Clone, Debug, clap::Args)]
@@ -127,7 +125,7 @@ pub fn show_connections(
         return Ok(invocation.output.show_official(&official::server::connections(&rows))?);
     }
     let (total, per_server) = (rows.len(), per_server(&rows));
-    sort(&mut rows, flags.sort);
+    columns(&rows).order(flags.sort).apply(&mut rows);
     rows.truncate(flags.top);
     if is_reversed {
         rows.reverse();
@@ -144,19 +142,6 @@ fn server_value(row: &ConnectionRow) -> Result<Value, CommandError> {
     Ok(server)
 }
 
-fn sort(rows: &mut [ConnectionRow], order: Order) {
-    match order {
-        Order::Subs => rows.sort_by_key(|row| Reverse(row.connection.activity.subscriptions)),
-        Order::Cid => rows.sort_by_key(|row| row.connection.identity.cid),
-        Order::Uptime => rows.sort_by_key(|row| row.connection.identity.start),
-        Order::InMsgs => rows.sort_by_key(|row| Reverse(row.connection.activity.in_msgs)),
-        Order::OutMsgs => rows.sort_by_key(|row| Reverse(row.connection.activity.out_msgs)),
-        Order::InBytes => rows.sort_by_key(|row| Reverse(row.connection.activity.in_bytes)),
-        Order::OutBytes => rows.sort_by_key(|row| Reverse(row.connection.activity.out_bytes)),
-        Order::Pending => rows.sort_by_key(|row| Reverse(row.connection.activity.pending_bytes)),
-    }
-}
-
 /// Connections by server and cluster.
 fn per_server(rows: &[ConnectionRow]) -> BTreeMap<(String, String), u64> {
     let mut counts = BTreeMap::new();
@@ -170,46 +155,50 @@ fn view(rows: &[ConnectionRow], total: usize, per_server: &BTreeMap<(String, Str
     if rows.is_empty() {
         return vec![Block::sentence("No matching connections.")];
     }
-    let has_reasons = rows.iter().any(|row| !row.connection.identity.reason.is_empty());
-    let has_waits = rows.iter().any(|row| !rate_wait(row).is_empty());
-    let mut table = Table::titled(format!("Top {} Connections out of {total}", rows.len()))
-        .number("CID")
-        .text("Name")
-        .text("Server")
-        .minor()
-        .text("Cluster")
-        .minor()
-        .text("IP")
-        .text("Account")
-        .text("Uptime")
-        .minor()
-        .number("In Msgs")
-        .number("Out Msgs")
-        .number("In Bytes")
-        .minor()
-        .number("Out Bytes")
-        .minor()
-        .number("Subs");
-    if has_waits {
-        table = table.number("Rate Wait");
-    }
-    if has_reasons {
-        table = table.text("Reason");
-    }
-    for row in rows {
-        let wait = has_waits.then(|| rate_wait(row));
-        let reason = has_reasons.then(|| row.connection.identity.reason.clone());
-        table.push(cells(row).into_iter().chain(wait).chain(reason));
-    }
-    let mut blocks = vec![Block::Table(table)];
+    let mut blocks = vec![columns(rows).titled(format!("Top {} Connections out of {total}", rows.len()))];
     if per_server.len() > 1 {
-        let mut servers = Table::titled("Connections per server").text("Server").text("Cluster").number("Connections");
-        for ((cluster, server), count) in per_server {
-            servers.push([server.clone(), cluster.clone(), quantity::count(*count)]);
-        }
-        blocks.push(Block::Table(servers));
+        let counts: Vec<_> = per_server.iter().collect();
+        let servers = Columns::of(&counts)
+            .text("Server", |((_, server), _)| server)
+            .text("Cluster", |((cluster, _), _)| cluster)
+            .count("Connections", |(_, count)| **count);
+        blocks.push(servers.titled("Connections per server"));
     }
     blocks
+}
+
+fn columns(rows: &[ConnectionRow]) -> Columns<'_, ConnectionRow, Order> {
+    Columns::sortable(rows)
+        .number("CID", |row| row.connection.identity.cid)
+        .sorts_by(Order::Cid, |a, b| a.connection.identity.cid.cmp(&b.connection.identity.cid))
+        .text("Name", |row| &row.connection.client.name)
+        .text("Server", |row| &row.at.server)
+        .minor()
+        .text("Cluster", |row| &row.at.cluster)
+        .minor()
+        .text("IP", |row| format!("{}:{}", row.connection.identity.ip, row.connection.identity.port))
+        .text("Account", |row| &row.connection.access.account)
+        .text("Uptime", |row| &row.connection.activity.uptime)
+        .sorts_by(Order::Uptime, |a, b| a.connection.identity.start.cmp(&b.connection.identity.start))
+        .minor()
+        .count("In Msgs", |row| row.connection.activity.in_msgs)
+        .sorts_as(Order::InMsgs)
+        .count("Out Msgs", |row| row.connection.activity.out_msgs)
+        .sorts_as(Order::OutMsgs)
+        .bytes("In Bytes", |row| row.connection.activity.in_bytes)
+        .sorts_as(Order::InBytes)
+        .minor()
+        .bytes("Out Bytes", |row| row.connection.activity.out_bytes)
+        .sorts_as(Order::OutBytes)
+        .minor()
+        .count("Subs", |row| row.connection.activity.subscriptions)
+        .sorts_as(Order::Subs)
+        // This order has no column.
+        .sorts_by(Order::Pending, |a, b| b.connection.activity.pending_bytes.cmp(&a.connection.activity.pending_bytes))
+        .number("Rate Wait", rate_wait)
+        .only_if(rows.iter().any(|row| !rate_wait(row).is_empty()))
+        .text("Reason", |row| &row.connection.identity.reason)
+        .only_if(rows.iter().any(|row| !row.connection.identity.reason.is_empty()))
 }
 
 /// The time that a connection has waited for a rate limit, and whether it still does.
@@ -225,20 +214,14 @@ fn rate_wait(row: &ConnectionRow) -> String {
     }
 }
 
-fn cells(row: &ConnectionRow) -> [String; 12] {
-    let (identity, activity) = (&row.connection.identity, &row.connection.activity);
-    [
-        identity.cid.to_string(),
-        row.connection.client.name.clone(),
-        row.at.server.clone(),
-        row.at.cluster.clone(),
-        format!("{}:{}", identity.ip, identity.port),
-        row.connection.access.account.clone(),
-        activity.uptime.clone(),
-        quantity::count(activity.in_msgs),
-        quantity::count(activity.out_msgs),
-        quantity::bytes(activity.in_bytes),
-        quantity::bytes(activity.out_bytes),
-        quantity::count(activity.subscriptions),
-    ]
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in Order::value_variants() {
+            columns(&[]).order(*order);
+        }
+    }
 }

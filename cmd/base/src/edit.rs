@@ -11,8 +11,9 @@ use serde_json::Value;
 use crate::document;
 use crate::error::{CommandError, CommandErrorKind};
 use crate::invocation::Invocation;
-use crate::output::{Block, Table, View};
+use crate::output::{Block, Columns, View};
 use crate::settings;
+use crate::sort;
 
 /// The exit status of a dry run that found a difference.
 pub const DIFFERENT: u8 = 4;
@@ -153,16 +154,12 @@ pub struct Change {
 impl Change {
     /// Name, old and new value, for people: `max_age: 7d → 12h`.
     pub fn to_text(&self) -> String {
-        let [old, new] = self.values();
-        format!("{}: {old} → {new}", self.setting)
+        format!("{}: {} → {}", self.setting, self.text_of(&self.old), self.text_of(&self.new))
     }
 
-    /// The old and the new value for people.
-    fn values(&self) -> [String; 2] {
-        [&self.old, &self.new].map(|value| {
-            let text = settings::to_text(&self.setting, value);
-            if text.is_empty() { "not set".to_owned() } else { text }
-        })
+    fn text_of(&self, value: &Value) -> String {
+        let text = settings::to_text(&self.setting, value);
+        if text.is_empty() { "not set".to_owned() } else { text }
     }
 }
 
@@ -184,7 +181,7 @@ pub fn changes(old: &impl Serialize, new: &impl Serialize) -> Result<Vec<Change>
         }
     }
     changes.extend(old.into_iter().map(|(setting, old)| Change { setting, old, new: Value::Null }));
-    changes.sort_by(|a, b| a.setting.cmp(&b.setting));
+    sort::by(&mut changes, |a, b| a.setting.cmp(&b.setting));
     Ok(changes)
 }
 
@@ -210,12 +207,12 @@ fn change_blocks(changes: &[Change]) -> Vec<Block> {
     if changes.is_empty() {
         return vec![Block::sentence("No changes")];
     }
-    let mut table = Table::titled("Changes").text("Setting").text("Now").text("Then");
-    for change in changes {
-        let [old, new] = change.values();
-        table.push([change.setting.clone(), old, new]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(changes)
+        .text("Setting", |change| &change.setting)
+        .text("Now", |change| change.text_of(&change.old))
+        .text("Then", |change| change.text_of(&change.new))
+        .titled("Changes");
+    vec![table]
 }
 
 #[cfg(test)]

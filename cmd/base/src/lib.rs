@@ -42,7 +42,7 @@ pub mod waiting;
 pub mod words;
 mod yaml_slips;
 
-pub use client::{quantity, shell};
+pub use client::{quantity, shell, sort};
 
 /// Runs the one of several commands that was chosen: each variant is named with its function.
 ///

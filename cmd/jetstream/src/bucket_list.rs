@@ -2,8 +2,9 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 
@@ -31,12 +32,12 @@ impl<T: Serialize> BucketList<T> {
     ) -> Result<(), CommandError> {
         let named = |info: StreamInfo| (self.name_of)(&info.config.name).map(|name| (name, info));
         let mut found: Vec<(String, StreamInfo)> = streams.into_iter().filter_map(named).collect();
-        found.sort_by(|a, b| a.0.cmp(&b.0));
+        sort::by(&mut found, |a, b| a.0.cmp(&b.0));
         if is_names_only {
             let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
             return Ok(invocation.output.show_names(&names)?);
         }
-        found.sort_by_key(|(_, info)| info.state.bytes);
+        sort::by_key(&mut found, |(_, info)| info.state.bytes);
         let table = self.blocks(&found);
         let rows: Vec<T> = found.into_iter().map(|(name, info)| (self.status)(&name, info)).collect();
         Ok(invocation.output.show_list(&rows, |_| table)?)
@@ -46,23 +47,19 @@ impl<T: Serialize> BucketList<T> {
         if found.is_empty() {
             return vec![Block::sentence(self.none)];
         }
-        let mut table =
-            Table::titled(self.title).text("Bucket").text("Description").text("Created").minor().number("Size");
-        if self.has_values {
-            table = table.number("Values");
-        }
-        table = table.text("Last Update");
         let now = clock::Clock::real().wall();
-        for (name, info) in found {
-            let values = self.has_values.then(|| quantity::count(info.state.messages));
-            let last = info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)));
-            let mut row = vec![name.clone(), info.config.description.clone()];
-            row.push(quantity::date(info.created));
-            row.push(quantity::bytes(info.state.bytes));
-            row.extend(values);
-            row.push(last);
-            table.push(row);
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(found)
+            .text("Bucket", |(name, _)| name)
+            .text("Description", |(_, info)| &info.config.description)
+            .text("Created", |(_, info)| quantity::date(info.created))
+            .minor()
+            .bytes("Size", |(_, info)| info.state.bytes)
+            .count("Values", |(_, info)| info.state.messages)
+            .only_if(self.has_values)
+            .text("Last Update", |(_, info)| {
+                info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)))
+            })
+            .titled(self.title);
+        vec![table]
     }
 }

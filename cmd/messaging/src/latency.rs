@@ -9,7 +9,7 @@ use client::{Connection, Histogram};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use futures_util::StreamExt;
 use serde::Serialize;
 
@@ -233,10 +233,10 @@ impl View for Latency {
             .row("Mean", time(self.mean_ns))
             .row("Standard deviation", time(self.standard_deviation_ns))
             .row("Maximum", time(self.max_ns));
-        let mut table = Table::new().number("Percentile").number("Latency");
-        for row in &self.percentiles {
-            table.push([row.percent.to_string(), time(row.nanoseconds)]);
-        }
-        vec![Block::Fields(fields), Block::Table(table)]
+        let table = Columns::of(&self.percentiles)
+            .number("Percentile", |row| row.percent)
+            .number("Latency", |row| time(row.nanoseconds))
+            .untitled();
+        vec![Block::Fields(fields), table]
     }
 }

@@ -7,7 +7,7 @@ use clock::Timestamp;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::official::round_trip::{self, Target};
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -135,26 +135,16 @@ async fn measure_times(
 }
 
 fn view(results: &[RoundTrip]) -> Vec<Block> {
-    let mut table = Table::new()
-        .text("Server")
+    let time = |nanos: Option<u64>| nanos.map(Duration::from_nanos).map_or_else(String::new, cmd_base::quantity::span);
+    let table = Columns::of(results)
+        .text("Server", |result| &result.url)
         .minor()
-        .text("Address")
-        .text("Name")
-        .number("Min")
-        .number("Mean")
-        .number("Max")
-        .text("Error");
-    for result in results {
-        let time = |nanos: Option<u64>| nanos.map(|nanos| cmd_base::quantity::span(Duration::from_nanos(nanos)));
-        table.push([
-            result.url.clone(),
-            result.address.clone(),
-            result.server_name.clone().unwrap_or_default(),
-            time(result.min_ns).unwrap_or_default(),
-            time(result.mean_ns).unwrap_or_default(),
-            time(result.max_ns).unwrap_or_default(),
-            result.error.clone().unwrap_or_default(),
-        ]);
-    }
-    vec![Block::Table(table)]
+        .text("Address", |result| &result.address)
+        .text("Name", |result| result.server_name.as_deref().unwrap_or_default())
+        .number("Min", |result| time(result.min_ns))
+        .number("Mean", |result| time(result.mean_ns))
+        .number("Max", |result| time(result.max_ns))
+        .text("Error", |result| result.error.as_deref().unwrap_or_default())
+        .untitled();
+    vec![table]
 }

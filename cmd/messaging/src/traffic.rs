@@ -7,7 +7,7 @@ use async_nats::Message;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, is_screen};
+use cmd_base::output::{Block, Columns, is_screen};
 use futures_util::StreamExt;
 use serde::Serialize;
 
@@ -40,7 +40,7 @@ struct Row {
     general: General,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 struct Raft {
     vote: u64,
     append: u64,
@@ -49,7 +49,7 @@ struct Raft {
     proposal: u64,
 }
 
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 struct Cluster {
     jsa_update: u64,
     stream_info: u64,
@@ -147,37 +147,35 @@ fn print(rows: &VecDeque<Row>, invocation: &mut Invocation) -> Result<(), Comman
 }
 
 fn tables<'a>(rows: impl Iterator<Item = &'a Row>) -> Vec<Block> {
-    let mut raft = Table::titled("Raft Traffic");
-    for heading in ["Vote", "Append", "Reply", "Remove Peer", "Proposal"] {
-        raft = raft.number(heading);
-    }
-    let mut cluster = Table::titled("Cluster Traffic");
-    for heading in ["JSA Update", "Stream Info", "Consumer Info", "Stream Sync", "Reply"] {
-        cluster = cluster.number(heading);
-    }
-    let mut general = Table::titled("General Traffic");
-    for heading in ["Requests", "JS API", "JS ACK", "System", "Rest", "Total Bytes", "Total Messages"] {
-        general = general.number(heading);
-    }
-    let (mut has_raft, mut has_cluster) = (false, false);
-    for Row { messages, bytes, raft: r, cluster: c, general: g, time: _ } in rows {
-        let raft_row = [r.vote, r.append, r.reply, r.remove_peer, r.proposal];
-        let cluster_row = [c.jsa_update, c.stream_info, c.consumer_info, c.stream_sync, c.reply];
-        has_raft |= raft_row.iter().any(|count| *count > 0);
-        has_cluster |= cluster_row.iter().any(|count| *count > 0);
-        raft.push(raft_row.map(|count| count.to_string()));
-        cluster.push(cluster_row.map(|count| count.to_string()));
-        general
-            .push([g.requests, g.js_api, g.js_ack, g.system, g.rest, *bytes, *messages].map(|count| count.to_string()));
-    }
+    let rows: Vec<&Row> = rows.collect();
     let mut blocks = Vec::new();
-    if has_raft {
-        blocks.push(Block::Table(raft));
+    if rows.iter().any(|row| row.raft != Raft::default()) {
+        let raft = Columns::of(&rows)
+            .number("Vote", |row| row.raft.vote)
+            .number("Append", |row| row.raft.append)
+            .number("Reply", |row| row.raft.reply)
+            .number("Remove Peer", |row| row.raft.remove_peer)
+            .number("Proposal", |row| row.raft.proposal);
+        blocks.push(raft.titled("Raft Traffic"));
     }
-    if has_cluster {
-        blocks.push(Block::Table(cluster));
+    if rows.iter().any(|row| row.cluster != Cluster::default()) {
+        let cluster = Columns::of(&rows)
+            .number("JSA Update", |row| row.cluster.jsa_update)
+            .number("Stream Info", |row| row.cluster.stream_info)
+            .number("Consumer Info", |row| row.cluster.consumer_info)
+            .number("Stream Sync", |row| row.cluster.stream_sync)
+            .number("Reply", |row| row.cluster.reply);
+        blocks.push(cluster.titled("Cluster Traffic"));
     }
-    blocks.push(Block::Table(general));
+    let general = Columns::of(&rows)
+        .number("Requests", |row| row.general.requests)
+        .number("JS API", |row| row.general.js_api)
+        .number("JS ACK", |row| row.general.js_ack)
+        .number("System", |row| row.general.system)
+        .number("Rest", |row| row.general.rest)
+        .number("Total Bytes", |row| row.bytes)
+        .number("Total Messages", |row| row.messages);
+    blocks.push(general.titled("General Traffic"));
     blocks
 }
 

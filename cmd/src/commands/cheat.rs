@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use cmd_base::change_report::ChangeReport;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use human_input::nearest;
 use serde::Serialize;
 
@@ -70,9 +70,5 @@ pub(crate) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
 }
 
 fn view(sheets: &[Sheet]) -> Vec<Block> {
-    let mut table = Table::new().text("Topic").text("Examples of");
-    for sheet in sheets {
-        table.push([sheet.topic, sheet.about].map(str::to_owned));
-    }
-    vec![Block::Table(table)]
+    vec![Columns::of(sheets).text("Topic", |sheet| sheet.topic).text("Examples of", |sheet| sheet.about).untitled()]
 }

@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::path::Path;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
+use cmd_base::sort;
 use cmd_base::words::one_of;
 use options::{SignalCommand, SignalRequest};
 use rustix::io::Errno;
@@ -123,7 +124,7 @@ fn running_servers() -> Vec<Pid> {
         .filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok().and_then(Pid::from_raw))
         .filter(|pid| *pid != own && is_server(*pid))
         .collect();
-    found.sort_by_key(|pid| pid.as_raw_nonzero());
+    sort::by_key(&mut found, |pid| pid.as_raw_nonzero());
     found
 }
 

@@ -15,10 +15,7 @@ use cmd_base::interrupt::Signal;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{self, OutputFormat};
 use tui::snapshot::{self, Snapshot};
-use tui::{
-    AccountSource, ColorChoice, ConnectionState, ConsumerKey, GroupKey, HttpSource, Logins, Options, ServerKey,
-    SortKey, Source, StartView, StreamKey, SystemSource, UnknownAssetKey, UnknownSortKey,
-};
+use tui::{AccountSource, ColorChoice, ConnectionState, HttpSource, Logins, Options, Source, StartView, SystemSource};
 
 use crate::nats_top;
 
@@ -153,45 +150,6 @@ enum View {
     Raft,
 }
 
-/// The order of each list; `--sort` is that of the first screen.
-#[derive(Clone, Copy, Debug, Default)]
-struct Orders {
-    connections: SortKey,
-    streams: StreamKey,
-    consumers: ConsumerKey,
-    servers: ServerKey,
-    groups: GroupKey,
-}
-
-impl Orders {
-    fn of(look: &LookArgs, state: ConnectionState) -> Result<Self, CommandError> {
-        let mut orders = Self::default();
-        let Some(text) = &look.sort else { return Ok(orders) };
-        let refused = |reason: String| CommandError::usage(format!("--sort: {reason}"));
-        match look.view {
-            View::Overview | View::Connections => {
-                orders.connections = text.parse().map_err(|error: UnknownSortKey| refused(error.to_string()))?;
-            }
-            View::Servers => {
-                orders.servers = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
-            }
-            View::Raft => {
-                orders.groups = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
-            }
-            View::Streams => {
-                orders.streams = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
-            }
-            View::Consumers => {
-                orders.consumers = text.parse().map_err(|error: UnknownAssetKey| refused(error.to_string()))?;
-            }
-        }
-        if orders.connections.needs_closed() && state != ConnectionState::Closed {
-            return Err(CommandError::usage(format!("--sort {} needs --state closed", orders.connections)));
-        }
-        Ok(orders)
-    }
-}
-
 /// Rewrites the flags of nats-top that this program spells differently, when `top` is called.
 ///
 /// Called under the name `nats-top`, the program takes that tool's command lines as they are, and else the flags of `top`.
@@ -308,14 +266,8 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
         State::Closed => ConnectionState::Closed,
         State::All => ConnectionState::All,
     };
-    let orders = Orders::of(look, state)?;
-    Ok(Options {
+    let mut options = Options {
         limit: look.limit,
-        sort: orders.connections,
-        stream_sort: orders.streams,
-        consumer_sort: orders.consumers,
-        server_sort: orders.servers,
-        group_sort: orders.groups,
         is_reversed: look.reverse,
         state,
         interval: look.delay,
@@ -340,7 +292,15 @@ fn options(args: &Args, invocation: &Invocation) -> Result<Options, CommandError
             output::ColorChoice::Always => ColorChoice::Always,
             output::ColorChoice::Never => ColorChoice::Never,
         },
-    })
+        ..Options::default()
+    };
+    if let Some(text) = &look.sort {
+        options.sort_by(text).map_err(|error| CommandError::usage(format!("--sort: {error}")))?;
+    }
+    if options.sort.needs_closed() && state != ConnectionState::Closed {
+        return Err(CommandError::usage(format!("--sort {} needs --state closed", options.sort)));
+    }
+    Ok(options)
 }
 
 async fn source(args: &Args, invocation: &Invocation) -> Result<Source, CommandError> {

@@ -48,6 +48,7 @@ mod second_stream;
 pub mod secret;
 mod service;
 pub mod shell;
+pub mod sort;
 mod stream;
 pub mod survey;
 pub mod switches;

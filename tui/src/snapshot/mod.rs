@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 
 pub use assets::AssetSnapshot;
 
-use crate::asset_columns::{consumer_columns, group_columns, server_columns, stream_columns};
+use crate::columns::fill;
 use crate::conn::Source;
 use crate::dns;
 use crate::error::Error;
@@ -24,10 +24,11 @@ use crate::format::{bytes, clean, count, whole};
 use crate::options::Options;
 use crate::state::app::{App, Screen};
 use crate::state::board::Row;
+use crate::state::connection::Connection;
 use crate::state::server::Server;
 use crate::state::servers::ServerRow;
 use crate::state::traffic::{Rates, Traffic};
-use crate::view::Column;
+use crate::view::FilledColumn;
 
 /// Version of [`Snapshot`]; fields are only ever added to it.
 const SCHEMA_VERSION: u32 = 1;
@@ -35,20 +36,31 @@ const SCHEMA_VERSION: u32 = 1;
 const LOOKUPS_MAX: usize = 64;
 /// How long all names together are waited for.
 const LOOKUP_WAIT: Duration = Duration::from_secs(10);
-/// Columns after the name, with nats-top's titles and widths.
-const COLUMNS: [(&str, usize); 10] = [
-    ("SUBS", 6),
-    ("PENDING", 10),
-    ("MSGS_TO", 10),
-    ("MSGS_FROM", 10),
-    ("BYTES_TO", 10),
-    ("BYTES_FROM", 10),
-    ("LANG", 7),
-    ("VERSION", 7),
-    ("UPTIME", 7),
-    ("LAST_ACTIVITY", 40),
+/// The columns after the name.
+const COLUMNS: [TopColumn; 10] = [
+    TopColumn { title: "SUBS", width: 6, cell: |it, _| it.subscriptions.to_string() },
+    TopColumn { title: "PENDING", width: 10, cell: |it, is_raw| count(it.pending_bytes, is_raw) },
+    TopColumn { title: "MSGS_TO", width: 10, cell: |it, is_raw| count(it.traffic.out_msgs, is_raw) },
+    TopColumn { title: "MSGS_FROM", width: 10, cell: |it, is_raw| count(it.traffic.in_msgs, is_raw) },
+    TopColumn { title: "BYTES_TO", width: 10, cell: |it, is_raw| bytes(it.traffic.out_bytes, is_raw) },
+    TopColumn { title: "BYTES_FROM", width: 10, cell: |it, is_raw| bytes(it.traffic.in_bytes, is_raw) },
+    TopColumn { title: "LANG", width: 7, cell: |it, _| clean(&it.client.lang).into_owned() },
+    TopColumn { title: "VERSION", width: 7, cell: |it, _| clean(&it.client.version).into_owned() },
+    TopColumn { title: "UPTIME", width: 7, cell: |it, _| clean(&it.uptime).into_owned() },
+    TopColumn {
+        title: "LAST_ACTIVITY",
+        width: 40,
+        cell: |it, _| it.last_activity.map(|time| time.to_string()).unwrap_or_default(),
+    },
 ];
 const HOST_WIDTH_MIN: usize = 15;
+
+/// A column as nats-top writes it. Scripts read these, so they do not follow the columns of the screen.
+struct TopColumn {
+    title: &'static str,
+    width: usize,
+    cell: fn(&Connection, bool) -> String,
+}
 
 /// Takes samples as `options` say, one unless a number of refreshes is given, and returns the resulting state.
 ///
@@ -135,33 +147,24 @@ pub fn to_text(app: &App) -> String {
 }
 
 /// What the list of streams, consumers or servers is called, how many there are, and its columns; none on other screens.
-fn asset_table(app: &App) -> Option<(&'static str, usize, Vec<Column>)> {
-    let assets = app.board().assets.as_ref();
+fn asset_table(app: &App) -> Option<(&'static str, usize, Vec<FilledColumn>)> {
     match app.screen() {
         Screen::Overview | Screen::Connections => None,
-        Screen::Servers => {
-            Some(("Servers", app.board().servers.rows.len(), server_columns(app, &app.visible_servers())))
-        }
+        Screen::Servers => Some(("Servers", app.board().servers.rows.len(), fill(app, &app.visible_servers()))),
         Screen::Raft => {
             let total = app.board().servers.groups.as_ref().map_or(0, Vec::len);
-            Some(("Raft Groups", total, group_columns(app, &app.visible_groups())))
+            Some(("Raft Groups", total, fill(app, &app.visible_groups())))
         }
-        Screen::Streams => {
-            let total = assets.map_or(0, |assets| assets.streams.len());
-            Some(("Streams", total, stream_columns(app, &app.visible_streams())))
-        }
-        Screen::Consumers => {
-            let total = assets.map_or(0, |assets| assets.consumers.len());
-            Some(("Consumers", total, consumer_columns(app, &app.visible_consumers())))
-        }
+        Screen::Streams => Some(("Streams", app.board().streams().len(), fill(app, &app.visible_streams()))),
+        Screen::Consumers => Some(("Consumers", app.board().consumers().len(), fill(app, &app.visible_consumers()))),
     }
 }
 
 /// Columns side by side, numbers to the right.
-fn push_columns(text: &mut String, columns: &[Column]) {
+fn push_columns(text: &mut String, columns: &[FilledColumn]) {
     let widths: Vec<usize> =
         columns.iter().map(|column| width_of(column.texts.iter().map(String::as_str).chain([column.title]))).collect();
-    let mut push = |cell: &dyn Fn(&Column) -> String| {
+    let mut push = |cell: &dyn Fn(&FilledColumn) -> String| {
         let mut line = String::new();
         for (column, width) in columns.iter().zip(&widths) {
             let cell = cell(column);
@@ -183,35 +186,28 @@ fn push_table(text: &mut String, app: &App) {
     let name_width = width_of(rows.iter().map(|row| row.connection.client.name.as_str()));
     let name_width = if name_width == 0 { 0 } else { name_width.max("NAME".len()) + 2 };
     let has_subjects = app.query().has_subscriptions;
-    let titles = COLUMNS.map(|(title, _)| title.to_owned());
+    let mut push_line = |host: &str, cid: &str, name: &str, cells: &[String; 10], subjects: &str| {
+        let mut line = format!("  {host:host_width$}  {cid:<6} ");
+        if name_width > 0 {
+            line += &format!("{name:name_width$} ");
+        }
+        for (cell, TopColumn { width, .. }) in cells.iter().zip(COLUMNS) {
+            line += &format!("{cell:width$}  ");
+        }
+        line += subjects;
+        text.push_str(line.trim_end());
+        text.push('\n');
+    };
+    let titles = COLUMNS.map(|column| column.title.to_owned());
     let subjects = if has_subjects { "SUBSCRIPTIONS" } else { "" };
-    push_line(text, ["HOST", "CID", "NAME"], (host_width, name_width), &titles, subjects);
+    push_line("HOST", "CID", "NAME", &titles, subjects);
     for (row, host) in rows.iter().zip(&hosts) {
         let connection = &row.connection;
         let name = clean(&connection.client.name);
         let subjects = if has_subjects { clean(&connection.subjects.join(", ")).into_owned() } else { String::new() };
         let cid = connection.cid.to_string();
-        push_line(text, [host, &cid, &name], (host_width, name_width), &cells(app, row), &subjects);
+        push_line(host, &cid, &name, &cells(app, row), &subjects);
     }
-}
-
-fn push_line(
-    text: &mut String,
-    [host, cid, name]: [&str; 3],
-    (host_width, name_width): (usize, usize),
-    cells: &[String; 10],
-    subjects: &str,
-) {
-    let mut line = format!("  {host:host_width$}  {cid:<6} ");
-    if name_width > 0 {
-        line += &format!("{name:name_width$} ");
-    }
-    for (cell, (_, width)) in cells.iter().zip(COLUMNS) {
-        line += &format!("{cell:width$}  ");
-    }
-    line += subjects;
-    text.push_str(line.trim_end());
-    text.push('\n');
 }
 
 fn width_of<'a>(texts: impl Iterator<Item = &'a str>) -> usize {
@@ -236,20 +232,7 @@ fn traffic_parts(app: &App) -> [String; 8] {
 
 /// What stands under [`COLUMNS`].
 fn cells(app: &App, row: &Row) -> [String; 10] {
-    let (connection, is_raw) = (&row.connection, app.settings().is_raw);
-    let (traffic, client) = (&connection.traffic, &connection.client);
-    [
-        connection.subscriptions.to_string(),
-        count(connection.pending_bytes, is_raw),
-        count(traffic.out_msgs, is_raw),
-        count(traffic.in_msgs, is_raw),
-        bytes(traffic.out_bytes, is_raw),
-        bytes(traffic.in_bytes, is_raw),
-        clean(&client.lang).into_owned(),
-        clean(&client.version).into_owned(),
-        clean(&connection.uptime).into_owned(),
-        connection.last_activity.map(|time| time.to_string()).unwrap_or_default(),
-    ]
+    COLUMNS.map(|column| (column.cell)(&row.connection, app.settings().is_raw))
 }
 
 /// The newest state with `delimiter` between all fields.
@@ -286,7 +269,7 @@ pub fn to_delimited(app: &App, delimiter: &str) -> String {
     text
 }
 
-fn push_delimited_columns(text: &mut String, columns: &[Column], delimiter: &str) {
+fn push_delimited_columns(text: &mut String, columns: &[FilledColumn], delimiter: &str) {
     let titles: Vec<&str> = columns.iter().map(|column| column.title).collect();
     text.push_str(&titles.join(delimiter));
     text.push('\n');
@@ -300,7 +283,7 @@ fn push_delimited_columns(text: &mut String, columns: &[Column], delimiter: &str
 fn push_delimited_rows(text: &mut String, app: &App, delimiter: &str) {
     let has_subjects = app.query().has_subscriptions;
     let mut titles = vec!["HOST", "CID", "NAME"];
-    titles.extend(COLUMNS.iter().map(|(title, _)| *title));
+    titles.extend(COLUMNS.map(|column| column.title));
     titles.extend(has_subjects.then_some("SUBSCRIPTIONS"));
     text.push_str(&titles.join(delimiter));
     text.push('\n');

@@ -6,7 +6,7 @@ use std::time::Duration;
 use clock::Moment;
 
 use super::advisories::Advisories;
-use super::assets::AssetBoard;
+use super::assets::{AssetBoard, ConsumerRow, StreamRow};
 use super::connection::Connection;
 use super::list::Keyed;
 use super::server::Server;
@@ -76,6 +76,14 @@ pub(crate) struct Board {
 }
 
 impl Board {
+    pub(crate) fn streams(&self) -> &[StreamRow] {
+        self.assets.as_ref().map_or(&[], |assets| &assets.streams)
+    }
+
+    pub(crate) fn consumers(&self) -> &[ConsumerRow] {
+        self.assets.as_ref().map_or(&[], |assets| &assets.consumers)
+    }
+
     /// Takes in a newer sample.
     ///
     /// A sample from another run of the server (other id or start time) starts all comparisons afresh, since its

@@ -1,7 +1,6 @@
 //! How one list is shown: its filter, its direction, and which row is selected.
 
-use std::cmp::Ordering;
-
+use super::filter::Filter;
 use crate::input::Motion;
 
 /// A row that is found again in the next sample.
@@ -17,43 +16,34 @@ pub(crate) trait Keyed {
     }
 }
 
-/// The state of a list of rows whose key is `K` and whose filter is `F`.
-#[derive(Clone, Debug)]
-pub(crate) struct List<K, F> {
-    pub(crate) filter: F,
+/// Which rows of a list are shown, and in which order.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Arrangement {
+    pub(crate) filter: Filter,
+    /// `None` for the default. The order of connections is part of the query instead.
+    pub(crate) order: Option<&'static str>,
     pub(crate) is_reversed: bool,
+}
+
+/// The state of a list of rows whose key is `K`.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct List<K> {
+    pub(crate) arrangement: Arrangement,
     selected: Option<K>,
     /// Where the selected row was, for when it goes away.
     index: usize,
 }
 
-impl<K, F: Default> Default for List<K, F> {
-    fn default() -> Self {
-        Self { filter: F::default(), is_reversed: false, selected: None, index: 0 }
-    }
-}
-
-impl<K: PartialEq + Clone, F> List<K, F> {
-    /// The rows that pass, in order.
-    pub(crate) fn arrange<'a, R>(
-        &self,
-        rows: &'a [R],
-        passes: impl Fn(&R) -> bool,
-        compare: impl Fn(&R, &R) -> Ordering,
-    ) -> Vec<&'a R> {
-        let mut rows: Vec<&R> = rows.iter().filter(|row| passes(row)).collect();
-        rows.sort_by(|a, b| compare(a, b));
-        if self.is_reversed {
-            rows.reverse();
-        }
-        rows
-    }
-
+impl<K: PartialEq + Clone> List<K> {
     /// Position of the selected row among `rows`; the place where it was when it is gone.
     pub(crate) fn position<R: Keyed<Key = K>>(&self, rows: &[&R]) -> Option<usize> {
         let last = rows.len().checked_sub(1)?;
         let by_key = self.selected.as_ref().and_then(|key| rows.iter().position(|row| row.has_key(key)));
         Some(by_key.unwrap_or_else(|| self.index.min(last)))
+    }
+
+    pub(crate) fn selected<'a, R: Keyed<Key = K>>(&self, rows: &[&'a R]) -> Option<&'a R> {
+        rows.get(self.position(rows)?).copied()
     }
 
     /// Ties the selection to `key`, which stands at `index`.

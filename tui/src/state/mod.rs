@@ -2,12 +2,10 @@
 
 pub(crate) mod advisories;
 pub(crate) mod app;
-pub(crate) mod asset_sort;
 pub(crate) mod assets;
 pub(crate) mod board;
 pub(crate) mod connection;
 pub(crate) mod filter;
-pub(crate) mod groups;
 pub(crate) mod list;
 pub(crate) mod page;
 pub(crate) mod prompt;

@@ -2,10 +2,8 @@
 //!
 //! They are broken into rows here, since their length decides how far they scroll.
 
-use super::asset_sort::{ConsumerKey, StreamKey};
-use super::groups::GroupKey;
-use super::servers::ServerKey;
-use super::sort::SortKey;
+use super::app::Screen;
+use crate::columns::Names;
 use crate::format::wrap;
 use crate::input::BINDINGS;
 use crate::warnings::{Severity, Warning};
@@ -37,16 +35,16 @@ fn entry(lead: &str, text: &str, severity: Option<Severity>, columns: u16) -> Ve
 /// Every key, and what the lists can be sorted by.
 pub(crate) fn help_rows(columns: u16) -> Vec<PageRow> {
     let orders = [
-        ("connections", SortKey::ALL.map(SortKey::name).join(" ")),
-        ("streams", StreamKey::ALL.map(StreamKey::name).join(" ")),
-        ("consumers", ConsumerKey::ALL.map(ConsumerKey::name).join(" ")),
-        ("servers", ServerKey::ALL.map(ServerKey::name).join(" ")),
-        ("raft", GroupKey::ALL.map(GroupKey::name).join(" ")),
+        ("connections", Screen::Connections),
+        ("streams", Screen::Streams),
+        ("consumers", Screen::Consumers),
+        ("servers", Screen::Servers),
+        ("raft", Screen::Raft),
     ];
     let listed = |name: &str, text: &str| entry(&format!("{:KEYS_COLUMNS$}", format!("  {name}")), text, None, columns);
     let mut rows: Vec<PageRow> = BINDINGS.iter().flat_map(|(keys, what)| listed(keys, what)).collect();
     rows.extend(entry("", "Sort keys", None, columns));
-    rows.extend(orders.iter().flat_map(|(list, keys)| listed(list, keys)));
+    rows.extend(orders.iter().flat_map(|(list, screen)| listed(list, &Names::of(*screen).orders.join(" "))));
     rows
 }
 

@@ -1,19 +1,17 @@
 //! All servers that share a system account: their latest reports, their rates, and which ones no longer respond.
 
-use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
-use std::str::FromStr;
 use std::time::Duration;
 
+use client::sort;
 use client::survey::RaftGroup;
 use clock::Moment;
 
-use super::asset_sort::UnknownAssetKey;
 use super::list::Keyed;
 use super::server::Server;
-use super::sort::named;
 use super::traffic::Rates;
 use super::trends::Trends;
+use crate::columns;
 
 /// A server that no longer responds stays in the list for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(300);
@@ -101,6 +99,14 @@ impl Keyed for ServerRow {
     }
 }
 
+impl Keyed for RaftGroup {
+    type Key = [String; 3];
+
+    fn key(&self) -> Self::Key {
+        [self.domain.clone(), self.account.clone(), self.group.clone()]
+    }
+}
+
 /// The list of servers.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct ServerBoard {
@@ -137,7 +143,7 @@ impl ServerBoard {
         };
         let missed = before.into_values().filter(is_missed);
         self.rows.extend(missed.map(|row| ServerRow { rates: None, is_silent: true, ..row }));
-        self.rows.sort_by(|a, b| ServerKey::Cluster.compare(a, b));
+        sort::by(&mut self.rows, columns::comparison("cluster"));
         self.trends.add(&self.rows, sample.at);
         if let Some(groups) = sample.groups {
             self.apply_groups(groups, sample.at);
@@ -162,95 +168,6 @@ impl ServerBoard {
         let peers = self.responding().filter_map(|row| row.report.links.as_ref()).flat_map(|links| &links.peers);
         let unseen = peers.map(String::as_str).filter(|peer| !responding.contains(peer));
         self.rows.iter().filter(|row| row.is_silent).map(ServerRow::name).chain(unseen).collect()
-    }
-}
-
-/// A field that servers are ordered by: numbers largest first, texts from A to Z.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ServerKey {
-    #[default]
-    Cluster,
-    Name,
-    /// Client connections.
-    Connections,
-    Subscriptions,
-    /// Messages received per second.
-    In,
-    /// Messages sent per second.
-    Out,
-    /// CPU use.
-    Cpu,
-    /// Memory use.
-    Memory,
-    /// Slow consumers.
-    Slow,
-    /// Time since the start.
-    Uptime,
-    /// Response time.
-    Rtt,
-}
-
-impl ServerKey {
-    /// Every key, in the order in which help lists them.
-    pub const ALL: [Self; 11] = [
-        Self::Cluster,
-        Self::Name,
-        Self::Connections,
-        Self::Subscriptions,
-        Self::In,
-        Self::Out,
-        Self::Cpu,
-        Self::Memory,
-        Self::Slow,
-        Self::Uptime,
-        Self::Rtt,
-    ];
-
-    /// The name in flags and prompts.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Cluster => "cluster",
-            Self::Name => "name",
-            Self::Connections => "conns",
-            Self::Subscriptions => "subs",
-            Self::In => "in",
-            Self::Out => "out",
-            Self::Cpu => "cpu",
-            Self::Memory => "mem",
-            Self::Slow => "slow",
-            Self::Uptime => "uptime",
-            Self::Rtt => "rtt",
-        }
-    }
-
-    /// Compares two servers; equal ones keep the order of their names.
-    pub(crate) fn compare(self, a: &ServerRow, b: &ServerRow) -> Ordering {
-        let (x, y) = (&a.report.server, &b.report.server);
-        let (rates_a, rates_b) = (a.rates.unwrap_or_default(), b.rates.unwrap_or_default());
-        let order = match self {
-            Self::Cluster => a.cluster().cmp(b.cluster()),
-            Self::Name => Ordering::Equal,
-            Self::Connections => y.load.connections.cmp(&x.load.connections),
-            Self::Subscriptions => y.load.subscriptions.cmp(&x.load.subscriptions),
-            Self::In => rates_b.in_msgs.total_cmp(&rates_a.in_msgs),
-            Self::Out => rates_b.out_msgs.total_cmp(&rates_a.out_msgs),
-            Self::Cpu => y.load.cpu_percent.total_cmp(&x.load.cpu_percent),
-            Self::Memory => y.load.memory_bytes.cmp(&x.load.memory_bytes),
-            Self::Slow => y.load.slow_consumers.cmp(&x.load.slow_consumers),
-            Self::Uptime => x.identity.start.cmp(&y.identity.start),
-            Self::Rtt => b.report.rtt.cmp(&a.report.rtt),
-        };
-        order.then_with(|| (a.name(), &x.identity.id).cmp(&(b.name(), &y.identity.id)))
-    }
-}
-
-impl FromStr for ServerKey {
-    type Err = UnknownAssetKey;
-
-    /// Reads a name, or the beginning of exactly one name.
-    fn from_str(text: &str) -> Result<Self, UnknownAssetKey> {
-        named(text, &Self::ALL, Self::name)
-            .ok_or_else(|| UnknownAssetKey { given: text.to_owned(), known: Self::ALL.map(Self::name).join(", ") })
     }
 }
 

@@ -1,12 +1,9 @@
-//! The orders in which connections can be listed.
+//! The names of orders, and how servers are asked for an order of connections. The columns compare the rows.
 
-use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
 
 pub(crate) use monitor_api::SortKey as ServerKey;
-
-use super::board::Row;
 
 /// A field that connections are ordered by.
 ///
@@ -53,6 +50,16 @@ impl SortKey {
         Self::ByteRate,
     ];
 
+    pub(crate) const NAMES: [&'static str; Self::ALL.len()] = {
+        let mut names = [""; Self::ALL.len()];
+        let mut at = 0;
+        while at < names.len() {
+            names[at] = Self::ALL[at].name();
+            at += 1;
+        }
+        names
+    };
+
     /// The name in flags, prompts and requests.
     pub const fn name(self) -> &'static str {
         match self {
@@ -83,36 +90,6 @@ impl SortKey {
             Self::Name | Self::Account | Self::MsgRate | Self::ByteRate => false,
         }
     }
-
-    /// Compares two connections; equal ones keep the order of their ids.
-    pub(crate) fn compare(self, a: &Row, b: &Row) -> Ordering {
-        self.compare_field(a, b).then_with(|| a.connection.cid.cmp(&b.connection.cid))
-    }
-
-    fn compare_field(self, a: &Row, b: &Row) -> Ordering {
-        let (x, y) = (&a.connection, &b.connection);
-        match self {
-            Self::Server(ServerKey::Cid) => x.cid.cmp(&y.cid),
-            Self::Server(ServerKey::Start) => x.start.cmp(&y.start),
-            Self::Server(ServerKey::Subscriptions) => y.subscriptions.cmp(&x.subscriptions),
-            Self::Server(ServerKey::Pending) => y.pending_bytes.cmp(&x.pending_bytes),
-            Self::Server(ServerKey::MessagesTo) => y.traffic.out_msgs.cmp(&x.traffic.out_msgs),
-            Self::Server(ServerKey::MessagesFrom) => y.traffic.in_msgs.cmp(&x.traffic.in_msgs),
-            Self::Server(ServerKey::BytesTo) => y.traffic.out_bytes.cmp(&x.traffic.out_bytes),
-            Self::Server(ServerKey::BytesFrom) => y.traffic.in_bytes.cmp(&x.traffic.in_bytes),
-            Self::Server(ServerKey::Last) => y.last_activity.cmp(&x.last_activity),
-            // Idle longest has the earliest activity, and the longest uptime the earliest start.
-            Self::Server(ServerKey::Idle) => x.last_activity.cmp(&y.last_activity),
-            Self::Server(ServerKey::Uptime) => x.start.cmp(&y.start),
-            Self::Server(ServerKey::Stop) => y.stop.cmp(&x.stop),
-            Self::Server(ServerKey::Reason) => x.reason.cmp(&y.reason),
-            Self::Server(ServerKey::Rtt) => y.rtt.cmp(&x.rtt),
-            Self::Name => x.client.name.cmp(&y.client.name),
-            Self::Account => x.account.cmp(&y.account),
-            Self::MsgRate => b.msg_rate().total_cmp(&a.msg_rate()),
-            Self::ByteRate => b.byte_rate().total_cmp(&a.byte_rate()),
-        }
-    }
 }
 
 impl fmt::Display for SortKey {
@@ -123,10 +100,10 @@ impl fmt::Display for SortKey {
 
 /// The text names no sort key.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("invalid sort order: {given}; use one of {}", SortKey::ALL.map(SortKey::name).join(", "))]
+#[error("invalid sort order: {given}; use one of {}", .known.join(", "))]
 pub struct UnknownSortKey {
-    /// The text as given.
-    pub given: String,
+    given: String,
+    known: &'static [&'static str],
 }
 
 impl FromStr for SortKey {
@@ -134,20 +111,24 @@ impl FromStr for SortKey {
 
     /// Reads a name, or the beginning of exactly one name.
     fn from_str(text: &str) -> Result<Self, UnknownSortKey> {
-        named(text, &Self::ALL, Self::name).ok_or_else(|| UnknownSortKey { given: text.trim().to_owned() })
+        position(text.trim(), &Self::NAMES).map(|at| Self::ALL[at])
     }
 }
 
-/// The one of `all` whose name is `text`, or whose name alone begins with it.
-pub(super) fn named<K: Copy>(text: &str, all: &[K], name: impl Fn(K) -> &'static str) -> Option<K> {
+/// Returns the one of `known` that is `text`, or that alone begins with it.
+pub(crate) fn order_named(text: &str, known: &'static [&'static str]) -> Result<&'static str, UnknownSortKey> {
+    position(text, known).map(|at| known[at])
+}
+
+fn position(text: &str, known: &'static [&'static str]) -> Result<usize, UnknownSortKey> {
     let wanted = text.trim();
-    if let Some(exact) = all.iter().find(|key| name(**key) == wanted) {
-        return Some(*exact);
+    if let Some(exact) = known.iter().position(|name| *name == wanted) {
+        return Ok(exact);
     }
-    let mut matching = all.iter().filter(|key| !wanted.is_empty() && name(**key).starts_with(wanted));
+    let mut matching = known.iter().enumerate().filter(|(_, name)| !wanted.is_empty() && name.starts_with(wanted));
     match (matching.next(), matching.next()) {
-        (Some(only), None) => Some(*only),
-        _ => None,
+        (Some((only, _)), None) => Ok(only),
+        _ => Err(UnknownSortKey { given: text.to_owned(), known }),
     }
 }
 
@@ -161,7 +142,10 @@ mod tests {
             assert_eq!(key.name().parse(), Ok(key));
         }
         assert_eq!("pen".parse(), Ok(SortKey::Server(ServerKey::Pending)));
-        assert_eq!("s".parse::<SortKey>(), Err(UnknownSortKey { given: "s".to_owned() }));
+        assert_eq!("s".parse::<SortKey>(), Err(UnknownSortKey { given: "s".to_owned(), known: &SortKey::NAMES }));
         assert!("".parse::<SortKey>().is_err());
+        assert_eq!(order_named("in", &["in", "inner"]), Ok("in"));
+        let error = order_named("s", &["subjects", "stored"]).expect_err("several");
+        assert_eq!(error.to_string(), "invalid sort order: s; use one of subjects, stored");
     }
 }

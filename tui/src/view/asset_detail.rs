@@ -6,8 +6,7 @@ use jetstream_api::ConsumerInfo;
 use ratatui::text::Line;
 
 use super::header::labelled;
-use crate::asset_columns::age;
-use crate::format::{bytes, clean, count, span};
+use crate::format::{age, bytes, clean, count, span};
 use crate::state::app::App;
 use crate::state::assets::{ConsumerRow, StreamRow};
 use crate::style::Theme;

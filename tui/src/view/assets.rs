@@ -7,7 +7,6 @@ use ratatui::widgets::Paragraph;
 
 use super::table::draw_page;
 use super::{draw_warnings, header};
-use crate::asset_columns::{consumer_columns, stream_columns};
 use crate::format::{bytes, clean, count};
 use crate::state::app::App;
 use crate::state::assets::AssetBoard;
@@ -21,32 +20,30 @@ const TITLE_ROWS: u16 = 2;
 
 pub(super) fn draw_streams(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let rows = app.visible_streams();
-    let total = app.board().assets.as_ref().map_or(0, |assets| assets.streams.len());
-    let table = draw_top(frame, area, app, theme, list_line(app, theme, ("Streams: ", total, rows.len())));
+    let total = app.board().streams().len();
+    let table = draw_top(frame, area, app, theme, list_line(app, theme, "Streams: ", total, rows.len()));
     let selected = app.lists().streams.position(&rows);
-    let columns = (|page: &[&_]| stream_columns(app, page), empty_note(app, "streams"));
-    draw_page(frame, table, (app, theme), (&rows, selected), columns);
+    draw_page(frame, table, app, theme, &rows, selected, empty_note(app, "streams"));
 }
 
 pub(super) fn draw_consumers(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let rows = app.visible_consumers();
     let scope = app.lists().scope.as_ref();
-    let all = app.board().assets.as_ref().map_or(&[][..], |assets| &assets.consumers);
+    let all = app.board().consumers();
     let total = all.iter().filter(|row| scope.is_none_or(|stream| row.consumer.id.stream == *stream)).count();
-    let mut title = list_line(app, theme, ("Consumers: ", total, rows.len()));
+    let mut title = list_line(app, theme, "Consumers: ", total, rows.len());
     if let Some(stream) = scope {
         let place = format!("{} › {}", clean(&stream.account), clean(&stream.name));
         title.spans.splice(0..0, header::labelled(theme, &[("of ", place), ("", String::new())]).spans);
     }
     let table = draw_top(frame, area, app, theme, title);
     let selected = app.lists().consumers.position(&rows);
-    let columns = (|page: &[&_]| consumer_columns(app, page), empty_note(app, "consumers"));
-    draw_page(frame, table, (app, theme), (&rows, selected), columns);
+    draw_page(frame, table, app, theme, &rows, selected, empty_note(app, "consumers"));
 }
 
 fn draw_top(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme, title: Line<'_>) -> Rect {
     let totals = app.board().assets.as_ref().map(|assets| totals_line(app, assets, theme));
-    draw_above_table(frame, area, app, theme, [totals.unwrap_or_default(), title])
+    draw_above_table(frame, area, app, theme, totals.unwrap_or_default(), title)
 }
 
 /// Draws totals, warnings and the title of a list; returns the area that is left for its table.
@@ -55,7 +52,8 @@ pub(super) fn draw_above_table(
     area: Rect,
     app: &App,
     theme: Theme,
-    [totals, title]: [Line<'_>; 2],
+    totals: Line<'_>,
+    title: Line<'_>,
 ) -> Rect {
     let spare = area.height.saturating_sub(TABLE_ROWS_MIN + TITLE_ROWS);
     let wanted = u16::try_from(app.warnings().len()).unwrap_or(u16::MAX).min(WARNING_ROWS_MAX);
@@ -88,7 +86,7 @@ fn totals_line(app: &App, assets: &AssetBoard, theme: Theme) -> Line<'static> {
 }
 
 /// How many there are and which of them are shown, in which order.
-pub(super) fn list_line(app: &App, theme: Theme, (label, total, shown): (&'static str, usize, usize)) -> Line<'static> {
+pub(super) fn list_line(app: &App, theme: Theme, label: &'static str, total: usize, shown: usize) -> Line<'static> {
     let direction = if app.is_reversed() { " reversed" } else { "" };
     let mut pairs = vec![(label, total.to_string())];
     if shown != total {

@@ -5,7 +5,6 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::Line;
 use ratatui::widgets::Paragraph;
 
-use super::columns::connection_columns;
 use super::table::draw_page;
 use super::{draw_warnings, header};
 use crate::format::clean;
@@ -56,6 +55,5 @@ pub(super) fn draw_table(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Th
     let rows = app.visible_rows();
     let selected = app.selected_index(&rows);
     let note = if app.filter_text().is_empty() { "no connections" } else { "no connection matches the filter" };
-    let columns = (|page: &[&_]| connection_columns(app, page), note);
-    draw_page(frame, area, (app, theme), (&rows, selected), columns);
+    draw_page(frame, area, app, theme, &rows, selected, note);
 }

@@ -6,10 +6,9 @@ use ratatui::text::Line;
 use ratatui::widgets::{Block, Paragraph, Wrap};
 
 use super::asset_detail::{consumer_lines, stream_lines};
-use super::columns::round_trip;
 use super::header::labelled;
 use super::{groups, servers};
-use crate::format::{bytes, clean, count};
+use crate::format::{bytes, clean, count, round_trip};
 use crate::state::app::{App, Screen};
 use crate::state::board::Row;
 use crate::state::trends::Series;

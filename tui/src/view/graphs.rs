@@ -7,8 +7,7 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{RenderDirection, Sparkline};
 
-use super::round_trip;
-use crate::format::{bytes, count, span, whole};
+use crate::format::{bytes, count, round_trip, span, whole};
 use crate::state::app::App;
 use crate::state::trends::{Series, Unit};
 use crate::style::Theme;

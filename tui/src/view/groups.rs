@@ -10,22 +10,21 @@ use ratatui::text::Line;
 use super::assets::{draw_above_table, list_line};
 use super::header::labelled;
 use super::table::draw_page;
-use crate::asset_columns::group_columns;
 use crate::format::{bytes, clean, count, span};
 use crate::state::app::App;
 use crate::style::Theme;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let (rows, all) = (app.visible_groups(), app.board().servers.groups.as_ref());
-    let title = list_line(app, theme, ("Raft groups: ", all.map_or(0, Vec::len), rows.len()));
-    let table = draw_above_table(frame, area, app, theme, [leaders_line(app, theme), title]);
+    let title = list_line(app, theme, "Raft groups: ", all.map_or(0, Vec::len), rows.len());
+    let table = draw_above_table(frame, area, app, theme, leaders_line(app, theme), title);
     let selected = app.lists().groups.position(&rows);
     let empty = match all {
         None => "waiting for a response",
         Some(all) if all.is_empty() => "JetStream does not run in a cluster",
         Some(_) => "no matches for the filter",
     };
-    draw_page(frame, table, (app, theme), (&rows, selected), (|page: &[&_]| group_columns(app, page), empty));
+    draw_page(frame, table, app, theme, &rows, selected, empty);
 }
 
 pub(super) fn detail_lines(app: &App, group: &RaftGroup, theme: Theme) -> Vec<Line<'static>> {

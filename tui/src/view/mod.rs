@@ -6,7 +6,6 @@
 mod advisories;
 mod asset_detail;
 mod assets;
-mod columns;
 mod connections;
 mod detail;
 mod dialog;
@@ -30,8 +29,7 @@ use crate::state::app::{App, Overlay, Screen};
 use crate::style::Theme;
 use crate::warnings::Warning;
 
-pub(crate) use columns::round_trip;
-pub(crate) use table::Column;
+pub(crate) use table::FilledColumn;
 
 /// Below this size only a note is shown.
 const COLUMNS_MIN: u16 = 24;

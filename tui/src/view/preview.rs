@@ -4,9 +4,8 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::widgets::{Block, Paragraph, Wrap};
 
-use super::table::{Column, Table};
-use crate::asset_columns::age;
-use crate::format::{bytes, clean};
+use super::table::{FilledColumn, Table};
+use crate::format::{age, bytes, clean};
 use crate::state::app::App;
 use crate::state::steering::{PREVIEW_MESSAGES, PreviewMessage};
 use crate::style::Theme;
@@ -38,17 +37,17 @@ pub(super) fn draw_if_open(frame: &mut Frame<'_>, area: Rect, app: &App, theme: 
     rest
 }
 
-fn columns(app: &App, messages: &[PreviewMessage]) -> Vec<Column> {
+fn columns(app: &App, messages: &[PreviewMessage]) -> Vec<FilledColumn> {
     let column = |title, weight, is_number, text: &dyn Fn(&PreviewMessage) -> String| {
         let texts = messages.iter().map(text).collect();
-        Column { title, weight, is_number, reaches_edge: false, is_sorted: false, texts }
+        FilledColumn { title, weight, is_number, reaches_edge: false, is_sorted: false, texts }
     };
     let payload = column("PAYLOAD", 0, false, &|it| it.text.split_ascii_whitespace().collect::<Vec<_>>().join(" "));
     vec![
         column("SEQ", 0, true, &|it| it.seq.to_string()),
-        column("AGE", 1, true, &|it| age(app.board().server.identity.now, Some(it.time))),
+        column("AGE", 1, true, &|it| age(app.server_time(), Some(it.time))),
         column("SUBJECT", 0, false, &|it| it.subject.clone()),
         column("BYTES", 2, true, &|it| bytes(it.bytes, app.settings().is_raw)),
-        Column { reaches_edge: true, ..payload },
+        FilledColumn { reaches_edge: true, ..payload },
     ]
 }

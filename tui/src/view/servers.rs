@@ -9,7 +9,6 @@ use ratatui::text::Line;
 use super::assets::{draw_above_table, list_line};
 use super::header::labelled;
 use super::table::draw_page;
-use crate::asset_columns::server_columns;
 use crate::format::{bytes, clean, count, whole};
 use crate::state::app::App;
 use crate::state::servers::ServerRow;
@@ -18,11 +17,11 @@ use crate::style::Theme;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let rows = app.visible_servers();
     let total = app.board().servers.rows.len();
-    let title = list_line(app, theme, ("Servers: ", total, rows.len()));
-    let table = draw_above_table(frame, area, app, theme, [totals_line(app, theme), title]);
+    let title = list_line(app, theme, "Servers: ", total, rows.len());
+    let table = draw_above_table(frame, area, app, theme, totals_line(app, theme), title);
     let selected = app.lists().servers.position(&rows);
     let empty = if total == 0 { "waiting for a response" } else { "no matches for the filter" };
-    draw_page(frame, table, (app, theme), (&rows, selected), (|page: &[&_]| server_columns(app, page), empty));
+    draw_page(frame, table, app, theme, &rows, selected, empty);
 }
 
 pub(super) fn detail_lines(app: &App, row: &ServerRow, theme: Theme) -> Vec<Line<'static>> {

@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::widgets::Paragraph;
 
+use crate::columns::{self, Listed};
 use crate::format::{self, clean, shortened};
 use crate::state::app::App;
 use crate::style::Theme;
@@ -21,7 +22,7 @@ const EDGE_WIDTH_MIN: u16 = 13;
 
 /// One column with the texts of all rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Column {
+pub(crate) struct FilledColumn {
     pub(crate) title: &'static str,
     /// Columns with a higher weight are dropped earlier, those with zero never.
     pub(crate) weight: u8,
@@ -35,14 +36,14 @@ pub(crate) struct Column {
 
 /// The columns that fit, with their widths.
 pub(super) struct Table {
-    columns: Vec<(Column, u16)>,
+    columns: Vec<(FilledColumn, u16)>,
     is_reversed: bool,
 }
 
 impl Table {
     /// Drops columns and shortens names until the rest is at most `width` wide; what is left then is cut at the right edge.
-    pub(super) fn fit(columns: Vec<Column>, is_reversed: bool, width: u16) -> Self {
-        let mut columns: Vec<(Column, u16)> = columns
+    pub(super) fn fit(columns: Vec<FilledColumn>, is_reversed: bool, width: u16) -> Self {
+        let mut columns: Vec<(FilledColumn, u16)> = columns
             .into_iter()
             .map(|column| {
                 let texts = column.texts.iter().map(|text| display_width(&clean(text)));
@@ -84,7 +85,14 @@ impl Table {
         }
     }
 
-    fn draw_line(&self, buffer: &mut Buffer, area: Rect, offset: u16, style: Style, text: impl Fn(&Column) -> String) {
+    fn draw_line(
+        &self,
+        buffer: &mut Buffer,
+        area: Rect,
+        offset: u16,
+        style: Style,
+        text: impl Fn(&FilledColumn) -> String,
+    ) {
         let y = area.y.saturating_add(offset);
         if y >= area.bottom() {
             return;
@@ -105,13 +113,15 @@ impl Table {
     }
 }
 
-/// Draws the page of a list that holds the selected row; `columns` fills the columns for the rows of the page.
-pub(super) fn draw_page<R>(
+/// Draws the page of a list that holds the selected row, or the note `empty`.
+pub(super) fn draw_page<R: Listed>(
     frame: &mut Frame<'_>,
     area: Rect,
-    (app, theme): (&App, Theme),
-    (rows, selected): (&[&R], Option<usize>),
-    (columns, empty): (impl Fn(&[&R]) -> Vec<Column>, &str),
+    app: &App,
+    theme: Theme,
+    rows: &[&R],
+    selected: Option<usize>,
+    empty: &str,
 ) {
     let page_length = usize::from(area.height.saturating_sub(1)).max(1);
     let start = selected.map_or(0, |index| index / page_length * page_length);
@@ -119,14 +129,14 @@ pub(super) fn draw_page<R>(
     let page = page.get(..page_length).unwrap_or(page);
     let marked = selected.map(|index| (index - start, theme.selected()));
     let heading = if app.is_stale() { theme.heading().patch(theme.stale()) } else { theme.heading() };
-    Table::fit(columns(page), app.is_reversed(), area.width).draw(frame.buffer_mut(), area, heading, marked);
+    Table::fit(columns::fill(app, page), app.is_reversed(), area.width).draw(frame.buffer_mut(), area, heading, marked);
     if rows.is_empty() && area.height > 1 {
         let below = Rect { y: area.y + 1, height: 1, ..area };
         frame.render_widget(Paragraph::new(empty).style(Style::new().patch(theme.stale())), below);
     }
 }
 
-fn titled(column: &Column, is_reversed: bool) -> String {
+fn titled(column: &FilledColumn, is_reversed: bool) -> String {
     let mark = match (column.is_sorted, is_reversed) {
         (false, _) => "",
         (true, false) => "*",
@@ -136,11 +146,11 @@ fn titled(column: &Column, is_reversed: bool) -> String {
 }
 
 /// By how much a column can be shortened.
-fn spare_width((column, width): &(Column, u16)) -> u16 {
+fn spare_width((column, width): &(FilledColumn, u16)) -> u16 {
     if column.is_number || column.reaches_edge { 0 } else { width.saturating_sub(NAME_WIDTH_MIN) }
 }
 
-fn total_width(columns: &[(Column, u16)]) -> u16 {
+fn total_width(columns: &[(FilledColumn, u16)]) -> u16 {
     let widths = columns.iter().map(|(column, width)| if column.reaches_edge { EDGE_WIDTH_MIN } else { *width });
     widths.fold(0u16, |sum, width| sum.saturating_add(width).saturating_add(GAP)).saturating_sub(GAP)
 }

@@ -2,6 +2,7 @@
 //!
 //! Data goes to standard output and nothing else does. Field names are those of the serialised types, which tests pin.
 
+mod columns;
 mod node;
 mod official;
 mod table;
@@ -12,6 +13,7 @@ use std::os::fd::AsFd;
 use clap::ValueEnum;
 use serde::Serialize;
 
+pub use self::columns::Columns;
 use self::node::Node;
 pub use self::table::{Block, Fields, Table};
 use crate::personality::Personality;

@@ -1,5 +1,6 @@
 //! Forms for people: tables, aligned fields, sentences.
 
+use crate::sort;
 use comfy_table::{
     Attribute, Cell, CellAlignment, ColumnConstraint, ContentArrangement, ContentLineStyle, LineStyle, TableStyle,
     Width,
@@ -45,17 +46,28 @@ pub struct Fields {
 /// Rows and columns with a heading.
 #[derive(Clone, Debug, Default)]
 pub struct Table {
-    title: Option<String>,
-    columns: Vec<Column>,
-    rows: Vec<Vec<String>>,
+    pub(super) title: Option<String>,
+    pub(super) columns: Vec<Heading>,
+    /// Cells are escaped already.
+    pub(super) rows: Vec<Vec<String>>,
 }
 
 #[derive(Clone, Debug)]
-struct Column {
+pub(super) struct Heading {
     heading: String,
     is_number: bool,
-    /// Whether it is left out where there is no room for all columns.
-    is_minor: bool,
+    /// Whether the column is left out where there is no room for all of them.
+    pub(super) is_minor: bool,
+}
+
+impl Heading {
+    pub(super) fn text(heading: &str) -> Self {
+        Self { heading: escaped_line(heading), is_number: false, is_minor: false }
+    }
+
+    pub(super) fn number(heading: &str) -> Self {
+        Self { is_number: true, ..Self::text(heading) }
+    }
 }
 
 impl Fields {
@@ -104,14 +116,14 @@ impl Table {
     /// Adds a column of texts.
     #[must_use]
     pub fn text(mut self, heading: &str) -> Self {
-        self.columns.push(Column { heading: escaped_line(heading), is_number: false, is_minor: false });
+        self.columns.push(Heading::text(heading));
         self
     }
 
     /// Adds a column of numbers, which are aligned to the right.
     #[must_use]
     pub fn number(mut self, heading: &str) -> Self {
-        self.columns.push(Column { heading: escaped_line(heading), is_number: true, is_minor: false });
+        self.columns.push(Heading::number(heading));
         self
     }
 
@@ -253,7 +265,7 @@ fn arrange(columns: &[Span], room: usize) -> Option<Vec<usize>> {
     // Columns that miss little come before those that miss much.
     let mut missing: Vec<(usize, usize)> =
         columns.iter().zip(&widths).map(|(span, width)| span.line.saturating_sub(*width)).zip(0..).collect();
-    missing.sort_unstable();
+    sort::ascending(&mut missing);
     for (missing, index) in missing {
         let given = missing.min(spare);
         spare -= given;

@@ -9,7 +9,7 @@ use client::{JetStream, SnapshotHead, SnapshotOptions};
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::progress::Progress;
 use cmd_base::quantity;
 use cmd_store::backup::{DATA_FILE, HEAD_FILE, MANIFEST_FILE};
@@ -376,14 +376,14 @@ fn blocks(rows: &[Taken]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No streams")];
     }
-    let mut table =
-        Table::titled("Backups").text("Stream").text("Result").number("Messages").number("Bytes").text("Reason");
-    for row in rows {
-        let (messages, bytes) = (quantity::count(row.messages), quantity::bytes(row.bytes));
-        let reason = row.reason.clone().unwrap_or_default();
-        table.push([row.stream.clone(), row.result.to_owned(), messages, bytes, reason]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream)
+        .text("Result", |row| row.result)
+        .count("Messages", |row| row.messages)
+        .bytes("Bytes", |row| row.bytes)
+        .text("Reason", |row| row.reason.as_deref().unwrap_or_default())
+        .titled("Backups");
+    vec![table]
 }
 
 #[cfg(test)]

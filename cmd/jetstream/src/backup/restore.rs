@@ -10,8 +10,9 @@ use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use cmd_store::backup::{DATA_FILE, DATA_FILE_NEWER, HEAD_FILE, MANIFEST_FILE};
 use jetstream_api::StreamInfo;
 use serde::Serialize;
@@ -153,7 +154,7 @@ async fn all(
             backups.push(path);
         }
     }
-    backups.sort();
+    sort::ascending(&mut backups);
     if backups.is_empty() {
         let text = format!("{} contains no backups", directory.display());
         return Err(CommandError::message(CommandErrorKind::NotFound, text));
@@ -376,11 +377,12 @@ impl Put {
 
 fn blocks(rows: &[Put], is_dry: bool) -> Vec<Block> {
     let title = if is_dry { "Dry run, nothing was changed" } else { "Restored" };
-    let mut table = Table::titled(title).text("Stream").text("Backup").text("Result").number("Messages").text("Reason");
-    for row in rows {
-        let messages = quantity::count(row.messages);
-        let reason = row.reason.clone().unwrap_or_default();
-        table.push([row.stream.clone(), row.backup.clone(), row.result.to_owned(), messages, reason]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream)
+        .text("Backup", |row| &row.backup)
+        .text("Result", |row| row.result)
+        .count("Messages", |row| row.messages)
+        .text("Reason", |row| row.reason.as_deref().unwrap_or_default())
+        .titled(title);
+    vec![table]
 }

@@ -7,6 +7,7 @@ use cmd_base::argument;
 use cmd_base::condition::{self, ExpressionFlag};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::sort;
 use jetstream_api::ConsumerInfo;
 
 use super::report::blocks;
@@ -95,7 +96,7 @@ impl Criteria {
         condition::retain(&mut consumers, |info| {
             Ok((self.is_met(info, now) && self.condition.is_met(info)?) != self.invert)
         })?;
-        consumers.sort_by(|a, b| a.name.cmp(&b.name));
+        sort::by(&mut consumers, |a, b| a.name.cmp(&b.name));
         Ok(consumers)
     }
 

@@ -8,8 +8,9 @@ use client::{JetStream, switches};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamConfig};
 use serde::Serialize;
@@ -82,7 +83,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
         rows.push(lag);
     }
-    rows.sort_by_key(|row| Reverse(row.unprocessed));
+    sort::by_key(&mut rows, |row| Reverse(row.unprocessed));
     Ok(invocation.output.show_list(&rows, blocks)?)
 }
 
@@ -156,38 +157,26 @@ fn blocks(rows: &[Lag]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No consumers")];
     }
-    let mut table = Table::titled("Consumer Lag")
-        .text("Stream")
-        .text("Consumer")
-        .number("Unprocessed")
-        .number("Ack Pending")
+    let span = |seconds: Option<f64>| {
+        let span = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+        span.map_or_else(String::new, quantity::span)
+    };
+    let rate = |rate: Option<f64>| rate.map_or_else(String::new, |rate| format!("{rate:.1}"));
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream)
+        .text("Consumer", |row| &row.consumer)
+        .count("Unprocessed", |row| row.unprocessed)
+        .count("Ack Pending", |row| row.ack_pending)
         .minor()
-        .number("Redelivered")
+        .count("Redelivered", |row| row.redelivered)
         .minor()
-        .number("Lag")
-        .number("Delivered/s")
+        .number("Lag", |row| span(row.lag_seconds))
+        .number("Delivered/s", |row| rate(row.delivered_per_second))
         .minor()
-        .number("Gained/s")
-        .number("Caught up in");
-    for row in rows {
-        let span = |seconds: Option<f64>| {
-            let span = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
-            span.map_or_else(String::new, quantity::span)
-        };
-        let rate = |rate: Option<f64>| rate.map_or_else(String::new, |rate| format!("{rate:.1}"));
-        table.push([
-            row.stream.clone(),
-            row.consumer.clone(),
-            quantity::count(row.unprocessed),
-            quantity::count(row.ack_pending),
-            quantity::count(row.redelivered),
-            span(row.lag_seconds),
-            rate(row.delivered_per_second),
-            rate(row.gained_per_second),
-            span(row.caught_up_in_seconds),
-        ]);
-    }
-    vec![Block::Table(table)]
+        .number("Gained/s", |row| rate(row.gained_per_second))
+        .number("Caught up in", |row| span(row.caught_up_in_seconds))
+        .titled("Consumer Lag");
+    vec![table]
 }
 
 #[cfg(test)]

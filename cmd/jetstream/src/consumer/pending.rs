@@ -6,8 +6,8 @@ use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
-use cmd_base::quantity::{count, counted, span};
+use cmd_base::output::{Block, Columns, View};
+use cmd_base::quantity::{counted, span};
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::switches::SwitchesInfo;
 use serde::Serialize;
@@ -104,22 +104,21 @@ impl View for Report<'_> {
 }
 
 fn table(messages: &[Message], has_dying: bool) -> Block {
-    let has_subjects = messages.iter().any(|message| !message.pending.subject.is_empty());
-    let mut table = Table::new().number("Sequence").number("Age").number("Deliveries").number("Ack Due");
-    if has_subjects {
-        table = table.text("Subject");
-    }
-    for Message { pending, age_seconds } in messages {
-        let due = |left: Duration| if left.is_zero() { "overdue".to_owned() } else { format!("in {}", span(left)) };
-        let cells = [
-            Some(pending.stream_seq.to_string()),
-            age_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok()).map(span),
-            (pending.deliveries > 0).then(|| count(pending.deliveries)),
-            // No acknowledgement is due for a dead letter.
-            pending.due_in.map(|left| due(left.to_duration())).or_else(|| has_dying.then(|| "dead letter".to_owned())),
-        ];
-        let cells = cells.into_iter().map(|cell| cell.unwrap_or_else(|| "?".to_owned()));
-        table.push(cells.chain(has_subjects.then(|| pending.subject.clone())));
-    }
-    Block::Table(table)
+    let age = |message: &Message| message.age_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
+    let due = |message: &Message| match message.pending.due_in.map(|left| left.to_duration()) {
+        Some(Duration::ZERO) => "overdue".to_owned(),
+        Some(left) => format!("in {}", span(left)),
+        // No acknowledgement is due for a dead letter.
+        None if has_dying => "dead letter".to_owned(),
+        None => "?".to_owned(),
+    };
+    Columns::of(messages)
+        .unknown_as("?")
+        .number("Sequence", |message| message.pending.stream_seq)
+        .number("Age", |message| age(message).map_or_else(|| "?".to_owned(), span))
+        .count("Deliveries", |message| Some(message.pending.deliveries).filter(|deliveries| *deliveries > 0))
+        .number("Ack Due", due)
+        .text("Subject", |message| &message.pending.subject)
+        .only_if(messages.iter().any(|message| !message.pending.subject.is_empty()))
+        .untitled()
 }

@@ -8,9 +8,9 @@ use cmd_base::account_flag::{AccountsFlag, Row};
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
-use jetstream_api::ConsumerInfo;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
+use jetstream_api::{ConsumerConfig, ConsumerInfo};
 
 use super::dead_letter_stream::has_dead_letters;
 use crate::stream::report::{leaders, level, peers, remark_unlisted};
@@ -38,7 +38,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let listed = args.accounts.consumers(args.stream.as_deref(), invocation).await?;
     remark_unlisted(&listed, "consumer", invocation);
     let mut consumers = listed.items;
-    consumers.sort_by_key(|info| Reverse(info.num_pending));
+    sort::by_key(&mut consumers, |info| Reverse(info.num_pending));
     args.condition.retain(&mut consumers)?;
     let view = |consumers: &[Row<ConsumerInfo>]| {
         let mut blocks = blocks(consumers, args.raw);
@@ -53,44 +53,32 @@ pub(super) fn blocks(consumers: &[Row<ConsumerInfo>], is_raw: bool) -> Vec<Block
     if consumers.is_empty() {
         return vec![Block::sentence("No consumers")];
     }
-    let number = |value: u64| if is_raw { value.to_string() } else { quantity::count(value) };
-    let mut table = Table::titled("Consumers")
-        .text("Consumer")
-        .text("Mode")
-        .text("Ack Policy")
-        .text("Ack Wait")
-        .minor()
-        .number("Ack Pending")
-        .number("Redelivered")
-        .number("Unprocessed")
-        .number("Ack Floor")
-        .minor()
-        .text("API Level")
-        .minor()
-        .text("Cluster")
-        .minor();
+    let default = ConsumerConfig::default();
+    let rows: Vec<_> = consumers.iter().map(|info| (info, info.config.as_ref().unwrap_or(&default))).collect();
     let has_switches = consumers.iter().any(|info| info.nats_rs.is_some());
-    if has_switches {
-        table = table.number("Active Keys").number("Dead Letters Waiting");
-    }
-    for info in consumers {
-        let config = info.config.clone().unwrap_or_default();
-        let keys = info.nats_rs.as_ref().filter(|_| switches::is_ordered(info)).map(|state| state.active_keys);
-        let dying = has_dead_letters(&config).then(|| switches::dying(info));
-        let cells = [
-            info.title(),
-            if config.is_pull() { "pull".to_owned() } else { "push".to_owned() },
-            config.ack_policy.to_string(),
-            plain_duration(config.ack_wait.to_duration()),
-            number(info.num_ack_pending),
-            number(info.num_redelivered),
-            number(info.num_pending),
-            number(info.ack_floor.stream_seq),
-            level(&config.metadata),
-            peers(info.cluster.as_ref()),
-        ];
-        let own = [keys, dying].into_iter().filter(|_| has_switches).map(|it| it.map(number).unwrap_or_default());
-        table.push(cells.into_iter().chain(own));
-    }
-    vec![Block::Table(table)]
+    let active_keys = |info: &ConsumerInfo| {
+        info.nats_rs.as_ref().filter(|_| switches::is_ordered(info)).map(|state| state.active_keys)
+    };
+    let table = Columns::of(&rows)
+        .raw_if(is_raw)
+        .text("Consumer", |(info, _)| info.title())
+        .text("Mode", |(_, config)| if config.is_pull() { "pull" } else { "push" })
+        .text("Ack Policy", |(_, config)| config.ack_policy)
+        .text("Ack Wait", |(_, config)| plain_duration(config.ack_wait.to_duration()))
+        .minor()
+        .count("Ack Pending", |(info, _)| info.num_ack_pending)
+        .count("Redelivered", |(info, _)| info.num_redelivered)
+        .count("Unprocessed", |(info, _)| info.num_pending)
+        .count("Ack Floor", |(info, _)| info.ack_floor.stream_seq)
+        .minor()
+        .text("API Level", |(_, config)| level(&config.metadata))
+        .minor()
+        .text("Cluster", |(info, _)| peers(info.cluster.as_ref()))
+        .minor()
+        .count("Active Keys", |(info, _)| active_keys(info))
+        .only_if(has_switches)
+        .count("Dead Letters Waiting", |(info, config)| has_dead_letters(config).then(|| switches::dying(info)))
+        .only_if(has_switches)
+        .titled("Consumers");
+    vec![table]
 }

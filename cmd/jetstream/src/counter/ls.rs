@@ -3,7 +3,8 @@
 use client::{JetStream, ReadOptions, ReadStart};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 
 use super::value::{Counter, stream_of};
 use crate::official;
@@ -36,17 +37,19 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if counters.is_empty() && names.contains(&args.subject) {
         counters = counters_of(&jetstream, &args.subject, ">").await?;
     }
-    counters.sort_by(|a, b| a.subject.cmp(&b.subject));
+    sort::by(&mut counters, |a, b| a.subject.cmp(&b.subject));
     let view = |counters: &[Counter]| {
         if counters.is_empty() {
             return vec![Block::sentence("No counters")];
         }
-        let mut table =
-            Table::titled("Counters").text("Subject").number("Value").text("Stream").text("Changed").minor();
-        for counter in counters {
-            table.push([counter.subject.clone(), counter.value.clone(), counter.stream.clone(), counter.time.clone()]);
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(counters)
+            .text("Subject", |counter| &counter.subject)
+            .number("Value", |counter| &counter.value)
+            .text("Stream", |counter| &counter.stream)
+            .text("Changed", |counter| &counter.time)
+            .minor()
+            .titled("Counters");
+        vec![table]
     };
     let names = || official::names(&counters, |counter| &counter.subject);
     Ok(invocation.output.show_list_as(&counters, view, names)?)

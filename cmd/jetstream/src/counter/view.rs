@@ -2,7 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 
 use super::value::{Args, Counter, load};
 
@@ -22,13 +22,15 @@ impl View for Counter {
             .row("Changed", &self.time);
         let mut blocks = vec![Block::Fields(fields)];
         if !self.sources.is_empty() {
-            let mut table = Table::titled("From other streams").text("Stream").text("Subject").number("Value");
+            let mut rows = Vec::new();
             for (stream, subjects) in &self.sources {
-                for (subject, value) in subjects {
-                    table.push([stream.clone(), subject.clone(), value.clone()]);
-                }
+                rows.extend(subjects.iter().map(|(subject, value)| (stream, subject, value)));
             }
-            blocks.push(Block::Table(table));
+            let columns = Columns::of(&rows)
+                .text("Stream", |(stream, _, _)| stream)
+                .text("Subject", |(_, subject, _)| subject)
+                .number("Value", |(_, _, value)| value);
+            blocks.push(columns.titled("From other streams"));
         }
         blocks
     }

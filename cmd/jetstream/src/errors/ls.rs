@@ -2,7 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use regex::RegexBuilder;
 
 use super::{Entry, catalogue};
@@ -34,10 +34,11 @@ fn view(entries: &[Entry]) -> Vec<Block> {
     if entries.is_empty() {
         return vec![Block::sentence("No matches.")];
     }
-    let mut table = Table::new().text("Kind").text("Text").text("Closes").text("Cause");
-    for entry in entries {
-        let closes = if entry.closes { "yes" } else { "no" };
-        table.push([entry.kind.label(), &entry.text, closes, entry.cause].map(str::to_owned));
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(entries)
+        .text("Kind", |entry| entry.kind.label())
+        .text("Text", |entry| &entry.text)
+        .text("Closes", |entry| if entry.closes { "yes" } else { "no" })
+        .text("Cause", |entry| entry.cause)
+        .untitled();
+    vec![table]
 }

@@ -6,7 +6,7 @@ use client::{KeyValue, KeyValueEntry};
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
 use super::import::values;
@@ -78,16 +78,16 @@ fn blocks(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("The buckets have the same keys and values")];
     }
-    let mut table = Table::new().text("Key").text("Second bucket").number("First Revision").number("Second Revision");
-    for row in rows {
-        let word = match row.difference {
+    let revision = |revision: Option<u64>| revision.map_or_else(String::new, |revision| revision.to_string());
+    let table = Columns::of(rows)
+        .text("Key", |row| &row.key)
+        .text("Second bucket", |row| match row.difference {
             Difference::Missing => "has no value",
             Difference::Extra => "is the only one with a value",
             Difference::Changed => "has a different value",
-        };
-        let revision = |revision: Option<u64>| revision.map_or_else(String::new, |revision| revision.to_string());
-        let revisions = (revision(row.first_revision), revision(row.second_revision));
-        table.push([row.key.clone(), word.to_owned(), revisions.0, revisions.1]);
-    }
-    vec![Block::Table(table)]
+        })
+        .number("First Revision", |row| revision(row.first_revision))
+        .number("Second Revision", |row| revision(row.second_revision))
+        .untitled();
+    vec![table]
 }

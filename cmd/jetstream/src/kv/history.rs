@@ -3,8 +3,7 @@
 use client::{KeyValue, KeyValueScope};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
 
 use super::entry::EntryRecord;
 use super::get::unknown;
@@ -37,23 +36,14 @@ pub(super) async fn show(bucket: &KeyValue, key: &str, invocation: &mut Invocati
 }
 
 fn blocks(title: String, records: &[EntryRecord]) -> Vec<Block> {
-    let mut table = Table::titled(title)
-        .text("Key")
-        .number("Revision")
-        .text("Op")
-        .text("Created")
+    let table = Columns::of(records)
+        .text("Key", |record| &record.key)
+        .number("Revision", |record| record.revision)
+        .text("Op", |record| &record.operation)
+        .text("Created", |record| &record.created)
         .minor()
-        .number("Length")
-        .text("Value");
-    for record in records {
-        table.push([
-            record.key.clone(),
-            record.revision.to_string(),
-            record.operation.clone(),
-            record.created.clone(),
-            quantity::count(record.size as u64),
-            record.cell(),
-        ]);
-    }
-    vec![Block::Table(table)]
+        .count("Length", |record| record.size as u64)
+        .text("Value", EntryRecord::cell)
+        .titled(title);
+    vec![table]
 }

@@ -3,7 +3,7 @@
 use client::{KeyValue, KeyValueScope};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use jetstream_api::key_value::{BucketName, Operation};
 
 use super::entry::{EntryRecord, KeyRecord};
@@ -79,18 +79,20 @@ async fn keys(args: &Args, name: &str, invocation: &mut Invocation) -> Result<()
 }
 
 fn key_blocks(bucket: &str, records: &[KeyRecord]) -> Vec<Block> {
-    let mut table = Table::titled(format!("Keys of {bucket}")).text("Key").text("Created").number("Revision");
-    for record in records {
-        table.push([record.key.clone(), record.created.clone(), record.revision.to_string()]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(records)
+        .text("Key", |record| &record.key)
+        .text("Created", |record| &record.created)
+        .number("Revision", |record| record.revision)
+        .titled(format!("Keys of {bucket}"));
+    vec![table]
 }
 
 fn value_blocks(bucket: &str, records: &[EntryRecord]) -> Vec<Block> {
-    let mut table =
-        Table::titled(format!("Contents of {bucket}")).text("Key").text("Created").number("Revision").text("Value");
-    for record in records {
-        table.push([record.key.clone(), record.created.clone(), record.revision.to_string(), record.cell()]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(records)
+        .text("Key", |record| &record.key)
+        .text("Created", |record| &record.created)
+        .number("Revision", |record| record.revision)
+        .text("Value", EntryRecord::cell)
+        .titled(format!("Contents of {bucket}"));
+    vec![table]
 }

@@ -3,7 +3,7 @@
 use client::ObjectStore;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
 use jetstream_api::object_store::{ObjectInfo, bucket_of_stream};
 
@@ -45,9 +45,10 @@ fn object_blocks(bucket: &str, objects: &[ObjectInfo]) -> Vec<Block> {
     if objects.is_empty() {
         return vec![Block::sentence("No objects")];
     }
-    let mut table = Table::titled(format!("Objects of {bucket}")).text("Name").number("Size").text("Time");
-    for info in objects {
-        table.push([info.name.clone(), quantity::bytes(info.size), quantity::date(info.mtime)]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(objects)
+        .text("Name", |info| &info.name)
+        .bytes("Size", |info| info.size)
+        .text("Time", |info| quantity::date(info.mtime))
+        .titled(format!("Objects of {bucket}"));
+    vec![table]
 }

@@ -4,8 +4,7 @@ use client::ObjectStore;
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -58,10 +57,10 @@ fn blocks(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No objects")];
     }
-    let mut table = Table::titled("Objects").text("Name").number("Size").text("Result");
-    for row in rows {
-        let result = row.problem.clone().unwrap_or_else(|| "sound".to_owned());
-        table.push([row.object.clone(), quantity::bytes(row.size), result]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Name", |row| &row.object)
+        .bytes("Size", |row| row.size)
+        .text("Result", |row| row.problem.as_deref().unwrap_or("sound"))
+        .titled("Objects");
+    vec![table]
 }

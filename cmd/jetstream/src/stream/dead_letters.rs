@@ -17,6 +17,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use cmd_base::shell;
+use cmd_base::sort;
 use cmd_base::stored_message::StoredRecord;
 use jetstream_api::headers::MSG_ID;
 use jetstream_api::request::MsgGetRequest;
@@ -66,7 +67,7 @@ impl DeadLetters {
                 Some((seq.parse().ok()?, subject))
             });
             let mut copies: Vec<(u64, String)> = copies.collect();
-            copies.sort_unstable();
+            sort::ascending(&mut copies);
             found.push(Self { target: info.config, domain: info.domain, copies });
         }
         Ok(found)
@@ -160,7 +161,7 @@ impl DeadLetters {
         let own_count = self.copies.len() - skipped.len();
         // As with advisories, the sequences include the duplicates.
         moved.extend(&duplicates);
-        moved.sort_unstable();
+        sort::ascending(&mut moved);
         let report = ChangeReport::new("redrive", guard.is_dry(), sentence)
             .with("stream", origin.name.clone())
             .with("dead_letter_stream", target.clone())

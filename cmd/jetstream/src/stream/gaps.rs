@@ -2,8 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity::count;
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
 use crate::official::Gaps;
@@ -57,11 +56,12 @@ fn blocks(gaps: &[Gap]) -> Vec<Block> {
     if gaps.is_empty() {
         return vec![Block::sentence("No gaps")];
     }
-    let mut table = Table::new().number("First").number("Last").number("Messages");
-    for gap in gaps {
-        table.push([gap.first, gap.last, gap.last - gap.first + 1].map(count));
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(gaps)
+        .count("First", |gap| gap.first)
+        .count("Last", |gap| gap.last)
+        .count("Messages", |gap| gap.last - gap.first + 1)
+        .untitled();
+    vec![table]
 }
 
 #[cfg(test)]

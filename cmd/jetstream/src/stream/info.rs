@@ -7,7 +7,7 @@ use client::survey::PeerState;
 use cmd_base::account_flag::AccountFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use jetstream_api::{ClusterInfo, StreamConfig, StreamInfo, StreamSource, StreamSourceInfo, StreamState};
 use serde::Serialize;
@@ -117,28 +117,41 @@ fn source_text(source: &StreamSource) -> String {
 
 /// The streams that a stream takes messages from.
 pub(crate) fn upstream_block(mirror: Option<&StreamSourceInfo>, sources: &[StreamSourceInfo]) -> Option<Block> {
-    let upstreams: Vec<(&str, &StreamSourceInfo)> = mirror
-        .map(|mirror| ("mirror", mirror))
-        .into_iter()
-        .chain(sources.iter().map(|source| ("source", source)))
-        .collect();
-    if upstreams.is_empty() {
-        return None;
-    }
-    let mut table =
-        Table::titled("Replication").text("Kind").text("Stream").number("Lag").text("Last Seen").text("Error");
-    for (kind, upstream) in upstreams {
-        table.push(upstream_row(kind, upstream));
-    }
-    Some(Block::Table(table))
+    let rows = upstreams("", mirror, sources);
+    (!rows.is_empty()).then(|| upstream_columns(Columns::of(&rows), "Stream").titled("Replication"))
 }
 
-/// Kind, name, lag, last seen, error.
-pub(super) fn upstream_row(kind: &str, upstream: &StreamSourceInfo) -> [String; 5] {
-    let seen =
-        if upstream.active.is_negative() { "never".to_owned() } else { quantity::span(upstream.active.to_duration()) };
-    let error = upstream.error.as_ref().map_or_else(String::new, ToString::to_string);
-    [kind.to_owned(), upstream.name.clone(), quantity::count(upstream.lag), seen, error]
+/// A stream that `stream` mirrors or sources.
+pub(super) struct Upstream<'a> {
+    pub(super) stream: String,
+    kind: &'static str,
+    info: &'a StreamSourceInfo,
+}
+
+pub(super) fn upstreams<'a>(
+    stream: &str,
+    mirror: Option<&'a StreamSourceInfo>,
+    sources: &'a [StreamSourceInfo],
+) -> Vec<Upstream<'a>> {
+    let row = |kind, info| Upstream { stream: stream.to_owned(), kind, info };
+    let mirror = mirror.map(|mirror| row("mirror", mirror));
+    mirror.into_iter().chain(sources.iter().map(|source| row("source", source))).collect()
+}
+
+/// Adds the columns about upstreams; `heading` is that of their names.
+pub(super) fn upstream_columns<'a, 'b>(columns: Columns<'a, Upstream<'b>>, heading: &str) -> Columns<'a, Upstream<'b>> {
+    columns
+        .text("Kind", |row| row.kind)
+        .text(heading, |row| &row.info.name)
+        .count("Lag", |row| row.info.lag)
+        .text("Last Seen", |row| {
+            if row.info.active.is_negative() {
+                "never".to_owned()
+            } else {
+                quantity::span(row.info.active.to_duration())
+            }
+        })
+        .text("Error", |row| row.info.error.as_ref().map_or_else(String::new, ToString::to_string))
 }
 
 /// The servers of a stream or consumer, if they say something; a server that is alone only names itself.

@@ -5,7 +5,7 @@ use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
 use jetstream_api::StreamInfo;
 
@@ -66,25 +66,17 @@ pub(super) fn blocks(streams: &[Row<StreamInfo>]) -> Vec<Block> {
     if streams.is_empty() {
         return vec![Block::sentence("No streams")];
     }
-    let mut table = Table::titled("Streams")
-        .text("Name")
-        .text("Description")
-        .text("Created")
+    let now = clock::Clock::real().wall();
+    let table = Columns::of(streams)
+        .text("Name", |info| info.qualified(&info.config.name))
+        .text("Description", |info| &info.config.description)
+        .text("Created", |info| quantity::date(info.created))
         .minor()
-        .number("Messages")
-        .number("Size")
-        .text("Last Message");
-    for info in streams {
-        let now = clock::Clock::real().wall();
-        let last = info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)));
-        table.push([
-            info.qualified(&info.config.name),
-            info.config.description.clone(),
-            quantity::date(info.created),
-            quantity::count(info.state.messages),
-            quantity::bytes(info.state.bytes),
-            last,
-        ]);
-    }
-    vec![Block::Table(table)]
+        .count("Messages", |info| info.state.messages)
+        .bytes("Size", |info| info.state.bytes)
+        .text("Last Message", |info| {
+            info.state.last_ts.map_or_else(|| "never".to_owned(), |time| quantity::span(now.since(time)))
+        })
+        .titled("Streams");
+    vec![table]
 }

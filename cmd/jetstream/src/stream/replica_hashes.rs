@@ -5,8 +5,7 @@ use std::time::Duration;
 use client::JetStream;
 use client::survey::PeerState;
 use cmd_base::error::CommandError;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
 use jetstream_api::StreamInfo;
 use jetstream_api::recovery::{StreamHashRequest, StreamHashed};
 use serde::Serialize;
@@ -125,18 +124,20 @@ fn compare_pages(expected: &StreamHashed, found: &StreamHashed, stayed_idle: Opt
 
 /// Returns the results as a table.
 pub(super) fn table(rows: &[ReplicaHash]) -> Block {
-    let mut table = Table::titled("Replicas").text("Server").number("Messages").text("Content");
-    for (index, row) in rows.iter().enumerate() {
-        let content = match (&row.error, row.differing.as_slice(), row.changing.as_slice()) {
+    let content =
+        |index: usize, row: &ReplicaHash| match (&row.error, row.differing.as_slice(), row.changing.as_slice()) {
             _ if index == 0 => "leader".to_owned(),
             (Some(_), _, _) => "not compared".to_owned(),
             (None, [], []) => "equal".to_owned(),
             (None, [], changing) => format!("equal, except {}, which kept changing", ranges(changing)),
             (None, differing, _) => format!("differs in {}", ranges(differing)),
         };
-        table.push([row.server.clone(), quantity::count(row.messages), content]);
-    }
-    Block::Table(table)
+    let rows: Vec<_> = rows.iter().enumerate().collect();
+    Columns::of(&rows)
+        .text("Server", |(_, row)| &row.server)
+        .count("Messages", |(_, row)| row.messages)
+        .text("Content", |(index, row)| content(*index, row))
+        .titled("Replicas")
 }
 
 fn ranges(ranges: &[(u64, u64)]) -> String {

@@ -1,6 +1,5 @@
 //! `nats-rs stream report`.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
@@ -11,11 +10,10 @@ use cmd_base::argument;
 use cmd_base::condition::ExpressionFlag;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
 use jetstream_api::{ClusterInfo, StreamInfo};
 
-use super::info::upstream_row;
+use super::info::{upstream_columns, upstreams};
 use super::is_internal;
 
 /// Arguments of the command.
@@ -76,14 +74,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             CommandError::from(std::io::Error::new(error.kind(), format!("cannot write {}: {error}", path.display())))
         })?;
     }
-    if args.consumers {
-        streams.sort_by_key(|info| Reverse(info.state.consumer_count));
-    } else if args.messages {
-        streams.sort_by_key(|info| Reverse(info.state.messages));
-    } else if args.storage {
-        streams.sort_by_key(|info| info.config.storage);
-    } else if !args.name {
-        streams.sort_by_key(|info| Reverse(info.state.bytes));
+    if let Some(order) = args.order() {
+        columns(&streams).order(order).apply(&mut streams);
     }
     let view = |streams: &[Row<StreamInfo>]| {
         let mut blocks = blocks(streams, args.raw);
@@ -97,41 +89,59 @@ fn blocks(streams: &[Row<StreamInfo>], is_raw: bool) -> Vec<Block> {
     if streams.is_empty() {
         return vec![Block::sentence("No streams")];
     }
-    let number = |value: u64| if is_raw { value.to_string() } else { quantity::count(value) };
-    let bytes = |value: u64| if is_raw { value.to_string() } else { quantity::bytes(value) };
-    let mut table = Table::titled("Stream Report")
-        .text("Stream")
-        .text("Storage")
-        .text("Placement")
-        .minor()
-        .number("Consumers")
-        .number("Messages")
-        .number("Bytes")
-        .number("Lost")
-        .number("Deleted")
-        .minor()
-        .text("API Level")
-        .minor()
-        .text("Replicas");
-    for info in streams {
-        let placement = info.config.placement.as_ref();
-        table.push([
-            info.qualified(&info.config.name),
-            info.config.storage.to_string(),
-            placement
-                .map_or_else(String::new, |placement| format!("{} {}", placement.cluster, placement.tags.join(" "))),
-            number(info.state.consumer_count),
-            number(info.state.messages),
-            bytes(info.state.bytes),
-            number(info.state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64)),
-            number(info.state.num_deleted),
-            level(&info.config.metadata),
-            peers(info.cluster.as_ref()),
-        ]);
-    }
-    let mut blocks = vec![Block::Table(table)];
+    let mut blocks = vec![columns(streams).raw_if(is_raw).titled("Stream Report")];
     blocks.extend(replication(streams));
     blocks
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Order {
+    Consumers,
+    Messages,
+    Storage,
+    Bytes,
+}
+
+impl Args {
+    /// `None` for the order of names, which the list has already.
+    fn order(&self) -> Option<Order> {
+        if self.consumers {
+            Some(Order::Consumers)
+        } else if self.messages {
+            Some(Order::Messages)
+        } else if self.storage {
+            Some(Order::Storage)
+        } else if self.name {
+            None
+        } else {
+            Some(Order::Bytes)
+        }
+    }
+}
+
+fn columns(streams: &[Row<StreamInfo>]) -> Columns<'_, Row<StreamInfo>, Order> {
+    Columns::sortable(streams)
+        .text("Stream", |info| info.qualified(&info.config.name))
+        .text("Storage", |info| info.config.storage)
+        .sorts_by(Order::Storage, |a, b| a.config.storage.cmp(&b.config.storage))
+        .text("Placement", |info| {
+            let placement = info.config.placement.as_ref();
+            placement
+                .map_or_else(String::new, |placement| format!("{} {}", placement.cluster, placement.tags.join(" ")))
+        })
+        .minor()
+        .count("Consumers", |info| info.state.consumer_count)
+        .sorts_as(Order::Consumers)
+        .count("Messages", |info| info.state.messages)
+        .sorts_as(Order::Messages)
+        .bytes("Bytes", |info| info.state.bytes)
+        .sorts_as(Order::Bytes)
+        .count("Lost", |info| info.state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64))
+        .count("Deleted", |info| info.state.num_deleted)
+        .minor()
+        .text("API Level", |info| level(&info.config.metadata))
+        .minor()
+        .text("Replicas", |info| peers(info.cluster.as_ref()))
 }
 
 /// Prints the names of the streams or consumers that exist, but are not in a list.
@@ -167,12 +177,13 @@ pub(crate) fn leaders<'a>(clusters: impl Iterator<Item = Option<&'a ClusterInfo>
         return Block::sentence("No leaders, because no stream is replicated");
     }
     let total: u64 = counts.values().sum();
-    let mut table = Table::titled("Leaders").text("Server").text("Cluster").number("Leads").number("Share");
-    for ((cluster, leader), count) in counts {
-        let share = format!("{} %", count.saturating_mul(100) / total.max(1));
-        table.push([leader.to_owned(), cluster.to_owned(), quantity::count(count), share]);
-    }
-    Block::Table(table)
+    let rows: Vec<_> = counts.into_iter().collect();
+    Columns::of(&rows)
+        .text("Server", |((_, leader), _)| leader)
+        .text("Cluster", |((cluster, _), _)| cluster)
+        .count("Leads", |(_, count)| *count)
+        .number("Share", |(_, count)| format!("{} %", count.saturating_mul(100) / total.max(1)))
+        .titled("Leaders")
 }
 
 /// Which stream takes messages from which, in the language of Graphviz.
@@ -197,22 +208,12 @@ fn replication_graph(streams: &[Row<StreamInfo>]) -> String {
 }
 
 fn replication(streams: &[Row<StreamInfo>]) -> Option<Block> {
-    let mut table = Table::titled("Replication Report")
-        .text("Stream")
-        .text("Kind")
-        .text("Source")
-        .number("Lag")
-        .text("Last Seen")
-        .text("Error");
-    let mut is_empty = true;
+    let mut rows = Vec::new();
     for info in streams {
-        let mirror = info.mirror.iter().map(|mirror| ("mirror", mirror));
-        for (kind, upstream) in mirror.chain(info.sources.iter().map(|source| ("source", source))) {
-            is_empty = false;
-            table.push([info.qualified(&info.config.name)].into_iter().chain(upstream_row(kind, upstream)));
-        }
+        rows.extend(upstreams(&info.qualified(&info.config.name), info.mirror.as_ref(), &info.sources));
     }
-    (!is_empty).then_some(Block::Table(table))
+    let columns = Columns::of(&rows).text("Stream", |row| &row.stream);
+    (!rows.is_empty()).then(|| upstream_columns(columns, "Source").titled("Replication Report"))
 }
 
 #[cfg(test)]

@@ -6,8 +6,8 @@ use clap::ValueEnum;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use serde::Serialize;
 
 use crate::official;
@@ -55,7 +55,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let row = |(subject, messages)| Row { subject, messages };
     let mut rows: Vec<Row> = info.state.subjects.into_iter().map(row).collect();
     if matches!(args.sort, Order::Messages) {
-        rows.sort_by_key(|row| Reverse(row.messages));
+        sort::by_key(&mut rows, |row| Reverse(row.messages));
     }
     if args.reverse {
         rows.reverse();
@@ -73,9 +73,5 @@ fn blocks(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No subjects")];
     }
-    let mut table = Table::new().text("Subject").number("Messages");
-    for row in rows {
-        table.push([row.subject.clone(), quantity::count(row.messages)]);
-    }
-    vec![Block::Table(table)]
+    vec![Columns::of(rows).text("Subject", |row| &row.subject).count("Messages", |row| row.messages).untitled()]
 }

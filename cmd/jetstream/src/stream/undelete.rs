@@ -6,7 +6,7 @@ use client::JetStream;
 use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::plan::{Plan, listed, require_nats_rs};
 use cmd_base::quantity::{self, counted};
 use jetstream_api::ErrorCode;
@@ -145,14 +145,17 @@ fn view(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No deleted streams are kept. Servers keep them with the setting keep_deleted.")];
     }
-    let mut table = Table::new().text("Stream").text("ID").number("Messages").number("Consumers").minor();
-    table = table.text("Deleted").text("Kept until").minor();
-    for Row { id, stream } in rows {
-        let messages = stream.state.map(|state| quantity::count(state.messages)).unwrap_or_default();
-        let [deleted, expires] = [stream.deleted, stream.expires].map(quantity::date);
-        table.push([stream.stream.clone(), id.clone(), messages, quantity::count(stream.consumers), deleted, expires]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Stream", |row| &row.stream.stream)
+        .text("ID", |row| &row.id)
+        .count("Messages", |row| row.stream.state.map(|state| state.messages))
+        .count("Consumers", |row| row.stream.consumers)
+        .minor()
+        .text("Deleted", |row| quantity::date(row.stream.deleted))
+        .text("Kept until", |row| quantity::date(row.stream.expires))
+        .minor()
+        .untitled();
+    vec![table]
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use client::{BenchLatency, BenchResult, BenchRow, BenchSample};
 use clock::Rng;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use serde::Serialize;
 
 use super::load::LoadArgs;
@@ -49,7 +49,7 @@ impl View for Shown {
         );
         let mut blocks = vec![Block::sentence(head)];
         if result.clients.len() > 1 {
-            blocks.push(Block::Table(clients(&result.clients)));
+            blocks.push(clients(&result.clients));
             let rates = &result.rates;
             blocks.push(Block::sentence(format!(
                 "message rates min {:.0} | avg {:.0} | max {:.0} | stddev {:.0} msgs",
@@ -63,13 +63,14 @@ impl View for Shown {
     }
 }
 
-fn clients(rows: &[BenchRow]) -> Table {
-    let mut table = Table::new().number("Client").number("Messages").number("Msgs/sec").number("Bytes/sec");
-    for (index, row) in rows.iter().enumerate() {
-        let rate = format!("{:.0}", row.messages_per_second);
-        table.push([(index + 1).to_string(), row.messages.to_string(), rate, binary(row.bytes_per_second)]);
-    }
-    table
+fn clients(rows: &[BenchRow]) -> Block {
+    let rows: Vec<(usize, &BenchRow)> = (1..).zip(rows).collect();
+    Columns::of(&rows)
+        .number("Client", |(number, _)| number)
+        .number("Messages", |(_, row)| row.messages)
+        .number("Msgs/sec", |(_, row)| format!("{:.0}", row.messages_per_second))
+        .number("Bytes/sec", |(_, row)| binary(row.bytes_per_second))
+        .untitled()
 }
 
 fn latencies(latency: &BenchLatency) -> String {

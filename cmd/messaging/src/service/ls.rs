@@ -4,7 +4,7 @@ use client::{ServiceInfo, ServiceSelection, service_infos};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::official;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -30,10 +30,11 @@ fn view(infos: &[ServiceInfo], args: &Args) -> Vec<Block> {
         return vec![Block::sentence("No services responded.")];
     }
     let title = args.service.as_ref().map_or("All Services".to_owned(), |name| format!("{name} Service Instances"));
-    let mut table = Table::titled(title).text("Name").text("Version").text("ID").text("Description");
-    for info in infos {
-        let identity = &info.identity;
-        table.push([identity.name.clone(), identity.version.clone(), identity.id.clone(), info.description.clone()]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(infos)
+        .text("Name", |info| &info.identity.name)
+        .text("Version", |info| &info.identity.version)
+        .text("ID", |info| &info.identity.id)
+        .text("Description", |info| &info.description)
+        .titled(title);
+    vec![table]
 }

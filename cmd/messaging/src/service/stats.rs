@@ -5,7 +5,7 @@ use std::time::Duration;
 use client::{ServiceSelection, ServiceStats, service_stats};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
 
 use super::{none_found, service_error};
@@ -31,32 +31,26 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 }
 
 fn view(instances: &[ServiceStats], service: &str) -> Vec<Block> {
-    let mut table = Table::titled(format!("{service} Service Statistics"))
-        .text("ID")
-        .text("Endpoint")
-        .number("Requests")
-        .text("Queue Group")
-        .number("Errors")
-        .number("Processing Time")
-        .number("Average Time");
     let span = |nanos: u64| quantity::span(Duration::from_nanos(nanos));
-    let (mut requests, mut errors, mut time) = (0u64, 0u64, 0u64);
+    let mut rows = Vec::new();
     for instance in instances {
-        for endpoint in &instance.endpoints {
-            table.push([
-                instance.identity.id.clone(),
-                endpoint.name.clone(),
-                quantity::count(endpoint.num_requests),
-                endpoint.queue_group.clone(),
-                quantity::count(endpoint.num_errors),
-                span(endpoint.processing_time),
-                span(endpoint.average_processing_time),
-            ]);
-            requests = requests.saturating_add(endpoint.num_requests);
-            errors = errors.saturating_add(endpoint.num_errors);
-            time = time.saturating_add(endpoint.processing_time);
-        }
+        rows.extend(instance.endpoints.iter().map(|endpoint| (&instance.identity.id, endpoint)));
     }
+    let table = Columns::of(&rows)
+        .text("ID", |(id, _)| id)
+        .text("Endpoint", |(_, endpoint)| &endpoint.name)
+        .count("Requests", |(_, endpoint)| endpoint.num_requests)
+        .text("Queue Group", |(_, endpoint)| &endpoint.queue_group)
+        .count("Errors", |(_, endpoint)| endpoint.num_errors)
+        .number("Processing Time", |(_, endpoint)| span(endpoint.processing_time))
+        .number("Average Time", |(_, endpoint)| span(endpoint.average_processing_time))
+        .titled(format!("{service} Service Statistics"));
+    let sum = |value: fn(&client::EndpointStats) -> u64| {
+        rows.iter().map(|(_, endpoint)| value(endpoint)).fold(0, u64::saturating_add)
+    };
+    let requests = sum(|endpoint| endpoint.num_requests);
+    let errors = sum(|endpoint| endpoint.num_errors);
+    let time = sum(|endpoint| endpoint.processing_time);
     let mean = time.checked_div(requests).unwrap_or(0);
     let totals = format!(
         "{}, {}, {} of processing, {} on average",
@@ -65,5 +59,5 @@ fn view(instances: &[ServiceStats], service: &str) -> Vec<Block> {
         span(time),
         span(mean)
     );
-    vec![Block::Table(table), Block::sentence(totals)]
+    vec![table, Block::sentence(totals)]
 }

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, OutputFormat, Table, View, is_screen};
+use cmd_base::output::{Block, Columns, OutputFormat, View, is_screen};
+use cmd_base::sort;
 use serde::Serialize;
 
 use super::Incoming;
@@ -101,7 +102,7 @@ impl Report {
             bytes: count.bytes,
         };
         let mut rows: Vec<Row> = self.counts.iter().map(row).collect();
-        rows.sort_by(|a, b| b.messages.cmp(&a.messages).then_with(|| a.subject.cmp(&b.subject)));
+        sort::by(&mut rows, |a, b| b.messages.cmp(&a.messages).then_with(|| a.subject.cmp(&b.subject)));
         rows.truncate(self.top);
         ReportDocument {
             messages: self.counts.values().map(|count| count.messages).sum(),
@@ -118,11 +119,12 @@ impl View for ReportDocument {
         let (kind, column) =
             if self.is_by_subscription { ("Subscriptions", "Subscription") } else { ("Active Subjects", "Subject") };
         let title = format!("Top {} of {} {kind}", self.top.len(), self.subjects);
-        let mut table = Table::titled(title).text(column).number("Messages").number("Bytes");
-        for row in &self.top {
-            table.push([row.subject.clone(), row.messages.to_string(), row.bytes.to_string()]);
-        }
+        let table = Columns::of(&self.top)
+            .text(column, |row| &row.subject)
+            .number("Messages", |row| row.messages)
+            .number("Bytes", |row| row.bytes)
+            .titled(title);
         let totals = format!("Totals: {} messages, {} bytes", self.messages, self.bytes);
-        vec![Block::Table(table), Block::sentence(totals)]
+        vec![table, Block::sentence(totals)]
     }
 }

@@ -3,7 +3,7 @@
 use client::survey::{PeerState, PlacedStream, Survey};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
 use cmd_base::system_account::{Cluster, leaderless};
 use monitor_api::Orphan;
@@ -58,32 +58,31 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 
 impl View for Assignments<'_> {
     fn view(&self) -> Vec<Block> {
-        let mut table =
-            Table::titled("Streams (* leader, ! not current)").text("Account").text("Stream").text("Group").minor();
-        table = table.number("Replicas").number("Messages").minor().text("Servers").text("Remarks");
-        for stream in &self.streams {
-            let servers: Vec<String> =
-                stream.replicas.iter().map(|replica| replica.state.marked(&replica.server)).collect();
-            let messages =
-                stream.replicas.iter().filter_map(|replica| replica.content).max_by_key(|content| content.last_seq);
-            table.push([
-                stream.account.clone(),
-                stream.name.clone(),
-                stream.raft_group.clone(),
-                stream.num_replicas.to_string(),
-                messages.map_or_else(String::new, |content| quantity::count(content.messages)),
-                servers.join(", "),
-                remarks(stream).join("; "),
-            ]);
-        }
-        let mut blocks =
-            vec![if self.streams.is_empty() { Block::sentence("No streams") } else { Block::Table(table) }];
+        let columns = Columns::of(&self.streams)
+            .text("Account", |stream| &stream.account)
+            .text("Stream", |stream| &stream.name)
+            .text("Group", |stream| &stream.raft_group)
+            .minor()
+            .number("Replicas", |stream| stream.num_replicas)
+            .count("Messages", |stream| {
+                let contents = stream.replicas.iter().filter_map(|replica| replica.content);
+                contents.max_by_key(|content| content.last_seq).map(|content| content.messages)
+            })
+            .minor()
+            .text("Servers", |stream| {
+                let servers = stream.replicas.iter().map(|replica| replica.state.marked(&replica.server));
+                servers.collect::<Vec<_>>().join(", ")
+            })
+            .text("Remarks", |stream| remarks(stream).join("; "));
+        let table = columns.titled("Streams (* leader, ! not current)");
+        let mut blocks = vec![if self.streams.is_empty() { Block::sentence("No streams") } else { table }];
         if !self.orphans.is_empty() {
-            let mut table = Table::titled("Orphans").text("Server").text("Account").text("Stream").text("Reason");
-            for OrphanRow { server, orphan } in &self.orphans {
-                table.push([(*server).to_owned(), orphan.account.clone(), orphan.name.clone(), orphan.reason.clone()]);
-            }
-            blocks.push(Block::Table(table));
+            let columns = Columns::of(&self.orphans)
+                .text("Server", |row| row.server)
+                .text("Account", |row| &row.orphan.account)
+                .text("Stream", |row| &row.orphan.name)
+                .text("Reason", |row| &row.orphan.reason);
+            blocks.push(columns.titled("Orphans"));
         }
         blocks
     }

@@ -6,7 +6,7 @@ use client::survey::{Levels, MetaGroup, MetaPeer, PeerState};
 use client::{ServerSelection, server_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use cmd_base::system_account::{Cluster, leaderless, system_error};
 use monitor_api::server_subject::ServerRequest;
@@ -29,7 +29,7 @@ impl View for MetaView<'_> {
             .row_if("Format Level", meta.format_level.map(|level| level.to_string()).unwrap_or_default())
             .row_if("Upgrade", meta.levels.as_ref().and_then(Levels::advice).unwrap_or_default())
             .row_if("Waiting For", meta.waiting_for.join(", "));
-        vec![Block::Fields(fields), peer_table(Table::new(), &meta.peers)]
+        vec![Block::Fields(fields), peer_columns(&meta.peers).untitled()]
     }
 }
 
@@ -56,31 +56,27 @@ async fn add_builds(meta: &mut MetaGroup, cluster: &Cluster) -> Result<(), Comma
 
 pub(super) async fn peers(invocation: &mut Invocation) -> Result<(), CommandError> {
     let meta = Cluster::survey(invocation, JszOptions::default()).await?.meta()?;
-    Ok(invocation.output.show_list(&meta.peers, |peers| vec![peer_table(Table::new(), peers)])?)
+    Ok(invocation.output.show_list(&meta.peers, |peers| vec![peer_columns(peers).untitled()])?)
 }
 
 /// Fills a table with the members of a meta group.
-pub(crate) fn peer_table(table: Table, peers: &[MetaPeer]) -> Block {
-    let mut table =
-        table.text("Server").text("Peer ID").text("Cluster").minor().text("State").number("Lag").number("Last Seen");
+pub(crate) fn peer_columns(peers: &[MetaPeer]) -> Columns<'_, MetaPeer> {
     let has_builds = peers.iter().any(|peer| !peer.build.is_empty());
-    if has_builds {
-        table = table.text("Build").number("Level");
-    }
-    for peer in peers {
-        let build = [peer.build.clone(), peer.format_level.map(|level| level.to_string()).unwrap_or_default()];
-        let is_measured = !matches!(peer.state, PeerState::Leader | PeerState::Unknown) && peer.active_ns.is_some();
-        let cells = [
-            peer.name.clone(),
-            peer.peer.clone(),
-            peer.cluster.clone(),
-            peer.state.to_string(),
-            if is_measured { quantity::count(peer.lag) } else { String::new() },
-            last_seen(peer.active_ns),
-        ];
-        table.push(cells.into_iter().chain(build.into_iter().filter(|_| has_builds)));
-    }
-    Block::Table(table)
+    Columns::of(peers)
+        .text("Server", |peer| &peer.name)
+        .text("Peer ID", |peer| &peer.peer)
+        .text("Cluster", |peer| &peer.cluster)
+        .minor()
+        .text("State", |peer| &peer.state)
+        .count("Lag", |peer| {
+            let is_measured = !matches!(peer.state, PeerState::Leader | PeerState::Unknown) && peer.active_ns.is_some();
+            is_measured.then_some(peer.lag)
+        })
+        .number("Last Seen", |peer| last_seen(peer.active_ns))
+        .text("Build", |peer| &peer.build)
+        .only_if(has_builds)
+        .number("Level", |peer| peer.format_level.map(|level| level.to_string()).unwrap_or_default())
+        .only_if(has_builds)
 }
 
 /// Returns a sentence about a meta group that lacks its leader or a server.

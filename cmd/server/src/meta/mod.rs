@@ -11,7 +11,7 @@ use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
-pub(crate) use self::info::{last_seen, peer_table, warning};
+pub(crate) use self::info::{last_seen, peer_columns, warning};
 
 /// Meta subcommands.
 #[derive(Debug, Subcommand)]

@@ -7,7 +7,7 @@ use client::survey::{RaftGroup, RaftMember, Survey};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::plan::listed;
 use cmd_base::quantity;
 use cmd_base::system_account::{Cluster, system_error};
@@ -70,21 +70,19 @@ pub(super) async fn list(account: Option<&str>, invocation: &mut Invocation) -> 
         if groups.is_empty() {
             return vec![Block::sentence("No Raft groups")];
         }
-        let mut table = Table::titled("Raft Groups (* leader, ! not current)").text("Group").text("Account").minor();
-        table = table
-            .text("Replicates")
-            .number("Term")
-            .number("Committed")
-            .number("Log")
+        let table = Columns::of(groups)
+            .text("Group", |group| &group.group)
+            .text("Account", |group| &group.account)
             .minor()
-            .number("Lag")
-            .text("Members");
-        for group in groups {
-            let numbers = [group.term, group.committed, group.log_entries, group.lag()].map(quantity::count);
-            let texts = [group.group.clone(), group.account.clone(), group.asset()];
-            table.push(texts.into_iter().chain(numbers).chain([group.marked_members()]));
-        }
-        vec![Block::Table(table)]
+            .text("Replicates", RaftGroup::asset)
+            .count("Term", |group| group.term)
+            .count("Committed", |group| group.committed)
+            .count("Log", |group| group.log_entries)
+            .minor()
+            .count("Lag", RaftGroup::lag)
+            .text("Members", RaftGroup::marked_members)
+            .titled("Raft Groups (* leader, ! not current)");
+        vec![table]
     })?)
 }
 
@@ -126,22 +124,26 @@ fn span(nanos: u64) -> String {
 }
 
 fn member_table(members: &[RaftMember]) -> Block {
-    let mut table =
-        Table::new().text("Server").text("Peer ID").minor().text("State").number("Term").minor().number("Last Entry");
-    table = table.number("Applied").number("Lag").number("Last Seen").minor();
-    for member in members {
-        let state = match member.condition.as_str() {
+    Columns::of(members)
+        .text("Server", |member| &member.server)
+        .text("Peer ID", |member| &member.peer)
+        .minor()
+        .text("State", |member| match member.condition.as_str() {
             "" => member.state.to_string(),
             condition => format!("{}: {condition}", member.state),
-        };
-        let own =
-            [member.term, member.last_index, member.applied].map(|it| it.map_or_else(String::new, quantity::count));
-        let mut lag = quantity::count(member.lag);
-        if let Some((bytes, nanos)) = member.lag_bytes.zip(member.lag_ns).filter(|(bytes, _)| *bytes > 0) {
-            lag += &format!(" ({}, {})", quantity::bytes(bytes), span(nanos));
-        }
-        let texts = [member.server.clone(), member.peer.clone(), state];
-        table.push(texts.into_iter().chain(own).chain([lag, last_seen(member.active_ns)]));
-    }
-    Block::Table(table)
+        })
+        .count("Term", |member| member.term)
+        .minor()
+        .count("Last Entry", |member| member.last_index)
+        .count("Applied", |member| member.applied)
+        .number("Lag", |member| {
+            let mut lag = quantity::count(member.lag);
+            if let Some((bytes, nanos)) = member.lag_bytes.zip(member.lag_ns).filter(|(bytes, _)| *bytes > 0) {
+                lag += &format!(" ({}, {})", quantity::bytes(bytes), span(nanos));
+            }
+            lag
+        })
+        .number("Last Seen", |member| last_seen(member.active_ns))
+        .minor()
+        .untitled()
 }

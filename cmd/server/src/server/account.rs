@@ -6,7 +6,7 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{AccountInfo, Accountz, AccountzOptions};
@@ -125,34 +125,36 @@ impl View for AccountView {
 
 impl AccountView {
     fn mappings(&self) -> Option<Block> {
-        let mut table = Table::titled("Mappings").text("From").text("To").number("Weight").text("Cluster");
+        let mut rows = Vec::new();
         for (subject, destinations) in &self.0.mappings {
-            for to in destinations {
-                table.push([subject.clone(), to.subject.clone(), format!("{}%", to.weight), to.cluster.clone()]);
-            }
+            rows.extend(destinations.iter().map(|to| (subject, to)));
         }
-        (!self.0.mappings.is_empty()).then_some(Block::Table(table))
+        let columns = Columns::of(&rows)
+            .text("From", |(subject, _)| subject)
+            .text("To", |(_, to)| &to.subject)
+            .number("Weight", |(_, to)| format!("{}%", to.weight))
+            .text("Cluster", |(_, to)| &to.cluster);
+        (!self.0.mappings.is_empty()).then(|| columns.titled("Mappings"))
     }
 
     fn imports(&self) -> Option<Block> {
-        let mut table = Table::titled("Imports").text("Subject").text("Kind").text("Account").text("Here as");
-        for import in &self.0.imports {
-            let local = if import.local_subject.is_empty() { &import.to } else { &import.local_subject };
-            table.push([import.subject.clone(), word(&import.kind), import.account.clone(), local.clone()]);
-        }
-        (!self.0.imports.is_empty()).then_some(Block::Table(table))
+        let columns = Columns::of(&self.0.imports)
+            .text("Subject", |import| &import.subject)
+            .text("Kind", |import| word(&import.kind))
+            .text("Account", |import| &import.account)
+            .text("Here as", |import| if import.local_subject.is_empty() { &import.to } else { &import.local_subject });
+        (!self.0.imports.is_empty()).then(|| columns.titled("Imports"))
     }
 
     fn exports(&self) -> Option<Block> {
-        let mut table = Table::titled("Exports").text("Subject").text("Kind").text("Accounts");
-        for export in &self.0.exports {
-            let accounts = match export.approved_accounts.as_slice() {
+        let columns = Columns::of(&self.0.exports)
+            .text("Subject", |export| &export.subject)
+            .text("Kind", |export| word(&export.kind))
+            .text("Accounts", |export| match export.approved_accounts.as_slice() {
                 [] => "all".to_owned(),
                 accounts => accounts.join(", "),
-            };
-            table.push([export.subject.clone(), word(&export.kind), accounts]);
-        }
-        (!self.0.exports.is_empty()).then_some(Block::Table(table))
+            });
+        (!self.0.exports.is_empty()).then(|| columns.titled("Exports"))
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::shell;
 use serde::Serialize;
 
@@ -76,20 +76,18 @@ struct User {
 
 impl View for Generated {
     fn view(&self) -> Vec<Block> {
-        let mut table = Table::titled("Users (the file contains only hashes of their passwords)")
-            .text("Account")
-            .text("User")
-            .text("Password");
-        for user in &self.users {
-            table.push([user.account.clone(), user.user.clone(), user.password.clone()]);
-        }
+        let table = Columns::of(&self.users)
+            .text("Account", |user| &user.account)
+            .text("User", |user| &user.user)
+            .text("Password", |user| &user.password)
+            .titled("Users (the file contains only hashes of their passwords)");
         let run = shell::Command::new(["serve"]).option("-c", &self.file.to_string_lossy());
         let store_dir = self.store_dir.as_ref().map_or_else(String::new, |dir| dir.display().to_string());
         let fields = Fields::default()
             .row("File", self.file.display())
             .row_if("JetStream Data", store_dir)
             .row("Start it with", run);
-        vec![Block::Fields(fields), Block::Table(table)]
+        vec![Block::Fields(fields), table]
     }
 }
 

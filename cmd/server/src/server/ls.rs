@@ -1,6 +1,5 @@
 //! `nats-rs server ls`: the servers with their load, and their clusters.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -11,8 +10,9 @@ use cmd_base::connection_flags::ConnectionFlags;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::official;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use monitor_api::NoOptions;
 use monitor_api::server_subject::ServerRequest;
 
@@ -77,76 +77,75 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         return Err(no_answer());
     }
     warn_of_missing_servers(&source, invocation);
-    sort(&mut rows, args.sort, args.reverse);
+    sort::by(&mut rows, |a, b| a.server.name.cmp(&b.server.name));
+    columns(&rows).order(args.sort).apply(&mut rows);
+    if args.reverse {
+        rows.reverse();
+    }
     let flags = invocation.connection_flags();
     invocation.output.show_list_as(&rows, |rows| view(rows, &flags), || official::server::servers(&rows))?;
     expect_servers(args.expected, rows.len())
 }
 
-fn sort(rows: &mut [ServerRow], order: Order, is_reversed: bool) {
-    rows.sort_by(|a, b| a.server.name.cmp(&b.server.name));
-    match order {
-        Order::Name => {}
-        Order::Rtt => rows.sort_by_key(|row| row.rtt_ns),
-        Order::Cluster => rows.sort_by(|a, b| a.server.cluster.cmp(&b.server.cluster)),
-        Order::Conns => rows.sort_by_key(|row| Reverse(row.statsz.traffic.connections)),
-        Order::Subs => rows.sort_by_key(|row| Reverse(row.statsz.traffic.subscriptions)),
-        Order::Routes => rows.sort_by_key(|row| Reverse(row.statsz.topology.routes.len())),
-        Order::Gws => rows.sort_by_key(|row| Reverse(row.statsz.topology.gateways.len())),
-        Order::Mem => rows.sort_by_key(|row| Reverse(row.statsz.usage.memory_bytes)),
-        Order::Cpu => rows.sort_by(|a, b| b.statsz.usage.cpu_percent.total_cmp(&a.statsz.usage.cpu_percent)),
-        Order::Slow => rows.sort_by_key(|row| Reverse(row.statsz.traffic.slow_consumers)),
-        Order::Uptime => rows.sort_by_key(|row| row.statsz.usage.start),
-    }
-    if is_reversed {
-        rows.reverse();
-    }
+fn columns(rows: &[ServerRow]) -> Columns<'_, ServerRow, Order> {
+    Columns::sortable(rows)
+        .text("Name", |row| &row.server.name)
+        .sorts_as(Order::Name)
+        .text("Cluster", |row| &row.server.cluster)
+        .sorts_as(Order::Cluster)
+        .text("Host", |row| &row.server.host)
+        .minor()
+        .text("Version", |row| &row.server.version)
+        .text("JS", |row| match row.server.domain.as_str() {
+            _ if !row.server.jetstream => "no",
+            "" => "yes",
+            domain => domain,
+        })
+        .minor()
+        .count("Conns", |row| row.statsz.traffic.connections)
+        .sorts_as(Order::Conns)
+        .count("Subs", |row| row.statsz.traffic.subscriptions)
+        .sorts_as(Order::Subs)
+        .integer("Routes", |row| row.statsz.topology.routes.len() as u64)
+        .sorts_as(Order::Routes)
+        .minor()
+        .integer("GWs", |row| row.statsz.topology.gateways.len() as u64)
+        .sorts_as(Order::Gws)
+        .minor()
+        .bytes("Mem", |row| row.statsz.usage.memory_bytes)
+        .sorts_as(Order::Mem)
+        .number("CPU %", |row| format!("{:.0}", row.statsz.usage.cpu_percent))
+        .sorts_by(Order::Cpu, |a, b| b.statsz.usage.cpu_percent.total_cmp(&a.statsz.usage.cpu_percent))
+        .minor()
+        .number("Cores", |row| row.statsz.usage.cores)
+        .minor()
+        .count("Slow", |row| row.statsz.traffic.slow_consumers)
+        .sorts_as(Order::Slow)
+        .minor()
+        .number("Uptime", |row| monitor_api::uptime_text(row.server.time.since(row.statsz.usage.start)))
+        .sorts_by(Order::Uptime, |a, b| a.statsz.usage.start.cmp(&b.statsz.usage.start))
+        .number("RTT", |row| quantity::span(Duration::from_nanos(row.rtt_ns)))
+        .sorts_by(Order::Rtt, |a, b| a.rtt_ns.cmp(&b.rtt_ns))
+        .minor()
+        .text("Build", ServerRow::build)
+        .minor()
+        .only_if(rows.iter().any(|row| !row.build().is_empty()))
 }
 
 fn view(rows: &[ServerRow], flags: &ConnectionFlags) -> Vec<Block> {
-    let mut table = Table::titled("Server Overview")
-        .text("Name")
-        .text("Cluster")
-        .text("Host")
-        .minor()
-        .text("Version")
-        .text("JS")
-        .minor()
-        .number("Conns")
-        .number("Subs")
-        .number("Routes")
-        .minor()
-        .number("GWs")
-        .minor()
-        .number("Mem")
-        .number("CPU %")
-        .minor()
-        .number("Cores")
-        .minor()
-        .number("Slow")
-        .minor()
-        .number("Uptime")
-        .number("RTT")
-        .minor();
-    let (levels, has_builds) = (levels(rows), rows.iter().any(|row| !row.build().is_empty()));
-    if has_builds {
-        table = table.text("Build").minor();
-    }
-    if !levels.is_empty() {
-        table = table.number("Level");
-    }
-    for row in rows {
+    let levels = levels(rows);
+    let level = |row: &ServerRow| {
         let level = levels.get(row.server.domain.as_str()).and_then(|levels| levels.servers.get(&row.server.name));
-        let level = (!levels.is_empty()).then(|| level.map(ToString::to_string).unwrap_or_default());
-        table.push(cells(row).into_iter().chain(has_builds.then(|| row.build())).chain(level));
-    }
-    let mut blocks = vec![Block::Table(table), Block::sentence(totals(rows))];
+        level.map(ToString::to_string).unwrap_or_default()
+    };
+    let table = columns(rows).number("Level", level).only_if(!levels.is_empty()).titled("Server Overview");
+    let mut blocks = vec![table, Block::sentence(totals(rows))];
     for (domain, levels) in &levels {
         let of = if domain.is_empty() { String::new() } else { format!(" of the domain {domain}") };
         let advice = levels.advice().map(|advice| format!("; {}", flags.added_to(&advice))).unwrap_or_default();
         blocks.push(Block::sentence(format!("the JetStream cluster{of} has format level {}{advice}", levels.cluster)));
     }
-    blocks.extend(clusters(rows).map(Block::Table));
+    blocks.extend(clusters(rows));
     blocks
 }
 
@@ -161,32 +160,6 @@ fn levels(rows: &[ServerRow]) -> BTreeMap<&str, Levels> {
             }))
         };
     domains.into_iter().filter_map(|domain| Some((domain, of(domain)?))).collect()
-}
-
-fn cells(row: &ServerRow) -> [String; 15] {
-    let (server, stats) = (&row.server, &row.statsz);
-    let jetstream = match (server.jetstream, server.domain.is_empty()) {
-        (false, _) => "no".to_owned(),
-        (true, true) => "yes".to_owned(),
-        (true, false) => server.domain.clone(),
-    };
-    [
-        server.name.clone(),
-        server.cluster.clone(),
-        server.host.clone(),
-        server.version.clone(),
-        jetstream,
-        quantity::count(stats.traffic.connections),
-        quantity::count(stats.traffic.subscriptions),
-        stats.topology.routes.len().to_string(),
-        stats.topology.gateways.len().to_string(),
-        quantity::bytes(stats.usage.memory_bytes),
-        format!("{:.0}", stats.usage.cpu_percent),
-        stats.usage.cores.to_string(),
-        quantity::count(stats.traffic.slow_consumers),
-        monitor_api::uptime_text(server.time.since(stats.usage.start)),
-        quantity::span(Duration::from_nanos(row.rtt_ns)),
-    ]
 }
 
 fn totals(rows: &[ServerRow]) -> String {
@@ -204,25 +177,35 @@ fn totals(rows: &[ServerRow]) -> String {
 }
 
 /// The clusters, when there are any.
-fn clusters(rows: &[ServerRow]) -> Option<Table> {
-    let mut clusters: BTreeMap<&str, [u64; 4]> = BTreeMap::new();
+fn clusters(rows: &[ServerRow]) -> Option<Block> {
+    let mut clusters: BTreeMap<&str, Vec<&ServerRow>> = BTreeMap::new();
     for row in rows.iter().filter(|row| !row.server.cluster.is_empty()) {
-        let gateways = &row.statsz.topology.gateways;
-        let sums = clusters.entry(&row.server.cluster).or_default();
-        let outgoing = u64::try_from(gateways.len()).unwrap_or(u64::MAX);
-        let incoming = gateways.iter().map(|gateway| gateway.inbound_connections).fold(0u64, u64::saturating_add);
-        for (sum, value) in sums.iter_mut().zip([1, outgoing, incoming, row.statsz.traffic.connections]) {
-            *sum = sum.saturating_add(value);
+        clusters.entry(&row.server.cluster).or_default().push(row);
+    }
+    let clusters: Vec<_> = clusters.into_iter().collect();
+    let sum = |servers: &[&ServerRow], value: fn(&ServerRow) -> u64| {
+        servers.iter().map(|row| value(row)).fold(0, u64::saturating_add)
+    };
+    let incoming = |row: &ServerRow| {
+        row.statsz.topology.gateways.iter().map(|gateway| gateway.inbound_connections).fold(0, u64::saturating_add)
+    };
+    let columns = Columns::of(&clusters)
+        .text("Cluster", |(name, _)| name)
+        .count("Node Count", |(_, servers)| servers.len() as u64)
+        .count("Outgoing Gateways", |(_, servers)| sum(servers, |row| row.statsz.topology.gateways.len() as u64))
+        .count("Incoming Gateways", |(_, servers)| sum(servers, incoming))
+        .count("Connections", |(_, servers)| sum(servers, |row| row.statsz.traffic.connections));
+    (!clusters.is_empty()).then(|| columns.titled("Cluster Overview"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in Order::value_variants() {
+            columns(&[]).order(*order);
         }
     }
-    let mut table = Table::titled("Cluster Overview")
-        .text("Cluster")
-        .number("Node Count")
-        .number("Outgoing Gateways")
-        .number("Incoming Gateways")
-        .number("Connections");
-    for (name, sums) in &clusters {
-        table.push(std::iter::once((*name).to_owned()).chain(sums.iter().map(|sum| quantity::count(*sum))));
-    }
-    (!clusters.is_empty()).then_some(table)
 }

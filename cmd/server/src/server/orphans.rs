@@ -9,7 +9,7 @@ use cmd_base::change_report::{ChangeReport, Guard};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::plan::{Plan, listed, require_nats_rs};
 use cmd_base::quantity::{self, counted};
 use cmd_base::system_account::Cluster;
@@ -142,29 +142,29 @@ async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>
     Ok((found, unread))
 }
 
-/// A table that begins with the [`cells`] of an orphan.
-fn table() -> Table {
-    Table::new().text("Server").text("Account").text("Stream").text("Kind")
-}
-
-fn cells(orphan: &Leftover, more: [String; 4]) -> Vec<String> {
-    let kind = match orphan.kind {
-        LeftoverKind::Orphan => "orphan",
-        LeftoverKind::SetAside => "set aside",
-        LeftoverKind::Deleted => "deleted",
-    };
-    [[&*orphan.server, &orphan.account, &orphan.stream, kind].map(str::to_owned), more].concat()
+/// The columns that name the orphan of each row.
+fn columns<Row>(rows: &[Row], orphan: fn(&Row) -> &Leftover) -> Columns<'_, Row> {
+    Columns::of(rows)
+        .text("Server", move |row| &orphan(row).server)
+        .text("Account", move |row| &orphan(row).account)
+        .text("Stream", move |row| &orphan(row).stream)
+        .text("Kind", move |row| match orphan(row).kind {
+            LeftoverKind::Orphan => "orphan",
+            LeftoverKind::SetAside => "set aside",
+            LeftoverKind::Deleted => "deleted",
+        })
 }
 
 fn ls(orphans: &[Leftover], invocation: &mut Invocation) -> Result<(), CommandError> {
     invocation.output.show_list(orphans, |orphans| {
-        let mut table = table().number("Messages").number("Last").number("Disk").text("Directory").minor();
-        for orphan in orphans {
-            let [messages, last] =
-                orphan.state.map(|it| [it.messages, it.last_seq].map(quantity::count)).unwrap_or_default();
-            table.push(cells(orphan, [messages, last, quantity::bytes(orphan.disk_bytes), orphan.dir.clone()]));
-        }
-        vec![if orphans.is_empty() { Block::sentence("No orphans") } else { Block::Table(table) }]
+        let table = columns(orphans, |orphan| orphan)
+            .count("Messages", |orphan| Some(orphan.state?.messages))
+            .count("Last", |orphan| Some(orphan.state?.last_seq))
+            .bytes("Disk", |orphan| orphan.disk_bytes)
+            .text("Directory", |orphan| &orphan.dir)
+            .minor()
+            .untitled();
+        vec![if orphans.is_empty() { Block::sentence("No orphans") } else { table }]
     })?;
     match orphans.iter().filter(|orphan| orphan.kind != LeftoverKind::Deleted).count() {
         0 => Ok(()),
@@ -175,11 +175,12 @@ fn ls(orphans: &[Leftover], invocation: &mut Invocation) -> Result<(), CommandEr
 
 fn ls_damaged(quarantines: &[Leftover], invocation: &mut Invocation) -> Result<(), CommandError> {
     invocation.output.show_list(quarantines, |quarantines| {
-        let mut table = Table::new().text("Server").number("Disk").text("Directory");
-        for it in quarantines {
-            table.push([it.server.clone(), quantity::bytes(it.disk_bytes), it.dir.clone()]);
-        }
-        vec![if quarantines.is_empty() { Block::sentence("No copies of damaged files") } else { Block::Table(table) }]
+        let table = Columns::of(quarantines)
+            .text("Server", |it| &it.server)
+            .bytes("Disk", |it| it.disk_bytes)
+            .text("Directory", |it| &it.dir)
+            .untitled();
+        vec![if quarantines.is_empty() { Block::sentence("No copies of damaged files") } else { table }]
     })?;
     match quarantines.len() {
         0 => Ok(()),
@@ -204,13 +205,14 @@ async fn diff(cluster: &Cluster, orphans: Vec<Leftover>, invocation: &mut Invoca
         rows.push(compare(&cluster.jetstream, leader.cloned(), orphan).await?);
     }
     invocation.output.show_list(&rows, |rows| {
-        let mut table = table().number("Equal").number("Different").number("Only here").number("From seq").minor();
-        for row in rows {
-            let [equal, different, only] = [row.equal, row.different, row.only_in_orphan].map(quantity::count);
-            let first = row.first_unequal_seq.map(quantity::count).unwrap_or_default();
-            table.push(cells(&row.orphan, [equal, different, only, first]));
-        }
-        vec![if rows.is_empty() { Block::sentence("No orphans") } else { Block::Table(table) }]
+        let table = columns(rows, |row| &row.orphan)
+            .count("Equal", |row| row.equal)
+            .count("Different", |row| row.different)
+            .count("Only here", |row| row.only_in_orphan)
+            .count("From seq", |row| row.first_unequal_seq)
+            .minor()
+            .untitled();
+        vec![if rows.is_empty() { Block::sentence("No orphans") } else { table }]
     })?;
     match rows.iter().filter(|row| row.first_unequal_seq.is_some()).count() {
         0 => Ok(()),

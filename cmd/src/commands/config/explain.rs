@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table};
+use cmd_base::output::{Block, Columns, Fields};
 use human_input::nearest;
 use options::KeyHelp;
 use serde::Serialize;
@@ -102,11 +102,12 @@ fn view(settings: &[Explained]) -> Vec<Block> {
             .row_if("Set at", setting.set_at.clone().unwrap_or_default());
         return vec![Block::Fields(fields)];
     }
-    let mut table = Table::new().text("Setting").text("Takes").text("About");
-    for setting in settings {
-        table.push([setting.key.as_str(), setting.takes, setting.about].map(str::to_owned));
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(settings)
+        .text("Setting", |setting| &setting.key)
+        .text("Takes", |setting| setting.takes)
+        .text("About", |setting| setting.about)
+        .untitled();
+    vec![table]
 }
 
 #[cfg(test)]

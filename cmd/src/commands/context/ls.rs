@@ -3,7 +3,7 @@
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::official::context::NamedContext;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -55,11 +55,10 @@ fn view(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No contexts. Create one with 'nats-rs context add NAME --server URL'.")];
     }
-    let mut table = Table::titled("Contexts").text("Name").text("Description").text("Servers");
-    for row in rows {
-        let mark = if row.selected { "*" } else { "" };
-        let servers = row.error.clone().unwrap_or_else(|| row.url.clone());
-        table.push([format!("{}{mark}", row.name), row.description.clone(), servers]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Name", |row| format!("{}{}", row.name, if row.selected { "*" } else { "" }))
+        .text("Description", |row| &row.description)
+        .text("Servers", |row| row.error.as_ref().unwrap_or(&row.url))
+        .titled("Contexts");
+    vec![table]
 }

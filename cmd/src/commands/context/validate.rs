@@ -3,7 +3,7 @@
 use client::ContextFiles;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 
 /// Arguments of the command.
@@ -70,14 +70,11 @@ async fn check(
 }
 
 fn view(verdicts: &[Verdict]) -> Vec<Block> {
-    let mut table = Table::new().text("Context").text("Valid").text("Server").text("Error");
-    for verdict in verdicts {
-        table.push([
-            verdict.name.clone(),
-            if verdict.valid { "yes" } else { "no" }.to_owned(),
-            verdict.server_name.clone().unwrap_or_default(),
-            verdict.error.clone().unwrap_or_default(),
-        ]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(verdicts)
+        .text("Context", |verdict| &verdict.name)
+        .text("Valid", |verdict| if verdict.valid { "yes" } else { "no" })
+        .text("Server", |verdict| verdict.server_name.as_deref().unwrap_or_default())
+        .text("Error", |verdict| verdict.error.as_deref().unwrap_or_default())
+        .untitled();
+    vec![table]
 }

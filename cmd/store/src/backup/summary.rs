@@ -7,8 +7,9 @@ use std::sync::Arc;
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
+use cmd_base::sort;
 use disk::RealDisk;
 use serde::Serialize;
 use serde_json::Value;
@@ -102,26 +103,25 @@ pub(super) fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), Comma
         if rows.is_empty() {
             return vec![Block::sentence("No backups.")];
         }
-        let mut table =
-            Table::new().text("Backup").text("Form").minor().text("Stream").number("Messages").number("First").minor();
-        table = table.number("Last").number("Consumers").text("State");
-        for row in rows {
-            let Some(summary) = &row.summary else {
-                let error = row.error.clone().unwrap_or_default();
-                let empty = std::iter::repeat_n(String::new(), 6);
-                table.push(std::iter::once(row.backup.clone()).chain(empty).chain([error]));
-                continue;
-            };
-            let numbers = [summary.messages, summary.first_seq, summary.last_seq, summary.consumers.len() as u64];
-            let names = [
-                row.backup.clone(),
-                format_text(summary.format).to_owned(),
-                summary.stream.clone().unwrap_or_default(),
-            ];
-            let state = if summary.is_complete { "complete" } else { "truncated" };
-            table.push(names.into_iter().chain(numbers.map(quantity::count)).chain([state.to_owned()]));
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(rows)
+            .text("Backup", |row| &row.backup)
+            .text("Form", |row| row.summary.as_ref().map_or("", |summary| format_text(summary.format)))
+            .minor()
+            .text("Stream", |row| {
+                row.summary.as_ref().and_then(|summary| summary.stream.as_deref()).unwrap_or_default()
+            })
+            .count("Messages", |row| Some(row.summary.as_ref()?.messages))
+            .count("First", |row| Some(row.summary.as_ref()?.first_seq))
+            .minor()
+            .count("Last", |row| Some(row.summary.as_ref()?.last_seq))
+            .count("Consumers", |row| Some(row.summary.as_ref()?.consumers.len() as u64))
+            .text("State", |row| match &row.summary {
+                Some(summary) if summary.is_complete => "complete",
+                Some(_) => "truncated",
+                None => row.error.as_deref().unwrap_or_default(),
+            })
+            .untitled();
+        vec![table]
     })?)
 }
 
@@ -137,7 +137,7 @@ fn backups_at(path: &Path) -> Result<Vec<PathBuf>, CommandError> {
         }
     }
     below.retain(|path| looks_like_a_backup(path));
-    below.sort();
+    sort::ascending(&mut below);
     Ok(below)
 }
 

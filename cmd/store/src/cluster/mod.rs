@@ -14,6 +14,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clock::Rng;
+use cmd_base::sort;
 use disk::{Disk, RealDisk};
 use jetstream_meta::{ClusterMetadata, MetaFiles, StoredStream};
 use jetstream_replica::{FoundSnapshot, LogKey, LogKeyError};
@@ -138,7 +139,7 @@ impl ClusterStore {
         let without_log = by_snapshot.into_iter();
         groups
             .extend(without_log.map(|(number, stored)| Group::of_files(format!("group-{number}"), stored, Vec::new())));
-        groups.sort_by_cached_key(|group| (!group.is_meta(), group.stream.clone()));
+        sort::by_cached_key(&mut groups, |group| (!group.is_meta(), group.stream.clone()));
         groups
     }
 

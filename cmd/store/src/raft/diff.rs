@@ -11,7 +11,7 @@ use std::path::PathBuf;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
 use jetstream_replica::Digest;
 use raft_group::{Payload, RaftLog};
@@ -263,11 +263,15 @@ impl Row {
 }
 
 fn view(rows: &[Row]) -> Vec<Block> {
-    let mut table = Table::new().text("Group").text("Last entries").text("Logs");
-    let mut details = String::new();
-    for row in rows {
-        let name = if row.replicates.is_empty() { &row.group } else { &row.replicates };
-        let relation = match row.relation {
+    fn name(row: &Row) -> &str {
+        if row.replicates.is_empty() { &row.group } else { &row.replicates }
+    }
+    let table = Columns::of(rows)
+        .text("Group", name)
+        .text("Last entries", |row| {
+            row.logs.iter().map(|log| log.last_index.to_string()).collect::<Vec<_>>().join(", ")
+        })
+        .text("Logs", |row| match row.relation {
             Relation::Equal => "equal",
             Relation::Single => "only in one store",
             Relation::Behind => "one is behind",
@@ -276,14 +280,13 @@ fn view(rows: &[Row]) -> Vec<Block> {
             Relation::Damaged => "damaged",
             Relation::OtherGroup => "different groups",
             Relation::Forked => "forked",
-        };
-        let ends: Vec<String> = row.logs.iter().map(|log| log.last_index.to_string()).collect();
-        table.push([name.clone(), ends.join(", "), relation.to_owned()]);
-        if !row.detail.is_empty() {
-            details.push_str(&format!("{name}:\n  {}\n", row.detail.replace("; ", ";\n  ")));
-        }
+        })
+        .untitled();
+    let mut details = String::new();
+    for row in rows.iter().filter(|row| !row.detail.is_empty()) {
+        details.push_str(&format!("{}:\n  {}\n", name(row), row.detail.replace("; ", ";\n  ")));
     }
-    [Block::Table(table)].into_iter().chain((!details.is_empty()).then_some(Block::Text(details))).collect()
+    [table].into_iter().chain((!details.is_empty()).then_some(Block::Text(details))).collect()
 }
 
 #[cfg(test)]

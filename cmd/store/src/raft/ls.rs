@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -65,27 +65,29 @@ pub fn run(dir: &Path, args: &Args, invocation: &mut Invocation) -> Result<(), C
         condition: Some(condition(&open)),
     }));
     Ok(invocation.output.show_list(&rows, |rows| {
-        let mut table = match (&groups.cluster, rows) {
+        match (&groups.cluster, rows) {
             (None, []) => return vec![Block::sentence("The store has no Raft groups: its server is not clustered.")],
             (Some(_), []) => return vec![Block::sentence("The store has no Raft groups of this account.")],
-            (cluster, _) => cluster
-                .as_ref()
-                .and_then(|it| it.own_name())
-                .map_or_else(Table::new, |name| Table::titled(format!("Raft groups of {name}"))),
-        };
-        table = table.text("Group").text("Replicates").number("Term").number("Peers");
-        table = if groups.cluster.is_some() {
-            table.minor().number("Snapshot").minor().number("Last").text("State")
-        } else {
-            table.number("Snapshot")
-        };
-        for row in rows {
-            let numbers =
-                [row.term, row.peers, row.snapshot_index].into_iter().chain(row.log.as_ref().map(|log| log.last_index));
-            let cells = [row.group.clone(), row.replicates.clone()].into_iter().chain(numbers.map(|it| it.to_string()));
-            table.push(cells.chain(row.condition.map(str::to_owned)));
+            _ => {}
         }
-        vec![Block::Table(table)]
+        let columns = Columns::of(rows)
+            .text("Group", |row| &row.group)
+            .text("Replicates", |row| &row.replicates)
+            .number("Term", |row| row.term)
+            .number("Peers", |row| row.peers);
+        let Some(cluster) = &groups.cluster else {
+            return vec![columns.number("Snapshot", |row| row.snapshot_index).untitled()];
+        };
+        let columns = columns
+            .minor()
+            .number("Snapshot", |row| row.snapshot_index)
+            .minor()
+            .number("Last", |row| row.log.as_ref().map_or_else(String::new, |log| log.last_index.to_string()))
+            .text("State", |row| row.condition.unwrap_or_default());
+        match cluster.own_name() {
+            Some(name) => vec![columns.titled(format!("Raft groups of {name}"))],
+            None => vec![columns.untitled()],
+        }
     })?)
 }
 

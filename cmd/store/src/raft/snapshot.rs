@@ -3,8 +3,7 @@
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns, Fields, View};
 use jetstream_meta::ClusterMetadata;
 use jetstream_replica::FoundSnapshot;
 use serde::Serialize;
@@ -69,13 +68,13 @@ pub(super) fn run(command: Command, invocation: &mut Invocation) -> Result<(), C
                 files.extend(own_file(&open)?);
             }
             Ok(invocation.output.show_list(&files, |files| {
-                let mut table = Table::new().number("Term").number("Index").text("File").number("Size");
-                for file in files {
-                    let term = file.term.to_string();
-                    let index = file.index.to_string();
-                    table.push([term, index, file.name.clone(), quantity::bytes(file.bytes)]);
-                }
-                vec![Block::Table(table)]
+                let table = Columns::of(files)
+                    .number("Term", |file| file.term)
+                    .number("Index", |file| file.index)
+                    .text("File", |file| &file.name)
+                    .bytes("Size", |file| file.bytes)
+                    .untitled();
+                vec![table]
             })?)
         }
         Command::Show(args) => show(&args, invocation),
@@ -176,12 +175,14 @@ fn stream_view(fields: Fields, state: &Value, consumers: &[Value]) -> Vec<Block>
     let rows = [("Messages", "messages"), ("Bytes", "bytes"), ("First", "first_seq"), ("Last", "last_seq")];
     let rows = rows.into_iter().chain([("Blocks", "blocks"), ("To repair", "missing"), ("Lost", "lost")]);
     let mut blocks = vec![Block::Fields(rows.fold(fields, |fields, (name, key)| fields.row(name, &state[key])))];
-    let mut table = Table::new().text("Consumer").number("Delivered").number("Acknowledged").number("Pending");
-    for consumer in consumers {
-        let numbers = ["delivered", "ack_floor", "num_ack_pending"].map(|key| consumer[key].to_string());
-        table.push([consumer["name"].as_str().unwrap_or_default().to_owned()].into_iter().chain(numbers));
+    if !consumers.is_empty() {
+        let columns = Columns::of(consumers)
+            .text("Consumer", |consumer| consumer["name"].as_str().unwrap_or_default())
+            .number("Delivered", |consumer| &consumer["delivered"])
+            .number("Acknowledged", |consumer| &consumer["ack_floor"])
+            .number("Pending", |consumer| &consumer["num_ack_pending"]);
+        blocks.push(columns.untitled());
     }
-    blocks.extend((!consumers.is_empty()).then_some(Block::Table(table)));
     blocks
 }
 
@@ -198,23 +199,19 @@ impl View for Shown {
             let text = serde_json::to_string_pretty(&self.state).unwrap_or_default();
             return vec![Block::Fields(fields), Block::lines(text)];
         };
-        let mut table = Table::titled("Assignments").text("Account").text("Stream").text("Group").text("Peers");
-        table = table.text("Consumers");
-        for stream in streams {
-            let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-            let names = |list: &Value, field: &str| -> String {
-                let items = list.as_array().into_iter().flatten();
-                let of = |item: &Value| if field.is_empty() { text(item) } else { text(&item[field]) };
-                items.map(of).collect::<Vec<_>>().join(", ")
-            };
-            table.push([
-                text(&stream["client"]["acc"]),
-                text(&stream["stream"]["name"]),
-                text(&stream["group"]["name"]),
-                names(&stream["group"]["peers"], ""),
-                names(&stream["Consumers"], "name"),
-            ]);
-        }
-        vec![Block::Fields(fields), Block::Table(table)]
+        let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+        let names = |list: &Value, field: &str| -> String {
+            let items = list.as_array().into_iter().flatten();
+            let of = |item: &Value| if field.is_empty() { text(item) } else { text(&item[field]) };
+            items.map(of).collect::<Vec<_>>().join(", ")
+        };
+        let table = Columns::of(streams)
+            .text("Account", |stream| text(&stream["client"]["acc"]))
+            .text("Stream", |stream| text(&stream["stream"]["name"]))
+            .text("Group", |stream| text(&stream["group"]["name"]))
+            .text("Peers", |stream| names(&stream["group"]["peers"], ""))
+            .text("Consumers", |stream| names(&stream["Consumers"], "name"))
+            .titled("Assignments");
+        vec![Block::Fields(fields), table]
     }
 }

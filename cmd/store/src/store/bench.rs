@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
+use cmd_base::sort;
 use disk::{Disk, OpenMode, RealDisk};
 use serde::Serialize;
 
@@ -98,7 +99,7 @@ fn measure(args: &Args, path: &std::path::Path) -> disk::Result<Vec<Row>> {
 }
 
 fn row(pattern: &'static str, size: u64, span: Duration, mut spans: Vec<Duration>) -> Row {
-    spans.sort_unstable();
+    sort::ascending(&mut spans);
     let operations = spans.len() as u64;
     let at = |percent: usize| {
         let index = (spans.len() * percent / 100).min(spans.len().saturating_sub(1));
@@ -119,18 +120,14 @@ fn row(pattern: &'static str, size: u64, span: Duration, mut spans: Vec<Duration
 impl View for Measured {
     fn view(&self) -> Vec<Block> {
         let title = format!("{} with messages of {}", self.directory, quantity::bytes(self.message_bytes));
-        let mut table = Table::titled(title).text("Pattern").number("Operations").number("Per second");
-        table = table.number("Bytes per second").number("p50").number("p99");
-        for row in &self.patterns {
-            table.push([
-                row.pattern.to_owned(),
-                quantity::count(row.operations),
-                quantity::count(row.operations_per_second),
-                quantity::bytes(row.bytes_per_second),
-                quantity::span(Duration::from_micros(row.p50_us)),
-                quantity::span(Duration::from_micros(row.p99_us)),
-            ]);
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(&self.patterns)
+            .text("Pattern", |row| row.pattern)
+            .count("Operations", |row| row.operations)
+            .count("Per second", |row| row.operations_per_second)
+            .bytes("Bytes per second", |row| row.bytes_per_second)
+            .number("p50", |row| quantity::span(Duration::from_micros(row.p50_us)))
+            .number("p99", |row| quantity::span(Duration::from_micros(row.p99_us)))
+            .titled(title);
+        vec![table]
     }
 }

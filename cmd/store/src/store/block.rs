@@ -3,8 +3,9 @@
 use clap::Subcommand;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
+use cmd_base::sort;
 use data_encoding::BASE64;
 use serde::Serialize;
 use store_format::record::RecordKind;
@@ -175,35 +176,31 @@ fn fault_text(fault: BlockFault) -> &'static str {
 }
 
 fn blocks_view(rows: &[BlockRow]) -> Vec<Block> {
-    let mut table = Table::new().number("Block").number("File").minor().text("Form").number("First").number("Last");
-    table =
-        table.number("Messages").number("Live").number("Tombstones").minor().number("Erased").minor().text("Damage");
-    for row in rows {
-        let form = match (row.compressed, row.encrypted) {
+    let table = Columns::of(rows)
+        .number("Block", |row| row.block)
+        .bytes("File", |row| row.file_bytes)
+        .minor()
+        .text("Form", |row| match (row.compressed, row.encrypted) {
             (false, false) => "plain",
             (true, false) => "s2",
             (false, true) => "encrypted",
             (true, true) => "s2, encrypted",
-        };
-        let damage = match (row.fault, row.damaged_bytes) {
+        })
+        .number("First", |row| row.first_seq)
+        .number("Last", |row| row.last_seq)
+        .number("Messages", |row| row.messages)
+        .number("Live", |row| row.live)
+        .number("Tombstones", |row| row.tombstones)
+        .minor()
+        .number("Erased", |row| row.erased)
+        .minor()
+        .text("Damage", |row| match (row.fault, row.damaged_bytes) {
             (Some(fault), _) => fault.to_owned(),
             (None, 0) => String::new(),
             (None, bytes) => quantity::bytes(bytes),
-        };
-        table.push([
-            row.block.to_string(),
-            quantity::bytes(row.file_bytes),
-            form.to_owned(),
-            row.first_seq.to_string(),
-            row.last_seq.to_string(),
-            row.messages.to_string(),
-            row.live.to_string(),
-            row.tombstones.to_string(),
-            row.erased.to_string(),
-            damage,
-        ]);
-    }
-    vec![Block::Table(table)]
+        })
+        .untitled();
+    vec![table]
 }
 
 fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
@@ -244,28 +241,22 @@ fn show(args: &ShowArgs, invocation: &mut Invocation) -> Result<(), CommandError
         payload_bytes: 0,
         live: false,
     }));
-    rows.sort_by_key(|row| row.offset);
+    sort::by_key(&mut rows, |row| row.offset);
     Ok(invocation.output.show_list(&rows, |rows| {
-        let mut table =
-            Table::new().number("Offset").number("Length").minor().text("Kind").number("Sequence").text("Time");
-        table = table.text("Subject").number("Headers").minor().number("Payload").text("Live");
-        for row in rows {
-            let live = if row.live { "yes" } else { "" };
-            let numbers = [row.header_bytes, row.payload_bytes].map(|number| number.to_string());
-            let [headers, payload] = numbers;
-            table.push([
-                row.offset.to_string(),
-                row.len.to_string(),
-                row.kind.to_owned(),
-                row.seq.to_string(),
-                row.time.clone(),
-                row.subject.clone(),
-                headers,
-                payload,
-                live.to_owned(),
-            ]);
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(rows)
+            .number("Offset", |row| row.offset)
+            .number("Length", |row| row.len)
+            .minor()
+            .text("Kind", |row| row.kind)
+            .number("Sequence", |row| row.seq)
+            .text("Time", |row| &row.time)
+            .text("Subject", |row| &row.subject)
+            .number("Headers", |row| row.header_bytes)
+            .minor()
+            .number("Payload", |row| row.payload_bytes)
+            .text("Live", |row| if row.live { "yes" } else { "" })
+            .untitled();
+        vec![table]
     })?)
 }
 

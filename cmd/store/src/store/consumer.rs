@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use cmd_base::shell;
 use jetstream_api::switches::{DEAD_LETTER_KEY, ORDER_BY_KEY};
@@ -236,23 +236,24 @@ fn ls(args: &LsArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
         if rows.is_empty() {
             return vec![Block::sentence("No consumers.")];
         }
-        let mut table = Table::new().text("Account").minor().text("Stream").text("Consumer").number("Delivered");
-        table = table.number("Acknowledged").number("Pending").number("Redelivered").minor().text("State");
         let has_switches = rows.iter().filter_map(|row| row.progress.as_ref()).any(|of| of.dying.is_some());
-        if has_switches {
-            table = table.number("Active Keys").number("Dead Letters Waiting");
-        }
-        for row in rows {
-            let own = row.progress.as_ref().map_or([None; 2], |of| [of.active_keys, of.dying]);
-            let own = own.into_iter().filter(|_| has_switches).map(|it| it.map(quantity::count).unwrap_or_default());
-            let numbers = row.progress.as_ref().map_or_else(Default::default, |of| {
-                [of.delivered.stream_seq, of.ack_floor.stream_seq, of.num_ack_pending, of.num_redelivered]
-                    .map(quantity::count)
-            });
-            let names = [row.account.clone(), row.stream.clone(), row.consumer.clone()];
-            table.push(names.into_iter().chain(numbers).chain([row.state.clone()]).chain(own));
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(rows)
+            .text("Account", |row| &row.account)
+            .minor()
+            .text("Stream", |row| &row.stream)
+            .text("Consumer", |row| &row.consumer)
+            .count("Delivered", |row| Some(row.progress.as_ref()?.delivered.stream_seq))
+            .count("Acknowledged", |row| Some(row.progress.as_ref()?.ack_floor.stream_seq))
+            .count("Pending", |row| Some(row.progress.as_ref()?.num_ack_pending))
+            .count("Redelivered", |row| Some(row.progress.as_ref()?.num_redelivered))
+            .minor()
+            .text("State", |row| &row.state)
+            .count("Active Keys", |row| row.progress.as_ref()?.active_keys)
+            .only_if(has_switches)
+            .count("Dead Letters Waiting", |row| row.progress.as_ref()?.dying)
+            .only_if(has_switches)
+            .untitled();
+        vec![table]
     })?)
 }
 
@@ -303,23 +304,24 @@ impl View for Shown {
         }
         let mut blocks = vec![Block::Fields(fields)];
         if !self.pending.is_empty() {
-            let mut table = Table::titled("Pending").number("Stream").number("Consumer").text("Delivered at");
-            table = table.number("Redelivered");
-            for of in &self.pending {
-                let seq = of.stream_seq.to_string();
-                let own = of.consumer_seq.to_string();
-                table.push([seq, own, of.delivered_at.clone(), of.redeliveries.to_string()]);
-            }
-            blocks.push(Block::Table(table));
+            let columns = Columns::of(&self.pending)
+                .number("Stream", |it| it.stream_seq)
+                .number("Consumer", |it| it.consumer_seq)
+                .text("Delivered at", |it| &it.delivered_at)
+                .number("Redelivered", |it| it.redeliveries);
+            blocks.push(columns.titled("Pending"));
         }
-        let keys = self.keys.iter().map(|it| (it.stream_seq, &it.key)).collect::<Vec<_>>();
-        let letters = self.dead_letters.iter().map(|it| (it.stream_seq, &it.reason)).collect::<Vec<_>>();
-        for (title, heading, rows) in [("Active Keys", "Key", keys), ("Dead Letters Waiting", "Reason", letters)] {
-            let mut table = Table::titled(title).number("Stream").text(heading);
-            for (seq, text) in rows.iter() {
-                table.push([seq.to_string(), quantity::one_line(text)]);
-            }
-            blocks.extend((!rows.is_empty()).then_some(Block::Table(table)));
+        if !self.keys.is_empty() {
+            let columns = Columns::of(&self.keys)
+                .number("Stream", |it| it.stream_seq)
+                .text("Key", |it| quantity::one_line(&it.key));
+            blocks.push(columns.titled("Active Keys"));
+        }
+        if !self.dead_letters.is_empty() {
+            let columns = Columns::of(&self.dead_letters)
+                .number("Stream", |it| it.stream_seq)
+                .text("Reason", |it| quantity::one_line(&it.reason));
+            blocks.push(columns.titled("Dead Letters Waiting"));
         }
         blocks
     }

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use store_inspect::asset::Lock;
@@ -86,18 +86,22 @@ pub(super) fn du(args: &DuArgs, invocation: &mut Invocation) -> Result<(), Comma
     let log = stored.root.files_below(&stored.root.store_dir.join(store::CLUSTER_DIRECTORIES[0]));
     let log_bytes: u64 = log.map_err(inspect_error)?.iter().map(|(_, len)| len).sum();
     Ok(invocation.output.show_list(&rows, |rows| {
-        let mut table =
-            Table::new().text("Account").minor().text("Stream").number("Disk").number("Blocks").number("Index").minor();
-        table = table.number("Consumers").number("Other").minor().number("Live").number("Reclaimable");
-        for row in rows {
-            let shares = [row.disk_bytes, row.block_bytes, row.index_bytes, row.consumer_bytes, row.other_bytes];
-            let known =
-                [row.live_bytes, row.reclaimable_bytes].map(|bytes| bytes.map_or_else(String::new, quantity::bytes));
-            let names = [row.account.clone(), row.stream.clone()];
-            table.push(names.into_iter().chain(shares.map(quantity::bytes)).chain(known));
-        }
+        let table = Columns::of(rows)
+            .text("Account", |row| &row.account)
+            .minor()
+            .text("Stream", |row| &row.stream)
+            .bytes("Disk", |row| row.disk_bytes)
+            .bytes("Blocks", |row| row.block_bytes)
+            .bytes("Index", |row| row.index_bytes)
+            .minor()
+            .bytes("Consumers", |row| row.consumer_bytes)
+            .bytes("Other", |row| row.other_bytes)
+            .minor()
+            .bytes("Live", |row| row.live_bytes)
+            .bytes("Reclaimable", |row| row.reclaimable_bytes)
+            .untitled();
         let log = format!("The Raft log of all streams takes another {}.", quantity::bytes(log_bytes));
-        [Block::Table(table)].into_iter().chain((log_bytes > 0).then(|| Block::sentence(log))).collect()
+        [table].into_iter().chain((log_bytes > 0).then(|| Block::sentence(log))).collect()
     })?)
 }
 
@@ -170,17 +174,18 @@ fn rate(bytes: u64, span: Duration) -> u64 {
 
 impl View for Estimate {
     fn view(&self) -> Vec<Block> {
-        let mut table = Table::new().text("Account").text("Stream").text("Index").number("To read");
-        for stream in &self.streams {
-            let read = quantity::bytes(stream.bytes_to_read);
-            table.push([stream.account.clone(), stream.stream.clone(), stream.index.clone(), read]);
-        }
+        let table = Columns::of(&self.streams)
+            .text("Account", |row| &row.account)
+            .text("Stream", |row| &row.stream)
+            .text("Index", |row| &row.index)
+            .bytes("To read", |row| row.bytes_to_read)
+            .untitled();
         let text = format!(
             "About {} on one core: {} to read at {} a second.",
             quantity::span(Duration::from_secs_f64(self.seconds)),
             quantity::bytes(self.bytes_to_read),
             quantity::bytes(self.bytes_per_second)
         );
-        vec![Block::Table(table), Block::sentence(text)]
+        vec![table, Block::sentence(text)]
     }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::progress::Progress;
 use cmd_base::quantity;
 use disk::RealDisk;
@@ -79,20 +79,16 @@ pub(super) fn hash(args: &HashArgs, invocation: &mut Invocation) -> Result<(), C
         }));
     }
     Ok(invocation.output.show_list(&rows, |rows| {
-        let mut table = Table::new()
-            .text("Account")
+        let table = Columns::of(rows)
+            .text("Account", |row| &row.account)
             .minor()
-            .text("Stream")
-            .number("First")
-            .number("Last")
-            .number("Messages")
-            .text("SHA-256");
-        for row in rows {
-            let numbers = [row.first_seq, row.last_seq, row.messages].map(quantity::count);
-            let [first, last, messages] = numbers;
-            table.push([row.account.clone(), row.stream.clone(), first, last, messages, row.sha256.clone()]);
-        }
-        vec![Block::Table(table)]
+            .text("Stream", |row| &row.stream)
+            .count("First", |row| row.first_seq)
+            .count("Last", |row| row.last_seq)
+            .count("Messages", |row| row.messages)
+            .text("SHA-256", |row| &row.sha256)
+            .untitled();
+        vec![table]
     })?)
 }
 

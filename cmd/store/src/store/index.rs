@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use store_inspect::change::plan_index;
@@ -156,12 +156,19 @@ impl View for Shown {
             .row("First", told.first_seq)
             .row("Last", told.last_seq)
             .row("Subjects", quantity::count(told.subjects));
-        let mut table = Table::new().number("Block").number("Messages").number("Bytes").number("First").number("Last");
-        table = table.number("Deleted").minor().number("TTLs").minor().number("Schedules").minor();
-        for block in &told.blocks {
-            let numbers = [block.block, block.messages, block.bytes, block.first_seq, block.last_seq, block.deleted];
-            table.push(numbers.into_iter().chain([block.ttls, block.schedules]).map(|number| number.to_string()));
-        }
-        vec![Block::Fields(fields), Block::Table(table)]
+        let table = Columns::of(&told.blocks)
+            .number("Block", |row| row.block)
+            .number("Messages", |row| row.messages)
+            .number("Bytes", |row| row.bytes)
+            .number("First", |row| row.first_seq)
+            .number("Last", |row| row.last_seq)
+            .number("Deleted", |row| row.deleted)
+            .minor()
+            .number("TTLs", |row| row.ttls)
+            .minor()
+            .number("Schedules", |row| row.schedules)
+            .minor()
+            .untitled();
+        vec![Block::Fields(fields), table]
     }
 }

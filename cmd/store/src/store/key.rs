@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::Columns;
 use cmd_base::quantity;
 use serde::Serialize;
 use store_format::cipher::ServerKey;
@@ -144,12 +144,13 @@ fn check(args: &CheckArgs, invocation: &mut Invocation) -> Result<(), CommandErr
     rows.extend(log_lock.map(|lock| row("Raft log".to_owned(), &lock)));
     let locked = rows.iter().filter(|row| row.key == "locked").count() as u64;
     invocation.output.show_list(&rows, |rows| {
-        let mut table = Table::new().text("Asset").text("Key").number("Number").text("Cipher");
-        for row in rows {
-            let number = row.number.map_or_else(String::new, |number| number.to_string());
-            table.push([row.asset.clone(), row.key.to_owned(), number, row.cipher.unwrap_or_default().to_owned()]);
-        }
-        vec![Block::Table(table)]
+        let table = Columns::of(rows)
+            .text("Asset", |row| &row.asset)
+            .text("Key", |row| row.key)
+            .number("Number", |row| row.number.map_or_else(String::new, |number| number.to_string()))
+            .text("Cipher", |row| row.cipher.unwrap_or_default())
+            .untitled();
+        vec![table]
     })?;
     if locked == 0 {
         return Ok(());

@@ -2,7 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
+use cmd_base::output::{Block, Columns, Fields, View};
 use cmd_base::quantity;
 use serde::Serialize;
 use serde_json::Value;
@@ -134,36 +134,23 @@ fn rows_view(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("The store contains no streams.")];
     }
-    let mut table = Table::new().text("Account").minor().text("Stream").number("Messages").number("Bytes");
-    table = table
-        .number("First")
+    let table = Columns::of(rows)
+        .text("Account", |row| &row.account)
         .minor()
-        .number("Last")
-        .number("Blocks")
+        .text("Stream", |row| &row.stream)
+        .count("Messages", |row| Some(row.state.as_ref()?.messages))
+        .bytes("Bytes", |row| Some(row.state.as_ref()?.bytes))
+        .count("First", |row| Some(row.state.as_ref()?.first_seq))
         .minor()
-        .number("Consumers")
-        .text("Encryption")
+        .count("Last", |row| Some(row.state.as_ref()?.last_seq))
+        .number("Blocks", |row| row.blocks)
         .minor()
-        .text("Index");
-    for row in rows {
-        let state =
-            |of: fn(&State) -> u64| row.state.as_ref().map_or_else(String::new, |state| quantity::count(of(state)));
-        let bytes = row.state.as_ref().map_or_else(String::new, |state| quantity::bytes(state.bytes));
-        let index = row.index.split(':').next().unwrap_or_default().to_owned();
-        table.push([
-            row.account.clone(),
-            row.stream.clone(),
-            state(|state| state.messages),
-            bytes,
-            state(|state| state.first_seq),
-            state(|state| state.last_seq),
-            row.blocks.to_string(),
-            row.consumers.to_string(),
-            row.encryption.to_owned(),
-            index,
-        ]);
-    }
-    vec![Block::Table(table)]
+        .number("Consumers", |row| row.consumers)
+        .text("Encryption", |row| row.encryption)
+        .minor()
+        .text("Index", |row| row.index.split(':').next().unwrap_or_default())
+        .untitled();
+    vec![table]
 }
 
 /// The whole store by names.
@@ -287,11 +274,10 @@ impl View for Info {
             blocks.push(Block::Fields(fields));
         }
         if let Some(subjects) = &self.subjects {
-            let mut table = Table::titled("Subjects").text("Subject").number("Messages");
-            for (subject, count) in subjects.iter() {
-                table.push([subject.clone(), quantity::count(*count)]);
-            }
-            blocks.push(Block::Table(table));
+            let rows: Vec<_> = subjects.iter().collect();
+            let columns =
+                Columns::of(&rows).text("Subject", |(subject, _)| subject).count("Messages", |(_, count)| **count);
+            blocks.push(columns.titled("Subjects"));
         }
         blocks
     }

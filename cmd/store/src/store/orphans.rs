@@ -6,7 +6,7 @@ use std::sync::Arc;
 use clap::Subcommand;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
 use serde::Serialize;
 use store::StoreDirectory;
@@ -346,14 +346,16 @@ fn view(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("All streams are assigned.")];
     }
-    let mut table =
-        Table::new().text("Account").text("Stream").number("Messages").number("Last").number("Disk").minor();
-    table = table.text("Directory").text("Reason").minor();
-    for row in rows {
-        let [messages, last] = [row.messages, row.last_seq].map(|it| it.map(quantity::count).unwrap_or_default());
-        let bytes = quantity::bytes(row.disk_bytes);
-        let dir = row.dir.clone();
-        table.push([row.account.clone(), row.stream.clone(), messages, last, bytes, dir, row.reason.clone()]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Account", |row| &row.account)
+        .text("Stream", |row| &row.stream)
+        .count("Messages", |row| row.messages)
+        .count("Last", |row| row.last_seq)
+        .bytes("Disk", |row| row.disk_bytes)
+        .minor()
+        .text("Directory", |row| &row.dir)
+        .text("Reason", |row| &row.reason)
+        .minor()
+        .untitled();
+    vec![table]
 }

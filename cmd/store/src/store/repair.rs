@@ -7,7 +7,7 @@ use clap::Subcommand;
 use cmd_base::document::read_text;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::quantity;
 use cmd_base::shell;
 use serde::Serialize;
@@ -238,25 +238,21 @@ fn undo_view(entries: &[UndoEntry]) -> Vec<Block> {
     if entries.is_empty() {
         return vec![Block::sentence("There are no changes to undo in this store.")];
     }
-    let mut table =
-        Table::new().text("Change").text("What").text("When").number("Steps").minor().number("Kept").text("State");
-    for entry in entries {
-        let state = match (entry.is_undone, entry.is_cut_short) {
+    let table = Columns::of(entries)
+        .text("Change", |entry| &entry.id)
+        .text("What", |entry| &entry.title)
+        .text("When", |entry| &entry.created)
+        .number("Steps", |entry| entry.steps)
+        .minor()
+        .bytes("Kept", |entry| entry.bytes)
+        .text("State", |entry| match (entry.is_undone, entry.is_cut_short) {
             (true, _) => "undone",
             (false, true) => "incomplete",
             (false, false) => "done",
-        };
-        table.push([
-            entry.id.clone(),
-            entry.title.clone(),
-            entry.created.clone(),
-            entry.steps.to_string(),
-            quantity::bytes(entry.bytes),
-            state.to_owned(),
-        ]);
-    }
+        })
+        .untitled();
     let rest = "Undo a change by giving its name after the directory; add --discard to delete its saved files instead.";
-    vec![Block::Table(table), Block::sentence(rest)]
+    vec![table, Block::sentence(rest)]
 }
 
 /// Prepares a store for nats-server.

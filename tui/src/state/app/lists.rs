@@ -1,18 +1,18 @@
 //! The lists of the screens: what passes their filters, in which order, and which row is selected.
 
+use client::sort;
 use client::survey::RaftGroup;
 
 use super::{App, Overlay, Screen};
+use crate::columns::{self, Listed, Names};
 use crate::input::Motion;
-use crate::options::{Options, StartView};
-use crate::state::asset_sort::{ConsumerKey, StreamKey};
+use crate::options::Options;
 use crate::state::assets::{ConsumerId, ConsumerRow, StreamId, StreamRow};
 use crate::state::board::Row;
-use crate::state::filter::{Filter, FilterOf, Place};
-use crate::state::groups::GroupKey;
-use crate::state::list::{Keyed, List, moved};
-use crate::state::servers::{ServerKey, ServerRow};
-use crate::state::sort::SortKey;
+use crate::state::filter::Filter;
+use crate::state::list::{Arrangement, Keyed, List, moved};
+use crate::state::servers::ServerRow;
+use crate::state::sort::{SortKey, order_named};
 
 /// Rows of a frame that are not rows of the table, roughly; only the length of a page depends on it.
 const FRAME_ROWS: u16 = 14;
@@ -20,49 +20,44 @@ const FRAME_ROWS: u16 = 14;
 /// How each list is shown.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Lists {
-    pub(crate) connections: List<u64, FilterOf<Place<'static>>>,
-    pub(crate) streams: List<StreamId, FilterOf<StreamRow>>,
-    pub(crate) consumers: List<ConsumerId, FilterOf<ConsumerRow>>,
-    pub(crate) servers: List<String, FilterOf<ServerRow>>,
-    pub(crate) groups: List<[String; 3], FilterOf<RaftGroup>>,
-    pub(crate) server_sort: ServerKey,
-    pub(crate) group_sort: GroupKey,
-    pub(crate) stream_sort: StreamKey,
-    pub(crate) consumer_sort: ConsumerKey,
+    pub(crate) connections: List<u64>,
+    pub(crate) streams: List<StreamId>,
+    pub(crate) consumers: List<ConsumerId>,
+    pub(crate) servers: List<String>,
+    pub(crate) groups: List<[String; 3]>,
     /// The stream whose consumers alone are shown.
     pub(crate) scope: Option<StreamId>,
 }
 
 impl Lists {
-    /// The filter and the direction of `options` are those of its first screen.
+    /// The filter, the order and the direction of `options` are those of its first screen.
     pub(super) fn new(options: &Options) -> Result<Self, String> {
-        let mut lists = Self {
-            stream_sort: options.stream_sort,
-            consumer_sort: options.consumer_sort,
-            server_sort: options.server_sort,
-            group_sort: options.group_sort,
-            ..Self::default()
-        };
-        lists.set_filter(options.view.screen(), &options.filter)?;
-        match options.view {
-            StartView::Overview | StartView::Connections => lists.connections.is_reversed = options.is_reversed,
-            StartView::Streams => lists.streams.is_reversed = options.is_reversed,
-            StartView::Servers => lists.servers.is_reversed = options.is_reversed,
-            StartView::Raft => lists.groups.is_reversed = options.is_reversed,
-            StartView::Consumers => lists.consumers.is_reversed = options.is_reversed,
-        }
+        let screen = options.view.screen();
+        let filter = Filter::parse(&options.filter, Names::of(screen))?;
+        let mut lists = Self::default();
+        *lists.arrangement_mut(screen) =
+            Arrangement { filter, order: options.list_sort, is_reversed: options.is_reversed };
         Ok(lists)
     }
 
-    fn set_filter(&mut self, screen: Screen, text: &str) -> Result<(), String> {
+    const fn arrangement(&self, screen: Screen) -> &Arrangement {
         match screen {
-            Screen::Overview | Screen::Connections => self.connections.filter = Filter::parse::<Place<'_>>(text)?,
-            Screen::Streams => self.streams.filter = Filter::parse::<StreamRow>(text)?,
-            Screen::Servers => self.servers.filter = Filter::parse::<ServerRow>(text)?,
-            Screen::Raft => self.groups.filter = Filter::parse::<RaftGroup>(text)?,
-            Screen::Consumers => self.consumers.filter = Filter::parse::<ConsumerRow>(text)?,
+            Screen::Overview | Screen::Connections => &self.connections.arrangement,
+            Screen::Streams => &self.streams.arrangement,
+            Screen::Consumers => &self.consumers.arrangement,
+            Screen::Servers => &self.servers.arrangement,
+            Screen::Raft => &self.groups.arrangement,
         }
-        Ok(())
+    }
+
+    const fn arrangement_mut(&mut self, screen: Screen) -> &mut Arrangement {
+        match screen {
+            Screen::Overview | Screen::Connections => &mut self.connections.arrangement,
+            Screen::Streams => &mut self.streams.arrangement,
+            Screen::Consumers => &mut self.consumers.arrangement,
+            Screen::Servers => &mut self.servers.arrangement,
+            Screen::Raft => &mut self.groups.arrangement,
+        }
     }
 }
 
@@ -73,72 +68,61 @@ impl App {
 
     /// The filter of the list on the screen, as it was typed.
     pub(crate) fn filter_text(&self) -> &str {
-        match self.screen {
-            Screen::Overview | Screen::Connections => self.lists.connections.filter.text(),
-            Screen::Streams => self.lists.streams.filter.text(),
-            Screen::Servers => self.lists.servers.filter.text(),
-            Screen::Raft => self.lists.groups.filter.text(),
-            Screen::Consumers => self.lists.consumers.filter.text(),
-        }
+        self.lists.arrangement(self.screen).filter.text()
     }
 
     /// The order of the list on the screen.
-    pub(crate) const fn sort_name(&self) -> &'static str {
-        match self.screen {
-            Screen::Overview | Screen::Connections => self.query.sort.name(),
-            Screen::Streams => self.lists.stream_sort.name(),
-            Screen::Servers => self.lists.server_sort.name(),
-            Screen::Raft => self.lists.group_sort.name(),
-            Screen::Consumers => self.lists.consumer_sort.name(),
-        }
+    pub(crate) fn sort_name(&self) -> &'static str {
+        self.order_of(self.screen)
     }
 
-    /// Whether that order is turned round.
+    pub(super) fn order_of(&self, screen: Screen) -> &'static str {
+        if screen.lists_connections() {
+            return self.query.sort.name();
+        }
+        self.lists.arrangement(screen).order.unwrap_or(Names::of(screen).orders[0])
+    }
+
+    /// Whether the order of the list on the screen is turned round.
     pub(crate) const fn is_reversed(&self) -> bool {
-        match self.screen {
-            Screen::Overview | Screen::Connections => self.lists.connections.is_reversed,
-            Screen::Streams => self.lists.streams.is_reversed,
-            Screen::Servers => self.lists.servers.is_reversed,
-            Screen::Raft => self.lists.groups.is_reversed,
-            Screen::Consumers => self.lists.consumers.is_reversed,
+        self.lists.arrangement(self.screen).is_reversed
+    }
+
+    /// Returns the rows that pass the filter of `screen`, in its order.
+    fn arrange<'a, R: Listed>(&self, screen: Screen, rows: &'a [R]) -> Vec<&'a R> {
+        let arrangement = self.lists.arrangement(screen);
+        let mut rows = columns::filtered(self, rows, &arrangement.filter);
+        let compare = columns::comparison::<R>(self.order_of(screen));
+        sort::by(&mut rows, |a, b| compare(a, b));
+        if arrangement.is_reversed {
+            rows.reverse();
         }
+        rows
     }
 
-    /// The connections that pass the filter, in the chosen order.
     pub(crate) fn visible_rows(&self) -> Vec<&Row> {
-        let list = &self.lists.connections;
-        let passes = |row: &Row| list.filter.is_empty() || list.filter.matches(&Place { row, host: self.host_of(row) });
-        list.arrange(&self.board().rows, passes, |a, b| self.query.sort.compare(a, b))
+        self.arrange(Screen::Connections, &self.board().rows)
     }
 
-    /// The streams that pass the filter, in the chosen order.
     pub(crate) fn visible_streams(&self) -> Vec<&StreamRow> {
-        let list = &self.lists.streams;
-        let rows = self.board().assets.as_ref().map_or(&[][..], |assets| &assets.streams);
-        list.arrange(rows, |row| list.filter.matches(row), |a, b| self.lists.stream_sort.compare(a, b))
+        self.arrange(Screen::Streams, self.board().streams())
     }
 
-    /// The consumers that pass the filter, of one stream when one was gone into, in the chosen order.
+    /// Only those of one stream, if the user has opened one.
     pub(crate) fn visible_consumers(&self) -> Vec<&ConsumerRow> {
-        let list = &self.lists.consumers;
-        let rows = self.board().assets.as_ref().map_or(&[][..], |assets| &assets.consumers);
-        let scope = self.lists.scope.as_ref();
-        let passes = |row: &ConsumerRow| {
-            scope.is_none_or(|stream| row.consumer.id.stream == *stream) && list.filter.matches(row)
-        };
-        list.arrange(rows, passes, |a, b| self.lists.consumer_sort.compare(a, b))
+        let mut rows = self.arrange(Screen::Consumers, self.board().consumers());
+        if let Some(stream) = &self.lists.scope {
+            rows.retain(|row| row.consumer.id.stream == *stream);
+        }
+        rows
     }
 
-    /// The servers that pass the filter, in the chosen order.
     pub(crate) fn visible_servers(&self) -> Vec<&ServerRow> {
-        let (list, rows) = (&self.lists.servers, &self.board().servers.rows);
-        list.arrange(rows, |row| list.filter.matches(row), |a, b| self.lists.server_sort.compare(a, b))
+        self.arrange(Screen::Servers, &self.board().servers.rows)
     }
 
-    /// The Raft groups that pass the filter, in the chosen order.
     pub(crate) fn visible_groups(&self) -> Vec<&RaftGroup> {
-        let (list, rows) = (&self.lists.groups, self.board().servers.groups.as_deref().unwrap_or_default());
-        list.arrange(rows, |row| list.filter.matches(row), |a, b| self.lists.group_sort.compare(a, b))
+        self.arrange(Screen::Raft, self.board().servers.groups.as_deref().unwrap_or_default())
     }
 
     /// Position of the selected connection among `rows`; the place where it was when it is gone.
@@ -147,65 +131,42 @@ impl App {
     }
 
     pub(crate) fn selected_stream(&self) -> Option<&StreamRow> {
-        let rows = self.visible_streams();
-        self.lists.streams.position(&rows).and_then(|index| rows.get(index).copied())
+        self.lists.streams.selected(&self.visible_streams())
     }
 
     pub(crate) fn selected_server(&self) -> Option<&ServerRow> {
-        let rows = self.visible_servers();
-        self.lists.servers.position(&rows).and_then(|index| rows.get(index).copied())
+        self.lists.servers.selected(&self.visible_servers())
     }
 
-    /// The selected Raft group.
     pub(crate) fn selected_group(&self) -> Option<&RaftGroup> {
-        let rows = self.visible_groups();
-        self.lists.groups.position(&rows).and_then(|index| rows.get(index).copied())
+        self.lists.groups.selected(&self.visible_groups())
     }
 
     pub(crate) fn selected_consumer(&self) -> Option<&ConsumerRow> {
-        let rows = self.visible_consumers();
-        self.lists.consumers.position(&rows).and_then(|index| rows.get(index).copied())
+        self.lists.consumers.selected(&self.visible_consumers())
     }
 
     pub(super) fn reverse(&mut self) {
-        let is_reversed = match self.screen {
-            Screen::Overview | Screen::Connections => &mut self.lists.connections.is_reversed,
-            Screen::Streams => &mut self.lists.streams.is_reversed,
-            Screen::Servers => &mut self.lists.servers.is_reversed,
-            Screen::Raft => &mut self.lists.groups.is_reversed,
-            Screen::Consumers => &mut self.lists.consumers.is_reversed,
-        };
-        *is_reversed = !*is_reversed;
+        let arrangement = self.lists.arrangement_mut(self.screen);
+        arrangement.is_reversed = !arrangement.is_reversed;
     }
 
     pub(super) fn set_filter(&mut self, text: &str) -> Result<(), String> {
-        self.lists.set_filter(self.screen, text)
+        self.lists.arrangement_mut(self.screen).filter = Filter::parse(text, Names::of(self.screen))?;
+        Ok(())
     }
 
     pub(super) fn drop_filter(&mut self) {
-        match self.screen {
-            Screen::Overview | Screen::Connections => self.lists.connections.filter = Filter::default(),
-            Screen::Streams => self.lists.streams.filter = Filter::default(),
-            Screen::Servers => self.lists.servers.filter = Filter::default(),
-            Screen::Raft => self.lists.groups.filter = Filter::default(),
-            Screen::Consumers => self.lists.consumers.filter = Filter::default(),
-        }
+        self.lists.arrangement_mut(self.screen).filter = Filter::default();
     }
 
     /// Orders the list on the screen by the field that `text` names.
     pub(super) fn sort_by(&mut self, text: &str) -> Result<(), String> {
-        let told = |unknown: &dyn std::fmt::Display| unknown.to_string();
-        match self.screen {
-            Screen::Overview | Screen::Connections => {
-                self.set_sort(text.parse::<SortKey>().map_err(|error| told(&error))?)?
-            }
-            Screen::Streams => self.lists.stream_sort = text.parse::<StreamKey>().map_err(|error| told(&error))?,
-            Screen::Servers => self.lists.server_sort = text.parse::<ServerKey>().map_err(|error| told(&error))?,
-            Screen::Raft => self.lists.group_sort = text.parse::<GroupKey>().map_err(|error| told(&error))?,
-            Screen::Consumers => {
-                self.lists.consumer_sort = text.parse::<ConsumerKey>().map_err(|error| told(&error))?
-            }
+        if self.screen.lists_connections() {
+            return self.set_sort(text.parse::<SortKey>().map_err(|error| error.to_string())?);
         }
+        let order = order_named(text, Names::of(self.screen).orders).map_err(|error| error.to_string())?;
+        self.lists.arrangement_mut(self.screen).order = Some(order);
         Ok(())
     }
 

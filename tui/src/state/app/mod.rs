@@ -6,8 +6,10 @@ mod targets;
 use std::collections::HashMap;
 use std::time::Duration;
 
-use clock::Moment;
+use client::sort;
+use clock::{Moment, Timestamp};
 
+use crate::columns;
 use crate::conn::{AssetDepth, Query, Sample, Update, hidden_interval};
 use crate::findings::Findings;
 use crate::input::{self, Action, Key, Motion};
@@ -52,6 +54,10 @@ impl Screen {
             Self::Servers => Self::Raft,
             Self::Raft => Self::Overview,
         }
+    }
+
+    pub(crate) const fn lists_connections(self) -> bool {
+        matches!(self, Self::Overview | Self::Connections)
     }
 
     /// Whether it shows all servers instead of one.
@@ -228,7 +234,9 @@ impl App {
     }
 
     pub(crate) fn handle_advisories(&mut self, batch: Vec<Advisory>) {
-        batch.into_iter().for_each(|advisory| self.live.advisories.add(advisory));
+        for advisory in batch {
+            self.live.advisories.add(advisory);
+        }
     }
 
     /// Takes in a new diagnosis.
@@ -254,9 +262,11 @@ impl App {
         }
         self.live.apply(sample);
         // Each frame sorts the rows that it lists, which takes only one pass if they are in order.
+        let stream_order = self.order_of(Screen::Streams);
+        let consumer_order = self.order_of(Screen::Consumers);
         if let Some(assets) = &mut self.live.assets {
-            assets.streams.sort_unstable_by(|a, b| self.lists.stream_sort.compare(a, b));
-            assets.consumers.sort_unstable_by(|a, b| self.lists.consumer_sort.compare(a, b));
+            sort::by(&mut assets.streams, columns::comparison(stream_order));
+            sort::by(&mut assets.consumers, columns::comparison(consumer_order));
         }
         self.want_hosts();
     }
@@ -369,6 +379,11 @@ impl App {
 
     pub(crate) fn board(&self) -> &Board {
         self.frozen.as_deref().unwrap_or(&self.live)
+    }
+
+    /// The server's clock at the sample.
+    pub(crate) fn server_time(&self) -> Option<Timestamp> {
+        self.board().server.identity.now
     }
 
     pub(crate) const fn is_paused(&self) -> bool {

@@ -3,8 +3,8 @@
 use client::{ServerAnswer, ask_about_accounts};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use monitor_api::Accstatz;
 use serde::Serialize;
 
@@ -55,7 +55,7 @@ pub(super) async fn run(Args {}: &Args, invocation: &mut Invocation) -> Result<(
             });
         }
     }
-    rows.sort_by(|a, b| (&a.cluster, &a.server).cmp(&(&b.cluster, &b.server)));
+    sort::by(&mut rows, |a, b| (&a.cluster, &a.server).cmp(&(&b.cluster, &b.server)));
     Ok(invocation.output.show_list(&rows, blocks)?)
 }
 
@@ -63,30 +63,17 @@ fn blocks(rows: &[Row]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No server knows this account")];
     }
-    let mut table = Table::titled("Account on each server")
-        .text("Server")
-        .text("Cluster")
-        .number("Connections")
-        .number("Leafnodes")
-        .number("Subs")
-        .number("In Msgs")
-        .number("In Bytes")
-        .number("Out Msgs")
-        .number("Out Bytes")
-        .number("Slow");
-    for row in rows {
-        table.push([
-            row.server.clone(),
-            row.cluster.clone(),
-            quantity::count(row.connections),
-            quantity::count(row.leafnodes),
-            quantity::count(row.subscriptions),
-            quantity::count(row.in_msgs),
-            quantity::bytes(row.in_bytes),
-            quantity::count(row.out_msgs),
-            quantity::bytes(row.out_bytes),
-            quantity::count(row.slow_consumers),
-        ]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Server", |row| &row.server)
+        .text("Cluster", |row| &row.cluster)
+        .count("Connections", |row| row.connections)
+        .count("Leafnodes", |row| row.leafnodes)
+        .count("Subs", |row| row.subscriptions)
+        .count("In Msgs", |row| row.in_msgs)
+        .bytes("In Bytes", |row| row.in_bytes)
+        .count("Out Msgs", |row| row.out_msgs)
+        .bytes("Out Bytes", |row| row.out_bytes)
+        .count("Slow", |row| row.slow_consumers)
+        .titled("Account on each server");
+    vec![table]
 }

@@ -9,6 +9,7 @@ use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::interrupt::interruptible;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::listed;
+use cmd_base::sort;
 use jetstream_api::StreamConfig;
 
 use super::logins::{Login, Logins};
@@ -111,7 +112,7 @@ fn sort_copies_first<T>(streams: &mut [(T, StreamConfig)]) {
             depths.entry(config.name.clone()).and_modify(|known| *known = own.max(*known)).or_insert(own);
         }
     }
-    streams.sort_by_key(|(_, config)| std::cmp::Reverse(depth(config, &depths)));
+    sort::by_key(streams, |(_, config)| std::cmp::Reverse(depth(config, &depths)));
 }
 
 /// Describes the streams that the system account sees, but no login has listed.

@@ -3,8 +3,9 @@
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::findings::wrapped;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View, escaped};
-use cmd_base::quantity::{count, counted};
+use cmd_base::output::{Block, Columns, View, escaped};
+use cmd_base::quantity::counted;
+use cmd_base::sort;
 use serde::Serialize;
 
 /// The result of a stream whose backup, restore or comparison has ended with an error.
@@ -36,7 +37,7 @@ pub(super) struct Row {
 impl Report {
     /// Prints the report, and fails unless it is complete and has no failure or difference.
     pub(super) fn finish(mut self, invocation: &mut Invocation) -> Result<(), CommandError> {
-        self.streams.sort_by(|a, b| (&a.account, &a.stream).cmp(&(&b.account, &b.stream)));
+        sort::by(&mut self.streams, |a, b| (&a.account, &a.stream).cmp(&(&b.account, &b.stream)));
         invocation.output.show(&self)?;
         let with = |result| self.streams.iter().filter(|row| row.result == result).count();
         let (failed, different, all) = (with(FAILED), with(DIFFERENT), counted(self.streams.len() as u64, "stream"));
@@ -53,19 +54,19 @@ impl Report {
 
 impl View for Report {
     fn view(&self) -> Vec<Block> {
-        let mut table = Table::titled(self.title)
-            .text("Account")
-            .text("Stream")
-            .text("Result")
-            .number("Messages")
-            .number("Consumers");
+        let table = Columns::of(&self.streams)
+            .text("Account", |row| &row.account)
+            .text("Stream", |row| &row.stream)
+            .text("Result", |row| row.result)
+            .count("Messages", |row| row.messages)
+            .count("Consumers", |row| row.consumers)
+            .titled(self.title);
         let mut notes = String::new();
-        for Row { account, stream, result, messages, consumers, notes: own } in &self.streams {
-            table.push([account.clone(), stream.clone(), (*result).to_owned(), count(*messages), count(*consumers)]);
+        for Row { account, stream, notes: own, .. } in &self.streams {
             notes.extend(own.iter().map(|note| wrapped("- ", &escaped(&format!("{account} > {stream}: {note}")))));
         }
         notes.extend(self.missing.iter().map(|text| wrapped("Not in the backup: ", &escaped(text))));
-        let table = if self.streams.is_empty() { Block::sentence("No streams") } else { Block::Table(table) };
+        let table = if self.streams.is_empty() { Block::sentence("No streams") } else { table };
         std::iter::once(table).chain((!notes.is_empty()).then_some(Block::Text(notes))).collect()
     }
 }

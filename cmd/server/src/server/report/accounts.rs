@@ -1,15 +1,13 @@
 //! `nats-rs server report accounts`.
 
-use std::cmp::Reverse;
-
 use clap::ValueEnum;
 use client::{AccountRow, Connection, ConnectionRow, ServerSource, account_rows, ask_about_accounts, connection_rows};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
 use cmd_base::official;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::server_subject::{ACCOUNT_PING_STATZ, ServerRequest};
 use monitor_api::{AccstatzOptions, ConnzOptions, NoOptions, OrderedJson};
@@ -60,7 +58,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
         ServerSource::Connection(connection) => statistics(args, connection, source).await?,
         ServerSource::Archive(_) => from_connections(&connections(args, source).await?),
     };
-    sort(&mut rows, args.sort);
+    columns(&rows).order(args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, args.top);
     Ok(invocation.output.show_list(&rows, view)?)
 }
@@ -128,7 +126,7 @@ async fn by_connections(args: &Args, source: &ServerSource, invocation: &mut Inv
         })?;
         return Ok(invocation.output.show_official(&account)?);
     }
-    accounts.sort_by_key(|account| match args.sort {
+    sort::by_key(&mut accounts, |account| match args.sort {
         Order::Subs => account.subscriptions,
         Order::Conns => account.connections,
         Order::InMsgs => account.in_msgs,
@@ -143,40 +141,40 @@ async fn by_connections(args: &Args, source: &ServerSource, invocation: &mut Inv
     Ok(invocation.output.show_official(&accounts)?)
 }
 
-fn sort(rows: &mut [AccountRow], order: Order) {
-    match order {
-        Order::Subs => rows.sort_by_key(|row| Reverse(row.subscriptions)),
-        Order::Conns => rows.sort_by_key(|row| Reverse(row.connections)),
-        Order::InMsgs => rows.sort_by_key(|row| Reverse(row.in_msgs)),
-        Order::OutMsgs => rows.sort_by_key(|row| Reverse(row.out_msgs)),
-        Order::InBytes => rows.sort_by_key(|row| Reverse(row.in_bytes)),
-        Order::OutBytes => rows.sort_by_key(|row| Reverse(row.out_bytes)),
-    }
-}
-
 fn view(rows: &[AccountRow]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No account has connections. Show all accounts with --unused.")];
     }
-    let mut table = Table::titled(format!("{} Accounts Overview", rows.len()))
-        .text("Account")
-        .number("Connections")
-        .number("In Msgs")
-        .number("Out Msgs")
-        .number("In Bytes")
-        .number("Out Bytes")
-        .number("Subs");
-    for row in rows {
-        let name = if row.name.is_empty() { row.account.clone() } else { format!("{} ({})", row.account, row.name) };
-        table.push([
-            name,
-            quantity::count(row.connections),
-            quantity::count(row.in_msgs),
-            quantity::count(row.out_msgs),
-            quantity::bytes(row.in_bytes),
-            quantity::bytes(row.out_bytes),
-            quantity::count(row.subscriptions),
-        ]);
+    vec![columns(rows).titled(format!("{} Accounts Overview", rows.len()))]
+}
+
+fn columns(rows: &[AccountRow]) -> Columns<'_, AccountRow, Order> {
+    Columns::sortable(rows)
+        .text("Account", |row| {
+            if row.name.is_empty() { row.account.clone() } else { format!("{} ({})", row.account, row.name) }
+        })
+        .count("Connections", |row| row.connections)
+        .sorts_as(Order::Conns)
+        .count("In Msgs", |row| row.in_msgs)
+        .sorts_as(Order::InMsgs)
+        .count("Out Msgs", |row| row.out_msgs)
+        .sorts_as(Order::OutMsgs)
+        .bytes("In Bytes", |row| row.in_bytes)
+        .sorts_as(Order::InBytes)
+        .bytes("Out Bytes", |row| row.out_bytes)
+        .sorts_as(Order::OutBytes)
+        .count("Subs", |row| row.subscriptions)
+        .sorts_as(Order::Subs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in Order::value_variants() {
+            columns(&[]).order(*order);
+        }
     }
-    vec![Block::Table(table)]
 }

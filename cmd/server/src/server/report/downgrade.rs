@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use client::{ServerAnswer, ServerSource};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
+use cmd_base::output::{Block, Columns, View};
 use cmd_base::system_account::system_error;
 use monitor_api::server_subject::ServerRequest;
 use monitor_api::{Jsz, JszOptions};
@@ -74,7 +74,9 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
         let answers: Vec<ServerAnswer<Jsz>> =
             source.ask(ServerRequest::Jsz, &options, &args.common.selection(), None).await.map_err(system_error)?;
         let reports: Vec<Jsz> = answers.into_iter().filter_map(|answer| answer.report.ok()).collect();
-        reports.iter().for_each(|report| found.add(report, args));
+        for report in &reports {
+            found.add(report, args);
+        }
         if reports.iter().all(|report| report.account_details.is_empty()) {
             break;
         }
@@ -121,21 +123,23 @@ impl View for Downgrade {
     fn view(&self) -> Vec<Block> {
         let mut blocks = Vec::new();
         if !self.streams.is_empty() {
-            let mut table = Table::titled("Streams").text("Account").text("Stream").number("API Level");
-            for row in &self.streams {
-                table.push([row.account.clone(), row.name.clone(), row.api_level.to_string()]);
-            }
-            blocks.push(Block::Table(table));
+            let rows: Vec<_> = self.streams.iter().collect();
+            let columns = Columns::of(&rows)
+                .text("Account", |row| &row.account)
+                .text("Stream", |row| &row.name)
+                .number("API Level", |row| row.api_level);
+            blocks.push(columns.titled("Streams"));
         }
         let own = "Consumers whose order by key or dead letters nats-server ignores";
         let lists = [("Consumers", &self.consumers), (own, &self.nats_rs_only)];
         for (title, rows) in lists.into_iter().filter(|(_, rows)| !rows.is_empty()) {
-            let mut table = Table::titled(title).text("Account").text("Stream").text("Consumer").number("API Level");
-            for row in rows {
-                let names = [&row.account, &row.stream, &row.name].map(Clone::clone);
-                table.push(names.into_iter().chain([row.api_level.to_string()]));
-            }
-            blocks.push(Block::Table(table));
+            let rows: Vec<_> = rows.iter().collect();
+            let columns = Columns::of(&rows)
+                .text("Account", |row| &row.account)
+                .text("Stream", |row| &row.stream)
+                .text("Consumer", |row| &row.name)
+                .number("API Level", |row| row.api_level);
+            blocks.push(columns.titled(title));
         }
         if blocks.is_empty() {
             blocks.push(Block::sentence("A server of this API level runs all streams and consumers"));

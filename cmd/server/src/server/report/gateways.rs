@@ -3,11 +3,12 @@
 use client::{GatewayRow, ServerSource, gateway_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use cmd_base::system_account::system_error;
-use monitor_api::GatewayzOptions;
 use monitor_api::server_subject::ServerRequest;
+use monitor_api::{ConnectionInfo, GatewayzOptions};
 
 use super::ReportArgs;
 
@@ -36,8 +37,8 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Gatewayz, &options, &servers, None).await;
     let mut rows = gateway_rows(answers.map_err(system_error)?);
-    rows.sort_by(|a, b| (&a.at.cluster, &a.at.server, &a.name).cmp(&(&b.at.cluster, &b.at.server, &b.name)));
-    ReportArgs::sort(&mut rows, &args.sort);
+    sort::by(&mut rows, |a, b| (&a.at.cluster, &a.at.server, &a.name).cmp(&(&b.at.cluster, &b.at.server, &b.name)));
+    columns(&rows).order(&args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, view)?)
 }
@@ -46,36 +47,43 @@ fn view(rows: &[GatewayRow]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No gateways.")];
     }
-    let mut table = Table::titled("Super Cluster Report")
-        .text("Server")
-        .text("Cluster")
+    vec![columns(rows).titled("Super Cluster Report")]
+}
+
+fn columns(rows: &[GatewayRow]) -> Columns<'_, GatewayRow, &str> {
+    let of_connection = |cell: fn(&ConnectionInfo) -> String| {
+        move |row: &GatewayRow| row.gateway.connection.as_deref().map_or_else(|| cell(&ConnectionInfo::default()), cell)
+    };
+    Columns::sortable(rows)
+        .text("Server", |row| &row.at.server)
+        .sorts_as("server")
+        .text("Cluster", |row| &row.at.cluster)
+        .sorts_as("cluster")
         .minor()
-        .text("Name")
-        .text("Kind")
-        .text("Connection")
+        .text("Name", |row| &row.name)
+        .text("Kind", |row| row.kind)
+        .text("Connection", of_connection(|it| format!("{}:{}", it.identity.ip, it.identity.port)))
         .minor()
-        .number("ID")
+        .number("ID", of_connection(|it| it.identity.cid.to_string()))
         .minor()
-        .text("Uptime")
-        .text("RTT")
-        .number("Bytes")
-        .number("Accounts")
-        .minor();
-    for row in rows {
-        let connection = row.gateway.connection.as_deref().cloned().unwrap_or_default();
-        let activity = &connection.activity;
-        table.push([
-            row.at.server.clone(),
-            row.at.cluster.clone(),
-            row.name.clone(),
-            row.kind.to_owned(),
-            format!("{}:{}", connection.identity.ip, connection.identity.port),
-            connection.identity.cid.to_string(),
-            activity.uptime.clone(),
-            activity.rtt.clone(),
-            quantity::bytes(activity.in_bytes.saturating_add(activity.out_bytes)),
-            row.gateway.accounts.len().to_string(),
-        ]);
+        .text("Uptime", of_connection(|it| it.activity.uptime.clone()))
+        .text("RTT", of_connection(|it| it.activity.rtt.clone()))
+        .number(
+            "Bytes",
+            of_connection(|it| quantity::bytes(it.activity.in_bytes.saturating_add(it.activity.out_bytes))),
+        )
+        .number("Accounts", |row| row.gateway.accounts.len())
+        .minor()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in ORDERS {
+            columns(&[]).order(order);
+        }
     }
-    vec![Block::Table(table)]
 }

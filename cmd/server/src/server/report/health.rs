@@ -3,7 +3,8 @@
 use client::{HealthRow, ServerSource, health_rows};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use monitor_api::HealthzOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -48,7 +49,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     if rows.is_empty() {
         return Err(no_answer());
     }
-    rows.sort_by(|a, b| (a.is_ok(), &a.at.cluster, &a.at.server).cmp(&(b.is_ok(), &b.at.cluster, &b.at.server)));
+    sort::by(&mut rows, |a, b| (a.is_ok(), &a.at.cluster, &a.at.server).cmp(&(b.is_ok(), &b.at.cluster, &b.at.server)));
     args.common.arrange(&mut rows, usize::MAX);
     invocation.output.show_list(&rows, view)?;
     match rows.iter().filter(|row| !row.is_ok()).count() {
@@ -58,26 +59,16 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
 }
 
 fn view(rows: &[HealthRow]) -> Vec<Block> {
-    let mut table = Table::titled("Health Report")
-        .text("Server")
-        .text("Cluster")
+    let table = Columns::of(rows)
+        .text("Server", |row| &row.at.server)
+        .text("Cluster", |row| &row.at.cluster)
         .minor()
-        .text("Domain")
+        .text("Domain", |row| &row.domain)
         .minor()
-        .text("Status")
-        .text("Type")
-        .text("Asset")
-        .text("Error");
-    for row in rows {
-        table.push([
-            row.at.server.clone(),
-            row.at.cluster.clone(),
-            row.domain.clone(),
-            row.status.clone(),
-            row.kind.to_owned(),
-            row.asset.clone(),
-            row.error.clone(),
-        ]);
-    }
-    vec![Block::Table(table)]
+        .text("Status", |row| &row.status)
+        .text("Type", |row| row.kind)
+        .text("Asset", |row| &row.asset)
+        .text("Error", |row| &row.error)
+        .titled("Health Report");
+    vec![table]
 }

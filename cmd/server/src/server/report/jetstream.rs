@@ -4,14 +4,14 @@ use client::survey::{MetaGroup, Survey};
 use client::{JetStreamRow, RowServer, ServerSelection, ServerSource, jetstream_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::JszOptions;
 use monitor_api::server_subject::ServerRequest;
 
 use super::ReportArgs;
-use crate::meta::{peer_table, warning};
+use crate::meta::{peer_columns, warning};
 use crate::server::CompactFlags;
 
 /// The most streams of an account that a server lists.
@@ -62,9 +62,9 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
             }),
         }
     }
-    rows.sort_by(|a, b| (&a.at.cluster, &a.at.server).cmp(&(&b.at.cluster, &b.at.server)));
-    ReportArgs::sort(&mut rows, &args.sort);
-    rows.sort_by_key(is_down);
+    sort::by(&mut rows, |a, b| (&a.at.cluster, &a.at.server).cmp(&(&b.at.cluster, &b.at.server)));
+    columns(&rows, args.leaders).order(&args.sort).apply(&mut rows);
+    sort::by_key(&mut rows, is_down);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, |rows| view(rows, &groups, args.leaders))?)
 }
@@ -77,55 +77,62 @@ fn view(rows: &[JetStreamRow], groups: &[MetaGroup], has_leaders: bool) -> Vec<B
     if rows.is_empty() {
         return vec![Block::sentence("JetStream is disabled on all servers.")];
     }
-    let mut table = Table::titled("JetStream Summary")
-        .text("Server")
-        .text("Cluster")
-        .minor()
-        .text("Domain")
-        .minor()
-        .number("Streams")
-        .number("Consumers")
-        .number("Messages")
-        .number("Bytes")
-        .number("Memory")
-        .minor()
-        .number("File")
-        .minor()
-        .number("API Req")
-        .minor()
-        .number("API Err");
-    if has_leaders {
-        table = table.number("Streams Led").number("Consumers Led");
-    }
-    for row in rows {
-        let mark = if row.is_leader { "*" } else { "" };
-        let mut cells = vec![
-            format!("{}{mark}", row.at.server),
-            row.at.cluster.clone(),
-            row.domain.clone(),
-            quantity::count(row.streams),
-            quantity::count(row.consumers),
-            quantity::count(row.messages),
-            quantity::bytes(row.bytes),
-            quantity::bytes(row.stats.memory_bytes),
-            quantity::bytes(row.stats.storage_bytes),
-            quantity::count(row.stats.api.total),
-            quantity::count(row.stats.api.errors),
-        ];
-        if has_leaders {
-            cells.extend([quantity::count(row.streams_leader), quantity::count(row.consumers_leader)]);
-        }
-        if is_down(row) {
-            cells.iter_mut().skip(3).for_each(|cell| "-".clone_into(cell));
-        }
-        table.push(cells);
-    }
-    let mut blocks = vec![Block::Table(table)];
+    let mut blocks = vec![columns(rows, has_leaders).titled("JetStream Summary")];
     for group in groups {
         let title =
             if group.domain.is_empty() { "Meta Group".to_owned() } else { format!("Meta Group of {}", group.domain) };
-        blocks.push(peer_table(Table::titled(title), &group.peers));
+        blocks.push(peer_columns(&group.peers).titled(title));
         blocks.extend(warning(group).map(|text| Block::sentence(format!("Warning: {text}"))));
     }
     blocks
+}
+
+fn columns(rows: &[JetStreamRow], has_leaders: bool) -> Columns<'_, JetStreamRow, &str> {
+    let if_up = |value: fn(&JetStreamRow) -> u64| move |row: &JetStreamRow| (!is_down(row)).then(|| value(row));
+    Columns::sortable(rows)
+        .unknown_as("-")
+        .text("Server", |row| format!("{}{}", row.at.server, if row.is_leader { "*" } else { "" }))
+        .sorts_by("name", |a, b| a.at.server.cmp(&b.at.server))
+        .text("Cluster", |row| &row.at.cluster)
+        .sorts_as("cluster")
+        .minor()
+        .text("Domain", |row| &row.domain)
+        .minor()
+        .count("Streams", if_up(|row| row.streams))
+        .sorts_as("streams")
+        .count("Consumers", if_up(|row| row.consumers))
+        .sorts_as("consumers")
+        .count("Messages", if_up(|row| row.messages))
+        .sorts_as("msgs")
+        .bytes("Bytes", if_up(|row| row.bytes))
+        .sorts_as("bytes")
+        .sorts_as("mbytes")
+        .bytes("Memory", if_up(|row| row.stats.memory_bytes))
+        .sorts_as("mem")
+        .minor()
+        .bytes("File", if_up(|row| row.stats.storage_bytes))
+        .sorts_as("file")
+        .sorts_as("store")
+        .minor()
+        .count("API Req", if_up(|row| row.stats.api.total))
+        .sorts_as("api")
+        .minor()
+        .count("API Err", if_up(|row| row.stats.api.errors))
+        .sorts_as("err")
+        .count("Streams Led", if_up(|row| row.streams_leader))
+        .only_if(has_leaders)
+        .count("Consumers Led", if_up(|row| row.consumers_leader))
+        .only_if(has_leaders)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in ORDERS {
+            columns(&[], false).order(order);
+        }
+    }
 }

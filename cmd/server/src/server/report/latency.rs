@@ -7,8 +7,9 @@ use client::ServerSource;
 use client::survey::Survey;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table, View};
-use cmd_base::quantity::{bytes, count, listed, span};
+use cmd_base::output::{Block, Columns, View};
+use cmd_base::quantity::{listed, span};
+use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use jetstream_api::Nanos;
 use monitor_api::server_subject::ServerRequest;
@@ -82,7 +83,7 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     } else if !silent.is_empty() {
         invocation.remark(&format!("No latencies are reported by {}", listed(silent)));
     }
-    latencies.sort_by_key(|row| row.kind);
+    sort::by_key(&mut latencies, |row| row.kind);
     args.common.arrange(&mut latencies, usize::MAX);
     let reports = || survey.servers().iter().map(|(_, jsz)| jsz);
     let peers = reports().flat_map(|jsz| &jsz.meta_cluster).flat_map(|meta| &meta.replicas);
@@ -97,26 +98,28 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
 impl View for Report<'_> {
     fn view(&self) -> Vec<Block> {
         let period = if self.since_start { "since the start" } else { "in the last 5 to 10 s" };
-        let mut latencies = Table::titled(format!("Latency {period}")).text("Of").text("Server").number("Count");
-        latencies = latencies.number("Average").number("50% Within").number("99% Within");
-        for it in &self.latencies {
-            let times = [it.mean_ns, it.p50_ns, it.p99_ns].map(|time| span(time.to_duration()));
-            latencies.push([it.kind.replace('_', " "), it.server.to_owned(), count(it.count)].into_iter().chain(times));
-        }
-        let mut lags = Table::titled("Lag of Replicas").text("Server").number("Bytes").number("Longest Time");
-        for it in &self.lagging {
-            lags.push([it.server.to_owned(), bytes(it.lag_bytes), span(it.lag_ns.to_duration())]);
-        }
+        let time = |time: Nanos| span(time.to_duration());
+        let latencies = Columns::of(&self.latencies)
+            .text("Of", |it| it.kind.replace('_', " "))
+            .text("Server", |it| it.server)
+            .count("Count", |it| it.count)
+            .number("Average", |it| time(it.mean_ns))
+            .number("50% Within", |it| time(it.p50_ns))
+            .number("99% Within", |it| time(it.p99_ns));
+        let lags = Columns::of(&self.lagging)
+            .text("Server", |it| it.server)
+            .bytes("Bytes", |it| it.lag_bytes)
+            .number("Longest Time", |it| time(it.lag_ns));
         vec![
             if self.latencies.is_empty() {
                 Block::sentence(format!("No syncs {period}"))
             } else {
-                Block::Table(latencies)
+                latencies.titled(format!("Latency {period}"))
             },
             if self.lagging.is_empty() {
                 Block::sentence("No leader reports a lagging replica")
             } else {
-                Block::Table(lags)
+                lags.titled("Lag of Replicas")
             },
         ]
     }

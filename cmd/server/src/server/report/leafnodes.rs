@@ -3,8 +3,8 @@
 use client::{LeafRow, ServerSource, leaf_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::LeafzOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -32,8 +32,8 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let servers = args.common.selection();
     let answers = source.ask(ServerRequest::Leafz, &options, &servers, None).await;
     let mut rows = leaf_rows(answers.map_err(system_error)?);
-    rows.sort_by(|a, b| (&a.at.server, &a.leaf.identity.name).cmp(&(&b.at.server, &b.leaf.identity.name)));
-    ReportArgs::sort(&mut rows, &args.sort);
+    sort::by(&mut rows, |a, b| (&a.at.server, &a.leaf.identity.name).cmp(&(&b.at.server, &b.leaf.identity.name)));
+    columns(&rows).order(&args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, view)?)
 }
@@ -42,41 +42,46 @@ fn view(rows: &[LeafRow]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No leafnodes.")];
     }
-    let mut table = Table::titled("Leafnode Report")
-        .text("Server")
-        .text("Name")
-        .text("Account")
-        .text("Address")
+    vec![columns(rows).titled("Leafnode Report")]
+}
+
+fn columns(rows: &[LeafRow]) -> Columns<'_, LeafRow, &str> {
+    Columns::sortable(rows)
+        .text("Server", |row| &row.at.server)
+        .sorts_as("server")
+        .text("Name", |row| &row.leaf.identity.name)
+        .sorts_as("name")
+        .text("Account", |row| &row.leaf.identity.account)
+        .sorts_as("account")
+        .text("Address", |row| format!("{}:{}", row.leaf.identity.ip, row.leaf.identity.port))
         .minor()
-        .text("RTT")
-        .number("Msgs In")
-        .number("Msgs Out")
-        .number("Bytes In")
+        .text("RTT", |row| &row.leaf.activity.rtt)
+        .count("Msgs In", |row| row.leaf.activity.in_msgs)
+        .sorts_as("in-msgs")
+        .count("Msgs Out", |row| row.leaf.activity.out_msgs)
+        .sorts_as("out-msgs")
+        .bytes("Bytes In", |row| row.leaf.activity.in_bytes)
+        .sorts_as("in-bytes")
         .minor()
-        .number("Bytes Out")
+        .bytes("Bytes Out", |row| row.leaf.activity.out_bytes)
+        .sorts_as("out-bytes")
         .minor()
-        .number("Subs")
-        .text("Compressed")
+        .count("Subs", |row| row.leaf.activity.subscriptions)
+        .sorts_as("subs")
+        .text("Compressed", |row| &row.leaf.activity.compression)
         .minor()
-        .text("Spoke")
-        .minor();
-    let yes_no = |is: bool| if is { "yes" } else { "no" }.to_owned();
-    for row in rows {
-        let (identity, activity) = (&row.leaf.identity, &row.leaf.activity);
-        table.push([
-            row.at.server.clone(),
-            identity.name.clone(),
-            identity.account.clone(),
-            format!("{}:{}", identity.ip, identity.port),
-            activity.rtt.clone(),
-            quantity::count(activity.in_msgs),
-            quantity::count(activity.out_msgs),
-            quantity::bytes(activity.in_bytes),
-            quantity::bytes(activity.out_bytes),
-            quantity::count(activity.subscriptions),
-            activity.compression.clone(),
-            yes_no(identity.is_spoke),
-        ]);
+        .text("Spoke", |row| if row.leaf.identity.is_spoke { "yes" } else { "no" })
+        .minor()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in ORDERS {
+            columns(&[]).order(order);
+        }
     }
-    vec![Block::Table(table)]
 }

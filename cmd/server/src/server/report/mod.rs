@@ -12,7 +12,6 @@ mod routes;
 mod storage;
 mod usage;
 
-use std::cmp::Reverse;
 use std::time::Duration;
 
 use clap::Subcommand;
@@ -22,7 +21,6 @@ use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 
 use monitor_api::ServerFilter;
-use serde::Serialize;
 
 use super::source::SourceArgs;
 use super::warn_of_missing_servers;
@@ -99,28 +97,6 @@ impl ReportArgs {
         }
     }
 
-    /// Sorts rows by a field of their JSON, named as in the official tool: largest numbers first, texts by the alphabet.
-    fn sort<T: Serialize>(rows: &mut [T], name: &str) {
-        let plain = format!("/{}", name.replace('-', "_"));
-        let fields = match name {
-            "name" => vec!["/remote_name", "/name", "/server"],
-            "subs" => vec!["/subscriptions"],
-            "msgs" => vec!["/messages"],
-            "mbytes" => vec!["/bytes"],
-            "mem" => vec!["/memory"],
-            "file" | "store" => vec!["/storage"],
-            "api" => vec!["/api/total"],
-            "err" => vec!["/api/errors"],
-            _ => vec![plain.as_str()],
-        };
-        rows.sort_by_cached_key(|row| {
-            let row = serde_json::to_value(row).unwrap_or_default();
-            let value = fields.iter().find_map(|field| row.pointer(field));
-            let number = value.and_then(serde_json::Value::as_u64);
-            (Reverse(number), value.and_then(|value| value.as_str().map(str::to_owned)))
-        });
-    }
-
     /// Brings rows that are sorted best first into the order asked for, and cuts them.
     fn arrange<T>(&self, rows: &mut Vec<T>, top: usize) {
         rows.truncate(top);
@@ -178,24 +154,4 @@ async fn once(command: &Command, source: &ServerSource, invocation: &mut Invocat
     };
     warn_of_missing_servers(source, invocation);
     outcome
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn rows_are_sorted_by_the_fields_of_their_json() {
-        let mut rows = [
-            json!({"server": "b", "subscriptions": 5, "api": {"total": 1}}),
-            json!({"server": "a", "subscriptions": 7, "api": {"total": 0}}),
-        ];
-        let mut first = |name: &str| {
-            ReportArgs::sort(&mut rows, name);
-            rows[0]["server"].clone()
-        };
-        assert_eq!(["name", "api", "subs", "server"].map(&mut first), ["a", "b", "a", "a"]);
-    }
 }

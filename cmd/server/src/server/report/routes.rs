@@ -3,8 +3,8 @@
 use client::{RouteRow, ServerSource, route_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use cmd_base::system_account::system_error;
 use monitor_api::RoutezOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -31,8 +31,8 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     let key = |row: &RouteRow| {
         (row.at.cluster.clone(), row.at.server.clone(), row.route.identity.remote_name.clone(), row.route.identity.rid)
     };
-    rows.sort_by_key(key);
-    ReportArgs::sort(&mut rows, &args.sort);
+    sort::by_cached_key(&mut rows, key);
+    columns(&rows).order(&args.sort).apply(&mut rows);
     args.common.arrange(&mut rows, usize::MAX);
     Ok(invocation.output.show_list(&rows, view)?)
 }
@@ -41,38 +41,44 @@ fn view(rows: &[RouteRow]) -> Vec<Block> {
     if rows.is_empty() {
         return vec![Block::sentence("No routes.")];
     }
-    let mut table = Table::titled("Cluster Report")
-        .text("Server")
-        .text("Cluster")
+    vec![columns(rows).titled("Cluster Report")]
+}
+
+fn columns(rows: &[RouteRow]) -> Columns<'_, RouteRow, &str> {
+    Columns::sortable(rows)
+        .text("Server", |row| &row.at.server)
+        .sorts_as("server")
+        .text("Cluster", |row| &row.at.cluster)
+        .sorts_as("cluster")
         .minor()
-        .text("Name")
-        .text("Account")
-        .text("Address")
+        .text("Name", |row| &row.route.identity.remote_name)
+        .sorts_as("name")
+        .text("Account", |row| &row.route.activity.account)
+        .sorts_as("account")
+        .text("Address", |row| format!("{}:{}", row.route.identity.ip, row.route.identity.port))
         .minor()
-        .number("ID")
+        .number("ID", |row| row.route.identity.rid)
         .minor()
-        .text("Uptime")
+        .text("Uptime", |row| &row.route.identity.uptime)
         .minor()
-        .text("RTT")
-        .number("Subs")
+        .text("RTT", |row| &row.route.identity.rtt)
+        .count("Subs", |row| row.route.activity.subscriptions)
+        .sorts_as("subs")
         .minor()
-        .number("Bytes In")
-        .number("Bytes Out");
-    for row in rows {
-        let (identity, activity) = (&row.route.identity, &row.route.activity);
-        table.push([
-            row.at.server.clone(),
-            row.at.cluster.clone(),
-            identity.remote_name.clone(),
-            activity.account.clone(),
-            format!("{}:{}", identity.ip, identity.port),
-            identity.rid.to_string(),
-            identity.uptime.clone(),
-            identity.rtt.clone(),
-            quantity::count(activity.subscriptions),
-            quantity::bytes(activity.in_bytes),
-            quantity::bytes(activity.out_bytes),
-        ]);
+        .bytes("Bytes In", |row| row.route.activity.in_bytes)
+        .sorts_as("in-bytes")
+        .bytes("Bytes Out", |row| row.route.activity.out_bytes)
+        .sorts_as("out-bytes")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in ORDERS {
+            columns(&[]).order(order);
+        }
     }
-    vec![Block::Table(table)]
 }

@@ -9,8 +9,8 @@ use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::lookup::Lookup;
-use cmd_base::output::{Block, Table, View};
-use cmd_base::quantity::{bytes, count, limit, span};
+use cmd_base::output::{Block, Columns, View};
+use cmd_base::quantity::{bytes, limit, span};
 use cmd_base::system_account::{no_answer, system_error};
 use monitor_api::JszOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -78,50 +78,49 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
 impl View for Report {
     fn view(&self) -> Vec<Block> {
         let growth = |rate: Option<f64>| rate.map(growth_text).unwrap_or_default();
-        let mut servers = Table::titled("Servers").text("Server").number("Files").number("Limit").number("Growth");
-        servers = servers.number("Full In").number("Disk Free").number("Raft Log").number("Memory").minor();
-        let has_deleted = self.storage.servers.iter().any(|it| it.deleted_bytes > 0);
-        if has_deleted {
-            servers = servers.number("Deleted");
+        let full_in = |seconds: Option<f64>| {
+            let time = seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds.ceil()).ok());
+            time.map(span).unwrap_or_default()
+        };
+        let servers = Columns::of(&self.storage.servers)
+            .unknown_as("?")
+            .text("Server", |it| &it.server)
+            .bytes("Files", |it| it.file_bytes)
+            .number("Limit", |it| limit(it.file_bytes_max, bytes))
+            .number("Growth", |it| growth(it.bytes_per_second))
+            .number("Full In", |it| full_in(it.full_in_seconds))
+            .bytes("Disk Free", |it| Some(it.disk?.free_bytes))
+            .bytes("Raft Log", |it| Some(it.disk?.raft_log_bytes))
+            .bytes("Memory", |it| it.memory_bytes)
+            .minor()
+            .bytes("Deleted", |it| it.deleted_bytes)
+            .only_if(self.storage.servers.iter().any(|it| it.deleted_bytes > 0))
+            .titled("Servers");
+        if self.storage.streams.is_empty() {
+            return vec![servers];
         }
-        for it in &self.storage.servers {
-            let full_in = it.full_in_seconds.and_then(|seconds| Duration::try_from_secs_f64(seconds.ceil()).ok());
-            let cells = [
-                it.server.clone(),
-                bytes(it.file_bytes),
-                limit(it.file_bytes_max, bytes),
-                growth(it.bytes_per_second),
-                full_in.map(span).unwrap_or_default(),
-                it.disk.map_or_else(|| "?".to_owned(), |disk| bytes(disk.free_bytes)),
-                it.disk.map_or_else(|| "?".to_owned(), |disk| bytes(disk.raft_log_bytes)),
-                bytes(it.memory_bytes),
-            ];
-            servers.push(cells.into_iter().chain(has_deleted.then(|| bytes(it.deleted_bytes))));
-        }
-        let mut accounts = Table::titled("Accounts, with all replicas").text("Account").number("Streams");
-        accounts = accounts.number("Files").number("Memory").number("Growth");
-        for it in &self.storage.accounts {
-            let sizes = [bytes(it.file_bytes), bytes(it.memory_bytes), growth(it.bytes_per_second)];
-            accounts.push([it.account.clone(), count(it.streams)].into_iter().chain(sizes));
-        }
+        let accounts = Columns::of(&self.storage.accounts)
+            .text("Account", |it| &it.account)
+            .count("Streams", |it| it.streams)
+            .bytes("Files", |it| it.file_bytes)
+            .bytes("Memory", |it| it.memory_bytes)
+            .number("Growth", |it| growth(it.bytes_per_second))
+            .titled("Accounts, with all replicas");
         let title = match self.storage.streams.len() {
             shown if shown < self.streams_total => format!("The {shown} largest of {} streams", self.streams_total),
             _ => "Streams".to_owned(),
         };
-        let mut streams = Table::titled(title).text("Account").text("Stream").number("Size").number("Growth");
-        streams = streams.number("Limit").text("Storage").minor().text("Servers").minor();
-        for it in &self.storage.streams {
-            streams.push([
-                it.account.clone(),
-                it.stream.clone(),
-                bytes(it.bytes),
-                growth(it.bytes_per_second),
-                it.bytes_max.map(bytes).unwrap_or_default(),
-                if it.is_in_memory { "memory" } else { "file" }.to_owned(),
-                it.servers.join(", "),
-            ]);
-        }
-        let tables = if self.storage.streams.is_empty() { vec![servers] } else { vec![servers, accounts, streams] };
-        tables.into_iter().map(Block::Table).collect()
+        let streams = Columns::of(&self.storage.streams)
+            .text("Account", |it| &it.account)
+            .text("Stream", |it| &it.stream)
+            .bytes("Size", |it| it.bytes)
+            .number("Growth", |it| growth(it.bytes_per_second))
+            .bytes("Limit", |it| it.bytes_max)
+            .text("Storage", |it| if it.is_in_memory { "memory" } else { "file" })
+            .minor()
+            .text("Servers", |it| it.servers.join(", "))
+            .minor()
+            .titled(title);
+        vec![servers, accounts, streams]
     }
 }

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use client::{ServerRow, ServerSource, server_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use cmd_base::quantity;
+use cmd_base::sort;
 use cmd_base::system_account::{no_answer, system_error};
 use monitor_api::NoOptions;
 use monitor_api::server_subject::ServerRequest;
@@ -57,7 +58,7 @@ pub(super) async fn run(
     if rows.is_empty() {
         return Err(no_answer());
     }
-    rows.sort_by(|a, b| resource.value(b).total_cmp(&resource.value(a)));
+    sort::by(&mut rows, |a, b| resource.value(b).total_cmp(&resource.value(a)));
     args.common.arrange(&mut rows, usize::MAX);
     let by_name =
         || -> BTreeMap<&str, Value> { rows.iter().map(|row| (row.server.as_str(), resource.number(row))).collect() };
@@ -110,12 +111,13 @@ impl Resource {
 
 fn view(rows: &[Usage], resource: Resource) -> Vec<Block> {
     let max = rows.iter().map(|row| resource.value(row)).fold(0.0, f64::max);
-    let mut table = Table::titled(resource.title()).text("Server").text("Cluster").number("Usage").text("");
-    for row in rows {
-        let share = if max > 0.0 { resource.value(row) / max } else { 0.0 };
-        table.push([row.server.clone(), row.cluster.clone(), resource.text(row), bar(share)]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(rows)
+        .text("Server", |row| &row.server)
+        .text("Cluster", |row| &row.cluster)
+        .number("Usage", |row| resource.text(row))
+        .text("", |row| bar(if max > 0.0 { resource.value(row) / max } else { 0.0 }))
+        .titled(resource.title());
+    vec![table]
 }
 
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a share lies between 0 and 1")]

@@ -8,8 +8,7 @@ use client::ServerAnswer;
 use cmd_base::argument;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
 use cmd_base::system_account::{no_answer, system_error};
 use data_encoding::BASE64;
 use monitor_api::server_subject::ServerRequest;
@@ -118,15 +117,11 @@ fn write(args: &Args, answer: ServerAnswer<Profilez>) -> Written {
 }
 
 fn view(written: &[Written]) -> Vec<Block> {
-    let mut table = Table::new().text("Server").text("File").number("Size").text("Error");
-    for one in written {
-        let file = one.file.as_ref().map(|path| path.display().to_string());
-        table.push([
-            one.server.clone(),
-            file.unwrap_or_default(),
-            quantity::bytes(one.bytes),
-            one.error.clone().unwrap_or_default(),
-        ]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(written)
+        .text("Server", |one| &one.server)
+        .text("File", |one| one.file.as_ref().map(|path| path.display().to_string()).unwrap_or_default())
+        .bytes("Size", |one| one.bytes)
+        .text("Error", |one| one.error.as_deref().unwrap_or_default())
+        .untitled();
+    vec![table]
 }

@@ -6,12 +6,11 @@ use async_nats::Message;
 use client::{AccountRow, ServerAnswer, account_rows};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
 use monitor_api::server_subject::ACCOUNT_PING_STATZ;
 use monitor_api::{AccountConnectionsEvent, AccountStat, Accstatz, ServerApiResponse, ServerInfo};
 
-use super::{Known, Load, LoadOrder, WatchArgs, Watched, follow};
+use super::{Known, LoadOrder, WatchArgs, Watched, follow, traffic};
 
 /// Pairs of server and account beyond this number are not remembered.
 const STATS_MAX: usize = 100_000;
@@ -38,7 +37,7 @@ struct Accounts {
 pub(super) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let common = args.common.clone();
     let mut accounts = Accounts { args, known: Known::new(STATS_MAX) };
-    follow(&mut accounts, (ACCOUNT_PING_STATZ, EVENTS), &common, invocation).await
+    follow(&mut accounts, ACCOUNT_PING_STATZ, EVENTS, &common, invocation).await
 }
 
 /// The figures in a message: an event about one account, or an answer about all of a server.
@@ -69,24 +68,9 @@ impl Watched for Accounts {
 
     fn view(&self) -> Vec<Block> {
         let mut rows = sums(self.known.present(Instant::now()));
-        self.args.sort.sort(&mut rows, load);
-        let shown = self.args.common.shown(rows.len());
-        let mut table = Table::titled(format!("Top {shown} of {} accounts", rows.len()))
-            .text("Account")
-            .number("Servers")
-            .minor()
-            .number("Connections")
-            .number("Leafnodes")
-            .minor()
-            .number("Subscriptions")
-            .minor()
-            .number("Slow")
-            .text("Sent")
-            .text("Received");
-        for row in rows.iter().take(shown) {
-            table.push(cells(row));
-        }
-        vec![Block::Table(table)]
+        columns(&rows).order(self.args.sort).apply(&mut rows);
+        let (shown, title) = self.args.common.top(&rows, "accounts");
+        vec![columns(shown).titled(title)]
     }
 }
 
@@ -101,27 +85,39 @@ fn sums<'a>(known: impl Iterator<Item = &'a AccountStat>) -> Vec<AccountRow> {
     account_rows(&[ServerAnswer { server: ServerInfo::default(), rtt: Duration::ZERO, report: Ok(report) }])
 }
 
-fn load(row: &AccountRow) -> Load {
-    Load {
-        connections: row.connections,
-        subscriptions: row.subscriptions,
-        slow_consumers: row.slow_consumers,
-        sent: (row.out_msgs, row.out_bytes),
-        received: (row.in_msgs, row.in_bytes),
-    }
+fn columns(rows: &[AccountRow]) -> Columns<'_, AccountRow, LoadOrder> {
+    Columns::sortable(rows)
+        .text("Account", |row| {
+            if row.name.is_empty() { row.account.clone() } else { format!("{} ({})", row.account, row.name) }
+        })
+        .sorts_by(LoadOrder::Name, |a, b| a.account.cmp(&b.account))
+        .number("Servers", |row| row.servers)
+        .minor()
+        .count("Connections", |row| row.connections)
+        .sorts_as(LoadOrder::Conns)
+        .count("Leafnodes", |row| row.leafnodes)
+        .minor()
+        .count("Subscriptions", |row| row.subscriptions)
+        .sorts_as(LoadOrder::Subs)
+        .minor()
+        .count("Slow", |row| row.slow_consumers)
+        .sorts_as(LoadOrder::Slow)
+        .text("Sent", |row| traffic(row.out_msgs, row.out_bytes))
+        .sorts_by(LoadOrder::Sentm, |a, b| b.out_msgs.cmp(&a.out_msgs))
+        .sorts_by(LoadOrder::Sentb, |a, b| b.out_bytes.cmp(&a.out_bytes))
+        .text("Received", |row| traffic(row.in_msgs, row.in_bytes))
+        .sorts_by(LoadOrder::Recvm, |a, b| b.in_msgs.cmp(&a.in_msgs))
+        .sorts_by(LoadOrder::Recvb, |a, b| b.in_bytes.cmp(&a.in_bytes))
 }
 
-fn cells(row: &AccountRow) -> [String; 8] {
-    let load = load(row);
-    let [sent, received] = load.traffic_cells();
-    [
-        if row.name.is_empty() { row.account.clone() } else { format!("{} ({})", row.account, row.name) },
-        row.servers.to_string(),
-        quantity::count(load.connections),
-        quantity::count(row.leafnodes),
-        quantity::count(load.subscriptions),
-        quantity::count(load.slow_consumers),
-        sent,
-        received,
-    ]
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in <LoadOrder as clap::ValueEnum>::value_variants() {
+            columns(&[]).order(*order);
+        }
+    }
 }

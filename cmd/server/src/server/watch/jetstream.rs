@@ -1,14 +1,13 @@
 //! `nats-rs server watch jetstream`.
 
-use std::cmp::Reverse;
 use std::time::Instant;
 
 use async_nats::Message;
 use clap::ValueEnum;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use monitor_api::server_subject::{SERVER_PING, statsz_event};
 use monitor_api::{JetStreamStats, StatszMessage};
 use serde::Serialize;
@@ -67,7 +66,7 @@ struct JetStreams {
 pub(super) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let common = args.common.clone();
     let mut servers = JetStreams { args, known: Known::new(SERVERS_MAX) };
-    follow(&mut servers, (SERVER_PING, &statsz_event("*")), &common, invocation).await
+    follow(&mut servers, SERVER_PING, &statsz_event("*"), &common, invocation).await
 }
 
 impl JetStreams {
@@ -98,40 +97,38 @@ impl Watched for JetStreams {
 
     fn view(&self) -> Vec<Block> {
         let mut rows: Vec<&Row> = self.known.present(Instant::now()).collect();
-        sort(&mut rows, self.args.sort);
-        let shown = self.args.common.shown(rows.len());
-        let mut table = Table::titled(format!("Top {shown} of {} servers with JetStream", rows.len()))
-            .text("Server")
-            .number("HA Assets")
-            .number("Memory")
-            .number("File")
-            .number("API")
-            .number("New")
-            .number("API Err");
-        for row in rows.into_iter().take(shown) {
-            table.push([
-                row.server.clone(),
-                quantity::count(row.stats.ha_assets),
-                quantity::bytes(row.stats.memory_bytes),
-                quantity::bytes(row.stats.storage_bytes),
-                quantity::count(row.stats.api.total),
-                quantity::count(row.new_requests),
-                quantity::count(row.stats.api.errors),
-            ]);
-        }
-        vec![Block::Table(table)]
+        sort::by(&mut rows, |a, b| a.server.cmp(&b.server));
+        columns(&rows).order(self.args.sort).apply(&mut rows);
+        let (shown, title) = self.args.common.top(&rows, "servers with JetStream");
+        vec![columns(shown).titled(title)]
     }
 }
 
-fn sort(rows: &mut [&Row], order: Order) {
-    rows.sort_by(|a, b| a.server.cmp(&b.server));
-    let figure = |row: &&Row| match order {
-        Order::Name => 0,
-        Order::Assets => row.stats.ha_assets,
-        Order::Mem => row.stats.memory_bytes,
-        Order::File => row.stats.storage_bytes,
-        Order::Api => row.stats.api.total,
-        Order::Err => row.stats.api.errors,
-    };
-    rows.sort_by_key(|row| Reverse(figure(row)));
+fn columns<'a>(rows: &'a [&'a Row]) -> Columns<'a, &'a Row, Order> {
+    Columns::sortable(rows)
+        .text("Server", |row| &row.server)
+        .sorts_as(Order::Name)
+        .count("HA Assets", |row| row.stats.ha_assets)
+        .sorts_as(Order::Assets)
+        .bytes("Memory", |row| row.stats.memory_bytes)
+        .sorts_as(Order::Mem)
+        .bytes("File", |row| row.stats.storage_bytes)
+        .sorts_as(Order::File)
+        .count("API", |row| row.stats.api.total)
+        .sorts_as(Order::Api)
+        .count("New", |row| row.new_requests)
+        .count("API Err", |row| row.stats.api.errors)
+        .sorts_as(Order::Err)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in Order::value_variants() {
+            columns(&[]).order(*order);
+        }
+    }
 }

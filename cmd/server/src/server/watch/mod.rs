@@ -8,7 +8,6 @@ mod accounts;
 mod jetstream;
 mod servers;
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -51,9 +50,10 @@ pub(crate) struct WatchArgs {
 }
 
 impl WatchArgs {
-    /// How many of so many rows are shown.
-    fn shown(&self, rows: usize) -> usize {
-        self.number.unwrap_or(usize::MAX).min(rows)
+    /// Returns the rows that are shown, and the title of their table.
+    fn top<'a, T>(&self, rows: &'a [T], noun: &str) -> (&'a [T], String) {
+        let shown = self.number.unwrap_or(usize::MAX).min(rows.len());
+        (&rows[..shown], format!("Top {shown} of {} {noun}", rows.len()))
     }
 }
 
@@ -118,39 +118,8 @@ enum LoadOrder {
     Slow,
 }
 
-/// What a server or an account carries.
-#[derive(Clone, Copy, Debug, Default)]
-struct Load {
-    connections: u64,
-    subscriptions: u64,
-    slow_consumers: u64,
-    sent: (u64, u64),
-    received: (u64, u64),
-}
-
-impl LoadOrder {
-    /// Brings rows that stand in the order of their names into this order, largest first.
-    fn sort<T>(self, rows: &mut [T], load: impl Fn(&T) -> Load) {
-        let figure = |load: Load| match self {
-            Self::Name => 0,
-            Self::Conns => load.connections,
-            Self::Subs => load.subscriptions,
-            Self::Sentm => load.sent.0,
-            Self::Sentb => load.sent.1,
-            Self::Recvm => load.received.0,
-            Self::Recvb => load.received.1,
-            Self::Slow => load.slow_consumers,
-        };
-        rows.sort_by_key(|row| Reverse(figure(load(row))));
-    }
-}
-
-impl Load {
-    /// Messages and bytes, sent and received.
-    fn traffic_cells(self) -> [String; 2] {
-        [self.sent, self.received]
-            .map(|(messages, bytes)| format!("{} / {}", quantity::count(messages), quantity::bytes(bytes)))
-    }
+fn traffic(messages: u64, bytes: u64) -> String {
+    format!("{} / {}", quantity::count(messages), quantity::bytes(bytes))
 }
 
 /// What is watched: takes in news, and tells what it knows.
@@ -173,7 +142,8 @@ pub(crate) async fn run(command: Command, invocation: &mut Invocation) -> Result
 /// Asks on one subject, listens on another, and shows both until told to end.
 async fn follow(
     watched: &mut impl Watched,
-    (question, events): (&str, &str),
+    question: &str,
+    events: &str,
     args: &WatchArgs,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {

@@ -1,6 +1,5 @@
 //! `nats-rs server watch servers`.
 
-use std::cmp::Reverse;
 use std::time::Instant;
 
 use async_nats::Message;
@@ -8,12 +7,12 @@ use clap::ValueEnum;
 use clap::builder::PossibleValue;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns};
+use cmd_base::sort;
 use monitor_api::StatszMessage;
 use monitor_api::server_subject::{SERVER_PING, statsz_event};
 
-use super::{Known, Load, LoadOrder, WatchArgs, Watched, follow};
+use super::{Known, LoadOrder, WatchArgs, Watched, follow, traffic};
 
 /// Servers beyond this number are not remembered.
 const SERVERS_MAX: usize = 10_000;
@@ -84,7 +83,7 @@ struct Servers {
 pub(super) async fn run(args: Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let common = args.common.clone();
     let mut servers = Servers { args, known: Known::new(SERVERS_MAX) };
-    follow(&mut servers, (SERVER_PING, &statsz_event("*")), &common, invocation).await
+    follow(&mut servers, SERVER_PING, &statsz_event("*"), &common, invocation).await
 }
 
 impl Watched for Servers {
@@ -100,67 +99,54 @@ impl Watched for Servers {
 
     fn view(&self) -> Vec<Block> {
         let mut rows: Vec<&StatszMessage> = self.known.present(Instant::now()).collect();
-        sort(&mut rows, self.args.sort);
-        let shown = self.args.common.shown(rows.len());
-        let mut table = Table::titled(format!("Top {shown} of {} servers", rows.len()))
-            .text("Server")
-            .number("Connections")
-            .number("Subscriptions")
-            .minor()
-            .number("Slow")
-            .number("Memory")
-            .number("CPU")
-            .number("Cores")
-            .minor()
-            .number("Routes")
-            .minor()
-            .number("Gateways")
-            .minor()
-            .text("Sent")
-            .text("Received");
-        for row in rows.into_iter().take(shown) {
-            table.push(cells(row));
+        sort::by(&mut rows, |a, b| a.server.name.cmp(&b.server.name));
+        columns(&rows).order(self.args.sort).apply(&mut rows);
+        let (shown, title) = self.args.common.top(&rows, "servers");
+        vec![columns(shown).titled(title)]
+    }
+}
+
+fn columns<'a>(rows: &'a [&'a StatszMessage]) -> Columns<'a, &'a StatszMessage, Order> {
+    let sent = |row: &StatszMessage| row.statsz.traffic.sent;
+    let received = |row: &StatszMessage| row.statsz.traffic.received;
+    Columns::sortable(rows)
+        .text("Server", |row| &row.server.name)
+        .sorts_as(Order::Load(LoadOrder::Name))
+        .count("Connections", |row| row.statsz.traffic.connections)
+        .sorts_as(Order::Load(LoadOrder::Conns))
+        .count("Subscriptions", |row| row.statsz.traffic.subscriptions)
+        .sorts_as(Order::Load(LoadOrder::Subs))
+        .minor()
+        .count("Slow", |row| row.statsz.traffic.slow_consumers)
+        .sorts_as(Order::Load(LoadOrder::Slow))
+        .bytes("Memory", |row| row.statsz.usage.memory_bytes)
+        .sorts_as(Order::Mem)
+        .number("CPU", |row| format!("{:.1}", row.statsz.usage.cpu_percent))
+        .sorts_by(Order::Cpu, |a, b| b.statsz.usage.cpu_percent.total_cmp(&a.statsz.usage.cpu_percent))
+        .number("Cores", |row| row.statsz.usage.cores)
+        .minor()
+        .integer("Routes", |row| row.statsz.topology.routes.len() as u64)
+        .sorts_as(Order::Route)
+        .minor()
+        .integer("Gateways", |row| row.statsz.topology.gateways.len() as u64)
+        .sorts_as(Order::Gway)
+        .minor()
+        .text("Sent", move |row| traffic(sent(row).messages, sent(row).bytes))
+        .sorts_by(Order::Load(LoadOrder::Sentm), move |a, b| sent(b).messages.cmp(&sent(a).messages))
+        .sorts_by(Order::Load(LoadOrder::Sentb), move |a, b| sent(b).bytes.cmp(&sent(a).bytes))
+        .text("Received", move |row| traffic(received(row).messages, received(row).bytes))
+        .sorts_by(Order::Load(LoadOrder::Recvm), move |a, b| received(b).messages.cmp(&received(a).messages))
+        .sorts_by(Order::Load(LoadOrder::Recvb), move |a, b| received(b).bytes.cmp(&received(a).bytes))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_order_has_a_column() {
+        for order in Order::value_variants() {
+            columns(&[]).order(*order);
         }
-        vec![Block::Table(table)]
     }
-}
-
-fn sort(rows: &mut [&StatszMessage], order: Order) {
-    rows.sort_by(|a, b| a.server.name.cmp(&b.server.name));
-    match order {
-        Order::Load(order) => order.sort(rows, |row| load(row)),
-        Order::Route => rows.sort_by_key(|row| Reverse(row.statsz.topology.routes.len())),
-        Order::Gway => rows.sort_by_key(|row| Reverse(row.statsz.topology.gateways.len())),
-        Order::Mem => rows.sort_by_key(|row| Reverse(row.statsz.usage.memory_bytes)),
-        Order::Cpu => rows.sort_by(|a, b| b.statsz.usage.cpu_percent.total_cmp(&a.statsz.usage.cpu_percent)),
-    }
-}
-
-fn load(row: &StatszMessage) -> Load {
-    let traffic = &row.statsz.traffic;
-    Load {
-        connections: traffic.connections,
-        subscriptions: traffic.subscriptions,
-        slow_consumers: traffic.slow_consumers,
-        sent: (traffic.sent.messages, traffic.sent.bytes),
-        received: (traffic.received.messages, traffic.received.bytes),
-    }
-}
-
-fn cells(row: &StatszMessage) -> [String; 11] {
-    let (usage, load) = (&row.statsz.usage, load(row));
-    let [sent, received] = load.traffic_cells();
-    [
-        row.server.name.clone(),
-        quantity::count(load.connections),
-        quantity::count(load.subscriptions),
-        quantity::count(load.slow_consumers),
-        quantity::bytes(usage.memory_bytes),
-        format!("{:.1}", usage.cpu_percent),
-        usage.cores.to_string(),
-        row.statsz.topology.routes.len().to_string(),
-        row.statsz.topology.gateways.len().to_string(),
-        sent,
-        received,
-    ]
 }
