@@ -63,7 +63,9 @@ const SELECTORS_OF_EDITS: &[&str] = &["operator", "source"];
 /// The flags that all commands share are left to [`Invocation::context`](cmd_base::invocation::Invocation::context), which knows
 /// what would apply instead.
 pub(crate) fn check(root: &Command, matches: &ArgMatches) -> Result<bool, clap::Error> {
-    let (mut command, mut matches, mut words) = (root, matches, Vec::new());
+    let mut command = root;
+    let mut matches = matches;
+    let mut words = Vec::new();
     while let Some((name, inner)) = matches.subcommand()
         && let Some(subcommand) = command.find_subcommand(name)
     {

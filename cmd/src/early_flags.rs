@@ -11,7 +11,8 @@ pub(crate) fn settle(arguments: Vec<OsString>, root: &Command) -> Vec<OsString> 
     let words: Vec<String> = arguments.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let mut command = root;
     // Places of the words that wait for the verb, and of all words in their new order.
-    let (mut early, mut order) = (Vec::new(), vec![0]);
+    let mut early = Vec::new();
+    let mut order = vec![0];
     let mut place = 1;
     while let Some(word) = words.get(place) {
         if word.starts_with('-') && word.len() > 1 && word != "--" {

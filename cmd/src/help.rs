@@ -54,7 +54,8 @@ pub(crate) fn by_topic(root: Command) -> Command {
     let topics = TOPICS
         .iter()
         .map(|(topic, names)| (*topic, names.iter().filter_map(|name| root.find_subcommand(name)).collect::<Vec<_>>()));
-    let (header, literal) = (root.get_styles().get_header(), root.get_styles().get_literal());
+    let header = root.get_styles().get_header();
+    let literal = root.get_styles().get_literal();
     let mut list = String::new();
     for (topic, commands) in topics.chain([(OTHERS, visible().filter(|command| !has_topic(command)).collect())]) {
         if !commands.is_empty() {

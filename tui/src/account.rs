@@ -40,7 +40,8 @@ impl AccountSource {
 
     pub(crate) async fn sample(&self, depth: AssetDepth, clock: &Clock) -> Result<Sample, Error> {
         let account = self.jetstream.account_info().await?;
-        let (listed, has_consumers) = (self.jetstream.streams("").await?, depth == AssetDepth::Consumers);
+        let listed = self.jetstream.streams("").await?;
+        let has_consumers = depth == AssetDepth::Consumers;
         let mut streams = Vec::new();
         let mut offline = listed.offline;
         for name in listed.missing {
@@ -73,7 +74,8 @@ impl AccountSource {
         let mut assets = Assets { totals, consumers: has_consumers.then(Vec::new), ..Assets::default() };
         for stream in streams {
             let cluster = stream.info.cluster.clone().unwrap_or_default();
-            let (account, account_name) = (self.id.clone().unwrap_or_default(), self.name.clone());
+            let account = self.id.clone().unwrap_or_default();
+            let account_name = self.name.clone();
             let is_clustered = !cluster.name.is_empty();
             assets.add(LedStream { account, account_name, is_clustered, leader: cluster.leader, ..stream }, None);
         }

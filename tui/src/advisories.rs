@@ -41,7 +41,8 @@ const DECODED_MAX: usize = 100;
 
 /// Passes on advisories until the receiver is gone.
 pub(crate) async fn watch(logins: Logins, batches: mpsc::Sender<Vec<Advisory>>) {
-    let (clock, prefixed) = (clock::Clock::real(), |path: &&str| format!("{ADVISORY_PREFIX}.{path}"));
+    let clock = clock::Clock::real();
+    let prefixed = |path: &&str| format!("{ADVISORY_PREFIX}.{path}");
     let mut wanted = Vec::new();
     if let Some(system) = &logins.system {
         let subjects = OF_SERVERS.map(str::to_owned).into_iter().chain(OF_CLUSTER.iter().map(prefixed));

@@ -286,9 +286,11 @@ pub(crate) async fn collect_hidden(
     queries: watch::Receiver<Query>,
     results: mpsc::Sender<Result<Update, Error>>,
 ) {
-    let (mut assets_due, mut groups_due) = (Instant::now(), Instant::now());
+    let mut assets_due = Instant::now();
+    let mut groups_due = Instant::now();
     while !results.is_closed() {
-        let (query, start) = (queries.borrow().clone(), Instant::now());
+        let query = queries.borrow().clone();
+        let start = Instant::now();
         if query.assets != AssetDepth::Consumers && start >= assets_due {
             let all = Query { assets: AssetDepth::Consumers, ..query.clone() };
             if let Ok(sample) = source.sample(all, &clock).await {

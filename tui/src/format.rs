@@ -116,7 +116,8 @@ pub(crate) fn shortened(text: String, columns: usize) -> String {
     if width(&text) <= columns {
         return text;
     }
-    let (start, end) = (fitting(text.chars(), columns / 2), fitting(text.chars().rev(), columns.saturating_sub(1) / 2));
+    let start = fitting(text.chars(), columns / 2);
+    let end = fitting(text.chars().rev(), columns.saturating_sub(1) / 2);
     start.into_iter().chain(['…']).chain(end.into_iter().rev()).collect()
 }
 

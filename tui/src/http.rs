@@ -116,7 +116,9 @@ impl HttpSource {
     }
 
     async fn fetch<T: DeserializeOwned>(&self, path: &str, accepts_failure: bool) -> Result<T, Error> {
-        let (client, url, timeout) = (self.client.clone(), format!("{}{path}", self.base_url), self.timeout);
+        let client = self.client.clone();
+        let url = format!("{}{path}", self.base_url);
+        let timeout = self.timeout;
         let sent = threads::tasks::run_alone("http-request", move || client.send(&url, None, timeout)).await;
         let Response { status, body } =
             sent.map_err(http_client::Error::Interrupted).flatten().map_err(|error| self.failure(path, error))?;

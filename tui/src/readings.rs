@@ -32,7 +32,8 @@ impl From<&Varz> for Server {
 
 impl From<ServerStats> for ServerLinks {
     fn from(stats: ServerStats) -> Self {
-        let (routes, gateways) = (stats.topology.routes, stats.topology.gateways);
+        let routes = stats.topology.routes;
+        let gateways = stats.topology.gateways;
         Self {
             pending_bytes: routes.iter().map(|route| route.pending_bytes).fold(0, u64::saturating_add),
             peers: routes.into_iter().map(|route| route.name).filter(|name| !name.is_empty()).collect(),
@@ -55,7 +56,8 @@ fn identity(varz: &Varz) -> Identity {
 }
 
 fn load(varz: &Varz) -> Load {
-    let (traffic, connections) = (&varz.traffic, &varz.traffic.connections);
+    let traffic = &varz.traffic;
+    let connections = &varz.traffic.connections;
     Load {
         cpu_percent: varz.process.cpu_percent,
         memory_bytes: varz.process.memory_bytes,
@@ -131,7 +133,8 @@ impl TryFrom<&JetStreamReports> for Assets {
     fn try_from(reports: &JetStreamReports) -> Result<Self, serde_json::Error> {
         let own = reports.servers.iter().find(|(server, _)| server.name == reports.own).map(|(_, jsz)| jsz);
         let is_disabled = own.is_some_and(|jsz| jsz.disabled);
-        let (totals, consumers) = (own.map(totals).unwrap_or_default(), reports.has_consumers.then(Vec::new));
+        let totals = own.map(totals).unwrap_or_default();
+        let consumers = reports.has_consumers.then(Vec::new);
         let mut assets = Self { is_disabled, totals, consumers, ..Self::default() };
         for stream in led_streams(&reports.servers) {
             let stream = stream?;
@@ -171,7 +174,8 @@ impl Assets {
 
     /// Adds a stream with its consumers; `leader` is the report of the server that leads it.
     pub(crate) fn add(&mut self, stream: LedStream, leader: Option<&Jsz>) {
-        let (writes, info) = (writes(&stream, leader), stream.info);
+        let writes = writes(&stream, leader);
+        let info = stream.info;
         let id = StreamId { account: stream.account_name, name: info.config.name.clone(), account_id: stream.account };
         if let Some(consumers) = &mut self.consumers {
             consumers.extend(stream.consumers.into_iter().map(|consumer| Consumer {

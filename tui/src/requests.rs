@@ -98,7 +98,8 @@ pub(crate) async fn cluster(jetstream: &JetStream, target: &Target) -> Result<Cl
 
 /// Gets the messages at the end of a stream, or those after a consumer's ack floor. Gets change nothing, also in a work queue.
 async fn preview(jetstream: &JetStream, target: &Target) -> Result<Vec<PreviewMessage>, client::Error> {
-    let (stream, count) = (target.stream.name.as_str(), u64::from(PREVIEW_MESSAGES));
+    let stream = target.stream.name.as_str();
+    let count = u64::from(PREVIEW_MESSAGES);
     let (start, mut filters) = if let Some(consumer) = &target.consumer {
         let info = jetstream.consumer(stream, consumer).await?;
         (client::switches::finished_seq(&info).saturating_add(1), info.config.unwrap_or_default().filters().to_vec())
@@ -116,7 +117,10 @@ async fn preview(jetstream: &JetStream, target: &Target) -> Result<Vec<PreviewMe
         let mut request = MsgGetRequest { seq: start, next_by_subj, ..MsgGetRequest::default() };
         for _ in 0..count {
             let Some(message) = jetstream.message(stream, &request).await? else { break };
-            let (seq, time, subject, bytes) = (message.seq, message.time, message.subject, message.data.len());
+            let seq = message.seq;
+            let time = message.time;
+            let subject = message.subject;
+            let bytes = message.data.len();
             let text = String::from_utf8_lossy(&message.data[..bytes.min(PAYLOAD_BYTES_MAX)]).into_owned();
             found.insert(seq, PreviewMessage { seq, time, subject, bytes: bytes as u64, text });
             if found.len() as u64 > count && found.pop_last().is_some_and(|(last, _)| last == seq) {

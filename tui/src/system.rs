@@ -85,7 +85,8 @@ impl SystemSource {
             ask_servers::<ServerStats>(&self.connection, ServerRequest::Statsz, &NoOptions {}, &all, None),
             ask_servers::<Jsz>(&self.connection, ServerRequest::Jsz, &with_latency, &all, None),
         );
-        let (varz, statsz) = (varz?, statsz?);
+        let varz = varz?;
+        let statsz = statsz?;
         if varz.is_empty() {
             let millis = self.connection.timeout().as_millis();
             return Err(Error::TimedOut { address: ServerRequest::Varz.ping_subject(), millis });
@@ -112,7 +113,8 @@ impl SystemSource {
     pub(crate) async fn groups(&self, servers: &[ServerReport]) -> Result<Vec<RaftGroup>, Error> {
         let consumer = servers.iter().any(ServerReport::may_have_consumer_groups);
         let options = JszOptions { consumer, ..Survey::group_options() };
-        let (source, all) = (ServerSource::Connection(self.connection.clone()), ServerSelection::All);
+        let source = ServerSource::Connection(self.connection.clone());
+        let all = ServerSelection::All;
         let survey = Survey::new(source.ask(ServerRequest::Jsz, &options, &all, Some(servers.len())).await?);
         Ok(survey.query_groups(&source, None).await?)
     }

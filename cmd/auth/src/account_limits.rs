@@ -126,17 +126,18 @@ impl JetStream {
                     (limits, [&numbers.map(|(name, _)| name)[..], &["max_bytes_required", "tiered_limits"]].concat())
                 }
             };
-            parent
-                .as_object_mut()
-                .into_iter()
-                .for_each(|fields| fields.retain(|name, _| !names.contains(&name.as_str())));
+            if let Some(fields) = parent.as_object_mut() {
+                fields.retain(|name, _| !names.contains(&name.as_str()));
+            }
             return Ok(());
         }
         let own = match &tier {
             Some(tier) => field(field(limits, "tiered_limits"), tier),
             None => &mut *limits,
         };
-        numbers.iter().for_each(|(name, value)| set(own, name, *value));
+        for (name, value) in numbers {
+            set(own, name, value);
+        }
         set(own, "max_bytes_required", self.js_stream_size_required);
         if self.jetstream == Some(true) && !is_set(own, "disk_storage") && !is_set(own, "mem_storage") {
             set(own, "disk_storage", Some(-1));

@@ -126,7 +126,8 @@ impl AccountArgs {
     /// The same for the removal of `what`, after a confirmation.
     pub(crate) async fn remove(
         &self,
-        (what, guard): (String, Guard),
+        what: String,
+        guard: Guard,
         invocation: &mut Invocation,
         edit: impl FnOnce(&Store, &mut Entity) -> Result,
     ) -> Result {
@@ -235,7 +236,8 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
 fn rename(target: &AccountArgs, name: &str, invocation: &mut Invocation) -> Result {
     let (store, mut account) = target.open()?;
     let directory = store.accounts_directory();
-    let (path, old) = (free_path(&directory, KeyKind::Account, name)?, account.path.clone());
+    let path = free_path(&directory, KeyKind::Account, name)?;
+    let old = account.path.clone();
     // The old directory has both files until it is renamed, so an interruption leaves one complete account.
     account.path = old.with_file_name(format!("{name}.jwt"));
     account.claims["name"] = json!(name);
@@ -258,7 +260,9 @@ fn sign(selection: &Selection, key: Option<&str>, invocation: &mut Invocation) -
             return Err(CommandError::usage("--key is not a public key that this operator signs with"));
         }
         store.key_pair(key)?;
-        accounts.iter_mut().for_each(|account| account.claims["iss"] = json!(key));
+        for account in &mut accounts {
+            account.claims["iss"] = json!(key);
+        }
     }
     accounts.iter_mut().try_for_each(|account| store.save_account(account))?;
     let names: Vec<_> = accounts.iter().map(Entity::name).collect();

@@ -91,7 +91,8 @@ pub(crate) fn restore(args: &BackupArgs, invocation: &mut Invocation) -> Result 
         Ok::<_, CommandError>(Entity { path: free_path(parent, kind, name)?, token, claims })
     };
     let store = args.root.create(|stores, _| entity(stores, KeyKind::Operator, &args.name, &backup))?;
-    let (mut entities, mut described) = (Vec::new(), vec![&backup]);
+    let mut entities = Vec::new();
+    let mut described = vec![&backup];
     for item in items(&backup["accounts"]) {
         let account = entity(&store.accounts_directory(), KeyKind::Account, text(&item["name"]), item)?;
         for user in items(&item["users"]) {

@@ -91,7 +91,9 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
             let mut guest = users::create(&store, &account, "guest", None)?;
             // Clients only use it to reach the callout. If that is turned off, they must not get any rights.
             set(&mut guest.claims, "nats/bearer_token", Some(true));
-            ["nats/pub/deny", "nats/sub/deny"].iter().for_each(|path| set(&mut guest.claims, path, Some(json!([">"]))));
+            for path in ["nats/pub/deny", "nats/sub/deny"] {
+                set(&mut guest.claims, path, Some(json!([">"])));
+            }
             let xkey = store.create_key(KeyKind::Curve)?;
             account.claims["nats"]["authorization"] =
                 json!({ "auth_users": [service.key()], "allowed_accounts": allowed, "xkey": xkey });
@@ -107,7 +109,8 @@ pub(crate) async fn run(command: &Command, invocation: &mut Invocation) -> Resul
                 if is_key { Ok(name.to_owned()) } else { account.user(name).map(|user| user.key().to_owned()) }
             };
             let users = list(&args.auth_users).map(|names| names.into_iter().map(key).collect::<Result<Vec<_>>>());
-            let (users, callout) = (users.transpose()?, &mut account.claims["nats"]["authorization"]);
+            let users = users.transpose()?;
+            let callout = &mut account.claims["nats"]["authorization"];
             if users.as_ref().is_some_and(Vec::is_empty) {
                 *callout = json!({});
             }
@@ -165,7 +168,8 @@ impl<'a> Service<'a> {
     /// Also returns the JWT and the seed of one of the `auth_users`.
     fn open(args: &'a ServeArgs) -> Result<(Self, (String, String))> {
         let (store, own) = args.target.open()?;
-        let (callout, assigned) = (&own.claims["nats"]["authorization"], store.account(&args.assigned)?);
+        let callout = &own.claims["nats"]["authorization"];
+        let assigned = store.account(&args.assigned)?;
         let lists = |name: &str, key: &str| items(&callout[name]).iter().any(|item| item == key || item == "*");
         let user = own.users()?.into_iter().find(|user| lists("auth_users", user.key()));
         let user = user.ok_or_else(|| not_found("user of a callout service", &own.users_directory()))?;
@@ -179,8 +183,9 @@ impl<'a> Service<'a> {
         };
         let xkey = Some(text(&callout["xkey"])).filter(|key| !key.is_empty()).map(curve).transpose()?;
         let issuer = store.key_pair(&users::issuer_of(&store, &assigned, args.key.as_deref())?)?;
-        let (signer, trusted, seed) =
-            (store.signer(&own, "")?, store.verify(&assigned)?, store.key_pair(user.key())?.seed());
+        let signer = store.signer(&own, "")?;
+        let trusted = store.verify(&assigned)?;
+        let seed = store.key_pair(user.key())?.seed();
         let service = Self { own: (own, signer), assigned: (assigned, issuer), trusted, xkey, program: &args.program };
         Ok((service, (user.token, seed)))
     }

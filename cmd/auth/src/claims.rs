@@ -30,7 +30,8 @@ impl Labels {
         for (tag, is_added) in
             self.tags.iter().map(|tag| (tag, true)).chain(self.no_tags.iter().map(|tag| (tag, false)))
         {
-            let (tag, tags) = (tag.trim().to_lowercase(), &mut claims["nats"]["tags"]);
+            let tag = tag.trim().to_lowercase();
+            let tags = &mut claims["nats"]["tags"];
             remove(tags, |old| *old == tag);
             if is_added && !tag.is_empty() {
                 append(tags, json!(tag));

@@ -59,7 +59,8 @@ pub(crate) fn run(command: &MappingsCommand, invocation: &mut Invocation) -> Res
             })
         }
         MappingsCommand::Ls { target, source } => {
-            let (account, mut rows) = (target.open()?.1, Vec::new());
+            let account = target.open()?.1;
+            let mut rows = Vec::new();
             for (from, destinations) in entries(&account.claims["nats"]["mappings"]) {
                 let row = |to: &Value| {
                     let weight = to["weight"].as_u64().filter(|weight| *weight > 0).unwrap_or(100);

@@ -323,8 +323,8 @@ fn config(args: &ConfigArgs) -> Result<String> {
     let resolver = if args.memory {
         "MEMORY".to_owned()
     } else {
-        let (kind, delete) =
-            (if args.cache { "cache" } else { "full" }, args.allow_delete.then_some(", allow_delete: true"));
+        let kind = if args.cache { "cache" } else { "full" };
+        let delete = args.allow_delete.then_some(", allow_delete: true");
         format!("{{ type: {kind}, dir: {:?}{} }}", args.dir, delete.unwrap_or_default())
     };
     let mut text = format!("operator: {}\nresolver: {resolver}\n", store.operator.token);

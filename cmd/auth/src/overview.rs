@@ -51,7 +51,9 @@ pub(crate) fn diagram(store: &Store) -> Result<String> {
 
 /// The accounts, each with the first problem that a server would have with it.
 pub(crate) fn account_rows(store: &Store) -> Result<Vec<Row>> {
-    let (trust, accounts, now) = (store.trust()?, store.accounts()?, Clock::real().wall());
+    let trust = store.trust()?;
+    let accounts = store.accounts()?;
+    let now = Clock::real().wall();
     let verified: Vec<_> = accounts.iter().map(|account| trust.verify(&account.token).map(Arc::new)).collect();
     let trusted: TrustedAccounts =
         verified.iter().flatten().map(|account| (account.key().clone(), Arc::clone(account))).collect();

@@ -44,7 +44,9 @@ pub(crate) async fn push(args: &PushArgs, invocation: &mut Invocation) -> Result
         let question = format!("Delete {} from the servers, and disconnect their users?", pruned_names.join(", "));
         args.guard.allows(invocation, question.as_str()).await?;
     }
-    let (is_dry, mut servers, mut failures) = (args.guard.is_dry(), BTreeSet::new(), Vec::new());
+    let is_dry = args.guard.is_dry();
+    let mut servers = BTreeSet::new();
+    let mut failures = Vec::new();
     let mut patience = Patience::UNTIL_QUIET;
     for account in accounts.iter().filter(|_| !is_dry) {
         let subject = format!("$SYS.REQ.ACCOUNT.{}.CLAIMS.UPDATE", account.key());
@@ -65,7 +67,8 @@ pub(crate) async fn push(args: &PushArgs, invocation: &mut Invocation) -> Result
         let responses = request_all(&connection, "$SYS.REQ.CLAIMS.DELETE", &request, Patience::UNTIL_QUIET).await?;
         accepted_by(&responses).map_err(|problem| CommandError::message(CommandErrorKind::Partial, problem))?;
     }
-    let (names, servers) = (Vec::from_iter(accounts.iter().map(Entity::name)), Vec::from_iter(servers));
+    let names = Vec::from_iter(accounts.iter().map(Entity::name));
+    let servers = Vec::from_iter(servers);
     let mut sentence = if is_dry {
         format!("pushed {}", names.join(", "))
     } else {
@@ -81,10 +84,11 @@ pub(crate) async fn push(args: &PushArgs, invocation: &mut Invocation) -> Result
 
 /// Fails if any account has failed, and names each reason.
 fn conclude(invocation: &Invocation, failures: Vec<CommandError>, total: usize, done: &str) -> Result {
-    failures
-        .iter()
-        .filter(|_| total > 1)
-        .for_each(|failure| invocation.remark(&format!("error: {}", failure.summary())));
+    if total > 1 {
+        for failure in &failures {
+            invocation.remark(&format!("error: {}", failure.summary()));
+        }
+    }
     CommandError::of_many(failures, total, &format!("no account was {done}"), &format!("accounts were not {done}"))
 }
 
@@ -114,7 +118,9 @@ async fn accounts_to_prune(connection: &Connection, store: &Store, own: &[Entity
         let response: Value = serde_json::from_str(&response).unwrap_or_default();
         keys.extend(items(&response["data"]).iter().map(|key| text(key).to_owned()));
     }
-    own.iter().for_each(|account| drop(keys.take(account.key())));
+    for account in own {
+        keys.remove(account.key());
+    }
     keys.remove(text(&store.operator.claims["nats"]["system_account"]));
     let mut accounts = Vec::new();
     for key in keys.iter().filter(|key| jwt::is_valid_public_key(key, KeyKind::Account)) {
@@ -131,7 +137,9 @@ pub(crate) async fn pull(selection: &Selection, invocation: &mut Invocation) -> 
         Some(name) => vec![find(&connection, &store, name).await?],
         None => pack(&connection, &store).await?,
     };
-    let (own, mut names, mut failures) = (store.accounts()?, Vec::new(), Vec::new());
+    let own = store.accounts()?;
+    let mut names = Vec::new();
+    let mut failures = Vec::new();
     let times: std::collections::BTreeMap<_, _> =
         own.iter().map(|account| (account.key(), account.issued_at())).collect();
     for account in found.iter().filter(|account| times.get(account.key().as_str()) < Some(&account.claims.issued_at)) {
@@ -163,7 +171,8 @@ async fn find(connection: &Connection, store: &Store, name: &str) -> Result<Trus
 
 /// The newest JWT of an account that the operator has issued.
 async fn look_up(connection: &Connection, store: &Store, key: &str) -> Result<Option<TrustedAccount>> {
-    let (subject, trust) = (format!("$SYS.REQ.ACCOUNT.{key}.CLAIMS.LOOKUP"), store.trust()?);
+    let subject = format!("$SYS.REQ.ACCOUNT.{key}.CLAIMS.LOOKUP");
+    let trust = store.trust()?;
     let tokens = request_all(connection, &subject, "", Patience::UNTIL_QUIET).await?;
     let found = tokens.iter().filter_map(|token| trust.verify_existing(token).ok());
     Ok(found.filter(|account| account.claims.subject == key).max_by_key(|account| account.claims.issued_at))
@@ -172,7 +181,8 @@ async fn look_up(connection: &Connection, store: &Store, key: &str) -> Result<Op
 /// All accounts of the operator that one full resolver has.
 async fn pack(connection: &Connection, store: &Store) -> Result<Vec<TrustedAccount>> {
     const SUBJECT: &str = "$SYS.REQ.CLAIMS.PACK";
-    let (inbox, mut tokens) = (connection.client().new_inbox(), Vec::new());
+    let inbox = connection.client().new_inbox();
+    let mut tokens = Vec::new();
     let mut responses = connection.subscribe(&inbox, None).await?;
     connection.publish(SUBJECT, Some(&inbox), None, Default::default()).await?;
     loop {

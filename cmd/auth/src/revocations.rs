@@ -104,7 +104,9 @@ pub(crate) fn run(command: &RevocationsCommand, invocation: &mut Invocation) -> 
         }),
         RevocationsCommand::Ls(target) => {
             let (store, account) = target.open()?;
-            let (body, mut known, mut rows) = (&account.claims["nats"], account.users()?, Vec::new());
+            let body = &account.claims["nats"];
+            let mut known = account.users()?;
+            let mut rows = Vec::new();
             known.extend(store.accounts()?);
             for owner in [body].into_iter().chain(items(&body["exports"])) {
                 rows.extend(entries(&owner["revocations"]).map(|(key, time)| {

@@ -270,11 +270,12 @@ pub(crate) async fn run_exports(command: &ExportsCommand, invocation: &mut Invoc
             let remove = |_: &Store, account: &mut Entity| {
                 export.find(account, "exports", None).map(|at| remove_at(account, "exports", at))
             };
-            export.target.remove((format!("the export of {:?}", export.subject), *guard), invocation, remove).await
+            export.target.remove(format!("the export of {:?}", export.subject), *guard, invocation, remove).await
         }
         ExportsCommand::Activate { export, importer, only, expiry } => {
             let (store, mut account) = export.target.open()?;
-            let (item, importer) = (export.export(&mut account)?.clone(), store.account_key(importer)?);
+            let item = export.export(&mut account)?.clone();
+            let importer = store.account_key(importer)?;
             if item["token_req"] != true {
                 return Err(CommandError::usage("the export is public, so activations have no effect"));
             }
@@ -285,8 +286,8 @@ pub(crate) async fn run_exports(command: &ExportsCommand, invocation: &mut Invoc
                 return Err(CommandError::usage("--only must be a part of the exported subject"));
             }
             let body = json!({ "type": "activation", "subject": allowed, "kind": item["type"] });
-            let (mut claims, signer) =
-                (json!({ "name": allowed, "sub": importer, "nats": body }), store.signer(&account, "")?);
+            let mut claims = json!({ "name": allowed, "sub": importer, "nats": body });
+            let signer = store.signer(&account, "")?;
             set(&mut claims, "exp", *expiry);
             set(&mut claims, "nats/issuer_account", Some(account.key()).filter(|key| *key != signer.public_key()));
             let token = jwt::encode_token(&claims, &signer, issue_time(&item, &importer));
@@ -332,7 +333,7 @@ pub(crate) async fn run_imports(command: &ImportsCommand, invocation: &mut Invoc
                 import.find(store, account).map(|at| remove_at(account, "imports", at))
             };
             let what = format!("the import of {:?}", import.item.subject);
-            import.item.target.remove((what, *guard), invocation, remove).await
+            import.item.target.remove(what, *guard, invocation, remove).await
         }
     }
 }

@@ -120,8 +120,8 @@ pub(crate) async fn run(command: &KeysCommand, invocation: &mut Invocation) -> R
         }
         KeysCommand::Info(key) => show_value(invocation, key.target.open()?.1.signing_key(&key.role)?),
         KeysCommand::Rm { target, key, guard } => {
-            let what = (format!("signing key {key:?}"), *guard);
-            target.remove(what, invocation, |_, account| take(account, key).map(drop)).await
+            let what = format!("signing key {key:?}");
+            target.remove(what, *guard, invocation, |_, account| take(account, key).map(drop)).await
         }
     }
 }

@@ -274,7 +274,8 @@ impl Store {
 
     /// Moves the directory of an account or the file of a user out of use, and returns its new path. Seeds are kept.
     pub(crate) fn remove(&self, path: &Path) -> Result<PathBuf> {
-        let (directory, name) = (self.operator.path.with_file_name("removed"), path.file_name().unwrap_or_default());
+        let directory = self.operator.path.with_file_name("removed");
+        let name = path.file_name().unwrap_or_default();
         let names = (now()..).map(|seconds| directory.join(format!("{}.{seconds}", name.display())));
         let target = names.into_iter().find(|path| !path.exists()).expect("the directory is finite");
         create_directory(&directory)

@@ -298,7 +298,8 @@ pub(crate) fn rows(store: &Store, account: &Entity) -> Result<Vec<Row>> {
 }
 
 fn import(store: &Store, file: &Path, invocation: &mut Invocation) -> Result {
-    let (token, seed) = (read_token(file)?, read_seed(file)?);
+    let token = read_token(file)?;
+    let seed = read_seed(file)?;
     let claims = decode(&token, KeyKind::User).map_err(|error| failure(file, error))?;
     let key = text(claims["nats"].get("issuer_account").filter(|key| *key != "").unwrap_or(&claims["iss"]));
     let account = store.accounts()?.into_iter().find(|account| account.key() == key);

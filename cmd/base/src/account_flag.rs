@@ -131,7 +131,9 @@ impl AccountsFlag {
             listed = rows(jetstream.consumers(stream).await?, Row::from);
         } else {
             let reported = of_all_accounts(&jetstream, "", true, invocation).await?;
-            reported.missing.iter().for_each(|name| invocation.remark(&format!("The stream {name} did not respond")));
+            for name in &reported.missing {
+                invocation.remark(&format!("The stream {name} did not respond"));
+            }
             for stream in reported.items {
                 for consumer in stream.consumers {
                     let row = Row { account: Some(stream.account_name.clone()), info: consumer.info };

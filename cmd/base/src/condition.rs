@@ -32,7 +32,8 @@ impl ExpressionFlag {
         let Some(expression) = &self.expression else { return Ok(true) };
         let info = to_value(info)?;
         // A consumer's state stands among its other fields.
-        let (config, state) = (info.get("config").unwrap_or(&NOTHING), info.get("state").unwrap_or(&info));
+        let config = info.get("config").unwrap_or(&NOTHING);
+        let state = info.get("state").unwrap_or(&info);
         is_met(expression, &[("config", config), ("state", state), ("info", &info), ("Info", &info)])
     }
 

@@ -113,7 +113,8 @@ pub fn show_connections(
     }
     if let Some(filter) = &flags.filter {
         condition::retain(&mut rows, |row| {
-            let (conn, server) = (condition::to_value(&row.connection)?, server_value(row)?);
+            let conn = condition::to_value(&row.connection)?;
+            let server = server_value(row)?;
             // The official tool knows both numbers of the name.
             let connections = ["conn", "Conn", "conns", "Conns"].map(|name| (name, &conn));
             let servers = ["server", "Server"].map(|name| (name, &server));
@@ -124,7 +125,8 @@ pub fn show_connections(
         // It cuts and sorts only what people see.
         return Ok(invocation.output.show_official(&official::server::connections(&rows))?);
     }
-    let (total, per_server) = (rows.len(), per_server(&rows));
+    let total = rows.len();
+    let per_server = per_server(&rows);
     columns(&rows).order(flags.sort).apply(&mut rows);
     rows.truncate(flags.top);
     if is_reversed {

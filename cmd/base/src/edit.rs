@@ -169,10 +169,8 @@ pub fn changes(old: &impl Serialize, new: &impl Serialize) -> Result<Vec<Change>
         Value::Object(fields) => fields,
         Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) | Value::Array(_) => serde_json::Map::new(),
     };
-    let (mut old, new) = (
-        fields(serde_json::to_value(old).map_err(unwritable)?),
-        fields(serde_json::to_value(new).map_err(unwritable)?),
-    );
+    let mut old = fields(serde_json::to_value(old).map_err(unwritable)?);
+    let new = fields(serde_json::to_value(new).map_err(unwritable)?);
     let mut changes = Vec::new();
     for (setting, new) in new {
         let old = old.remove(&setting).unwrap_or_default();

@@ -13,7 +13,8 @@ const INDENT: usize = 10;
 /// Returns text in lines of at most 80 columns. The first starts with `label`, and the others are indented as far.
 pub fn wrapped(label: &str, text: &str) -> String {
     let indent = label.chars().count();
-    let (mut lines, mut column) = (label.to_owned(), indent);
+    let mut lines = label.to_owned();
+    let mut column = indent;
     for word in escaped_line(text).split_whitespace() {
         let length = word.chars().count();
         if column > indent && column + 1 + length > COLUMNS {

@@ -81,8 +81,11 @@ impl GlobalArgs {
     /// Replaces everything that says how to connect by a saved context.
     pub(crate) fn use_context(&mut self, name: &str) {
         let server = &mut self.server;
-        (server.server, server.inbox_prefix, server.socks_proxy) = (None, None, None);
-        (server.context, server.no_context) = (Some(name.to_owned()), false);
+        server.server = None;
+        server.inbox_prefix = None;
+        server.socks_proxy = None;
+        server.context = Some(name.to_owned());
+        server.no_context = false;
         (self.login, self.tls, self.jetstream) = Default::default();
     }
 

@@ -37,12 +37,14 @@ impl Plan {
     pub async fn add_removal(
         &mut self,
         jetstream: &JetStream,
-        (stream, peer): (Option<&str>, &str),
+        stream: Option<&str>,
+        peer: &str,
         evacuate: bool,
     ) -> Result<bool, CommandError> {
         let request = PlanRequest { peer: peer.to_owned(), evacuate, update: None };
         let Some(plan) = jetstream.plan_removal(stream, &request).await? else { return Ok(false) };
-        let (mut arrivals, mut remarks) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut arrivals = BTreeMap::<_, Vec<_>>::new();
+        let mut remarks = BTreeMap::<_, Vec<_>>::new();
         for step in &plan.steps {
             let title =
                 if stream.is_some() { step.stream.clone() } else { format!("{} > {}", step.account, step.stream) };
@@ -56,8 +58,12 @@ impl Plan {
                 remarks.entry(&step.note).or_default().push(title);
             }
         }
-        arrivals.iter().for_each(|(server, all)| self.step(format!("{server} gets a new replica of {}", listed(all))));
-        remarks.iter().for_each(|(note, all)| self.warn(format!("{}: {note}", listed(all))));
+        for (server, all) in &arrivals {
+            self.step(format!("{server} gets a new replica of {}", listed(all)));
+        }
+        for (note, all) in &remarks {
+            self.warn(format!("{}: {note}", listed(all)));
+        }
         self.warnings.extend(plan.risks);
         Ok(true)
     }

@@ -43,7 +43,8 @@ impl Asset<'_> {
     /// Lets the leader step down, and returns the name of its successor.
     async fn step_down(
         self,
-        (leader, preferred): (&str, Option<&str>),
+        leader: &str,
+        preferred: Option<&str>,
         jetstream: &JetStream,
         invocation: &Invocation,
     ) -> Result<String, CommandError> {
@@ -70,7 +71,8 @@ pub(crate) async fn step_down(
     account: &AccountFlag,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let (jetstream, title) = (account.jetstream_to_change(invocation).await?, asset.title());
+    let jetstream = account.jetstream_to_change(invocation).await?;
+    let title = asset.title();
     let cluster = asset.cluster(&jetstream).await?;
     jetstream.check_is_cluster()?;
     let candidates: Vec<&str> = successors(&cluster).filter(|name| preferred.is_none_or(|it| it == *name)).collect();
@@ -93,7 +95,7 @@ pub(crate) async fn step_down(
     let mut sentence = format!("made the leader of {title} step down");
     let mut leader = cluster.leader.clone();
     if plan.is_approved(guard, question, invocation).await? {
-        leader = asset.step_down((&cluster.leader, preferred), &jetstream, invocation).await?;
+        leader = asset.step_down(&cluster.leader, preferred, &jetstream, invocation).await?;
         sentence += &format!("; {leader} leads now");
     }
     let mut change = ChangeReport::new("step_down", guard.is_dry(), sentence).with("stream", asset.stream);
@@ -144,11 +146,13 @@ pub(crate) async fn balance(
     }
     let question = Question::of_ours(format!("Move {}?", quantity::counted(moves.len() as u64, "leader")));
     let is_approved = plan.is_approved(guard, question, invocation).await?;
-    let (mut moved, mut failures, mut failed) = (Vec::new(), Vec::new(), Vec::new());
+    let mut moved = Vec::new();
+    let mut failures = Vec::new();
+    let mut failed = Vec::new();
     for ((asset, cluster), to) in &moves {
         let from = cluster.leader.as_str();
         let result = if is_approved {
-            asset.step_down((from, Some(to)), jetstream, invocation).await
+            asset.step_down(from, Some(to), jetstream, invocation).await
         } else {
             Ok((*to).to_owned())
         };
@@ -185,7 +189,8 @@ fn even_out<'a>(groups: &[&'a ClusterInfo]) -> Vec<(usize, &'a str)> {
             if let Some(best) = best.filter(|best| count(best) + 2 <= count(leader)) {
                 *led.entry(leader).or_default() -= 1;
                 *led.entry(best).or_default() += 1;
-                (*leader, has_changed) = (best, true);
+                *leader = best;
+                has_changed = true;
             }
         }
     }

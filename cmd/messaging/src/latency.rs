@@ -78,7 +78,8 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     }
     let subject = a.client().new_inbox();
     let messages = b.subscribe(&subject, None).await?;
-    let (rtt_a, rtt_b) = (a.sync().await?, b.sync().await?);
+    let rtt_a = a.sync().await?;
+    let rtt_b = b.sync().await?;
     wait_for_route(&a, &b).await?;
     let total = wanted_messages(args)?;
     invocation.remark(&format!("Publishing {total} messages of {size} bytes at {} per second", args.rate));
@@ -89,7 +90,9 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     let times: Vec<Duration> =
         arrivals.iter().filter_map(|(number, at)| Some(at.saturating_duration_since(*sent_at.get(*number)?))).collect();
     let mut histogram = Histogram::default();
-    times.iter().for_each(|time| histogram.record(*time));
+    for time in &times {
+        histogram.record(*time);
+    }
     if let Some(path) = &args.histogram {
         write_files(path, &histogram, &times)?;
     }

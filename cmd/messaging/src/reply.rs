@@ -110,7 +110,8 @@ fn answering(args: &Args) -> Result<Answering, CommandError> {
 fn show(number: u64, request: &Message, invocation: &mut Invocation) -> Result<(), CommandError> {
     let record = MessageRecord::of(request, Some(number));
     invocation.output.record(&record, |style| {
-        let (headers, body) = (header_lines(request, style), body_lines(&request.payload, style));
+        let headers = header_lines(request, style);
+        let body = body_lines(&request.payload, style);
         format!("[#{number}] Received on subject {:?}:\n{headers}{body}\n", request.subject.as_str())
     })?;
     Ok(invocation.output.flush()?)

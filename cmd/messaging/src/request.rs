@@ -164,7 +164,8 @@ async fn ask(
     connection.publish(&subject, Some(&inbox), headers, payload).await?;
     // Who allows more time between responses expects the first one to have it, too.
     let patience = connection.timeout().max(args.reply_timeout.unwrap_or_default());
-    let (mut wait, mut received) = (patience, 0_u64);
+    let mut wait = patience;
+    let mut received = 0_u64;
     let is_open_end = args.wait_for_empty || args.replies == 0;
     while is_open_end || received < args.replies {
         let answering = tokio::time::timeout(wait, answers.next());

@@ -44,7 +44,8 @@ struct RoundTrip {
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let context = invocation.context()?;
     let servers: Vec<String> = context.servers().split(',').map(|server| server.trim().to_owned()).collect();
-    let (mut results, mut failures) = (Vec::new(), Vec::new());
+    let mut results = Vec::new();
+    let mut failures = Vec::new();
     for server in &servers {
         for address in addresses(server, invocation.timeout()).await? {
             let measured = measure_times(server, address, args.iterations, invocation).await;

@@ -113,7 +113,8 @@ pub(crate) async fn collect(
     payload: Bytes,
     deliver: bool,
 ) -> Result<TraceCollector, CommandError> {
-    let (inbox, probe_inbox) = (subscribe(connection).await?, subscribe(connection).await?);
+    let inbox = subscribe(connection).await?;
+    let probe_inbox = subscribe(connection).await?;
     let mut undelivered = headers.clone();
     undelivered.insert(TRACE_ONLY, "true");
     let probe = send(connection, subject, undelivered.clone(), payload.clone(), probe_inbox, PROBE_WAIT).await?;
@@ -123,10 +124,16 @@ pub(crate) async fn collect(
     send(connection, subject, if deliver { headers } else { undelivered }, payload, inbox, connection.timeout()).await
 }
 
-async fn subscribe(connection: &Connection) -> Result<(String, Subscriber), client::Error> {
-    let inbox = connection.client().new_inbox();
-    let reports = connection.subscribe(&inbox, None).await?;
-    Ok((inbox, reports))
+/// Where the reports about one message arrive.
+struct Inbox {
+    subject: String,
+    reports: Subscriber,
+}
+
+async fn subscribe(connection: &Connection) -> Result<Inbox, client::Error> {
+    let subject = connection.client().new_inbox();
+    let reports = connection.subscribe(&subject, None).await?;
+    Ok(Inbox { subject, reports })
 }
 
 async fn send(
@@ -134,23 +141,23 @@ async fn send(
     subject: &str,
     mut headers: HeaderMap,
     payload: Bytes,
-    (inbox, mut reports): (String, Subscriber),
+    mut inbox: Inbox,
     patience: Duration,
 ) -> Result<TraceCollector, CommandError> {
-    headers.insert(TRACE_DESTINATION, inbox.as_str());
+    headers.insert(TRACE_DESTINATION, inbox.subject.as_str());
     connection.publish(subject, None, Some(headers), payload).await?;
     let deadline = Instant::now() + patience;
     let mut collector = TraceCollector::default();
     while !collector.is_complete() {
         let left = deadline.saturating_duration_since(Instant::now());
-        let reporting = tokio::time::timeout(left, reports.next());
+        let reporting = tokio::time::timeout(left, inbox.reports.next());
         let Ok(Some(report)) = connection.unless_denied(subject, reporting).await? else { break };
-        collector.add(&report.payload).map_err(|source| client::Error::Answer { subject: inbox.clone(), source })?;
+        collector.add(&report.payload).map_err(|source| client::Error::Answer { subject: inbox.subject.clone(), source })?;
     }
     connection.denied(subject)?;
     if !collector.is_complete() {
         // Reports can't come where the user may not hear them.
-        connection.denied(&inbox)?;
+        connection.denied(&inbox.subject)?;
     }
     Ok(collector)
 }

@@ -78,7 +78,9 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     tokio::pin!(stop);
     let mut tick = tokio::time::interval(args.interval.max(Duration::from_millis(10)));
     tick.tick().await;
-    let (mut row, mut rows, mut printed) = (Row::default(), VecDeque::new(), 0);
+    let mut row = Row::default();
+    let mut rows = VecDeque::new();
+    let mut printed = 0;
     while args.count.is_none_or(|count| printed < count) {
         tokio::select! {
             _ = &mut stop => break,
@@ -107,7 +109,9 @@ impl Row {
     /// The counter of a message, by the prefix of its subject.
     fn counter(&mut self, message: &Message) -> &mut u64 {
         let subject = message.subject.as_str();
-        let (raft, cluster, general) = (&mut self.raft, &mut self.cluster, &mut self.general);
+        let raft = &mut self.raft;
+        let cluster = &mut self.cluster;
+        let general = &mut self.general;
         let by_prefix = [
             ("$SYS.", &mut general.system),
             ("$JSC.ARU.", &mut cluster.jsa_update),

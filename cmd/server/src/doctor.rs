@@ -122,7 +122,8 @@ fn port_error(error: tui::Error) -> CommandError {
 /// Returns what a diagnosis covers, such as `3 servers, 1 stream and 2 consumers`.
 pub(crate) fn coverage(diagnosis: &Diagnosis) -> String {
     let servers = counted(diagnosis.servers.len() as u64, "server");
-    let (streams, consumers) = (counted(diagnosis.streams as u64, "stream"), diagnosis.consumers as u64);
+    let streams = counted(diagnosis.streams as u64, "stream");
+    let consumers = diagnosis.consumers as u64;
     format!("{servers}, {streams} and {}", counted(consumers, "consumer"))
 }
 
@@ -160,7 +161,8 @@ impl View for Report {
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut diagnosis = args.examination.diagnose(invocation).await?;
     invocation.connection_flags().add_to_findings(&mut diagnosis.findings);
-    let (critical, warnings) = (diagnosis.count(Severity::Critical), diagnosis.count(Severity::Warning));
+    let critical = diagnosis.count(Severity::Critical);
+    let warnings = diagnosis.count(Severity::Warning);
     let healthy = critical + warnings == 0;
     invocation.output.show(&Report { healthy, diagnosis, is_complete: args.all })?;
     if healthy {

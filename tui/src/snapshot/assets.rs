@@ -103,7 +103,9 @@ impl AssetSnapshot {
     /// What a screen of JetStream shows; none on the other screens and before the first answer.
     pub fn of(app: &App) -> Option<Self> {
         let assets = app.board().assets.as_ref()?;
-        let (mut streams, mut offline_streams, mut consumers) = (None, Vec::new(), None);
+        let mut streams = None;
+        let mut offline_streams = Vec::new();
+        let mut consumers = None;
         match app.screen() {
             Screen::Overview | Screen::Connections | Screen::Servers | Screen::Raft => return None,
             Screen::Streams => {
@@ -133,12 +135,14 @@ fn totals(assets: &AssetBoard) -> TotalsSnapshot {
 }
 
 fn offline(row: &StreamRow) -> Option<OfflineSnapshot> {
-    let (id, reason) = (&row.stream.id, row.stream.offline.clone()?);
+    let id = &row.stream.id;
+    let reason = row.stream.offline.clone()?;
     Some(OfflineSnapshot { account: id.account.clone(), name: id.name.clone(), reason })
 }
 
 fn stream(row: &StreamRow) -> StreamSnapshot {
-    let (stream, state) = (&row.stream, &row.stream.state);
+    let stream = &row.stream;
+    let state = &row.stream.state;
     StreamSnapshot {
         account: stream.id.account.clone(),
         name: stream.id.name.clone(),
@@ -167,7 +171,8 @@ fn stream(row: &StreamRow) -> StreamSnapshot {
 }
 
 fn consumer(row: &ConsumerRow) -> ConsumerSnapshot {
-    let (consumer, info) = (&row.consumer, &row.consumer.info);
+    let consumer = &row.consumer;
+    let info = &row.consumer.info;
     ConsumerSnapshot {
         account: consumer.id.stream.account.clone(),
         stream: consumer.id.stream.name.clone(),

@@ -118,7 +118,8 @@ async fn look_up(app: &mut App) {
 /// The newest state as plain text in columns.
 pub fn to_text(app: &App) -> String {
     let board = app.board();
-    let (identity, load) = (&board.server.identity, &board.server.load);
+    let identity = &board.server.identity;
+    let load = &board.server.load;
     let name = if identity.name == identity.id { "" } else { &identity.name };
     let mut text = format!("NATS server version {} (uptime: {}) \n", clean(&identity.version), clean(&identity.uptime));
     text += &format!("Server: {}\n  ID:   {}\n", clean(name), clean(&identity.id));
@@ -216,7 +217,8 @@ fn width_of<'a>(texts: impl Iterator<Item = &'a str>) -> usize {
 
 /// Messages, bytes, messages per second and bytes per second: in, then out.
 fn traffic_parts(app: &App) -> [String; 8] {
-    let (traffic, rates) = (app.board().server.traffic, app.board().rates.unwrap_or_default());
+    let traffic = app.board().server.traffic;
+    let rates = app.board().rates.unwrap_or_default();
     let is_raw = app.settings().is_raw;
     [
         count(traffic.in_msgs, is_raw),
@@ -238,7 +240,8 @@ fn cells(app: &App, row: &Row) -> [String; 10] {
 /// The newest state with `delimiter` between all fields.
 pub fn to_delimited(app: &App, delimiter: &str) -> String {
     let board = app.board();
-    let (identity, load) = (&board.server.identity, &board.server.load);
+    let identity = &board.server.identity;
+    let load = &board.server.load;
     let parts = traffic_parts(app);
     let uptime = format!("(uptime: {})", clean(&identity.uptime));
     let load_fields = [
@@ -469,7 +472,8 @@ fn nanos(time: Duration) -> u64 {
 }
 
 fn server_snapshot(server: &Server, rates: Option<Rates>) -> ServerSnapshot {
-    let (identity, load) = (&server.identity, &server.load);
+    let identity = &server.identity;
+    let load = &server.load;
     ServerSnapshot {
         server_id: identity.id.clone(),
         server_name: identity.name.clone(),

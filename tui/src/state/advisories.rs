@@ -52,7 +52,8 @@ impl Advisory {
             [_, "LAMEDUCK"] => (Severity::Warning, "lame duck mode".to_owned()),
             [_, "CLIENT"] => (Severity::Warning, format!("failed login from {}", field("/client/host"))),
             _ => {
-                let (kind, error) = (tokens.join(" ").replace('_', " ").to_lowercase(), field("/error"));
+                let kind = tokens.join(" ").replace('_', " ").to_lowercase();
+                let error = field("/error");
                 let is_routine = event["stream"].is_string() && error.is_empty();
                 (if is_routine { Severity::Notice } else { Severity::Warning }, joined(&[&kind, &error], ": "))
             }

@@ -126,7 +126,8 @@ impl Board {
 }
 
 fn growth(before: &Server, now: &Server) -> Growth {
-    let (before, now) = (&before.load, &now.load);
+    let before = &before.load;
+    let now = &now.load;
     Growth {
         slow_consumers: now.slow_consumers.saturating_sub(before.slow_consumers),
         stale_connections: now.stale_connections.saturating_sub(before.stale_connections),

@@ -65,7 +65,8 @@ impl<K: Eq + Hash> Trends<K> {
         let points_max = (LIST_POINTS_MAX / rows.len().max(1)).clamp(1, ROW_POINTS_MAX);
         let mut before = std::mem::replace(&mut self.rows, HashMap::with_capacity(rows.len()));
         for row in rows {
-            let (key, mut figures) = (row.key(), row.figures());
+            let key = row.key();
+            let mut figures = row.figures();
             let Trend { mut points, counter } = before.remove(&key).unwrap_or_default();
             if let (Some(old), Some(new), Some(passed)) = (counter, row.counter(), passed.filter(|it| !it.is_zero())) {
                 figures[0] = new.checked_sub(old).map(|added| added as f64 / passed.as_secs_f64());
@@ -167,7 +168,8 @@ impl Graphed for StreamRow {
     ];
 
     fn figures(&self) -> [Option<f64>; 4] {
-        let (stored, writes) = (self.rates.map(|rates| rates.stored), &self.stream.writes);
+        let stored = self.rates.map(|rates| rates.stored);
+        let writes = &self.stream.writes;
         [
             stored,
             self.stream.lag.map(|lag| lag as f64),
@@ -186,7 +188,8 @@ impl Graphed for ConsumerRow {
     ];
 
     fn figures(&self) -> [Option<f64>; 4] {
-        let (unprocessed, pending) = (self.consumer.unprocessed(), self.consumer.info.num_ack_pending);
+        let unprocessed = self.consumer.unprocessed();
+        let pending = self.consumer.info.num_ack_pending;
         [
             self.rates.map(|rates| rates.delivered),
             unprocessed.map(|it| it as f64),
@@ -205,7 +208,8 @@ impl Graphed for ServerRow {
     ];
 
     fn figures(&self) -> [Option<f64>; 4] {
-        let (rate, latency) = (self.rates.map(|rates| rates.in_msgs), self.report.latency.unwrap_or_default());
+        let rate = self.rates.map(|rates| rates.in_msgs);
+        let latency = self.report.latency.unwrap_or_default();
         let figures = [rate, seconds(latency.sync), seconds(latency.commit), seconds(Some(self.report.rtt))];
         if self.is_silent { [None; 4] } else { figures }
     }

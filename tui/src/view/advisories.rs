@@ -14,7 +14,8 @@ use crate::warnings::Severity;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme, first: usize) {
     let mut lines = Vec::new();
     for advisory in app.board().advisories.iter().skip(first).take(area.height.into()) {
-        let (text, severity) = (clean(&advisory.text), advisory.severity);
+        let text = clean(&advisory.text);
+        let severity = advisory.severity;
         let mut line = Line::from(Span::styled(time_of_day(advisory.time), theme.label()));
         line.push_span(if severity == Severity::Notice {
             Span::raw(format!("    {text}"))

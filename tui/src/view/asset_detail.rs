@@ -12,11 +12,13 @@ use crate::state::assets::{ConsumerRow, StreamRow};
 use crate::style::Theme;
 
 pub(super) fn stream_lines(app: &App, row: &StreamRow, theme: Theme) -> Vec<Line<'static>> {
-    let (stream, is_raw) = (&row.stream, app.settings().is_raw);
+    let stream = &row.stream;
+    let is_raw = app.settings().is_raw;
     if let Some(reason) = &stream.offline {
         return vec![labelled(theme, &[("account ", text(&stream.id.account)), ("offline: ", text(reason))])];
     }
-    let (config, state) = (&stream.config, &stream.state);
+    let config = &stream.config;
+    let state = &stream.state;
     let limits = [
         ("msgs ", limit(config.max_msgs, |value| count(value, is_raw))),
         ("bytes ", limit(config.max_bytes, |value| bytes(value, is_raw))),
@@ -66,7 +68,8 @@ pub(super) fn stream_lines(app: &App, row: &StreamRow, theme: Theme) -> Vec<Line
 }
 
 pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<Line<'static>> {
-    let (consumer, is_raw) = (&row.consumer, app.settings().is_raw);
+    let consumer = &row.consumer;
+    let is_raw = app.settings().is_raw;
     let info = &consumer.info;
     let config = info.config.clone().unwrap_or_default();
     let filters = consumer.filters();
@@ -120,7 +123,9 @@ pub(super) fn consumer_lines(app: &App, row: &ConsumerRow, theme: Theme) -> Vec<
 
 /// The state of order by key and dead letters, if the consumer has one of them.
 fn switch_line(app: &App, info: &ConsumerInfo, theme: Theme) -> Option<Line<'static>> {
-    let (state, is_raw, mut facts) = (info.nats_rs.as_ref()?, app.settings().is_raw, Vec::new());
+    let state = info.nats_rs.as_ref()?;
+    let is_raw = app.settings().is_raw;
+    let mut facts = Vec::new();
     facts.extend(switches::is_ordered(info).then(|| ("active keys ", count(state.active_keys, is_raw))));
     if let Some(key) = &state.oldest_key {
         let name = if key.key.is_empty() { "key".to_owned() } else { text(&key.key) };

@@ -71,7 +71,8 @@ pub(super) fn draw_above_table(
 }
 
 fn totals_line(app: &App, assets: &AssetBoard, theme: Theme) -> Line<'static> {
-    let (totals, is_raw) = (&assets.totals, app.settings().is_raw);
+    let totals = &assets.totals;
+    let is_raw = app.settings().is_raw;
     header::labelled(
         theme,
         &[

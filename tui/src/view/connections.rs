@@ -35,7 +35,8 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
 
 /// How many connections there are and which of them are shown, in which order.
 pub(super) fn title_line(app: &App, theme: Theme) -> Line<'static> {
-    let (board, query) = (app.board(), app.query());
+    let board = app.board();
+    let query = app.query();
     let shown = app.visible_rows().len();
     let mut pairs = vec![("Connections: ", format!("{} {}", board.total, query.state))];
     if u64::try_from(shown).unwrap_or(u64::MAX) != board.total {

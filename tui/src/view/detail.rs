@@ -25,7 +25,8 @@ pub(super) fn draw_if_open(frame: &mut Frame<'_>, area: Rect, app: &App, theme: 
         return area;
     }
     let Some((title, lines, graphs)) = content(app, theme) else { return area };
-    let (spare, count) = (area.height - PANEL_ROWS - REST_ROWS_MIN, graphs.len() as u16);
+    let spare = area.height - PANEL_ROWS - REST_ROWS_MIN;
+    let count = graphs.len() as u16;
     // Higher graphs take at most half of the spare rows.
     let graph_rows = if spare < count { 0 } else { count * (spare / 2 / count.max(1)).clamp(1, GRAPH_ROWS_MAX) };
     let [rest, panel] = Layout::vertical([Constraint::Min(1), Constraint::Length(PANEL_ROWS + graph_rows)]).areas(area);
@@ -83,7 +84,8 @@ fn content(app: &App, theme: Theme) -> Option<(String, Vec<Line<'static>>, Vec<S
 }
 
 fn lines(app: &App, row: &Row, theme: Theme) -> Vec<Line<'static>> {
-    let (connection, is_raw) = (&row.connection, app.settings().is_raw);
+    let connection = &row.connection;
+    let is_raw = app.settings().is_raw;
     let client = &connection.client;
     let text = |value: &str| if value.is_empty() { "-".to_owned() } else { clean(value).into_owned() };
     let time = |value: Option<clock::Timestamp>| value.map_or_else(|| "-".to_owned(), |time| time.to_string());

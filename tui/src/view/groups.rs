@@ -15,7 +15,8 @@ use crate::state::app::App;
 use crate::style::Theme;
 
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
-    let (rows, all) = (app.visible_groups(), app.board().servers.groups.as_ref());
+    let rows = app.visible_groups();
+    let all = app.board().servers.groups.as_ref();
     let title = list_line(app, theme, "Raft groups: ", all.map_or(0, Vec::len), rows.len());
     let table = draw_above_table(frame, area, app, theme, leaders_line(app, theme), title);
     let selected = app.lists().groups.position(&rows);

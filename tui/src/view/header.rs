@@ -94,7 +94,8 @@ fn load_line(app: &App, theme: Theme) -> Line<'static> {
 }
 
 fn traffic_line(app: &App, theme: Theme, direction: &'static str) -> Line<'static> {
-    let (traffic, rates) = (app.board().server.traffic, app.board().rates.unwrap_or_default());
+    let traffic = app.board().server.traffic;
+    let rates = app.board().rates.unwrap_or_default();
     let (msgs, size, msg_rate, byte_rate) = if direction.starts_with("In") {
         (traffic.in_msgs, traffic.in_bytes, rates.in_msgs, rates.in_bytes)
     } else {

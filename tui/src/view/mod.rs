@@ -82,7 +82,8 @@ fn draw_warnings(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
     let warnings = app.warnings();
     let room = usize::from(area.height);
     let shown = if warnings.len() > room { room.saturating_sub(1) } else { warnings.len() };
-    let (wraps, mut lines) = (warning_rows(app, area.width, room + 1) <= room, Vec::new());
+    let wraps = warning_rows(app, area.width, room + 1) <= room;
+    let mut lines = Vec::new();
     for warning in warnings.iter().take(shown) {
         let mut rows = wrapped(warning, area.width);
         if !wraps && rows.len() > 1 {

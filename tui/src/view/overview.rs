@@ -61,7 +61,8 @@ fn draw_facts(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
 }
 
 fn fact_lines(board: &Board, theme: Theme) -> Vec<Line<'static>> {
-    let (identity, load) = (&board.server.identity, &board.server.load);
+    let identity = &board.server.identity;
+    let load = &board.server.load;
     let text = |value: &str| if value.is_empty() { "-".to_owned() } else { clean(value).into_owned() };
     let yes_no = |is: bool| if is { "on" } else { "off" }.to_owned();
     vec![

@@ -14,7 +14,8 @@ use crate::style::Theme;
 pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme, page: Page, first: usize) {
     let [top, body, bottom] =
         Layout::vertical([Constraint::Length(1), Constraint::Min(1), Constraint::Length(1)]).areas(area);
-    let (rows, height) = (app.page_rows(page, area.width), usize::from(body.height));
+    let rows = app.page_rows(page, area.width);
+    let height = usize::from(body.height);
     let title = match page {
         Page::Help => "Keys".to_owned(),
         Page::Problems if rows.is_empty() => format!("Problems: {}", problems_note(app)),

@@ -25,8 +25,11 @@ pub(super) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, theme: Theme) {
 }
 
 pub(super) fn detail_lines(app: &App, row: &ServerRow, theme: Theme) -> Vec<Line<'static>> {
-    let (server, is_raw) = (&row.report.server, app.settings().is_raw);
-    let (identity, load, traffic) = (&server.identity, &server.load, &server.traffic);
+    let server = &row.report.server;
+    let is_raw = app.settings().is_raw;
+    let identity = &server.identity;
+    let load = &server.load;
+    let traffic = &server.traffic;
     let text = |value: &str| if value.is_empty() { "-".to_owned() } else { clean(value).into_owned() };
     let names = |names: &BTreeSet<String>| text(&names.iter().cloned().collect::<Vec<_>>().join(", "));
     let amount = |msgs, size| format!("{} msgs, {}", count(msgs, is_raw), bytes(size, is_raw));
@@ -58,7 +61,8 @@ pub(super) fn detail_lines(app: &App, row: &ServerRow, theme: Theme) -> Vec<Line
 }
 
 fn totals_line(app: &App, theme: Theme) -> Line<'static> {
-    let (servers, is_raw) = (&app.board().servers, app.settings().is_raw);
+    let servers = &app.board().servers;
+    let is_raw = app.settings().is_raw;
     let sum = |value: fn(&ServerRow) -> u64| servers.responding().map(value).fold(0, u64::saturating_add);
     labelled(
         theme,

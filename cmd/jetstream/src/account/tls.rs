@@ -46,7 +46,8 @@ struct Shown {
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
     let now = clock::Clock::real().wall();
-    let (mut chain, mut ends) = (Vec::new(), Vec::new());
+    let mut chain = Vec::new();
+    let mut ends = Vec::new();
     for certificate in connection.server_certificates() {
         let Some(summary) = summary(&certificate) else { continue };
         ends.push(summary.end);

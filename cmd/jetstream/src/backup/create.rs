@@ -176,9 +176,11 @@ async fn all(
     }
     std::fs::create_dir_all(target).map_err(|error| crate::kv::not_written(target, &error))?;
     let progress = invocation.progress(how.progress.is_wanted());
-    let (mut rows, mut failures) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut failures = Vec::new();
     for info in &streams.items {
-        let (name, place) = (&info.config.name, target.join(&info.config.name));
+        let name = &info.config.name;
+        let place = target.join(&info.config.name);
         match how.take(&jetstream, name, &place, &progress).await {
             Ok(taken) => rows.push(taken),
             Err(error) => {
@@ -363,7 +365,8 @@ impl Taken {
 
 impl View for Taken {
     fn view(&self) -> Vec<Block> {
-        let (messages, bytes) = (quantity::counted(self.messages, "message"), quantity::bytes(self.bytes));
+        let messages = quantity::counted(self.messages, "message");
+        let bytes = quantity::bytes(self.bytes);
         let text = match &self.reason {
             Some(reason) => format!("The backup of the stream {} was {}: {reason}", self.stream, self.result),
             None => format!("Wrote {messages} of the stream {} to {} ({bytes})", self.stream, self.backup),

@@ -119,7 +119,7 @@ pub(super) struct Put {
 /// Puts back what is named.
 pub async fn restore(args: &RestoreArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     if !args.contexts.is_empty() {
-        return installation::restore(&args.backup, &args.contexts, (&args.how, &args.edits), invocation).await;
+        return installation::restore(&args.backup, &args.contexts, &args.how, &args.edits, invocation).await;
     }
     installation::refuse_without_contexts(&args.backup)?;
     if args.all {
@@ -171,7 +171,8 @@ async fn all(
         let text = format!("stream {name} already exists; nothing was restored");
         return Err(CommandError::message(CommandErrorKind::Refused, text).hint("skip existing streams with --resume"));
     }
-    let (mut rows, mut failures) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut failures = Vec::new();
     for (name, path) in &heads {
         if there.contains(name) && how.resume {
             rows.push(Put::other(name, path, "skipped", "the stream already exists"));
@@ -370,7 +371,8 @@ pub(super) fn verify_manifest(path: &Path) -> Result<(), CommandError> {
 
 impl Put {
     fn other(name: &str, path: &Path, result: &'static str, reason: &str) -> Self {
-        let (stream, backup) = (name.to_owned(), path.display().to_string());
+        let stream = name.to_owned();
+        let backup = path.display().to_string();
         Self { stream, backup, result, messages: 0, reason: Some(reason.to_owned()) }
     }
 }

@@ -73,14 +73,17 @@ impl TargetFlag {
                 streams.push(target);
             }
         }
-        warnings(&origin, &info.name, config, &streams).iter().for_each(|warning| invocation.remark(warning));
+        for warning in warnings(&origin, &info.name, config, &streams) {
+            invocation.remark(&warning);
+        }
         Ok(())
     }
 
     /// Returns what [`TargetFlag::provide`] would print for a configuration, without a change.
     pub(super) async fn dry_run(
         &self,
-        (stream, consumer): (&str, &str),
+        stream: &str,
+        consumer: &str,
         config: &ConsumerConfig,
         jetstream: &JetStream,
     ) -> Result<Option<String>, client::Error> {
@@ -119,7 +122,8 @@ pub(crate) fn warnings(
     streams: &[StreamConfig],
 ) -> Vec<String> {
     let Some(causes) = Switches::of(config).ok().and_then(|switches| switches.dead_letter) else { return Vec::new() };
-    let (filter, mut warnings) = (dead_letter_filter(&origin.name, consumer), Vec::new());
+    let filter = dead_letter_filter(&origin.name, consumer);
+    let mut warnings = Vec::new();
     if causes.max_deliver && config.max_deliver <= 0 {
         let title = format!("{} > {consumer}", origin.name);
         warnings.push(format!("warning: the consumer {title} has no max_deliver, so no message ever exceeds it"));
@@ -128,7 +132,8 @@ pub(crate) fn warnings(
         warnings
             .extend(target_faults(target).iter().map(|fault| format!("warning: the stream {} {fault}", target.name)));
     } else {
-        let (name, replicas) = (default_name(&origin.name, consumer), origin.num_replicas.to_string());
+        let name = default_name(&origin.name, consumer);
+        let replicas = origin.num_replicas.to_string();
         let add = shell::Command::new(["stream", "add"])
             .name(&name)
             .option("--subjects", &filter)

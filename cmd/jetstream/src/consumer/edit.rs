@@ -72,7 +72,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     };
     let check = async |wanted: &ConsumerConfig| {
         jetstream.dry_run_update_consumer(&args.stream, wanted).await?;
-        args.target.dry_run((&args.stream, &args.name), wanted, &jetstream).await
+        args.target.dry_run(&args.stream, &args.name, wanted, &jetstream).await
     };
     args.edit.run(edit, invocation, check, change).await?;
     if args.edit.is_dry() {

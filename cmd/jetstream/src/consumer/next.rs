@@ -77,7 +77,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
             ..NextRequest::default()
         };
         let mut pull = jetstream.begin_pull(&args.stream, &args.name, &request).await?;
-        while let Some(message) = pulled(&jetstream, (&args.stream, &args.name), pull.next().await).await? {
+        while let Some(message) = pulled(&jetstream, &args.stream, &args.name, pull.next().await).await? {
             taken += 1;
             print(args, &message, taken, invocation)?;
             invocation.output.flush()?;
@@ -117,7 +117,8 @@ fn ended(count: u64, taken: u64, wait: Duration, end: &str) -> CommandError {
 /// Returns the result of a pull. "No responders" means an unknown consumer only if the stream has a leader.
 pub(super) async fn pulled<T>(
     jetstream: &client::JetStream,
-    (stream, consumer): (&str, &str),
+    stream: &str,
+    consumer: &str,
     result: Result<T, client::Error>,
 ) -> Result<T, CommandError> {
     match result {

@@ -83,7 +83,8 @@ impl View for Report<'_> {
         let number = counted(self.num_ack_pending, "unacknowledged message");
         let mut text = format!("The consumer {} > {} has {number}.", self.stream, self.consumer);
         if self.messages.is_none() {
-            let (first, last) = (self.ack_floor.saturating_add(1), self.delivered);
+            let first = self.ack_floor.saturating_add(1);
+            let last = self.delivered;
             text += &format!(" This server reports only the range of their sequences: {first} to {last}.");
         }
         let (dying, keys) = self.nats_rs.map_or((0, 0), |state| (state.dying, state.active_keys));

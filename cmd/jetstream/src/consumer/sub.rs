@@ -45,7 +45,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let message = tokio::select! {
             biased;
             _ = &mut stop => break,
-            message = messages.next(wanted) => pulled(&jetstream, (&args.stream, &args.name), message).await?,
+            message = messages.next(wanted) => pulled(&jetstream, &args.stream, &args.name, message).await?,
         };
         taken += 1;
         print_message(&args.stream, &args.name, &message, taken, args.raw, invocation)?;

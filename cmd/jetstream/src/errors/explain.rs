@@ -64,13 +64,15 @@ fn number_in(wanted: &str) -> Option<u16> {
 
 /// Whether a text is a known one with something in the places of its `{…}` and between its double quotes.
 fn is_filled_in(known: &str, wanted: &str) -> bool {
-    let (known, wanted) = (without_quoted(known), without_quoted(wanted));
+    let known = without_quoted(known);
+    let wanted = without_quoted(wanted);
     let mut fixed = known.split('{').map(|part| part.split_once('}').map_or(part, |(_, behind)| behind));
     let Some(mut rest) = fixed.next().and_then(|first| wanted.strip_prefix(first)) else { return false };
     let mut last = "";
     for part in fixed {
         let Some((_, behind)) = rest.split_once(last) else { return false };
-        (rest, last) = (behind, part);
+        rest = behind;
+        last = part;
     }
     if known.contains('{') { rest.ends_with(last) } else { rest.is_empty() }
 }

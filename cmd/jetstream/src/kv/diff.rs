@@ -61,7 +61,8 @@ pub(super) fn compare(first: &HashMap<String, KeyValueEntry>, second: &HashMap<S
     let keys: BTreeSet<&String> = first.keys().chain(second.keys()).collect();
     let mut rows = Vec::new();
     for key in keys {
-        let (a, b) = (first.get(key), second.get(key));
+        let a = first.get(key);
+        let b = second.get(key);
         let difference = match (a, b) {
             (Some(_), None) => Difference::Missing,
             (None, _) => Difference::Extra,

@@ -30,10 +30,12 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let from = KeyValue::open(&invocation.jetstream().await?, &args.from).await?;
     let to = invocation.jetstream_of(args.to_context.as_deref()).await?;
     let to = KeyValue::open(&to, &args.to).await?;
-    let (wanted, present) = (values(&from).await?, values(&to).await?);
+    let wanted = values(&from).await?;
+    let present = values(&to).await?;
     let rows = compare(&wanted, &present);
     let count = |difference: Difference| rows.iter().filter(|row| row.difference == difference).count() as u64;
-    let (added, changed) = (count(Difference::Missing), count(Difference::Changed));
+    let added = count(Difference::Missing);
+    let changed = count(Difference::Changed);
     let deleted = if args.prune { count(Difference::Extra) } else { 0 };
     let what = format!("add {added}, change {changed} and delete {deleted} keys of the bucket {}", args.to);
     let done = format!("added {added}, changed {changed} and deleted {deleted} keys of the bucket {}", args.to);

@@ -40,7 +40,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let failed = |error: std::io::Error| crate::kv::not_written(&args.directory, &error);
     std::fs::create_dir_all(args.directory.join(DATA)).map_err(failed)?;
     let mut list = Vec::new();
-    let (mut count, mut bytes) = (0_u64, 0_u64);
+    let mut count = 0_u64;
+    let mut bytes = 0_u64;
     for info in store.list().await? {
         if info.options.as_ref().is_some_and(|options| options.link.is_some()) {
             invocation.remark(&format!("skipped {}, which is a link", cmd_base::output::escaped_line(&info.name)));

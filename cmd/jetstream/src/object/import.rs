@@ -35,7 +35,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
     let present = store.list().await?;
     let mut wanted = Vec::new();
-    let (mut over, mut unchanged) = (0_u64, 0_u64);
+    let mut over = 0_u64;
+    let mut unchanged = 0_u64;
     for (index, line) in list.lines().enumerate() {
         let info: ObjectInfo = serde_json::from_str(line).map_err(|error| {
             let text = format!("line {} of {} does not describe an object: {error}", index + 1, path.display());

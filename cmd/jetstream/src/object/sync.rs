@@ -45,7 +45,9 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let store = open_to_put(&jetstream, &args.bucket, invocation).await?;
     let plan = plan(&files, &store.list().await?, args.prune)?;
-    let (added, changed, deleted) = (plan.added.len(), plan.changed.len(), plan.deleted.len());
+    let added = plan.added.len();
+    let changed = plan.changed.len();
+    let deleted = plan.deleted.len();
     let what = format!("add {added}, replace {changed} and delete {deleted} objects of the store {}", args.bucket);
     let done = format!("added {added}, replaced {changed} and deleted {deleted} objects of the store {}", args.bucket);
     let is_harmless = changed == 0 && deleted == 0 && !args.guard.is_dry();

@@ -34,7 +34,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let chunks = |count| quantity::counted(count, "chunk");
         invocation.output.record(&info, |_| {
             let time = info.mtime.map_or_else(String::new, |time| time.to_string());
-            let (name, size) = (escaped_line(&info.name), quantity::bytes(info.size));
+            let name = escaped_line(&info.name);
+            let size = quantity::bytes(info.size);
             match info.deleted {
                 true => format!("[{time}] DEL {} > {name}\n", args.bucket),
                 false => format!("[{time}] PUT {} > {name}: {size} in {}\n", args.bucket, chunks(info.chunks as u64)),

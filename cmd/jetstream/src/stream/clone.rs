@@ -56,7 +56,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let info = match &args.to_context {
         Some(context) => {
             // A mirror takes no messages from clients.
-            (config.mirror, config.mirror_direct) = (None, false);
+            config.mirror = None;
+            config.mirror_direct = false;
             args.flags.apply(&mut config)?;
             let there = invocation.jetstream_of(Some(context)).await?;
             copy(args, &jetstream, &there, &config, invocation).await?
@@ -261,7 +262,8 @@ async fn load(
     let mut reading = Reading::open(from, &args.source, &SelectFlags::default()).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
-    let (mut window, mut second) = (to.ack_window(WINDOW).await?, SecondStream::default());
+    let mut window = to.ack_window(WINDOW).await?;
+    let mut second = SecondStream::default();
     while let Some(record) = reading.next().await? {
         let headers = headers_again(&record).map_err(|text| CommandError::message(CommandErrorKind::Failed, text))?;
         bar.set_position(record.seq);

@@ -59,7 +59,8 @@ enum Outcome {
 impl DeadLetters {
     /// Lists the dead letters of a consumer, or with `*` of all consumers. Returns one entry for each stream that can store them.
     pub(super) async fn find(stream: &str, consumer: &str, jetstream: &JetStream) -> Result<Vec<Self>, CommandError> {
-        let (filter, mut found) = (dead_letter_filter(stream, consumer), Vec::new());
+        let filter = dead_letter_filter(stream, consumer);
+        let mut found = Vec::new();
         for name in jetstream.stream_names(&filter).await? {
             let info = jetstream.stream_with_subjects(&name, &filter).await?;
             let copies = info.state.subjects.into_keys().filter_map(|subject| {
@@ -86,7 +87,8 @@ impl DeadLetters {
     /// Returns the dead letters with these original sequences, or all, to `origin` or the subject `to`.
     pub(super) async fn redrive(
         mut self,
-        (origin, to): (&StreamConfig, Option<&str>),
+        origin: &StreamConfig,
+        to: Option<&str>,
         seqs: &[u64],
         guard: Guard,
         jetstream: &JetStream,
@@ -107,16 +109,22 @@ impl DeadLetters {
         self.copies.retain(|(seq, _)| seqs.is_empty() || seqs.contains(seq));
         let mut missing: Vec<u64> = seqs.to_vec();
         missing.retain(|seq| self.copies.binary_search_by_key(seq, |(seq, _)| *seq).is_err());
-        missing.iter().for_each(|seq| invocation.remark(&format!("message {seq} is not a dead letter in {target}")));
+        for seq in &missing {
+            invocation.remark(&format!("message {seq} is not a dead letter in {target}"));
+        }
         let place = to.map_or_else(|| format!("the stream {}", origin.name), |to| format!("the subject {to}"));
         let what = |count: usize| format!("{} from {target} to {place}", counted(count as u64, "dead letter"));
         let question = format!("Move {}?", what(self.copies.len()));
         let is_done = !self.copies.is_empty() && guard.allows(invocation, &question).await?;
-        let (mut moved, mut duplicates, mut failures) = (Vec::new(), Vec::new(), Vec::new());
-        let (mut skipped, mut other_domains) = (Vec::new(), BTreeSet::new());
-        let (mut interrupted, mut signal) = (pin!(invocation.interrupted()), None);
+        let mut moved = Vec::new();
+        let mut duplicates = Vec::new();
+        let mut failures = Vec::new();
+        let mut skipped = Vec::new();
+        let mut other_domains = BTreeSet::new();
+        let mut interrupted = pin!(invocation.interrupted());
+        let mut signal = None;
         for (seq, subject) in &self.copies {
-            let mut moving = pin!(self.move_one(subject, (&mut destination, to), is_done, jetstream));
+            let mut moving = pin!(self.move_one(subject, &mut destination, to, is_done, jetstream));
             // A signal waits for the deletion, so that the next run does not depend on the duplicate window.
             let outcome = tokio::select! {
                 biased;
@@ -177,7 +185,8 @@ impl DeadLetters {
     async fn move_one(
         &self,
         copy_subject: &str,
-        (destination, to): (&mut Destination, Option<&str>),
+        destination: &mut Destination,
+        to: Option<&str>,
         is_done: bool,
         jetstream: &JetStream,
     ) -> Result<Outcome, CommandError> {
@@ -226,11 +235,11 @@ impl DeadLetters {
         };
         let mut is_duplicate =
             latest.is_some_and(|it| HeaderBlock::new(&it.headers).get(MSG_ID) == Some(id.as_bytes()));
-        if !is_duplicate && let Some(reason) = destination.obstacle((&stored_subject, len), jetstream).await? {
+        if !is_duplicate && let Some(reason) = destination.obstacle(&stored_subject, len, jetstream).await? {
             return Ok(Outcome::Unfit(reason));
         }
         if !is_done {
-            destination.plan((&stored_subject, len));
+            destination.plan(&stored_subject, len);
             return Ok(Outcome::Returned);
         }
         if !is_duplicate {
@@ -261,7 +270,8 @@ impl DeadLetters {
 /// Names the domains of the copies that were skipped, and how to move those.
 fn report_skipped(count: usize, domains: &BTreeSet<String>, invocation: &Invocation) {
     if count > 0 {
-        let (count, domains) = (counted(count as u64, "dead letter"), shell::words(domains));
+        let count = counted(count as u64, "dead letter");
+        let domains = shell::words(domains);
         invocation.remark(&format!("Skipped {count} of other domains: {domains}"));
         invocation
             .remark("hint: if these streams had that domain before, repeat the command with --from-domain DOMAIN");
@@ -291,7 +301,8 @@ fn headers_that_fit(copy: &StoredRecord, id: &str, len_max: usize) -> Result<(Op
     let line_len = |name: &str, value: &str| name.len() + value.len() + ": \r\n".len();
     let lines = copy.headers.iter().flat_map(|(name, values)| values.iter().map(move |value| line_len(name, value)));
     let own_len = FRAME_LEN + lines.sum::<usize>();
-    let (mut headers, with_id) = (headers_again(copy)?, own_len + line_len(MSG_ID, id));
+    let mut headers = headers_again(copy)?;
+    let with_id = own_len + line_len(MSG_ID, id);
     if with_id <= HEADERS_LEN_MAX && with_id + copy.body.len() <= len_max {
         headers.insert(MSG_ID, id);
         return Ok((Some(headers), with_id + copy.body.len()));

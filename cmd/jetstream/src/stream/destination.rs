@@ -82,7 +82,8 @@ impl Destination {
     /// Returns why a message with `len` bytes of headers and body must not be stored under `subject` now.
     pub(super) async fn obstacle(
         &mut self,
-        (subject, len): (&str, usize),
+        subject: &str,
+        len: usize,
         jetstream: &JetStream,
     ) -> Result<Option<String>, client::Error> {
         let name = &self.config.name;
@@ -125,7 +126,7 @@ impl Destination {
     }
 
     /// Counts a message of a dry run towards the limits.
-    pub(super) fn plan(&mut self, (subject, len): (&str, usize)) {
+    pub(super) fn plan(&mut self, subject: &str, len: usize) {
         self.planned.2 += self.stored_bytes(subject, len);
         self.planned.1 += 1;
         *self.planned.0.entry(subject.to_owned()).or_default() += 1;
@@ -133,7 +134,8 @@ impl Destination {
 
     /// Returns a note if the messages replace older ones.
     pub(super) fn note(&self) -> Option<String> {
-        let (name, limit) = (&self.config.name, self.reached?);
+        let name = &self.config.name;
+        let limit = self.reached?;
         Some(format!(
             "note: the stream {name} is at its {limit}, so new messages replace its oldest ones, even redriven ones"
         ))

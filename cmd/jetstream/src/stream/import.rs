@@ -66,7 +66,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     if let Err(error) = ended.and(settled) {
         return Err(if tally.last == 0 { error } else { error.hint(tally.told()) });
     }
-    let (stored, duplicates) = (tally.stored, tally.duplicates);
+    let stored = tally.stored;
+    let duplicates = tally.duplicates;
     let what = format!("stored {} in the stream {}", counted(stored, "message"), args.name);
     let change_report = ChangeReport::new("import", args.guard.is_dry(), what)
         .with("stream", args.name.clone())
@@ -87,7 +88,8 @@ struct Tally {
 
 impl Tally {
     fn told(&self) -> String {
-        let (stored, verb) = (counted(self.stored, "message"), if self.stored == 1 { "was" } else { "were" });
+        let stored = counted(self.stored, "message");
+        let verb = if self.stored == 1 { "was" } else { "were" };
         format!("{stored} {verb} stored: all up to line {}, except rejected ones; resume after that line", self.last)
     }
 }
@@ -109,7 +111,9 @@ impl Sending {
         is_done: bool,
     ) -> Result<(), CommandError> {
         let mut lines = Lines::open(args)?;
-        let (mut line_number, mut count, mut second) = (0, 0, SecondStream::default());
+        let mut line_number = 0;
+        let mut count = 0;
+        let mut second = SecondStream::default();
         while let Some(line) = lines.next().await? {
             line_number += 1;
             let Some((seq, subject, headers, body)) = message(&line, line_number, args)? else { continue };
@@ -200,7 +204,8 @@ impl Lines {
         {
             let read = move || read_lines(&mut reader).map(|lines| (reader, lines));
             let (reader, lines) = interruptible(read).await?;
-            (self.reader, self.read) = (Some(reader), lines);
+            self.reader = Some(reader);
+            self.read = lines;
         }
         Ok(self.read.pop_front())
     }

@@ -65,7 +65,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         if let Some(domain) = &args.from_domain {
             letters.choose_domain(domain);
         }
-        return letters.redrive((&config, args.to.as_deref()), &args.seq, args.guard, &jetstream, invocation).await;
+        return letters.redrive(&config, args.to.as_deref(), &args.seq, args.guard, &jetstream, invocation).await;
     }
     let wanted =
         if args.seq.is_empty() { given_up(args, &jetstream).await? } else { args.seq.iter().copied().collect() };

@@ -109,7 +109,7 @@ async fn remove_peer(args: &PeerArgs, invocation: &mut Invocation) -> Result<(),
     let jetstream = account.jetstream_to_change(invocation).await?;
     let mut plan = Plan::default();
     plan.step(format!("the replica of {stream} on {peer} is removed"));
-    let is_planned = plan.add_removal(&jetstream, (Some(stream), peer), false).await?;
+    let is_planned = plan.add_removal(&jetstream, Some(stream), peer, false).await?;
     if !is_planned {
         plan.step("another server that matches the stream's placement gets a new replica");
     }
@@ -145,7 +145,7 @@ async fn evacuate(args: &PeerArgs, invocation: &mut Invocation) -> Result<(), Co
     let jetstream = account.jetstream_to_change(invocation).await?;
     let cluster = replicas_with(&jetstream, stream, peer).await?;
     let mut plan = Plan::default();
-    if !plan.add_removal(&jetstream, (Some(stream), peer), true).await? {
+    if !plan.add_removal(&jetstream, Some(stream), peer, true).await? {
         plan.step(format!("another server that matches the placement of {stream} gets a new replica, and catches up"));
     }
     if cluster.leader == *peer {
@@ -193,7 +193,8 @@ async fn rescue(args: &RescueArgs, invocation: &mut Invocation) -> Result<(), Co
         let error = CommandError::from(error);
         if is_passing(&error) { error.hint("this needs a meta leader; check with 'nats-rs meta info'") } else { error }
     })?;
-    let (missing, remaining) = (found.missing.join(", "), found.remaining.join(", "));
+    let missing = found.missing.join(", ");
+    let remaining = found.remaining.join(", ");
     let mut plan = Plan::default();
     plan.step(format!("the replicas of {stream} on {missing} are given up"));
     if found.remaining.is_empty() {

@@ -46,7 +46,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let progress = invocation.progress(true);
     let bar = progress.bar("search", reading.last_seq());
     invocation.output.expect_records();
-    let (mut found, mut read) = (0, 0);
+    let mut found = 0;
+    let mut read = 0;
     while args.count.is_none_or(|most| found < most) {
         let Some(record) = reading.next().await? else { break };
         read += 1;

@@ -71,7 +71,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let error = refuse(format!("{} may have later messages of {name}", listed(&missing)));
         return Err(error.hint("start the missing servers, or accept that with --allow-offline"));
     }
-    let (mut plan, mut counts) = (Plan::default(), (deleted.state.unwrap_or_default().messages, deleted.consumers));
+    let mut plan = Plan::default();
+    let mut counts = (deleted.state.unwrap_or_default().messages, deleted.consumers);
     let contents =
         |(messages, consumers)| format!("{} and {}", counted(messages, "message"), counted(consumers, "consumer"));
     plan.step(format!("{name} was deleted at {}", quantity::date(deleted.deleted)));

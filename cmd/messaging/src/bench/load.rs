@@ -101,11 +101,6 @@ impl LoadArgs {
         total / self.clients + u64::from(client < total % self.clients)
     }
 
-    /// Connects one client.
-    pub(super) async fn connect(&self, invocation: &Invocation) -> Result<Connection, CommandError> {
-        invocation.connect().await
-    }
-
     /// Runs one future per client and gathers their samples, with a common bar.
     pub(super) async fn run_clients<F, Running>(
         &self,
@@ -120,7 +115,7 @@ impl LoadArgs {
     {
         let mut connections = Vec::new();
         for _ in 0..self.clients {
-            connections.push(self.connect(invocation).await?);
+            connections.push(invocation.connect().await?);
         }
         let progress = invocation.progress(!self.no_progress);
         let bar = progress.bar(label, total);

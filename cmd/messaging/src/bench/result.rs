@@ -84,7 +84,8 @@ fn latencies(latency: &BenchLatency) -> String {
 /// Bytes with a binary unit, as `1.5 MiB`.
 fn binary(bytes: f64) -> String {
     let units = ["B", "KiB", "MiB", "GiB", "TiB"];
-    let (mut value, mut unit) = (bytes, 0);
+    let mut value = bytes;
+    let mut unit = 0;
     while value >= 1024.0 && unit + 1 < units.len() {
         value /= 1024.0;
         unit += 1;

@@ -47,7 +47,8 @@ async fn receive(
     let mut messages = connection.subscribe(&filter, None).await?;
     connection.sync().await?;
     connection.denied(&filter)?;
-    let (mut start, mut bytes) = (Instant::now(), 0_u64);
+    let mut start = Instant::now();
+    let mut bytes = 0_u64;
     for number in 0..count {
         let message = tokio::select! {
             biased;

@@ -103,7 +103,8 @@ impl EchoService {
 
     /// The subjects that ask all services, those of this name, and this instance.
     fn discovery_subjects(&self, verb: ServiceVerb) -> Result<[String; 3], CommandError> {
-        let (name, id) = (Some(self.identity.name.as_str()), Some(self.identity.id.as_str()));
+        let name = Some(self.identity.name.as_str());
+        let id = Some(self.identity.id.as_str());
         let all = ServiceSelection::default().subject(verb)?;
         let named = ServiceSelection { name, id: None }.subject(verb)?;
         Ok([all, named, ServiceSelection { name, id }.subject(verb)?])
@@ -114,7 +115,9 @@ impl EchoService {
         let start = Instant::now();
         let mut headers = self.headers.clone();
         for (name, values) in request.headers.iter().flat_map(HeaderMap::iter) {
-            values.iter().for_each(|value| headers.append(name.clone(), value.clone()));
+            for value in values {
+                headers.append(name.clone(), value.clone());
+            }
         }
         if let Some(reply) = &request.reply {
             connection.publish(reply, None, Some(headers), request.payload.clone()).await?;
@@ -129,7 +132,8 @@ impl EchoService {
     /// Answers a question about the service.
     async fn tell(&self, verb: ServiceVerb, request: &Message, connection: &Connection) -> Result<(), CommandError> {
         let Some(reply) = &request.reply else { return Ok(()) };
-        let (answer_type, identity) = (verb.answer_type().to_owned(), self.identity.clone());
+        let answer_type = verb.answer_type().to_owned();
+        let identity = self.identity.clone();
         let answer = match verb {
             ServiceVerb::Ping => json(&ServicePing { answer_type, identity }),
             ServiceVerb::Info => json(&ServiceInfo {

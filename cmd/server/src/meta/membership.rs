@@ -73,8 +73,9 @@ impl Leaving {
 
     /// Returns a plan with the moves of its replicas.
     async fn plan(&self, is_evacuation: bool) -> Result<Plan, CommandError> {
-        let (name, mut plan) = (&self.peer.name, Plan::default());
-        if plan.add_removal(&self.cluster.jetstream, (None, name), is_evacuation).await? {
+        let name = &self.peer.name;
+        let mut plan = Plan::default();
+        if plan.add_removal(&self.cluster.jetstream, None, name, is_evacuation).await? {
             return Ok(plan);
         }
         if let Some(streams) = self.those(|_| true) {
@@ -125,7 +126,8 @@ impl Leaving {
 
 pub(super) async fn remove(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut leaving = Leaving::find(&args.peer, invocation).await?;
-    let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan(false).await?);
+    let name = leaving.peer.name.clone();
+    let mut plan = leaving.plan(false).await?;
     plan.step(format!(
         "{name} leaves the meta group, which keeps {}",
         quantity::counted(leaving.meta.peers.len() as u64 - 1, "server")
@@ -144,7 +146,8 @@ pub(super) async fn remove(args: &Args, invocation: &mut Invocation) -> Result<(
 
 pub(super) async fn evacuate(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut leaving = Leaving::find(&args.peer, invocation).await?;
-    let (name, mut plan) = (leaving.peer.name.clone(), leaving.plan(true).await?);
+    let name = leaving.peer.name.clone();
+    let mut plan = leaving.plan(true).await?;
     plan.step(format!("{name} deletes each replica when the new one has caught up, and stays in the meta group"));
     leaving.streams.retain(|stream| !plan.staying.contains(&stream.title()));
     let replicas = if plan.staying.is_empty() { "all replicas" } else { "the replicas that have another place" };
@@ -177,7 +180,8 @@ pub(super) async fn cancel_move(args: &CancelArgs, invocation: &mut Invocation) 
     if !stream.desired.is_empty() && !stream.is_cancellable {
         return Err(not_cancellable(moving));
     }
-    let (title, plan) = (stream.title(), cancelling(moving, stream.desired.iter().map(String::as_str)));
+    let title = stream.title();
+    let plan = cancelling(moving, stream.desired.iter().map(String::as_str));
     if plan.is_approved(*guard, Question::of_ours(format!("Cancel the move of {title}?")), invocation).await? {
         cluster.jetstream.cancel_stream_move(Some(account), moving).await?;
     }

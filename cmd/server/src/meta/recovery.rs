@@ -22,7 +22,8 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
     if !meta.waiting_for.is_empty() {
         return Err(leaderless(&meta));
     }
-    let (missing, remaining) = (meta.names(true), meta.names(false));
+    let missing = meta.names(true);
+    let remaining = meta.names(false);
     let groups = cluster.survey.query_groups(&cluster.source, Some("")).await.map_err(system_error)?;
     let members = groups.iter().filter(|it| it.is_meta() && it.domain == meta.domain).flat_map(|group| &group.members);
     let logs = members.filter_map(|member| Some(format!("{} (log ends at {})", member.server, member.last_index?)));
@@ -50,7 +51,8 @@ pub(super) async fn rescue(args: &Args, invocation: &mut Invocation) -> Result<(
         }
         plan.warn(format!("make sure that {missing} no longer run, or there will be two clusters"));
     }
-    let (mut lost, mut stuck) = (Vec::new(), Vec::new());
+    let mut lost = Vec::new();
+    let mut stuck = Vec::new();
     for stream in cluster.streams(&meta).iter().filter(|stream| stream.leader.is_empty()) {
         let is_lost = stream.replicas.iter().all(|replica| replica.state == PeerState::Offline);
         if is_lost { &mut lost } else { &mut stuck }.push(PlacedStream::title(stream));
@@ -81,7 +83,8 @@ pub(super) async fn bootstrap(args: &Args, invocation: &mut Invocation) -> Resul
         let error = CommandError::message(CommandErrorKind::Refused, "the servers do not wait to bootstrap a cluster");
         return Err(error.hint("'nats-rs meta info' shows why there is no leader"));
     }
-    let (servers, mut plan) = (meta.names(false), Plan::default());
+    let servers = meta.names(false);
+    let mut plan = Plan::default();
     plan.step(format!(
         "a new cluster is bootstrapped with {}, without {}",
         listed(&servers),

@@ -53,7 +53,8 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     }
     let mut plan = Plan::default();
     plan.step(format!("{} transfers the leadership of the meta group to {}", meta.leader, candidates.join(" or ")));
-    let (mut sentence, mut leader) = ("made the meta leader step down".to_owned(), meta.leader.clone());
+    let mut sentence = "made the meta leader step down".to_owned();
+    let mut leader = meta.leader.clone();
     if plan.is_approved(args.guard, Question::of_ours("Make the meta leader step down?"), invocation).await? {
         cluster.jetstream.step_down_meta(Some(placement).filter(|it| *it != Placement::default())).await?;
         leader = until(ELECTION_MAX, invocation, async || {

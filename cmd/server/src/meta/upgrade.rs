@@ -24,7 +24,8 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let error = refuse("the servers support only format level 1".to_owned());
         return Err(error.hint("replace them with a newer build, one at a time"));
     };
-    let (from, mut plan) = (levels.cluster, Plan::default());
+    let from = levels.cluster;
+    let mut plan = Plan::default();
     let (level, sentence) = match levels.upgrade() {
         blocked @ Upgrade::Blocked(..) => {
             let hint =

@@ -44,15 +44,16 @@ pub struct Args {
 
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
-    let (own, source) = (connection.client().server_info(), ServerSource::Connection(connection.clone()));
+    let own = connection.client().server_info();
+    let source = ServerSource::Connection(connection.clone());
     let all = ServerSelection::All;
     let servers: Vec<ServerAnswer<ServerStats>> =
         source.ask(ServerRequest::Statsz, &NoOptions {}, &all, None).await.map_err(system_error)?;
     if servers.is_empty() {
         return Err(no_answer());
     }
-    let (account, filter_subject) =
-        (args.account.clone().unwrap_or_default(), args.subject.clone().unwrap_or_default());
+    let account = args.account.clone().unwrap_or_default();
+    let filter_subject = args.subject.clone().unwrap_or_default();
     let options = ConnzOptions { account, filter_subject, ..ConnzOptions::default() };
     let mut rows = connection_rows(&source, &options, &all).await.map_err(system_error)?;
     rows.retain(|row| {
@@ -126,7 +127,8 @@ pub(super) async fn close(
     rows: &[&ConnectionRow],
     span: Duration,
 ) -> Result<u64, CommandError> {
-    let (start, pause) = (tokio::time::Instant::now(), span / u32::try_from(rows.len().max(1)).unwrap_or(u32::MAX));
+    let start = tokio::time::Instant::now();
+    let pause = span / u32::try_from(rows.len().max(1)).unwrap_or(u32::MAX);
     let mut closed = 0;
     for (row, place) in rows.iter().zip(0_u32..) {
         tokio::time::sleep_until(start + pause * place).await;

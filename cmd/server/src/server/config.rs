@@ -73,7 +73,8 @@ async fn reload(connection: &Connection, id: &str) -> Result<String, CommandErro
 async fn reload_all(guard: Guard, invocation: &mut Invocation) -> Result<(), CommandError> {
     let connection = invocation.connect().await?;
     let roll_call = RollCall::take(&connection, invocation.timeout()).await.map_err(system_error)?;
-    let (mut servers, missing): (Vec<_>, _) = (roll_call.servers().collect(), roll_call.missing());
+    let mut servers: Vec<_> = roll_call.servers().collect();
+    let missing = roll_call.missing();
     if servers.is_empty() {
         return Err(no_answer());
     }
@@ -87,10 +88,13 @@ async fn reload_all(guard: Guard, invocation: &mut Invocation) -> Result<(), Com
     }
     let question = Question::of_ours(format!("Reload {}?", counted(servers.len() as u64, "server")));
     let is_approved = plan.is_approved(guard, question, invocation).await?;
-    let (mut rows, mut failures, mut done) = (Vec::new(), Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut failures = Vec::new();
+    let mut done = Vec::new();
     for server in &servers {
         let error = if is_approved { reload(&connection, &server.id).await.err() } else { None };
-        let (reloaded, reason) = (is_approved && error.is_none(), error.as_ref().map(CommandError::summary));
+        let reloaded = is_approved && error.is_none();
+        let reason = error.as_ref().map(CommandError::summary);
         match &reason {
             Some(reason) => invocation.remark(&format!("{} was not reloaded: {reason}", server.name)),
             None => done.push(&server.name),

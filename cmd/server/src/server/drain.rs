@@ -61,7 +61,8 @@ struct Led {
 }
 
 pub(super) async fn drain(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let (target, name) = (Target::find(&args.name, invocation).await?, &args.name);
+    let target = Target::find(&args.name, invocation).await?;
+    let name = &args.name;
     if target.others.is_empty() {
         let message = format!("no other server in the cluster of {name} accepts clients");
         return Err(
@@ -75,7 +76,8 @@ pub(super) async fn drain(args: &Args, invocation: &mut Invocation) -> Result<()
     let own = ServerSelection::One(target.info.id.clone());
     let mut led = cluster.as_ref().map(|cluster| target.led(cluster)).unwrap_or_default();
     let mut closed = target.clients(args, &own).await?.len() as u64;
-    let (plan, mut moved) = (target.plan_drain(&led, closed), std::mem::take(&mut led.movable));
+    let plan = target.plan_drain(&led, closed);
+    let mut moved = std::mem::take(&mut led.movable);
     if plan.is_approved(args.guard, &format!("Drain {name}?"), invocation).await? {
         target.set_drained(true).await?;
         if let Some(cluster) = &mut cluster {
@@ -98,7 +100,8 @@ pub(super) async fn drain(args: &Args, invocation: &mut Invocation) -> Result<()
         // More may have connected since the plan.
         closed = target.close(args, &target.clients(args, &own).await?.iter().collect::<Vec<_>>()).await?;
     }
-    let (leaders, clients) = (counted(moved.len() as u64, "leader"), counted(closed, "client"));
+    let leaders = counted(moved.len() as u64, "leader");
+    let clients = counted(closed, "client");
     let change = ChangeReport::new("drain", args.guard.is_dry(), format!("moved {leaders} and {clients} off {name}"));
     let change = change.with("server", name.as_str()).with("moved_leaders", moved.len()).with("closed", closed);
     plan.report(change.with("still_leads", led.stuck.clone()).with("single_replicas", led.single), invocation)?;
@@ -113,7 +116,9 @@ pub(super) async fn drain(args: &Args, invocation: &mut Invocation) -> Result<()
 }
 
 pub(super) async fn undrain(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let (target, name, mut plan) = (Target::find(&args.name, invocation).await?, &args.name, Plan::default());
+    let target = Target::find(&args.name, invocation).await?;
+    let name = &args.name;
+    let mut plan = Plan::default();
     let was_drained = target.drained.contains(name);
     if was_drained {
         plan.step(format!("{name} accepts clients again"));
@@ -180,7 +185,8 @@ impl Target {
 
     /// On nats-server, the system account can only move the meta leader of its own domain.
     fn led(&self, cluster: &Cluster) -> Led {
-        let (name, mut led) = (&self.info.name, Led::default());
+        let name = &self.info.name;
+        let mut led = Led::default();
         let can_lead = |server: &String, state| {
             matches!(state, PeerState::Current | PeerState::Lagging) && !self.drained.contains(server)
         };
@@ -203,7 +209,8 @@ impl Target {
     }
 
     fn plan_drain(&self, led: &Led, clients: u64) -> Plan {
-        let (name, mut plan) = (&self.info.name, Plan::default());
+        let name = &self.info.name;
+        let mut plan = Plan::default();
         if self.is_nats_rs {
             plan.step(format!("{name} rejects new clients and fails /readyz, until undrain or a restart"));
         } else {
@@ -232,8 +239,8 @@ impl Target {
         }
         let varz = order_server(&self.connection, &ServerRequest::Varz.subject(&self.info.id), &NoOptions {}).await;
         let varz: Value = varz.map_err(system_error)?.report.ok().flatten().ok_or_else(no_answer)?;
-        let (source, options) =
-            (ServerSource::Connection(self.connection.clone()), ConnzOptions { auth: true, ..ConnzOptions::default() });
+        let source = ServerSource::Connection(self.connection.clone());
+        let options = ConnzOptions { auth: true, ..ConnzOptions::default() };
         let mut rows = connection_rows(&source, &options, servers).await.map_err(system_error)?;
         rows.retain(|row| {
             row.connection.identity.kind == "Client" && varz["system_account"] != row.connection.access.account

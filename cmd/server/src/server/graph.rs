@@ -82,14 +82,17 @@ impl ServerSample {
     #[allow(clippy::cast_precision_loss, reason = "rates are rounded")]
     fn between(before: &ServerStats, now: &ServerStats, span: Duration) -> Self {
         let moved = |stats: &ServerStats| {
-            let (received, sent) = (&stats.traffic.received, &stats.traffic.sent);
+            let received = &stats.traffic.received;
+            let sent = &stats.traffic.sent;
             (received.messages.saturating_add(sent.messages), received.bytes.saturating_add(sent.bytes))
         };
-        let ((messages_before, bytes_before), (messages, bytes)) = (moved(before), moved(now));
+        let (messages_before, bytes_before) = moved(before);
+        let (messages, bytes) = moved(now);
         let jetstream = |stats: &ServerStats| {
             stats.topology.jetstream.as_ref().and_then(|jetstream| jetstream.stats).unwrap_or_default()
         };
-        let (used_before, used) = (jetstream(before), jetstream(now));
+        let used_before = jetstream(before);
+        let used = jetstream(now);
         let rate = |before: u64, now: u64| now.saturating_sub(before) as f64 / span.as_secs_f64();
         Self {
             time: clock::Clock::real().wall().to_string(),
@@ -111,7 +114,8 @@ impl Sample for ServerSample {
     #[allow(clippy::cast_precision_loss, reason = "charts are coarse")]
     fn figures(&self) -> Vec<f64> {
         if self.is_jetstream {
-            let (memory, storage) = (self.jetstream_memory_bytes as f64, self.jetstream_storage_bytes as f64);
+            let memory = self.jetstream_memory_bytes as f64;
+            let storage = self.jetstream_storage_bytes as f64;
             return vec![self.cpu_percent, memory, storage, self.api_requests_per_second];
         }
         let counts = [self.memory_bytes, self.connections, self.subscriptions].map(|count| count as f64);
@@ -123,7 +127,8 @@ impl Sample for ServerSample {
         let Self { time, cpu_percent, connections, subscriptions, messages_per_second, .. } = self;
         let bytes = cmd_base::quantity::bytes;
         if self.is_jetstream {
-            let (memory, storage) = (bytes(self.jetstream_memory_bytes), bytes(self.jetstream_storage_bytes));
+            let memory = bytes(self.jetstream_memory_bytes);
+            let storage = bytes(self.jetstream_storage_bytes);
             let requests = self.api_requests_per_second;
             return format!(
                 "[{time}] {cpu_percent:.1} % CPU, {memory} in memory, {storage} on disk, {requests:.1} API requests/s"

@@ -137,7 +137,8 @@ fn limits(varz: &Varz) -> Fields {
 }
 
 fn statistics(varz: &Varz) -> Fields {
-    let (process, traffic) = (&varz.process, &varz.traffic);
+    let process = &varz.process;
+    let traffic = &varz.traffic;
     let messages = &traffic.messages;
     let both = |sent: String, received: String| format!("{received} in {sent} out");
     Fields::titled("Statistics")
@@ -151,7 +152,8 @@ fn statistics(varz: &Varz) -> Fields {
 }
 
 fn cluster(varz: &Varz) -> Option<Fields> {
-    let (cluster, connections) = (&varz.cluster, &varz.traffic.connections);
+    let cluster = &varz.cluster;
+    let connections = &varz.traffic.connections;
     let fields = Fields::titled("Cluster")
         .row("Name", &cluster.name)
         .row_if("Host", listen_address(&cluster.host, cluster.port))

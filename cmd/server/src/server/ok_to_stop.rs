@@ -61,10 +61,12 @@ impl View for Verdict<'_> {
 }
 
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let (connection, start) = (invocation.connect().await?, Instant::now());
+    let connection = invocation.connect().await?;
+    let start = Instant::now();
     let stopped: Vec<&str> = args.servers.iter().map(String::as_str).collect();
     let blocks = |obstacle: &Obstacle| obstacle.kind != ObstacleKind::OnlyReplica || !args.allow_single_replicas;
-    let (mut queries, mut lasting) = (0, BTreeSet::new());
+    let mut queries = 0;
+    let mut lasting = BTreeSet::new();
     let obstacles = loop {
         let roll_call = RollCall::take(&connection, RollCall::PATIENCE).await.map_err(system_error)?;
         if roll_call.servers().next().is_none() {

@@ -125,7 +125,8 @@ async fn find(cluster: &Cluster, selection: &Selection) -> Result<(Vec<Leftover>
                 .look_up(Lookup::Server(host.clone())));
         }
     }
-    let (mut found, mut unread) = (Vec::new(), Vec::from_iter(offline.iter().map(|name| format!("{name} (offline)"))));
+    let mut found = Vec::new();
+    let mut unread = Vec::from_iter(offline.iter().map(|name| format!("{name} (offline)")));
     for server in online {
         let response = if selection.damaged {
             cluster.jetstream.quarantines(server).await
@@ -190,7 +191,8 @@ fn ls_damaged(quarantines: &[Leftover], invocation: &mut Invocation) -> Result<(
 }
 
 async fn diff(cluster: &Cluster, orphans: Vec<Leftover>, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let (streams, mut rows) = (cluster.meta().map(|meta| cluster.streams(&meta)).ok(), Vec::new());
+    let streams = cluster.meta().map(|meta| cluster.streams(&meta)).ok();
+    let mut rows = Vec::new();
     for orphan in orphans {
         let leader = match &streams {
             Some(all) => {
@@ -260,8 +262,8 @@ async fn rm(
     guard: Guard,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
-    let (mut plan, all) =
-        (Plan::default(), counted(orphans.len() as u64, if are_damaged { "quarantine" } else { "orphan" }));
+    let mut plan = Plan::default();
+    let all = counted(orphans.len() as u64, if are_damaged { "quarantine" } else { "orphan" });
     for Leftover { server, account, stream, state, disk_bytes, dir, .. } in orphans {
         let contents = state.map_or_else(|| quantity::bytes(*disk_bytes), |state| counted(state.messages, "message"));
         let what = if are_damaged { dir.clone() } else { format!("an unused copy of {account} > {stream}") };

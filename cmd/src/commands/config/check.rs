@@ -76,10 +76,12 @@ pub(super) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         let findings = checked.files.iter().flat_map(|file| &file.findings);
         findings.filter(|finding| finding.severity == severity).count()
     };
-    let (errors, warnings) = (count(Severity::Error), count(Severity::Warning));
+    let errors = count(Severity::Error);
+    let warnings = count(Severity::Warning);
     if errors > 0 || (args.strict && warnings > 0) {
         let counted = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-        let (errors, warnings) = (counted(errors, "error"), counted(warnings, "warning"));
+        let errors = counted(errors, "error");
+        let warnings = counted(warnings, "warning");
         let message = format!("{errors} and {warnings} in {}", counted(checked.files.len(), "file"));
         return Err(CommandError::message(CommandErrorKind::Findings, message));
     }

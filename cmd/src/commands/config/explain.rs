@@ -83,7 +83,8 @@ fn is_at(key: &KeyHelp, path: &str) -> bool {
         let list = said.split_once('[').filter(|(_, rest)| rest.ends_with(']')).map(|(list, _)| format!("{list}[]"));
         known == "*" || known == said || list.is_some_and(|list| list == known)
     };
-    let (known, said) = (key.block.split('.'), block.split('.'));
+    let known = key.block.split('.');
+    let said = block.split('.');
     key.names.contains(&name)
         && known.clone().count() == said.clone().count()
         && known.zip(said).all(|(a, b)| is_same(a, b))

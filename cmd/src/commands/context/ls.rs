@@ -34,7 +34,8 @@ pub(crate) fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Comman
         return Ok(invocation.output.show_names(&names)?);
     }
     let selected = files.selected()?;
-    let (mut rows, mut contexts) = (Vec::new(), Vec::new());
+    let mut rows = Vec::new();
+    let mut contexts = Vec::new();
     for name in names {
         let loaded = files.load(&name);
         let error = loaded.as_ref().err().map(ToString::to_string);

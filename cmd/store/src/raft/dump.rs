@@ -127,7 +127,10 @@ impl Printer<'_> {
             row.term = entry.as_ref().map(|it| it.point.term);
             row.committed = Some(index <= log.state.commit);
             match entry.ok_or_else(|| "it cannot be read".to_owned()).and_then(|entry| decoder.decode(&entry)) {
-                Ok((time, changes)) => (row.time, row.entries) = (time.map(|time| time.to_string()), changes),
+                Ok((time, changes)) => {
+                    row.time = time.map(|time| time.to_string());
+                    row.entries = changes;
+                }
                 Err(error) => row.error = Some(error),
             }
             // One entry may have thousands of changes.

@@ -230,7 +230,8 @@ impl App {
 
     /// Notes what the source and the logins can show; see [`Link`].
     pub(crate) const fn set_reach(&mut self, is_one_account: bool, has_login: bool) {
-        (self.link.is_one_account, self.link.has_login) = (is_one_account, has_login);
+        self.link.is_one_account = is_one_account;
+        self.link.has_login = has_login;
     }
 
     pub(crate) fn handle_advisories(&mut self, batch: Vec<Advisory>) {
@@ -470,7 +471,10 @@ impl App {
     fn perform(&mut self, action: Action) {
         match action {
             Action::Quit => self.is_finished = true,
-            Action::Interrupt => (self.is_finished, self.is_interrupted) = (true, true),
+            Action::Interrupt => {
+                self.is_finished = true;
+                self.is_interrupted = true;
+            }
             Action::Help => self.overlay = Overlay::Page { page: Page::Help, first: 0 },
             Action::Problems => self.overlay = Overlay::Page { page: Page::Problems, first: 0 },
             Action::NextScreen if self.link.is_one_account && self.screen == Screen::Consumers => {
@@ -576,7 +580,8 @@ impl App {
             self.query.server = Some(server.identity.name.clone());
             self.live.start_over(server);
         }
-        (self.frozen, self.overlay) = (None, Overlay::None);
+        self.frozen = None;
+        self.overlay = Overlay::None;
         self.leave_for(Screen::Overview);
     }
 

@@ -56,7 +56,8 @@ impl App {
             Screen::Overview | Screen::Connections | Screen::Servers => return None,
             Screen::Streams => (self.selected_stream()?, None),
             Screen::Consumers => {
-                let (id, streams) = (&self.selected_consumer()?.consumer.id, &self.board().assets.as_ref()?.streams);
+                let id = &self.selected_consumer()?.consumer.id;
+                let streams = &self.board().assets.as_ref()?.streams;
                 (streams.iter().find(|row| row.stream.id == id.stream)?, Some(id.name.clone()))
             }
             Screen::Raft => {
@@ -69,7 +70,8 @@ impl App {
                 });
             }
         };
-        let (stream, instance) = (&row.stream, Instance::Created(row.stream.created));
+        let stream = &row.stream;
+        let instance = Instance::Created(row.stream.created);
         Some(Target { domain: stream.domain.clone(), stream: stream.id.clone(), consumer, instance })
     }
 }

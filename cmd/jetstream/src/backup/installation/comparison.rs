@@ -28,8 +28,10 @@ pub(super) async fn compare_stream(
     path: &Path,
     edits: &EditArgs,
 ) -> Result<(&'static str, Vec<String>), CommandError> {
-    let (jetstream, head) = (&login.jetstream, head(path, edits)?);
-    let (name, last_seq) = (name_of(&head), head.state["last_seq"].as_u64().unwrap_or(0));
+    let jetstream = &login.jetstream;
+    let head = head(path, edits)?;
+    let name = name_of(&head);
+    let last_seq = head.state["last_seq"].as_u64().unwrap_or(0);
     let consumers = match jetstream.stream(&name).await {
         Err(error) if error.is_unknown_stream() => return Ok((DIFFERENT, vec!["it does not exist".to_owned()])),
         Err(error) => return Err(error.into()),
@@ -39,7 +41,8 @@ pub(super) async fn compare_stream(
     let live = hash.of(jetstream, &name, &login.invocation).await?.pop();
     let info = jetstream.stream(&name).await?;
 
-    let (now, max_age) = (info.ts.unwrap_or_else(|| clock::Clock::real().wall()), info.config.max_age.to_duration());
+    let now = info.ts.unwrap_or_else(|| clock::Clock::real().wall());
+    let max_age = info.config.max_age.to_duration();
     let first_seq = live.as_ref().map_or(u64::MAX, |digest| digest.first_seq);
     let is_expired =
         move |it: &MessageParts<'_>| it.seq < first_seq && !max_age.is_zero() && now.since(it.timestamp) >= max_age;
@@ -95,10 +98,14 @@ struct Saved {
 impl Saved {
     fn read(path: &Path, last_seq: u64, is_expired: impl Fn(&MessageParts<'_>) -> bool) -> Result<Self, CommandError> {
         let failed = |error: InspectError| CommandError::new(CommandErrorKind::Failed, error);
-        let (backup, mut hasher, mut saved) = (cmd_store::backup::read(path)?, RangeHasher::new(0), Self::default());
+        let backup = cmd_store::backup::read(path)?;
+        let mut hasher = RangeHasher::new(0);
+        let mut saved = Self::default();
         let read = backup.for_each(&Selection::default(), |found| {
             let it = found.record;
-            let (subject, headers, payload) = (it.subject, it.headers, it.payload);
+            let subject = it.subject;
+            let headers = it.headers;
+            let payload = it.payload;
             let message = MessageParts { seq: it.seq, timestamp: it.timestamp, subject, headers, payload };
             if !has_no_ttl(&message) {
                 saved.with_ttl += 1;
@@ -130,8 +137,10 @@ fn differing_consumer(name: &str, saved: &Value, live: Option<&ConsumerInfo>) ->
         // Without its client, such a consumer ends by itself.
         return (number("/config/inactive_threshold") == 0).then(|| format!("the consumer {name} does not exist"));
     };
-    let (deliveries, floor) = (number("/state/delivered/consumer_seq"), number("/state/ack_floor/stream_seq"));
-    let (found, found_floor) = (live.delivered.consumer_seq, live.ack_floor.stream_seq);
+    let deliveries = number("/state/delivered/consumer_seq");
+    let floor = number("/state/ack_floor/stream_seq");
+    let found = live.delivered.consumer_seq;
+    let found_floor = live.ack_floor.stream_seq;
     if found != deliveries {
         return Some(format!("the consumer {name} is at delivery {found} instead of {deliveries}"));
     }

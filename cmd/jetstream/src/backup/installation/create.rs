@@ -81,7 +81,8 @@ async fn take(root: &Path, login: &Login, name: &str, how: &HowArgs) -> Result<(
         return Err(CommandError::message(CommandErrorKind::Failed, "no directory can have this name"));
     }
     let directory = login.account.directory.clone();
-    let (path, progress) = (root.join(&directory).join(name), login.invocation.progress(how.progress.is_wanted()));
+    let path = root.join(&directory).join(name);
+    let progress = login.invocation.progress(how.progress.is_wanted());
     let taken = how.take(&login.jetstream, name, &path, &progress).await;
     progress.clear();
     let result = taken?.result;
@@ -92,7 +93,9 @@ async fn take(root: &Path, login: &Login, name: &str, how: &HowArgs) -> Result<(
     if !summary.is_complete {
         return Err(CommandError::message(CommandErrorKind::Failed, "the server has sent only a part of it"));
     }
-    let (messages, last_seq, consumers) = (summary.messages, summary.last_seq, summary.consumers.len() as u64);
+    let messages = summary.messages;
+    let last_seq = summary.last_seq;
+    let consumers = summary.consumers.len() as u64;
     Ok((result, Stream { directory, name: name.to_owned(), messages, last_seq, consumers }))
 }
 
@@ -122,7 +125,8 @@ async fn left_out(system: &Connection, streams: &[(&Login, StreamConfig)]) -> Re
     let known: BTreeSet<_> = known.collect();
     let roll_call = RollCall::take(system, RollCall::PATIENCE).await?;
     let servers = roll_call.survey(system, false).await;
-    let (mut missing, mut accounts) = (Vec::new(), BTreeMap::<_, BTreeSet<&str>>::new());
+    let mut missing = Vec::new();
+    let mut accounts = BTreeMap::<_, BTreeSet<&str>>::new();
     let mut has_assignments = false;
     for server in &servers {
         missing
@@ -131,7 +135,9 @@ async fn left_out(system: &Connection, streams: &[(&Login, StreamConfig)]) -> Re
         let stored = jsz.account_details.iter().flat_map(|it| it.streams.iter().map(|stream| (&it.id, &stream.name)));
         has_assignments |= jsz.assignments.is_some();
         for (account, stream) in stored.chain(jsz.assignments.iter().flatten().map(|it| (&it.account, &it.name))) {
-            let (domain, account, stream) = (jsz.config.domain.as_str(), account.as_str(), stream.as_str());
+            let domain = jsz.config.domain.as_str();
+            let account = account.as_str();
+            let stream = stream.as_str();
             if !known.contains(&(domain, Some(account), stream)) {
                 accounts.entry((account, domain)).or_default().insert(stream);
             }

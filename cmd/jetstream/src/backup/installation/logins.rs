@@ -105,8 +105,8 @@ impl Logins {
                 found.retain(|account| account.domain == login.account.domain);
             }
             let [account] = found[..] else {
-                let (context, name) =
-                    (&login.account.directory, login.assigned.as_ref().unwrap_or(&login.account.name));
+                let context = &login.account.directory;
+                let name = login.assigned.as_ref().unwrap_or(&login.account.name);
                 return Err(refused(format!(
                     "the context {context} ({name}) does not match one account of the backup"
                 )));

@@ -40,7 +40,9 @@ impl Report {
         sort::by(&mut self.streams, |a, b| (&a.account, &a.stream).cmp(&(&b.account, &b.stream)));
         invocation.output.show(&self)?;
         let with = |result| self.streams.iter().filter(|row| row.result == result).count();
-        let (failed, different, all) = (with(FAILED), with(DIFFERENT), counted(self.streams.len() as u64, "stream"));
+        let failed = with(FAILED);
+        let different = with(DIFFERENT);
+        let all = counted(self.streams.len() as u64, "stream");
         let partial = if failed < self.streams.len() { CommandErrorKind::Partial } else { CommandErrorKind::Failed };
         let (kind, text) = match (failed, different) {
             (0, 0) if self.missing.is_empty() => return Ok(()),

@@ -29,7 +29,8 @@ pub struct CompareArgs {
 pub(in crate::backup) async fn restore(
     root: &Path,
     contexts: &[String],
-    (how, edits): (&HowArgs, &EditArgs),
+    how: &HowArgs,
+    edits: &EditArgs,
     invocation: &mut Invocation,
 ) -> Result<(), CommandError> {
     let manifest = Manifest::read(root)?;
@@ -41,14 +42,16 @@ pub(in crate::backup) async fn restore(
     }
     let mut plan = Vec::new();
     for stream in &manifest.streams {
-        let (login, path) = (logins[stream.directory.as_str()], stream.path(root));
+        let login = logins[stream.directory.as_str()];
+        let path = stream.path(root);
         let exists = existing.contains(&(stream.directory.as_str(), stream.name.clone()));
         if exists && !how.resume {
             let text = format!("stream {} > {} already exists; nothing was restored", login.account.name, stream.name);
             return Err(CommandError::message(CommandErrorKind::Refused, text)
                 .hint("with --resume, existing streams are only compared"));
         }
-        let (edits, name) = (edits.clone(), stream.name.clone());
+        let edits = edits.clone();
+        let name = stream.name.clone();
         let checked = interruptible(move || check_files(&path, &edits, &name)).await;
         checked.map_err(|error| error.hint("nothing was restored"))?;
         plan.push((stream, login, exists));
@@ -94,6 +97,7 @@ fn check_files(path: &Path, edits: &EditArgs, name: &str) -> Result<(), CommandE
 
 fn row(login: &Login, stream: &Stream, outcome: Result<(&'static str, Vec<String>), CommandError>) -> Row {
     let (result, notes) = outcome.unwrap_or_else(|error| (FAILED, vec![error.summary()]));
-    let (messages, consumers) = (stream.messages, stream.consumers);
+    let messages = stream.messages;
+    let consumers = stream.consumers;
     Row { account: login.account.name.clone(), stream: stream.name.clone(), result, messages, consumers, notes }
 }

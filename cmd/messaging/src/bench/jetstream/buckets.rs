@@ -127,13 +127,17 @@ async fn kv(args: &KvArgs, change_report: ChangeReport, invocation: &mut Invocat
     let total = load.total;
     let start = |number: u64, connection: Connection, bar: ProgressBar| {
         let jetstream = JetStream::new(connection, &addressing);
-        let (bucket, keep, load) = (args.bucket.clone(), args.keep.clone(), load.clone());
+        let bucket = args.bucket.clone();
+        let keep = args.keep.clone();
+        let load = load.clone();
         let share = args.load.share(total, number);
         async move {
             let bucket = KeyValue::open(&jetstream, &bucket).await?;
             let mut rng = Rng::from_system();
             let mut turns = load.turns(share, bar);
-            let (mut latencies, mut bytes, start) = (Histogram::default(), 0, Instant::now());
+            let mut latencies = Histogram::default();
+            let mut bytes = 0;
+            let start = Instant::now();
             while let Some(turn) = turns.next().await {
                 let key = keep.key(turn, &mut rng).to_string();
                 let asked = Instant::now();
@@ -181,13 +185,23 @@ async fn object(
     let total = load.total;
     let start = |number: u64, connection: Connection, bar: ProgressBar| {
         let jetstream = JetStream::new(connection, &addressing);
-        let (bucket, keep, load) = (args.bucket.clone(), args.keep.clone(), load.clone());
-        let share = args.load.share(total, number);
-        async move { objects(&jetstream, &bucket, &keep, &load, (share, number, change_report), bar).await }
+        let bucket = args.bucket.clone();
+        let keep = args.keep.clone();
+        let load = load.clone();
+        let client = ObjectClient { number, share: args.load.share(total, number), change_report };
+        async move { objects(&jetstream, &bucket, &keep, &load, client, bar).await }
     };
     let samples = args.load.run_clients(change_report.label(), total, invocation, start).await?;
     let name = if change_report == ChangeReport::Put { "Object putter stats" } else { "Object getter stats" };
     result::finish(name, change_report.prefix(), &samples, &args.load, invocation)
+}
+
+/// One of the clients that put or get objects.
+struct ObjectClient {
+    number: u64,
+    /// How many objects it puts or gets.
+    share: u64,
+    change_report: ChangeReport,
 }
 
 async fn objects(
@@ -195,17 +209,19 @@ async fn objects(
     bucket: &str,
     keep: &KeepArgs,
     load: &Load,
-    (share, client, change_report): (u64, u64, ChangeReport),
+    client: ObjectClient,
     bar: ProgressBar,
 ) -> Result<BenchSample, CommandError> {
     let store = ObjectStore::open(jetstream, bucket).await?;
     let mut rng = Rng::from_system();
-    let mut turns = load.turns(share, bar);
-    let (mut latencies, mut bytes, start) = (Histogram::default(), 0, Instant::now());
+    let mut turns = load.turns(client.share, bar);
+    let mut latencies = Histogram::default();
+    let mut bytes = 0;
+    let start = Instant::now();
     while let Some(turn) = turns.next().await {
-        let name = format!("{client}-{}", keep.key(turn, &mut rng));
+        let name = format!("{}-{}", client.number, keep.key(turn, &mut rng));
         let asked = Instant::now();
-        match change_report {
+        match client.change_report {
             ChangeReport::Put => {
                 let object = NewObject { name, ..NewObject::default() };
                 bytes += store.put(&object, &mut load.payload.as_ref(), |_| {}).await?.size;
@@ -214,7 +230,7 @@ async fn objects(
         }
         latencies.record(asked.elapsed());
     }
-    Ok(BenchSample { messages: share, bytes, start, end: Instant::now(), latencies: Some(latencies) })
+    Ok(BenchSample { messages: client.share, bytes, start, end: Instant::now(), latencies: Some(latencies) })
 }
 
 impl ChangeReport {

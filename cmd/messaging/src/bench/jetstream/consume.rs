@@ -106,7 +106,8 @@ async fn read_all(jetstream: JetStream, args: ReadArgs, bar: ProgressBar) -> Res
     let start = Instant::now();
     let options = ReadOptions { filters: argument::all_words(&args.filter), ..ReadOptions::default() };
     let mut reader = jetstream.read(&args.stream, options).await?;
-    let (mut messages, mut bytes) = (0, 0);
+    let mut messages = 0;
+    let mut bytes = 0;
     while messages < count {
         // In an emptied stream all messages are still to come.
         let message = if args.purge { Some(reader.next().await?) } else { reader.next_present().await? };
@@ -169,7 +170,8 @@ async fn take(
     share: u64,
     bar: ProgressBar,
 ) -> Result<BenchSample, CommandError> {
-    let (mut messages, mut bytes) = (0, 0);
+    let mut messages = 0;
+    let mut bytes = 0;
     let mut latencies = Histogram::default();
     let start = Instant::now();
     while messages < share {

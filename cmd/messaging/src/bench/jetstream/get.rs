@@ -50,7 +50,7 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let total = args.load.msgs;
     let start = |number: u64, connection: Connection, bar: ProgressBar| {
         let jetstream = JetStream::new(connection, &addressing);
-        get(jetstream, info.clone(), (args.load.share(total, number), args.sleep), bar)
+        get(jetstream, info.clone(), args.load.share(total, number), args.sleep, bar)
     };
     let samples = args.load.run_clients("getting", total, invocation, start).await?;
     result::finish("JetStream synchronous get stats", 'S', &samples, &args.load, invocation)
@@ -59,11 +59,13 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 async fn get(
     jetstream: JetStream,
     info: StreamInfo,
-    (share, sleep): (u64, Duration),
+    share: u64,
+    sleep: Duration,
     bar: ProgressBar,
 ) -> Result<BenchSample, CommandError> {
     let mut latencies = Histogram::default();
-    let (mut bytes, mut seq) = (0, info.state.first_seq);
+    let mut bytes = 0;
+    let mut seq = info.state.first_seq;
     let start = Instant::now();
     for number in 1..=share {
         if !sleep.is_zero() {
@@ -88,7 +90,8 @@ async fn get(
 /// Gets the messages of the stream in batches, again from the first one behind the last.
 pub(super) async fn run_batches(args: &BatchArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let addressing = invocation.context()?.jetstream;
-    let (stream, load) = (&args.all.stream, &args.all.load);
+    let stream = &args.all.stream;
+    let load = &args.all.load;
     if !invocation.jetstream().await?.stream(stream).await?.config.allow_direct {
         let text = format!("the stream {stream} does not allow direct gets");
         return Err(CommandError::message(CommandErrorKind::Failed, text)
@@ -99,7 +102,7 @@ pub(super) async fn run_batches(args: &BatchArgs, invocation: &mut Invocation) -
         let jetstream = JetStream::new(connection, &addressing);
         let request =
             MsgGetRequest { batch: args.batch, next_by_subj: args.filter.clone(), ..MsgGetRequest::default() };
-        get_batches(jetstream, stream.clone(), request, (load.share(total, number), args.all.sleep), bar)
+        get_batches(jetstream, stream.clone(), request, load.share(total, number), args.all.sleep, bar)
     };
     let samples = load.run_clients("getting", total, invocation, start).await?;
     result::finish("JetStream batched direct get stats", 'S', &samples, load, invocation)
@@ -109,11 +112,14 @@ async fn get_batches(
     jetstream: JetStream,
     stream: String,
     request: MsgGetRequest,
-    (share, sleep): (u64, Duration),
+    share: u64,
+    sleep: Duration,
     bar: ProgressBar,
 ) -> Result<BenchSample, CommandError> {
     let mut latencies = Histogram::default();
-    let (mut messages, mut bytes, mut seq) = (0, 0, 1);
+    let mut messages = 0;
+    let mut bytes = 0;
+    let mut seq = 1;
     let start = Instant::now();
     while messages < share {
         if !sleep.is_zero() {

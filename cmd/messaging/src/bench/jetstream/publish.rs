@@ -158,10 +158,13 @@ impl Client {
     async fn publish_batches(&mut self, share: u64, bar: ProgressBar) -> Result<Histogram, CommandError> {
         let mut latencies = Histogram::default();
         let mut turns = self.load.turns(share, bar);
-        let (mut id, mut place, mut begun) = (String::new(), 0, Instant::now());
+        let mut id = String::new();
+        let mut place = 0;
+        let mut begun = Instant::now();
         while let Some(number) = turns.next().await {
             if place == 0 {
-                (id, begun) = (Rng::from_system().alphanumeric(22), Instant::now());
+                id = Rng::from_system().alphanumeric(22);
+                begun = Instant::now();
             }
             place += 1;
             let (subject, headers, payload) = self.message(number);
@@ -192,13 +195,15 @@ impl Client {
         let mut turns = self.load.turns(share, bar);
         let flow = u16::try_from(self.batch).unwrap_or(u16::MAX);
         let mut publisher = self.jetstream.fast_publisher(flow, outstanding).await?;
-        let (mut acknowledged, mut since) = (0, Instant::now());
+        let mut acknowledged = 0;
+        let mut since = Instant::now();
         while let Some(number) = turns.next().await {
             let (subject, headers, payload) = self.message(number);
             let stored = publisher.publish(&subject, headers, payload).await?;
             if stored > acknowledged {
                 latencies.record(since.elapsed());
-                (acknowledged, since) = (stored, Instant::now());
+                acknowledged = stored;
+                since = Instant::now();
             }
         }
         publisher.finish().await?;

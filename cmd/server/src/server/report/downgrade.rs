@@ -92,7 +92,8 @@ impl Downgrade {
                 let level = level(&serde_json::to_value(&stream.config).unwrap_or_default());
                 let is_too_new = level > args.api_level;
                 if is_too_new {
-                    let (account, name) = (account.name.clone(), stream.name.clone());
+                    let account = account.name.clone();
+                    let name = stream.name.clone();
                     self.streams.insert(StreamRow { account, name, api_level: level });
                 }
                 for consumer in &stream.consumer_detail {

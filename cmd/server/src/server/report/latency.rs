@@ -61,7 +61,8 @@ pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Inv
     if survey.is_empty() {
         return Err(no_answer());
     }
-    let (mut latencies, mut silent) = (Vec::new(), Vec::new());
+    let mut latencies = Vec::new();
+    let mut silent = Vec::new();
     for (server, jsz) in survey.servers() {
         let Some(ServerLatency { log_sync, store_sync, commit, timer_delay, .. }) = &jsz.latency else {
             silent.push(&server.name);

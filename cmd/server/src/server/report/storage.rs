@@ -42,14 +42,16 @@ struct Report {
 }
 
 pub(super) async fn run(args: &Args, source: &ServerSource, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let (servers, is_live) = (args.common.selection(), matches!(source, ServerSource::Connection(_)));
+    let servers = args.common.selection();
+    let is_live = matches!(source, ServerSource::Connection(_));
     let options = JszOptions { assignments: false, disk: is_live, latency: false, ..report_options() };
     let answers = source.ask(ServerRequest::Jsz, &options, &servers, None).await.map_err(system_error)?;
     let responses = answers.len();
     if responses == 0 {
         return Err(no_answer());
     }
-    let (mut now, mut earlier) = (Survey::new(answers), None);
+    let mut now = Survey::new(answers);
+    let mut earlier = None;
     if is_live && !args.interval.is_zero() && !now.servers().is_empty() {
         tokio::time::sleep(args.interval).await;
         let answers = source.ask(ServerRequest::Jsz, &options, &servers, Some(responses)).await;

@@ -63,7 +63,8 @@ impl Serialize for Answer {
         if let (true, Ok(report)) = (is_bare, &answer.report) {
             return report.serialize(to);
         }
-        let (data, error) = (answer.report.as_ref().ok(), answer.report.as_ref().err());
+        let data = answer.report.as_ref().ok();
+        let error = answer.report.as_ref().err();
         AnswerFields { server: &answer.server, data, error }.serialize(to)
     }
 }

@@ -75,7 +75,8 @@ fn assignment(layout: &Layout, stream: &PlacedStream) -> Value {
     let client = json!({"acc": record.account, "cluster": record.cluster});
     let consumers = stream.consumers.iter().map(|(name, consumer)| {
         let mut config = consumer.meta.as_object().cloned().unwrap_or_default();
-        let (created, _) = (config.remove("Created"), config.remove("Name"));
+let created = config.remove("Created");
+let _ = config.remove("Name");
         let group = consumer_group(layout, stream, name, consumer);
         json!({"client": client, "created": created, "name": name, "stream": record.name, "consumer": config, "group": group})
     });
