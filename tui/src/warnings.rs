@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use client::diagnosis::Finding;
 pub use client::diagnosis::Severity;
+use client::health;
 use clock::Moment;
 
 use crate::format::{bytes, clean, span};
@@ -153,7 +154,7 @@ fn find_pending(board: &Board, found: &mut Vec<Warning>) {
     };
     for row in &board.rows {
         let connection = &row.connection;
-        let percent = percent_of(connection.pending_bytes, limit);
+        let percent = health::percent(connection.pending_bytes, limit.cast_signed()).unwrap_or(0);
         if connection.stop.is_some() || percent < PENDING_WARNING_PERCENT {
             continue;
         }
@@ -192,10 +193,6 @@ fn find_notices(board: &Board, now: Moment, found: &mut Vec<Warning>) {
         let text = format!("the server restarted {} ago; its counters started at zero", span(now.since(restarted)));
         found.push(notice(text));
     }
-}
-
-fn percent_of(part: u64, whole: u64) -> u64 {
-    u64::try_from(u128::from(part) * 100 / u128::from(whole.max(1))).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

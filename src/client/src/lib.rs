@@ -2,7 +2,7 @@
 //!
 //! Owns the saved contexts ([`Context`], [`ContextFiles`]), the resolution of the secrets they name ([`secret`]) and the
 //! connection made with them ([`Connection`]), with JetStream of its account on top ([`JetStream`]), and
-//! conditions on what servers tell ([`Expression`]). [`diagnosis`] has the rules that find problems in their reports.
+//! conditions on what servers tell ([`Expression`]). [`health`] and [`diagnosis`] find problems in their reports.
 //! It prints nothing, asks nothing, and reads no command line.
 
 mod ack_window;
@@ -26,6 +26,7 @@ mod expression;
 mod fast_publisher;
 mod features;
 mod gather;
+pub mod health;
 mod histogram;
 mod jetstream;
 mod key_value;
@@ -60,9 +61,7 @@ pub use ack_window::{AckWindow, NumberedAck};
 pub use archive::{Archive, ArchiveWriter, Tags as ArchiveTags, artifact};
 pub use backup::{SnapshotHead, SnapshotOptions};
 pub use bench::{BenchLatency, BenchRates, BenchResult, BenchRow, BenchSample};
-pub use check::{
-    Bounds, Check, CheckStatus, Limits, Metric, ServerDemands, ServerFacts, judge_certificate, judge_server,
-};
+pub use check::{Bounds, Check, CheckStatus, Limits, Metric, ServerDemands, judge_certificate, judge_server};
 pub use connection::{Connection, ConnectionSettings, Notice, NoticeKind, TraceSink};
 pub use connection_flags::ConnectionFlags;
 pub use consumer::{Pull, Pulled};

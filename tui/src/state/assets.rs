@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
 
-use client::diagnosis::{full_percent, is_at_ack_limit};
+use client::health::{full_percent, is_at_ack_limit};
 use client::switches;
 use clock::Moment;
 use jetstream_api::{ConsumerInfo, StorageType, StreamConfig, StreamState};

@@ -1,5 +1,7 @@
 //! `nats-rs stream check`.
 
+use client::health::is_leaderless;
+use client::survey::PeerState;
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -77,13 +79,14 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
 fn problems(info: &StreamInfo) -> Vec<String> {
     let mut problems = Vec::new();
     if let Some(cluster) = &info.cluster {
-        if cluster.leader.is_empty() && info.config.num_replicas > 1 {
+        if is_leaderless(info) {
             problems.push("it has no leader".to_owned());
         }
         for peer in &cluster.replicas {
-            if peer.offline {
+            let state = PeerState::of(peer);
+            if state == PeerState::Offline {
                 problems.push(format!("the replica on {} is offline", peer.name));
-            } else if !peer.current {
+            } else if state.is_behind() {
                 problems.push(format!("the replica on {} lags by {}", peer.name, peer.lag));
             }
         }

@@ -1,5 +1,7 @@
 //! `nats-rs stream wait`.
 
+use client::health::is_leaderless;
+use client::survey::PeerState;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
@@ -62,12 +64,10 @@ impl Condition {
 
     fn judge(self, info: &StreamInfo) -> Attempt {
         let cluster = info.cluster.clone().unwrap_or_default();
-        // A server that is no part of a cluster leads what it has.
-        let is_led = info.config.num_replicas <= 1 || !cluster.leader.is_empty();
         let late: Vec<&str> = cluster
             .replicas
             .iter()
-            .filter(|peer| !peer.current || peer.offline)
+            .filter(|peer| !PeerState::of(peer).is_current())
             .map(|peer| peer.name.as_str())
             .collect();
         let lag: u64 = info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).sum();
@@ -77,7 +77,7 @@ impl Condition {
         match self {
             Self::Exists => Attempt::Met,
             Self::Gone => Attempt::Unmet("the stream still exists".to_owned()),
-            Self::Leader | Self::Current if !is_led => Attempt::Unmet("it has no leader".to_owned()),
+            Self::Leader | Self::Current if is_leaderless(info) => Attempt::Unmet("it has no leader".to_owned()),
             Self::Current if !late.is_empty() => Attempt::Unmet(format!("not current: {}", late.join(", "))),
             Self::Leader | Self::Current => Attempt::Met,
             Self::Lag(most) if lag > most => Attempt::Unmet(format!("it is {} behind", counted(lag, "message"))),

@@ -10,7 +10,10 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use clock::{Timestamp, format_duration};
+use monitor_api::Varz;
 use serde::{Serialize, Serializer};
+
+use crate::health::judge_expiry;
 
 /// The state of a checked thing, with the exit status of plugins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -25,6 +28,17 @@ pub enum CheckStatus {
 }
 
 impl CheckStatus {
+    /// Returns the state of the worse limit that is reached.
+    pub fn by_limits<T>(warning: T, critical: T, is_reached: impl Fn(T) -> bool) -> Self {
+        if is_reached(critical) {
+            Self::Critical
+        } else if is_reached(warning) {
+            Self::Warning
+        } else {
+            Self::Ok
+        }
+    }
+
     /// The exit status of a plugin.
     pub const fn exit_status(self) -> u8 {
         match self {
@@ -54,13 +68,6 @@ pub enum Bounds {
     AtLeast,
     /// Those from the first limit to the second; others are critical.
     Between,
-}
-
-impl Bounds {
-    /// For limits of which the critical one may be below the warning: then large values are good.
-    pub fn of(warning: f64, critical: f64) -> Self {
-        if critical != 0.0 && critical < warning { Self::AtLeast } else { Self::AtMost }
-    }
 }
 
 /// A measured value.
@@ -155,6 +162,15 @@ impl Check {
     /// Adds a measured value.
     pub fn metric(&mut self, metric: Metric) {
         self.metrics.push(metric);
+    }
+
+    /// Adds a measured value, and a finding in the state that the value's limits give it. Without limits, it adds no finding.
+    pub fn judge(&mut self, metric: Metric, text: impl Into<String>) {
+        let limits = Limits { warning: metric.warning, critical: metric.critical };
+        if limits.is_set() {
+            self.add(limits.judge(metric.value, metric.bounds), text);
+        }
+        self.metric(metric);
     }
 
     /// The worst finding.
@@ -262,6 +278,38 @@ fn label_value(text: &str) -> String {
 }
 
 impl Metric {
+    /// A number of things, without limits.
+    pub fn count(name: &'static str, help: &'static str, value: u64) -> Self {
+        Self { name, help, value: float(value), ..Self::default() }
+    }
+
+    /// A time, without limits.
+    pub fn seconds(name: &'static str, help: &'static str, value: Duration) -> Self {
+        Self { name, help, value: value.as_secs_f64(), unit: "s", ..Self::default() }
+    }
+
+    #[must_use]
+    pub const fn in_unit(self, unit: &'static str) -> Self {
+        Self { unit, ..self }
+    }
+
+    #[must_use]
+    pub const fn limited(self, bounds: Bounds, limits: Limits) -> Self {
+        Self { bounds, warning: limits.warning, critical: limits.critical, ..self }
+    }
+
+    /// Sets limits for a value that should be small.
+    #[must_use]
+    pub const fn at_most(self, limits: Limits) -> Self {
+        self.limited(Bounds::AtMost, limits)
+    }
+
+    /// Sets limits for a value that should be large.
+    #[must_use]
+    pub const fn at_least(self, limits: Limits) -> Self {
+        self.limited(Bounds::AtLeast, limits)
+    }
+
     /// `name=value[unit][;warning[;critical]]`; seconds with four decimals, others without. Limits are ranges of good values:
     /// `10` is 0 to 10, `10:` is 10 and more.
     fn to_nagios(&self) -> String {
@@ -276,6 +324,11 @@ impl Metric {
         let limits = format!(";{warning};{critical}");
         format!("{}={:.decimals$}{}{}", self.name, self.value, self.unit, limits.trim_end_matches(';'))
     }
+}
+
+#[expect(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
+const fn float(number: u64) -> f64 {
+    number as f64
 }
 
 /// Two limits for a value; 0 means that there is none.
@@ -293,41 +346,29 @@ impl Limits {
         Self { warning: warning.as_secs_f64(), critical: critical.as_secs_f64() }
     }
 
-    /// Judges a span that should be short: at a limit it is exceeded.
+    pub const fn counts(warning: u64, critical: u64) -> Self {
+        Self { warning: float(warning), critical: float(critical) }
+    }
+
+    /// Whether there is any limit.
+    pub fn is_set(self) -> bool {
+        self != Self::default()
+    }
+
+    /// Judges a value. One that equals a limit has reached it, except that a range includes its ends.
+    pub fn judge(self, value: f64, bounds: Bounds) -> CheckStatus {
+        let Self { warning, critical } = self;
+        match bounds {
+            Bounds::AtMost => CheckStatus::by_limits(warning, critical, |limit| limit != 0.0 && value >= limit),
+            Bounds::AtLeast => CheckStatus::by_limits(warning, critical, |limit| limit != 0.0 && value <= limit),
+            Bounds::Between if value < warning || (critical != 0.0 && value > critical) => CheckStatus::Critical,
+            Bounds::Between => CheckStatus::Ok,
+        }
+    }
+
+    /// Judges a span that should be short.
     pub fn judge_span(self, span: Duration) -> CheckStatus {
-        let seconds = span.as_secs_f64();
-        if self.critical != 0.0 && seconds >= self.critical {
-            CheckStatus::Critical
-        } else if self.warning != 0.0 && seconds >= self.warning {
-            CheckStatus::Warning
-        } else {
-            CheckStatus::Ok
-        }
-    }
-
-    /// Judges a value that should be small, or large when the critical limit is below the warning and that is allowed.
-    ///
-    /// `None` when there are no limits, or when they contradict each other, which is told by a critical finding.
-    fn judge(self, value: f64, is_invertible: bool) -> Option<CheckStatus> {
-        if self.warning == 0.0 && self.critical == 0.0 {
-            return None;
-        }
-        let is_inverted = self.is_inverted();
-        if is_inverted && !is_invertible {
-            return None;
-        }
-        Some(self.status(value, is_inverted))
-    }
-
-    fn status(self, value: f64, is_inverted: bool) -> CheckStatus {
-        let reaches = |limit: f64| limit != 0.0 && if is_inverted { value <= limit } else { value >= limit };
-        if reaches(self.critical) {
-            CheckStatus::Critical
-        } else if reaches(self.warning) {
-            CheckStatus::Warning
-        } else {
-            CheckStatus::Ok
-        }
+        self.judge(span.as_secs_f64(), Bounds::AtMost)
     }
 
     /// Whether the critical limit is below the warning; one alone isn't.
@@ -357,121 +398,90 @@ pub struct ServerDemands {
     pub is_jetstream_required: bool,
 }
 
-/// What a server said about itself, as far as its check needs it.
-#[derive(Clone, Debug, Default)]
-pub struct ServerFacts {
-    pub cpu_percent: f64,
-    pub memory_bytes: u64,
-    pub connections: u64,
-    pub subscriptions: u64,
-    pub uptime: Duration,
-    /// The server's clock.
-    pub now: Timestamp,
-    /// Ends of certificates by listener, such as `server` or `cluster`.
-    pub certificate_ends: Vec<(&'static str, Timestamp)>,
-    pub is_auth_required: bool,
-    /// Whether clients must use TLS.
-    pub is_tls_required: bool,
-    pub has_jetstream: bool,
+/// Judges a server; adds its values to the check.
+pub fn judge_server(check: &mut Check, varz: &Varz, demands: &ServerDemands) {
+    if demands.is_jetstream_required {
+        judge_switch(check, varz.jetstream.config.is_some(), "JetStream enabled", "JetStream not enabled");
+    }
+    if demands.is_tls_required {
+        judge_switch(check, varz.listener.tls_required, "TLS required", "TLS not required");
+    }
+    if demands.is_auth_required {
+        judge_switch(check, varz.listener.auth_required, "Authentication required", "Authentication not required");
+    }
+    judge_certificates(check, varz, demands.certificate);
+    judge_uptime(check, varz.process.now.since(varz.process.start), demands.uptime);
+
+    let cpu = Metric::count("cpu", "NATS Server CPU usage in percentage", 0).in_unit("%");
+    judge_usage(check, "CPU", Metric { value: varz.process.cpu_percent, ..cpu }, demands.cpu);
+    let memory = Metric::count("mem", "NATS Server memory usage in bytes", varz.process.memory_bytes);
+    judge_usage(check, "Memory", memory, demands.memory);
+    let connections = Metric::count("connections", "Active connections", varz.traffic.connections.connections);
+    judge_number(check, "Connections", connections, demands.connections);
+    let subscriptions = Metric::count("subscriptions", "Active subscriptions", varz.traffic.subscriptions);
+    judge_number(check, "Subscriptions", subscriptions, demands.subscriptions);
 }
 
-/// Judges a server; adds its values to the check.
-#[allow(clippy::cast_precision_loss, reason = "compared with limits that people typed")]
-pub fn judge_server(check: &mut Check, facts: &ServerFacts, demands: &ServerDemands) {
-    judge_switches(check, facts, demands);
-    judge_certificates(check, facts, demands.certificate);
-    judge_uptime(check, facts.uptime, demands.uptime);
-    let values = [
-        ("CPU", "cpu", "%", "NATS Server CPU usage in percentage", facts.cpu_percent, demands.cpu, false),
-        ("Memory", "mem", "", "NATS Server memory usage in bytes", facts.memory_bytes as f64, demands.memory, false),
-        ("Connections", "connections", "", "Active connections", facts.connections as f64, demands.connections, true),
-        (
-            "Subscriptions",
-            "subscriptions",
-            "",
-            "Active subscriptions",
-            facts.subscriptions as f64,
-            demands.subscriptions,
-            true,
-        ),
-    ];
-    for (title, name, unit, help, value, limits, is_invertible) in values {
-        let Limits { warning, critical } = limits;
-        let bounds = if is_invertible { Bounds::of(warning, critical) } else { Bounds::AtMost };
-        check.metric(Metric { help, name, value, warning, critical, unit, bounds });
-        match limits.judge(value, is_invertible) {
-            Some(status) => check.add(status, format!("{title} {value:.2}")),
-            None if limits.is_inverted() => check.critical(format!("{title} invalid thresholds")),
-            None => {}
-        }
+fn judge_switch(check: &mut Check, is_on: bool, good: &str, bad: &str) {
+    if is_on {
+        check.add(CheckStatus::Ok, good);
+    } else {
+        check.critical(bad);
     }
 }
 
-fn judge_switches(check: &mut Check, facts: &ServerFacts, demands: &ServerDemands) {
-    let switches = [
-        (demands.is_jetstream_required, facts.has_jetstream, "JetStream enabled", "JetStream not enabled"),
-        (demands.is_tls_required, facts.is_tls_required, "TLS required", "TLS not required"),
-        (demands.is_auth_required, facts.is_auth_required, "Authentication required", "Authentication not required"),
-    ];
-    for (_, is_so, good, bad) in switches.into_iter().filter(|(is_demanded, ..)| *is_demanded) {
-        if is_so {
-            check.add(CheckStatus::Ok, good);
-        } else {
-            check.critical(bad);
-        }
+/// Judges a value that should be small, or large if the critical limit is below the warning.
+fn judge_number(check: &mut Check, title: &str, metric: Metric, limits: Limits) {
+    let text = format!("{title} {:.2}", metric.value);
+    check.judge(if limits.is_inverted() { metric.at_least(limits) } else { metric.at_most(limits) }, text);
+}
+
+/// Judges a value that is never too small.
+fn judge_usage(check: &mut Check, title: &str, metric: Metric, limits: Limits) {
+    if limits.is_inverted() {
+        check.critical(format!("{title} invalid thresholds"));
+        check.metric(metric.at_most(limits));
+    } else {
+        judge_number(check, title, metric, limits);
     }
 }
 
 fn judge_uptime(check: &mut Check, uptime: Duration, limits: Limits) {
+    let metric = Metric::seconds("uptime", "NATS Server uptime in seconds", uptime).at_least(limits);
     if limits.warning != 0.0 && limits.critical > limits.warning {
         check.critical("Up invalid thresholds");
-    } else if limits != Limits::default() {
-        let status = limits.status(uptime.as_secs_f64(), true);
-        check.add(status, format!("Up {}", format_duration(Duration::from_secs(uptime.as_secs()))));
+        check.metric(metric);
+    } else {
+        check.judge(metric, format!("Up {}", format_duration(Duration::from_secs(uptime.as_secs()))));
     }
-    check.metric(Metric {
-        help: "NATS Server uptime in seconds",
-        name: "uptime",
-        value: uptime.as_secs_f64(),
-        warning: limits.warning,
-        critical: limits.critical,
-        unit: "s",
-        bounds: Bounds::AtLeast,
-    });
 }
 
-fn judge_certificates(check: &mut Check, facts: &ServerFacts, limits: Limits) {
-    if limits == Limits::default() {
+fn judge_certificates(check: &mut Check, varz: &Varz, limits: Limits) {
+    if !limits.is_set() {
         return;
     }
     if limits.warning == 0.0 || limits.critical == 0.0 {
         check.critical("TLS certificate expiry requires both warning and critical thresholds");
         return;
     }
-    if facts.certificate_ends.is_empty() {
+    let ends = varz.certificate_ends();
+    if ends.is_empty() {
         check.critical("TLS certificate expiry thresholds configured but no TLS certificates found");
     }
-    for (listener, end) in &facts.certificate_ends {
-        judge_certificate(check, listener, *end, facts.now, limits);
+    for (listener, end) in ends {
+        judge_certificate(check, listener, end, varz.process.now, limits);
     }
 }
 
 /// Judges the end of one certificate, which belongs to `listener`; both limits are times that must be left.
 pub fn judge_certificate(check: &mut Check, listener: &str, end: Timestamp, now: Timestamp, limits: Limits) {
     let left = Duration::from_secs(end.since(now).as_secs());
-    if left.is_zero() {
-        check.critical(format!("{listener} TLS certificate expired (expired_at={end})"));
-        return;
-    }
-    let status = if left.as_secs_f64() <= limits.critical {
-        CheckStatus::Critical
-    } else if left.as_secs_f64() <= limits.warning {
-        CheckStatus::Warning
+    let text = if left.is_zero() {
+        format!("{listener} TLS certificate expired (expired_at={end})")
     } else {
-        CheckStatus::Ok
+        format!("{listener} TLS certificate expires in {} (expires_at={end})", format_duration(left))
     };
-    let left = format_duration(left);
-    check.add(status, format!("{listener} TLS certificate expires in {left} (expires_at={end})"));
+    check.add(judge_expiry(left, limits), text);
 }
 
 #[cfg(test)]

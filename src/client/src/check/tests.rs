@@ -1,21 +1,20 @@
 use super::*;
 
-fn facts() -> ServerFacts {
-    ServerFacts {
-        cpu_percent: 12.5,
-        memory_bytes: 1_000,
-        connections: 10,
-        subscriptions: 20,
-        uptime: Duration::from_secs(90),
-        now: Timestamp::from_nanos(1_700_000_000_000_000_000),
-        is_auth_required: true,
-        ..ServerFacts::default()
-    }
+fn varz() -> Varz {
+    let mut varz = Varz::default();
+    varz.process.cpu_percent = 12.5;
+    varz.process.memory_bytes = 1_000;
+    varz.process.start = Timestamp::from_nanos(1_700_000_000_000_000_000);
+    varz.process.now = varz.process.start + Duration::from_secs(90);
+    varz.traffic.connections.connections = 10;
+    varz.traffic.subscriptions = 20;
+    varz.listener.auth_required = true;
+    varz
 }
 
 fn judged(demands: &ServerDemands) -> Check {
     let mut check = Check::new("server", "hub");
-    judge_server(&mut check, &facts(), demands);
+    judge_server(&mut check, &varz(), demands);
     check
 }
 
@@ -73,6 +72,13 @@ fn a_limit_that_is_not_given_is_no_limit() {
 }
 
 #[test]
+fn a_range_includes_its_ends() {
+    let is_ok = |least, most, value| limits(least, most).judge(value, Bounds::Between) == CheckStatus::Ok;
+    assert!(!is_ok(2.0, 5.0, 1.0) && is_ok(2.0, 5.0, 2.0) && is_ok(2.0, 5.0, 5.0) && !is_ok(2.0, 5.0, 6.0));
+    assert!(is_ok(2.0, 0.0, 9.0) && is_ok(0.0, 5.0, 0.0));
+}
+
+#[test]
 fn a_young_server_is_found() {
     let young = judged(&ServerDemands { uptime: limits(120.0, 60.0), ..ServerDemands::default() });
     assert!(young.to_nagios().starts_with("WARNING hub Warn:Up 1m30s"), "{}", young.to_nagios());
@@ -98,12 +104,14 @@ fn limits_are_ranges_of_good_values_for_nagios() {
 fn certificates_are_judged_by_the_time_left() {
     let demands = ServerDemands { certificate: limits(100.0, 10.0), ..ServerDemands::default() };
     let mut check = Check::new("server", "hub");
-    let mut facts = facts();
-    facts.certificate_ends = [("server", 5), ("cluster", 50), ("gateway", 500)]
-        .map(|(name, left)| (name, facts.now + Duration::from_secs(left)))
-        .into();
-    facts.certificate_ends.push(("leafnode", facts.now));
-    judge_server(&mut check, &facts, &demands);
+    let mut varz = varz();
+    let now = varz.process.now;
+    let after = |seconds| Some(now + Duration::from_secs(seconds));
+    varz.statistics.tls_cert_not_after = after(5);
+    varz.cluster.link.tls_cert_not_after = after(50);
+    varz.gateway.link.tls_cert_not_after = after(500);
+    varz.leaf.link.tls_cert_not_after = after(0);
+    judge_server(&mut check, &varz, &demands);
     let states: Vec<CheckStatus> = check.findings().map(|(status, _)| status).collect();
     assert_eq!(states, [CheckStatus::Ok, CheckStatus::Warning, CheckStatus::Critical, CheckStatus::Critical]);
     assert!(judged(&demands).to_nagios().contains("no TLS certificates found"));

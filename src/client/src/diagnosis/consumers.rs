@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::history::{DEAD_LETTER_ADVICE, by_age, troubles};
 use super::{Finding, Observation, Rule, Severity, leaks};
+use crate::health::is_at_ack_limit;
 use crate::quantity::{count, counted, date, listed, one_line, span};
 use crate::shell::Command;
 use crate::survey::LedStream;
@@ -112,12 +113,6 @@ impl Reason {
         let text = format!("has a filter that matches nothing: {filters}, while the stream has {subjects}");
         Self::new(Cause::FilterMatchesNothing, text, "Correct the filter with 'nats-rs consumer edit --filter'.")
     }
-}
-
-/// Whether so many messages wait for their acknowledgements that no others are delivered.
-pub fn is_at_ack_limit(info: &ConsumerInfo) -> bool {
-    let limit = info.config.as_ref().and_then(ConsumerConfig::ack_pending_max);
-    limit.is_some_and(|limit| info.num_ack_pending >= limit as u64)
 }
 
 /// Returns why a consumer is where it is, the main reason first. `info` must be its leader's report.
@@ -402,8 +397,7 @@ fn new_dead_letters(now: &Observation, target: &LedStream) -> Option<Finding> {
     }
     let letters = counted(state.messages, "dead letter");
     let summary = format!("stream {} has {letters}, the last one from {} ago", target.title(), span(age));
-    let next = Command::new(["stream", "info"]).name(&config.name).option("--account", now.account_to_name(target));
-    Some(Finding::new(by_age(age), Rule::Consumer, summary).advise(DEAD_LETTER_ADVICE).run(next))
+    Some(Finding::new(by_age(age), Rule::Consumer, summary).advise(DEAD_LETTER_ADVICE).run(now.stream_info(target)))
 }
 
 fn target_of<'a>(now: &'a Observation, stream: &LedStream, info: &ConsumerInfo) -> Option<&'a LedStream> {

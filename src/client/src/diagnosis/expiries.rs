@@ -1,12 +1,13 @@
 //! Rules about certificates and JWTs that expire.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use clock::Timestamp;
 use monitor_api::{AccountInfo, OrderedJson, UserJwt, Varz};
 
-use super::{EXPIRY_CRITICAL, EXPIRY_WARNING, Finding, Observation, Rule, Severity};
+use super::{Finding, Observation, Rule, Severity};
+use crate::check::{CheckStatus, Limits};
+use crate::health::{EXPIRY_CRITICAL, EXPIRY_WARNING, judge_expiry};
 use crate::quantity::{date, listed, one_line, span};
 
 pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -25,14 +26,14 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
 
 /// Returns how bad an expiry is, and the words for it.
 fn expiry(end: Timestamp, now: Timestamp) -> Option<(Severity, String)> {
-    match end.since(now) {
-        Duration::ZERO => Some((Severity::Critical, format!("has expired ({})", date(Some(end))))),
-        left if left > EXPIRY_WARNING => None,
-        left => {
-            let severity = if left <= EXPIRY_CRITICAL { Severity::Critical } else { Severity::Warning };
-            Some((severity, format!("expires in {} ({})", span(left), date(Some(end)))))
-        }
-    }
+    let left = end.since(now);
+    let severity = match judge_expiry(left, Limits::seconds(EXPIRY_WARNING, EXPIRY_CRITICAL)) {
+        CheckStatus::Ok => return None,
+        CheckStatus::Warning => Severity::Warning,
+        CheckStatus::Critical => Severity::Critical,
+    };
+    let what = if left.is_zero() { "has expired".to_owned() } else { format!("expires in {}", span(left)) };
+    Some((severity, format!("{what} ({})", date(Some(end)))))
 }
 
 fn certificates(name: &str, varz: &Varz, found: &mut Vec<Finding>) {

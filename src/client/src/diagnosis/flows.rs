@@ -10,7 +10,6 @@ use subject::{MatchResult, SubjectTransform, Sublist};
 
 use super::{Finding, Observation, Rule, Severity};
 use crate::quantity::{counted, listed};
-use crate::shell::Command;
 use crate::survey::LedStream;
 
 /// A message that comes back to its stream so often will always do so.
@@ -68,9 +67,7 @@ fn unmatched(now: &Observation, streams: &[LedStream], stream: &LedStream, upstr
         .because(origin.subject_transform.as_ref().map(|it| format!("it stores them as {}", it.dest)));
     let advice =
         "No new message passes it. Correct a source with 'nats-rs stream edit --source'; create a mirror again.";
-    let next = Command::new(["stream", "info"]).name(&stream.info.config.name);
-    let next = next.option("--account", now.account_to_name(stream));
-    Some(finding.advise(advice).run(next).in_domain(now, now.domain_of(stream)))
+    Some(finding.advise(advice).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)))
 }
 
 /// Where the streams of an account pass their messages. Streams are named by their index.
@@ -174,7 +171,6 @@ fn loops(now: &Observation, earlier: Option<&Observation>, streams: &[LedStream]
             .because((added > 0).then(|| format!("it has stored {} during this check", counted(added, "message"))));
         let advice =
             "Change the destination, or end the loop with 'nats-rs stream edit --no-republish'. Then purge the copies.";
-        let next = Command::new(["stream", "info"]).name(&config.name).option("--account", now.account_to_name(stream));
-        found.push(finding.advise(advice).run(next).in_domain(now, now.domain_of(stream)));
+        found.push(finding.advise(advice).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
     }
 }

@@ -3,41 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::{Finding, LAG_ENTRIES_MAX, LAG_TIME_MAX, Observation, Rule, Scope, Severity};
+use super::{Finding, Observation, Rule, Scope, Severity};
+use crate::health::{LAG_ENTRIES_MAX, Member, MemberTrouble};
 use crate::quantity::{bytes, count, counted, listed, span};
 use crate::shell::Command;
 use crate::survey::{MetaGroup, PeerState, PlacedStream, StreamReplica, member_name};
-
-/// What is wrong with a member of a group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum MemberTrouble<'a> {
-    /// Its server does not respond.
-    Offline,
-    /// It lacks too many entries, or an old one.
-    Lagging,
-    /// It joins, catches up or is repaired, for this reason.
-    Recovering(&'a str),
-}
-
-/// Judges a member. A lag of up to `lag_max` entries is normal while clients write; 0 allows any. Unless more than
-/// [`LAG_ENTRIES_MAX`] are allowed, the age of the oldest missing entry counts too.
-pub fn member_trouble(
-    state: PeerState,
-    (lag, lag_ns): (u64, Option<u64>),
-    condition: &str,
-    lag_max: u64,
-) -> Option<MemberTrouble<'_>> {
-    let is_old = lag_max <= LAG_ENTRIES_MAX && lag_ns.map(Duration::from_nanos) > Some(LAG_TIME_MAX);
-    match state {
-        PeerState::Offline => Some(MemberTrouble::Offline),
-        PeerState::Joining => Some(MemberTrouble::Recovering("joining")),
-        PeerState::Lagging if lag_max > 0 && (lag > lag_max || is_old) => Some(MemberTrouble::Lagging),
-        PeerState::Lagging | PeerState::Current | PeerState::Leader if !condition.is_empty() => {
-            Some(MemberTrouble::Recovering(condition))
-        }
-        PeerState::Lagging | PeerState::Current | PeerState::Leader | PeerState::Unknown => None,
-    }
-}
 
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     offline_servers(now, earlier, found);
@@ -163,10 +133,9 @@ fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Ve
 }
 
 fn meta_members(meta: &MetaGroup, now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
-    let is_behind = |state| matches!(state, PeerState::Lagging | PeerState::Joining);
     let before = earlier.and_then(|earlier| earlier.metas.iter().find(|it| it.domain == meta.domain));
-    for peer in meta.peers.iter().filter(|peer| is_behind(peer.state)) {
-        if before.and_then(|before| before.peer(&peer.name)).is_none_or(|before| is_behind(before.state)) {
+    for peer in meta.peers.iter().filter(|peer| peer.state.is_behind()) {
+        if before.and_then(|before| before.peer(&peer.name)).is_none_or(|before| before.state.is_behind()) {
             let summary = format!("server {} is not current in the meta group", peer.name);
             let finding = Finding::new(Severity::Critical, Rule::Replica, summary).because([format!(
                 "it is {}, and lacks {} of the entries",
@@ -269,7 +238,7 @@ fn leaderless_by_own_view(now: &Observation, earlier: Option<&Observation>, foun
 }
 
 fn trouble(replica: &StreamReplica) -> Option<MemberTrouble<'_>> {
-    member_trouble(replica.state, (replica.lag, replica.lag_ns), &replica.condition, LAG_ENTRIES_MAX)
+    Member::of_stream(replica).trouble(LAG_ENTRIES_MAX)
 }
 
 fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -321,7 +290,6 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
     for stream in &now.placed {
         let (title, before) =
             (|| now.title(&stream.account, &stream.name), earlier.and_then(|it| it.placed_stream(stream)));
-        let is_short = |stream: &PlacedStream| (stream.replicas.len() as u64) < stream.num_replicas;
         if !stream.desired.is_empty() {
             let summary = format!("stream {} is moving to {}", title(), listed(&stream.desired));
             let finding = Finding::new(Severity::Warning, Rule::Replica, summary)
@@ -332,7 +300,10 @@ fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<
                     .run(["meta", "assignments"])
                     .in_domain(now, &stream.domain),
             );
-        } else if is_short(stream) && !stream.leader.is_empty() && (earlier.is_none() || before.is_some_and(is_short)) {
+        } else if stream.lacks_replicas()
+            && !stream.leader.is_empty()
+            && (earlier.is_none() || before.is_some_and(PlacedStream::lacks_replicas))
+        {
             let summary =
                 format!("stream {} has {} of {} replicas", title(), stream.replicas.len(), stream.num_replicas);
             let advice = "Add a server that fits its placement, or reduce its replicas.";

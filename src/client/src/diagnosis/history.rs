@@ -8,8 +8,9 @@ use clock::{Timestamp, plain_duration};
 use jetstream_api::history::{ConsumerHistory, Tally};
 use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamInfo};
 
+use super::Severity;
 use super::consumers::{Cause, Reason};
-use super::{LIMIT_PERCENT, Severity, full_percent};
+use crate::health::{LIMIT_PERCENT, full_percent, percent};
 use crate::quantity::{bytes, count, counted, span};
 
 /// An event is a warning for this long, and then a notice.
@@ -95,7 +96,7 @@ fn removing_limit(stream: &StreamInfo, now: Timestamp) -> Option<(String, bool)>
     let by_age = config.max_age.positive().map(|age| format!("max_age of {}", plain_duration(age)));
     let discards = config.discard == DiscardPolicy::Old;
     if discards && full_percent(config, state) >= Some(LIMIT_PERCENT) {
-        let has_most_messages = super::percent(state.messages, config.max_msgs) == full_percent(config, state);
+        let has_most_messages = percent(state.messages, config.max_msgs) == full_percent(config, state);
         return Some((if has_most_messages { by_messages } else { by_bytes }?, true));
     }
     // Messages also leave such a stream because their publishers want that.

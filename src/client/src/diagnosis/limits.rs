@@ -6,7 +6,8 @@ use jetstream_api::{AccountInfo, TierUsage};
 use monitor_api::LimitUse;
 
 use super::storage::nearly_full;
-use super::{Finding, LIMIT_PERCENT, Observation, Rule, Scope, Severity, percent};
+use super::{Finding, Observation, Rule, Scope, Severity};
+use crate::health::{is_near_limit, jwt_limit};
 use crate::quantity::count;
 use crate::shell::Command;
 use crate::survey::LedStream;
@@ -21,10 +22,6 @@ pub(super) struct AccountUsage {
     pub(super) name: String,
     pub(super) domain: String,
     pub(super) info: AccountInfo,
-}
-
-fn is_near(used: u64, limit: i64) -> bool {
-    percent(used, limit) >= Some(LIMIT_PERCENT)
 }
 
 pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mut Vec<Finding>) {
@@ -42,7 +39,7 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
     }
     for (server, jsz) in now.survey.servers() {
         let (used, limit) = (jsz.stats.ha_assets, jsz.limits.as_ref().map_or(0, |limits| limits.max_ha_assets));
-        if is_near(used, limit) {
+        if is_near_limit(used, limit) {
             let summary = format!("server {} has {used} of {limit} allowed replicated assets", server.name);
             let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
             found.push(finding.advise("Raise max_ha_assets, or add servers.").run(["server", "report", "jetstream"]));
@@ -76,7 +73,7 @@ fn of_tier(now: &Observation, account: &str, name: &str, tier: &TierUsage) -> Ve
             _ => {}
         }
     }
-    if !is_judged_elsewhere && is_near(tier.streams, tier.limits.max_streams) {
+    if !is_judged_elsewhere && is_near_limit(tier.streams, tier.limits.max_streams) {
         let summary = format!("{account} has {} of {} allowed streams{place}", tier.streams, tier.limits.max_streams);
         let advice = "Delete streams or buckets, or raise max_streams of the account.";
         found.push(Finding::new(Severity::Warning, Rule::Limit, summary).advise(advice));
@@ -104,7 +101,7 @@ pub(super) fn consumers(now: &Observation, stream: &LedStream) -> Option<Finding
             if of_account > 0 || config.max_consumers > 0 { 0 } else { by_default },
         ),
     ];
-    let (setting, limit) = limits.into_iter().find(|(_, limit)| is_near(used, *limit))?;
+    let (setting, limit) = limits.into_iter().find(|(_, limit)| is_near_limit(used, *limit))?;
     let summary = format!("stream {} has {used} of {limit} allowed consumers", stream.title());
     Some(
         Finding::new(Severity::Warning, Rule::Limit, summary)
@@ -115,18 +112,15 @@ pub(super) fn consumers(now: &Observation, stream: &LedStream) -> Option<Finding
 fn connections(now: &Observation, found: &mut Vec<Finding>) {
     // Each server counts the connections of the others, too. nats-server reports its limits only in JWTs.
     let reported = now.servers.iter().flat_map(|server| &server.inventory).flat_map(|it| it.limits.iter().cloned());
-    let in_jwts = now.accounts.iter().filter_map(|account| {
-        let limits = account.claims.decoded_jwt.as_ref()?.get("nats")?.get("limits")?;
-        Some(LimitUse {
-            account: account.status.account_name.clone(),
-            account_name: account.claims.name_tag.clone(),
-            setting: "max_connections".to_owned(),
-            used: account.status.client_connections,
-            limit: crate::survey::number(limits, "conn"),
-        })
+    let in_jwts = now.accounts.iter().map(|account| LimitUse {
+        account: account.status.account_name.clone(),
+        account_name: account.claims.name_tag.clone(),
+        setting: "max_connections".to_owned(),
+        used: account.status.client_connections,
+        limit: jwt_limit(account, "conn"),
     });
     let mut fullest: BTreeMap<(String, String), LimitUse> = BTreeMap::new();
-    for limit in reported.chain(in_jwts).filter(|it| is_near(it.used, it.limit.cast_signed())) {
+    for limit in reported.chain(in_jwts).filter(|it| is_near_limit(it.used, it.limit.cast_signed())) {
         let known = fullest.entry((limit.account.clone(), limit.setting.clone())).or_default();
         if limit.used > known.used {
             *known = limit;

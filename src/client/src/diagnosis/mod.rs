@@ -29,31 +29,16 @@ mod symptoms;
 #[cfg(test)]
 mod tests;
 
-use std::time::Duration;
-
 use serde::{Deserialize, Serialize};
 
-pub use self::consumers::{Cause, Reason, is_at_ack_limit, reasons};
+pub use self::consumers::{Cause, Reason, reasons};
 pub(crate) use self::examiner::report;
 pub use self::examiner::{Examiner, RollCall, observe_account, report_options};
-pub use self::groups::{MemberTrouble, member_trouble};
 pub use self::leaks::{largest_subscriber, subjects_options, subscribers_options};
 pub use self::observation::{Observation, Scope, ServerReports};
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
-pub use self::streams::full_percent;
 use crate::shell;
-
-/// A member that lacks more entries of its group's log is critical.
-pub const LAG_ENTRIES_MAX: u64 = 1000;
-/// So is one that lacks an entry that was committed longer ago.
-const LAG_TIME_MAX: Duration = Duration::from_secs(5);
-/// The share of a limit, in percent, above which it is nearly reached.
-pub const LIMIT_PERCENT: u64 = 90;
-/// A certificate or JWT that expires within this time is a warning.
-pub const EXPIRY_WARNING: Duration = Duration::from_secs(30 * 86_400);
-/// A certificate or JWT that expires within this time is critical.
-pub const EXPIRY_CRITICAL: Duration = Duration::from_secs(7 * 86_400);
 
 /// How bad a finding is; the worst is the least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -252,10 +237,4 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
         consumers: now.streams.iter().map(|stream| stream.consumers.len()).sum(),
         findings,
     }
-}
-
-/// Returns the used share of a limit; `None` without a limit.
-fn percent(used: u64, limit: i64) -> Option<u64> {
-    let limit = u128::try_from(limit).ok().filter(|limit| *limit > 0)?;
-    u64::try_from(u128::from(used) * 100 / limit).ok()
 }

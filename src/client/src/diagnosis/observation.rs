@@ -11,7 +11,8 @@ use monitor_api::{
 
 use super::limits::AccountUsage;
 use crate::quantity::counted;
-use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, led_streams, typed};
+use crate::shell::Command;
+use crate::survey::{LedStream, MetaGroup, PlacedStream, Survey, account_name, led_streams, place, typed};
 use crate::system::ServerAnswer;
 
 /// Whose reports an observation can have.
@@ -212,6 +213,12 @@ impl Observation {
         if self.scope == Scope::OneServer && stream.account == "$G" { "" } else { &stream.account_name }
     }
 
+    /// Returns the command that shows a stream.
+    pub(super) fn stream_info(&self, stream: &LedStream) -> Command {
+        let command = Command::new(["stream", "info"]).name(&stream.info.config.name);
+        command.option("--account", self.account_to_name(stream))
+    }
+
     pub(super) fn domain_of<'a>(&'a self, stream: &'a LedStream) -> &'a str {
         if stream.is_clustered {
             stream.place.as_str()
@@ -242,10 +249,10 @@ impl Observation {
 fn account_usage(survey: &Survey) -> BTreeMap<(String, String), AccountUsage> {
     let mut usage = BTreeMap::new();
     for (server, jsz) in survey.servers() {
-        let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+        let place = place(server, jsz);
         for account in &jsz.account_details {
             let Some(Ok(info)) = account.usage.as_ref().map(typed) else { continue };
-            let name = if account.name.is_empty() { &account.id } else { &account.name }.clone();
+            let name = account_name(account).clone();
             let domain = jsz.config.domain.clone();
             usage.insert((place.clone(), account.id.clone()), AccountUsage { name, domain, info });
         }

@@ -8,7 +8,8 @@ use monitor_api::{HealthFinding, Varz};
 
 use super::examiner::PROBE_PAUSE;
 use super::latency::Measured;
-use super::{Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent};
+use super::{Finding, Observation, Rule, Scope, ServerReports, Severity};
+use crate::health::{LIMIT_PERCENT, has_failed, is_near_limit};
 use crate::quantity::{listed, one_line, span};
 use crate::shell::Command;
 use crate::survey::PlacedStream;
@@ -84,7 +85,7 @@ fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>
         found.push(Finding::new(Severity::Warning, Rule::Cpu, summary).advise(advice).run(["server", "report", "cpu"]));
     }
     let (open, limit) = (varz.traffic.connections.connections, varz.limits.max_connections);
-    if percent(open, limit).is_some_and(|percent| percent >= LIMIT_PERCENT) {
+    if is_near_limit(open, limit) {
         let summary = format!("server {name} has {open} of {limit} allowed connections");
         let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
         found.push(finding.advise("Raise max_connections, or spread the clients.").run([
@@ -289,7 +290,7 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
         before.and_then(|before| before.health.as_ref()).map(|before| before.errors.iter().map(asset).collect());
     let lasts = |it: &&HealthFinding| failed_before.as_ref().is_none_or(|before| before.contains(&asset(it)));
     let mut errors: Vec<String> = health.errors.iter().filter(is_new).filter(lasts).map(ToString::to_string).collect();
-    if health.errors.is_empty() && !matches!(health.status.as_str(), "ok" | "") {
+    if health.errors.is_empty() && has_failed(health) {
         errors.push(if health.error.is_empty() { &health.status } else { &health.error }.clone());
     }
     let warnings: Vec<String> = health.warnings.iter().filter(is_new).map(ToString::to_string).collect();

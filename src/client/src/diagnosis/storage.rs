@@ -6,10 +6,11 @@ use std::time::Duration;
 use monitor_api::{Jsz, OrderedJson, StoreDisk, StreamDetail};
 use serde::Serialize;
 
-use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
+use super::{Finding, Observation, Rule, Severity};
+use crate::health::{is_near_limit, percent};
 use crate::quantity::{bytes, count, span};
 use crate::shell::Command;
-use crate::survey::{Survey, number};
+use crate::survey::{Survey, account_name, number, place};
 
 const MIB: u64 = 1 << 20;
 /// A server that is full within this time is reported. A short sample says little about more.
@@ -106,7 +107,7 @@ impl Storage {
             let before = earlier.and_then(|earlier| earlier.servers().iter().find(|(it, _)| it.name == server.name));
             let replicas = replicas(jsz, before.map(|(_, jsz)| jsz));
             servers.push(ServerStorage::new(&server.name, jsz, &replicas, before.is_some()));
-            let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+            let place = place(server, jsz);
             for replica in replicas {
                 let account: &mut AccountStorage = accounts.entry(replica.account_id).or_default();
                 let key = (place, replica.account_id, &replica.detail.name);
@@ -157,7 +158,7 @@ fn replicas<'a>(jsz: &'a Jsz, before: Option<&Jsz>) -> Vec<Replica<'a>> {
             let storage = detail.config.as_ref().and_then(|config| config.get("storage")).and_then(OrderedJson::as_str);
             replicas.push(Replica {
                 account_id: &account.id,
-                account: if account.name.is_empty() { &account.id } else { &account.name },
+                account: account_name(account),
                 detail,
                 is_in_memory: storage == Some("memory"),
                 bytes,
@@ -305,7 +306,7 @@ fn inodes(server: &ServerStorage) -> Option<Finding> {
 
 /// Returns how bad the use of a limit is, and the words for it. The last message that fits leaves a little room.
 pub(super) fn nearly_full(used: u64, limit: i64) -> Option<(Severity, String)> {
-    let percent = percent(used, limit).filter(|percent| *percent >= LIMIT_PERCENT)?;
+    let percent = percent(used, limit).filter(|_| is_near_limit(used, limit))?;
     let severity = if percent >= 99 { Severity::Critical } else { Severity::Warning };
     Some((severity, format!("{percent}% ({} of {})", bytes(used), bytes(limit.unsigned_abs()))))
 }
@@ -314,7 +315,7 @@ fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
     // Each server reports the use of the whole account, and its limits as what it has reserved.
     let mut fullest: BTreeMap<(&str, &str), (u64, i64)> = BTreeMap::new();
     for account in now.survey.servers().iter().flat_map(|(_, jsz)| &jsz.account_details) {
-        let (name, stats) = (if account.name.is_empty() { &account.id } else { &account.name }, &account.stats);
+        let (name, stats) = (account_name(account), &account.stats);
         for (what, used, limit) in [
             ("file storage", stats.storage_bytes, stats.reserved_storage_bytes.cast_signed()),
             ("memory", stats.memory_bytes, stats.reserved_memory_bytes.cast_signed()),
@@ -338,13 +339,13 @@ fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
 fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
     let mut limits = BTreeMap::new();
     for (server, jsz) in now.survey.servers() {
-        let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+        let place = place(server, jsz);
         limits.extend(jsz.account_details.iter().filter_map(|it| Some(((place, &it.id), it.max_streams?))));
     }
     for streams in now.streams.chunk_by(|a, b| a.place == b.place && a.account == b.account) {
         let (first, used) = (&streams[0], streams.len() as u64);
         let Some(&limit) = limits.get(&(&first.place, &first.account)) else { continue };
-        if percent(used, limit).is_some_and(|percent| percent >= LIMIT_PERCENT) {
+        if is_near_limit(used, limit) {
             let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);
             let finding = Finding::new(Severity::Warning, Rule::Limit, summary)
                 .advise("Delete streams or buckets, or raise max_streams of the account.")

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use jetstream_api::{ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamConfig, StreamSourceInfo, StreamState};
+use jetstream_api::{ConsumerInfo, DiscardPolicy, RetentionPolicy, StreamSourceInfo};
 
-use super::{Finding, LIMIT_PERCENT, Observation, Rule, Severity, percent};
+use super::{Finding, Observation, Rule, Severity};
+use crate::health::{LIMIT_PERCENT, full_percent};
 use crate::quantity::{counted, span};
-use crate::shell::Command;
 use crate::survey::LedStream;
 
 /// An upstream sends heartbeats, so one that is silent for longer is not connected.
@@ -14,45 +14,30 @@ const SILENCE_MAX: Duration = Duration::from_secs(30);
 /// A new stream, or a new leader, needs a moment to reach its upstreams.
 const CONNECTING_MAX: Duration = Duration::from_secs(2);
 
-/// Returns how much of its limit of messages or bytes a stream uses, whichever is more; `None` without a limit.
-pub fn full_percent(config: &StreamConfig, state: &StreamState) -> Option<u64> {
-    percent(state.messages, config.max_msgs).max(percent(state.bytes, config.max_bytes))
-}
-
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
         let (config, state) = (&stream.info.config, &stream.info.state);
-        let next =
-            || Command::new(["stream", "info"]).name(&config.name).option("--account", now.account_to_name(stream));
+        let mut add = |finding: Finding| {
+            found.push(finding.run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
+        };
         let lost = state.lost.as_ref().map_or(0, |lost| lost.msgs.len() as u64);
         if lost > 0 {
             let summary = format!("stream {} lost {} to disk damage", stream.title(), counted(lost, "message"));
             let advice = "Check the disk. Only a backup or the publishers can bring the messages back.";
-            found.push(
-                Finding::new(Severity::Warning, Rule::LostMessages, summary)
-                    .advise(advice)
-                    .run(next())
-                    .in_domain(now, now.domain_of(stream)),
-            );
+            add(Finding::new(Severity::Warning, Rule::LostMessages, summary).advise(advice));
         }
         if let Some((first, others)) = state.lost.as_ref().and_then(|lost| lost.faults.split_first()) {
             let summary = format!("stream {} {first}", stream.title());
             let finding = Finding::new(Severity::Warning, Rule::LostMessages, summary).because(others.to_vec());
             let advice = "Check the disk and the log of its server.";
-            found.push(finding.advise(advice).run(next()).in_domain(now, now.domain_of(stream)));
+            add(finding.advise(advice));
         }
         // Other streams drop their oldest messages when they are full, as they are meant to.
         let rejects = config.discard == DiscardPolicy::New && !config.sealed;
         if let Some(percent) = full_percent(config, state).filter(|percent| rejects && *percent >= LIMIT_PERCENT) {
             let summary = format!("stream {} is {percent}% full and rejects messages at its limit", stream.title());
             let advice = "Consume or purge its messages, or raise its limits.";
-            found.push(
-                Finding::new(Severity::Warning, Rule::Limit, summary)
-                    .because(without_consumer(stream))
-                    .advise(advice)
-                    .run(next())
-                    .in_domain(now, now.domain_of(stream)),
-            );
+            add(Finding::new(Severity::Warning, Rule::Limit, summary).because(without_consumer(stream)).advise(advice));
         }
         let before = earlier.map(|earlier| earlier.stream(stream));
         for (kind, upstream) in upstreams(stream).filter(|_| stream.is_led) {
@@ -64,7 +49,7 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
                 let summary = format!("stream {} receives nothing from its {kind} {}", stream.title(), upstream.name);
                 let advice = "Check that the other stream exists, has a leader, and can be reached from this account.";
                 let finding = Finding::new(Severity::Critical, Rule::Upstream, summary).because([fault]);
-                found.push(finding.advise(advice).run(next()).in_domain(now, now.domain_of(stream)));
+                add(finding.advise(advice));
             }
         }
     }

@@ -7,7 +7,7 @@ use jetstream_api::{ConsumerInfo, StreamInfo};
 use monitor_api::{AccountDetail, Jsz, OrderedJson, Replication, ServerInfo, StreamDetail};
 use serde::de::DeserializeOwned;
 
-use super::number;
+use super::{account_name, number, place};
 
 /// A stream as its leader reports it, or else as the replica with the highest sequence does.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -55,7 +55,7 @@ pub fn led_streams<'a>(
 ) -> Vec<Result<LedStream, serde_json::Error>> {
     let mut streams: BTreeMap<[&str; 3], Vec<View<'_>>> = BTreeMap::new();
     for (server, jsz) in servers {
-        let place = if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name };
+        let place = place(server, jsz);
         for account in &jsz.account_details {
             for detail in &account.streams {
                 let view = View { server: &server.name, jsz, account, detail };
@@ -95,7 +95,7 @@ fn joined(place: &str, views: &[View<'_>]) -> Result<Option<LedStream>, serde_js
     Ok(Some(LedStream {
         place: place.to_owned(),
         account: best.account.id.clone(),
-        account_name: if best.account.name.is_empty() { &best.account.id } else { &best.account.name }.clone(),
+        account_name: account_name(best.account).clone(),
         leader: leader(detail.cluster.as_ref()).to_owned(),
         is_led: best.leads(detail.cluster.as_ref()),
         is_clustered: best.jsz.meta_cluster.is_some(),

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use monitor_api::server_subject::ServerRequest;
-use monitor_api::{Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
+use monitor_api::{AccountDetail, Jsz, JszOptions, Raftz, RaftzOptions, ServerInfo};
 use serde::Serialize;
 
 pub(crate) use self::led_stream::typed;
@@ -68,6 +68,11 @@ impl PeerState {
     /// Whether it leads or has all entries.
     pub const fn is_current(self) -> bool {
         matches!(self, Self::Leader | Self::Current)
+    }
+
+    /// Whether its server responds, and it lacks entries or is not a member yet.
+    pub const fn is_behind(self) -> bool {
+        matches!(self, Self::Lagging | Self::Joining)
     }
 
     /// Returns a server's name for a list: a leader with `*`, a member that is not current with `!`, or with `?` if unknown.
@@ -206,6 +211,16 @@ impl Survey {
 /// Returns a member's name; nats-server reports a sentence for members that it has not seen since its start.
 pub(crate) fn member_name<'a>(name: &'a str, id: &'a str) -> &'a str {
     if name.is_empty() || name.starts_with("Server name unknown") { id } else { name }
+}
+
+/// Returns what tells a server's streams from others of the same name: its domain in a cluster, or else its name.
+pub(crate) fn place<'a>(server: &'a ServerInfo, jsz: &'a Jsz) -> &'a String {
+    if jsz.meta_cluster.is_some() { &jsz.config.domain } else { &server.name }
+}
+
+/// Returns the readable name of an account, or else its ID.
+pub(crate) fn account_name(account: &AccountDetail) -> &String {
+    if account.name.is_empty() { &account.id } else { &account.name }
 }
 
 fn nanos(span: std::time::Duration) -> u64 {

@@ -169,6 +169,11 @@ impl PlacedStream {
         format!("{} > {}", self.account, self.name)
     }
 
+    /// Whether it has fewer replicas than are configured.
+    pub fn lacks_replicas(&self) -> bool {
+        (self.replicas.len() as u64) < self.num_replicas
+    }
+
     /// Returns the replica on a server.
     pub fn replica(&self, server: &str) -> Option<&StreamReplica> {
         self.replicas.iter().find(|replica| replica.server == server)

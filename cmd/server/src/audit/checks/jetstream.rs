@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::{Check, CheckStatus};
 
-use super::{Findings, Outcome, share};
+use super::{Findings, Outcome};
 use crate::audit::AssetChecks;
 use crate::audit::deployment::{Deployment, Replica};
 
@@ -12,8 +12,6 @@ use crate::audit::deployment::{Deployment, Replica};
 pub(super) const LAG_PERCENT: f64 = 10.0;
 /// Subjects of a stream.
 pub(super) const SUBJECTS: f64 = 1_000_000.0;
-/// The share of its limits from which on a stream is reported.
-pub(super) const LIMIT_PERCENT: f64 = 90.0;
 
 /// The metadata that turns monitoring on.
 const IS_MONITORED: &str = "io.nats.monitor.enabled";
@@ -56,9 +54,7 @@ pub(super) fn limits(found: &Deployment, _: AssetChecks, findings: &mut Findings
             ("bytes", state.bytes, config.max_bytes),
             ("consumers", state.consumer_count, config.max_consumers),
         ] {
-            if let Some(share) = share(used, limit).filter(|share| *share > LIMIT_PERCENT) {
-                findings.add(format!("{}: {used} of {limit} {what} ({share:.1}%)", place(replica)));
-            }
+            findings.add_if_near_limit(&place(replica), what, used, limit);
         }
     }
     Ok(findings.outcome(Outcome::Warning))
@@ -83,9 +79,9 @@ pub(super) fn monitored_consumers(
 ) -> Result<Outcome, String> {
     let mut worst = CheckStatus::Ok;
     for replica in leaders(found)? {
-        let is_wanted = |metadata: &BTreeMap<String, String>| is_monitored(metadata);
         let consumers = replica.consumers.iter();
-        for consumer in consumers.filter(|info| info.config.as_ref().is_some_and(|config| is_wanted(&config.metadata)))
+        for consumer in
+            consumers.filter(|info| info.config.as_ref().is_some_and(|config| is_monitored(&config.metadata)))
         {
             let place = format!("{}/{}", place(replica), consumer.name);
             worst = worst.max(report(&place, &(assets.consumer)(consumer, found.time), findings));

@@ -14,6 +14,9 @@ use serde::{Deserialize, Serialize};
 use crate::audit::AssetChecks;
 use crate::audit::deployment::Deployment;
 
+/// The share of a limit above which it is reported.
+const LIMIT_PERCENT: f64 = client::health::LIMIT_PERCENT as f64;
+
 /// One check. Codes and keys are those of the official tool.
 #[derive(Clone, Copy)]
 pub(crate) struct AuditCheck {
@@ -105,6 +108,15 @@ impl Findings {
         }
     }
 
+    /// Adds a limit that is nearly reached. Unlike `doctor`, the official tool accepts a share of exactly [`LIMIT_PERCENT`].
+    #[allow(clippy::cast_precision_loss, reason = "shares need no more digits")]
+    fn add_if_near_limit(&mut self, place: &str, what: &str, used: u64, limit: i64) {
+        let share = used as f64 * 100.0 / limit as f64;
+        if limit > 0 && share > LIMIT_PERCENT {
+            self.add(format!("{place}: {used} of {limit} {what} ({share:.1}%)"));
+        }
+    }
+
     /// Adds what a rule of `doctor` finds, and returns the worst severity.
     fn add_rule(&mut self, found: &Deployment, rule: Rule) -> Option<Severity> {
         let findings = found.findings().iter().filter(|finding| finding.rule == rule);
@@ -144,8 +156,8 @@ pub(crate) const ALL: [AuditCheck; 21] = [
         name: "Account limits",
         description: "Accounts are well below their limits of connections and subscriptions",
         thresholds: &[
-            percent("connections", "Used share of the connection limit", account::CONNECTIONS_PERCENT),
-            percent("subscriptions", "Used share of the subscription limit", account::SUBSCRIPTIONS_PERCENT),
+            percent("connections", "Used share of the connection limit", LIMIT_PERCENT),
+            percent("subscriptions", "Used share of the subscription limit", LIMIT_PERCENT),
         ],
         judge: account::limits,
     },
@@ -218,9 +230,9 @@ pub(crate) const ALL: [AuditCheck; 21] = [
         name: "Stream limits",
         description: "Streams are well below their limits",
         thresholds: &[
-            percent("messages", "Used share of the message limit", jetstream::LIMIT_PERCENT),
-            percent("bytes", "Used share of the size limit", jetstream::LIMIT_PERCENT),
-            percent("consumers", "Used share of the consumer limit", jetstream::LIMIT_PERCENT),
+            percent("messages", "Used share of the message limit", LIMIT_PERCENT),
+            percent("bytes", "Used share of the size limit", LIMIT_PERCENT),
+            percent("consumers", "Used share of the consumer limit", LIMIT_PERCENT),
         ],
         judge: jetstream::limits,
     },
@@ -285,7 +297,7 @@ pub(crate) const ALL: [AuditCheck; 21] = [
         suite: "server",
         name: "CPU use",
         description: "No server is short of CPU",
-        thresholds: &[percent("cpu", "CPU use, averaged over the cores", server::CPU_PERCENT)],
+        thresholds: &[percent("cpu", "CPU use, averaged over the cores", LIMIT_PERCENT)],
         judge: server::cpu,
     },
     AuditCheck {
@@ -302,8 +314,8 @@ pub(crate) const ALL: [AuditCheck; 21] = [
         name: "JetStream limits",
         description: "JetStream is well below the limits of each server",
         thresholds: &[
-            percent("memory", "Used share of the memory limit", server::LIMIT_PERCENT),
-            percent("store", "Used share of the storage limit", server::LIMIT_PERCENT),
+            percent("memory", "Used share of the memory limit", LIMIT_PERCENT),
+            percent("store", "Used share of the storage limit", LIMIT_PERCENT),
         ],
         judge: server::limits,
     },
@@ -387,12 +399,6 @@ pub(crate) fn view(checks: &[AuditCheck]) -> Vec<Block> {
         table.push([check.code.to_owned(), check.description.to_owned(), thresholds.join(", ")]);
     }
     vec![Block::Table(table)]
-}
-
-/// The used share of a limit in percent; `None` without a limit.
-#[allow(clippy::cast_precision_loss, reason = "shares need no more digits")]
-fn share(used: u64, limit: i64) -> Option<f64> {
-    (limit > 0).then(|| used as f64 * 100.0 / limit as f64)
 }
 
 #[cfg(test)]

@@ -1,16 +1,13 @@
 //! Checks on single servers.
 
-use client::diagnosis::{self, EXPIRY_CRITICAL, EXPIRY_WARNING, Rule, Severity};
+use client::diagnosis::{Rule, Severity};
+use client::health::{EXPIRY_CRITICAL, EXPIRY_WARNING, has_failed};
 use cmd_base::quantity;
 
 use super::{Findings, Outcome};
 use crate::audit::AssetChecks;
 use crate::audit::deployment::Deployment;
 
-/// CPU use of a server, averaged over its cores.
-pub(super) const CPU_PERCENT: f64 = LIMIT_PERCENT;
-/// The share of JetStream's limits from which on a server is reported.
-pub(super) const LIMIT_PERCENT: f64 = diagnosis::LIMIT_PERCENT as f64;
 /// Days until a certificate expires, for a warning.
 pub(super) const CERTIFICATE_WARNING_DAYS: f64 = EXPIRY_WARNING.as_secs_f64() / DAY_SECONDS;
 /// Days until a certificate expires, for a failure.
@@ -20,7 +17,7 @@ const DAY_SECONDS: f64 = 86_400.0;
 
 pub(super) fn health(found: &Deployment, _: AssetChecks, findings: &mut Findings) -> Result<Outcome, String> {
     for (server, health) in found.health.as_ref()? {
-        if !matches!(health.status.as_str(), "ok" | "") {
+        if has_failed(health) {
             let first = health.errors.first().map_or(health.error.as_str(), |finding| finding.error.as_str());
             findings.add(format!("{}: {} {first}", server.name, health.status));
         }

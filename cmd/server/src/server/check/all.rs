@@ -26,9 +26,9 @@ pub(super) async fn check(args: &Examination, invocation: &Invocation) -> Check 
             Severity::Notice => {}
         }
     }
-    gauge(&mut check, ("servers", "Servers that responded"), diagnosis.servers.len());
-    gauge(&mut check, ("findings_critical", "Critical findings"), diagnosis.count(Severity::Critical));
-    gauge(&mut check, ("findings_warning", "Warnings"), diagnosis.count(Severity::Warning));
+    gauge(&mut check, "servers", "Servers that responded", diagnosis.servers.len());
+    gauge(&mut check, "findings_critical", "Critical findings", diagnosis.count(Severity::Critical));
+    gauge(&mut check, "findings_warning", "Warnings", diagnosis.count(Severity::Warning));
     check.ok_if_clean(format!("no problems in {}", coverage(&diagnosis)));
     check
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use client::{Bounds, Check, Limits, Metric, ServerAnswer, ServerSelection, ask_servers, judge_certificate};
+use client::{Check, Limits, Metric, ServerAnswer, ServerSelection, ask_servers, judge_certificate};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -64,15 +64,10 @@ fn judge(args: &Args, answers: &[ServerAnswer<Varz>], check: &mut Check) {
     }
     match soonest {
         None => check.critical("no TLS certificates found"),
-        Some(left) => check.metric(Metric {
-            help: "Seconds until the first certificate expires",
-            name: "soonest",
-            value: left.as_secs_f64().trunc(),
-            warning: limits.warning,
-            critical: limits.critical,
-            unit: "s",
-            bounds: Bounds::AtLeast,
-        }),
+        Some(left) => {
+            let help = "Seconds until the first certificate expires";
+            check.metric(Metric::seconds("soonest", help, Duration::from_secs(left.as_secs())).at_least(limits));
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use client::diagnosis::{LAG_ENTRIES_MAX, MemberTrouble, member_trouble};
+use client::CheckStatus::{Critical, Warning};
+use client::health::{LAG_ENTRIES_MAX, Member, MemberTrouble, Tolerance};
 use client::survey::{MetaGroup, MetaPeer, PeerState, PlacedStream, RaftGroup, Survey};
 use client::{Check, CheckStatus, Metric};
 use cmd_base::argument;
@@ -54,12 +55,6 @@ struct LagFlag {
     lag_critical: u64,
 }
 
-impl LagFlag {
-    const fn is_exceeded(self, lag: u64) -> bool {
-        self.lag_critical > 0 && lag > self.lag_critical
-    }
-}
-
 /// Checks the meta group.
 pub(super) async fn meta(args: &GroupArgs, invocation: &Invocation) -> Check {
     let mut check = Check::new("meta", "JetStream Meta Cluster");
@@ -105,7 +100,7 @@ async fn check_replicas(args: &ReplicaArgs, invocation: &Invocation, check: &mut
     let meta = cluster.meta()?;
     if meta.leader.is_empty() {
         // Streams may still run, but no server knows all of them for certain.
-        let status = if meta.waiting_for.is_empty() { CheckStatus::Warning } else { CheckStatus::Critical };
+        let status = if meta.waiting_for.is_empty() { Warning } else { Critical };
         check.add(status, leaderless(&meta).summary());
     }
     let is_wanted = |account: &str, name: &str| {
@@ -134,19 +129,14 @@ async fn check_replicas(args: &ReplicaArgs, invocation: &Invocation, check: &mut
         }
     }
     let help = "Replicas whose counts or sequences differ from their leader's";
-    count(check, ("replicas_diverged", help), (CheckStatus::Critical, "different from the leader"), &diverged);
+    count(check, "replicas_diverged", help, Critical, "different from the leader", &diverged);
     let servers = cluster.survey.servers().iter().filter(|(_, jsz)| jsz.config.domain == meta.domain);
     let orphans: Vec<String> = servers
         .flat_map(|(server, jsz)| jsz.orphans.iter().map(move |orphan| (server, orphan)))
         .filter(|(_, orphan)| is_wanted(&orphan.account, &orphan.name))
         .map(|(server, orphan)| format!("{} > {} on {}", orphan.account, orphan.name, server.name))
         .collect();
-    count(
-        check,
-        ("orphans", "Streams on disk that the meta group does not know"),
-        (CheckStatus::Warning, "orphaned"),
-        &orphans,
-    );
+    count(check, "orphans", "Streams on disk that the meta group does not know", Warning, "orphaned", &orphans);
     check.ok_if_clean(format!("{} with all replicas", quantity::counted(streams.len() as u64, "stream")));
     Ok(())
 }
@@ -159,47 +149,30 @@ fn judge_meta(meta: &MetaGroup, args: &GroupArgs, check: &mut Check) {
     if let Some(expected) = args.expect.filter(|expected| *expected != peers) {
         check.critical(format!("{peers} peers of expected {expected}"));
     }
-    gauge(check, ("peers", "Servers in the meta group"), meta.peers.len());
+    gauge(check, "peers", "Servers in the meta group", meta.peers.len());
     let named = |is_meant: &dyn Fn(&MetaPeer) -> bool| -> Vec<String> {
         meta.peers.iter().filter(|peer| is_meant(peer)).map(|peer| peer.name.clone()).collect()
     };
-    let is_silent = |nanos| !args.seen_critical.is_zero() && Duration::from_nanos(nanos) > args.seen_critical;
+    let tolerance = Tolerance { lag_max: args.lag.lag_critical, silence_max: args.seen_critical };
     let is_online = |peer: &MetaPeer| peer.state != PeerState::Offline;
-    let findings = [
-        ("peer_offline", "Servers that are offline", "offline", named(&|peer| !is_online(peer))),
-        ("peer_not_current", "Servers that lack entries", "not current", named(&|peer| is_behind(peer.state))),
-        (
-            "peer_inactive",
-            "Servers that were silent for too long",
-            "inactive",
-            named(&|peer| is_online(peer) && peer.active_ns.is_some_and(is_silent)),
-        ),
-        (
-            "peer_lagged",
-            "Servers that lack too many entries",
-            "lagged",
-            named(&|peer| is_online(peer) && args.lag.is_exceeded(peer.lag)),
-        ),
-    ];
-    for (name, help, finding, servers) in findings {
-        count(check, (name, help), (CheckStatus::Critical, finding), &servers);
-    }
+    let is_silent = |nanos| tolerance.is_silent(Duration::from_nanos(nanos));
+    let offline = named(&|peer| !is_online(peer));
+    let behind = named(&|peer| peer.state.is_behind());
+    let silent = named(&|peer| is_online(peer) && peer.active_ns.is_some_and(is_silent));
+    let lagging = named(&|peer| is_online(peer) && tolerance.is_lagging(peer.lag));
+    count(check, "peer_offline", "Servers that are offline", Critical, "offline", &offline);
+    count(check, "peer_not_current", "Servers that lack entries", Critical, "not current", &behind);
+    count(check, "peer_inactive", "Servers that were silent for too long", Critical, "inactive", &silent);
+    count(check, "peer_lagged", "Servers that lack too many entries", Critical, "lagged", &lagging);
 }
 
 fn judge_groups(groups: &[RaftGroup], lag: LagFlag, check: &mut Check) {
     let title = |group: &RaftGroup| format!("{} > {}", group.account, group.asset());
-    gauge(check, ("groups", "Raft groups of streams and consumers"), groups.len());
+    gauge(check, "groups", "Raft groups of streams and consumers", groups.len());
     let leaderless: Vec<String> = groups.iter().filter(|group| group.leader.is_empty()).map(title).collect();
-    count(
-        check,
-        ("groups_leaderless", "Groups without a leader"),
-        (CheckStatus::Critical, "without a leader"),
-        &leaderless,
-    );
+    count(check, "groups_leaderless", "Groups without a leader", Critical, "without a leader", &leaderless);
     let members = groups.iter().flat_map(|group| {
-        group.members.iter().map(move |it| {
-            (format!("{} on {}", title(group), it.server), it.state, (it.lag, it.lag_ns), it.condition.as_str())
-        })
+        group.members.iter().map(move |it| (format!("{} on {}", title(group), it.server), Member::of_group(it)))
     });
     judge_members(members, lag, ["members_offline", "members_lagged", "members_recovering"], check);
 }
@@ -208,89 +181,71 @@ fn judge_streams(streams: &[PlacedStream], lag: LagFlag, check: &mut Check) {
     let named = |is_meant: fn(&PlacedStream) -> bool| -> Vec<String> {
         streams.iter().filter(|stream| is_meant(stream)).map(PlacedStream::title).collect()
     };
-    gauge(check, ("streams", "Streams"), streams.len());
+    gauge(check, "streams", "Streams", streams.len());
     let leaderless = named(|stream| stream.leader.is_empty());
+    count(check, "streams_leaderless", "Streams without a leader", Critical, "without a leader", &leaderless);
+    let short = named(PlacedStream::lacks_replicas);
     count(
         check,
-        ("streams_leaderless", "Streams without a leader"),
-        (CheckStatus::Critical, "without a leader"),
-        &leaderless,
-    );
-    let short = named(|stream| (stream.replicas.len() as u64) < stream.num_replicas);
-    count(
-        check,
-        ("streams_short", "Streams with fewer replicas than configured"),
-        (CheckStatus::Critical, "with too few replicas"),
+        "streams_short",
+        "Streams with fewer replicas than configured",
+        Critical,
+        "with too few replicas",
         &short,
     );
     let moving = named(|stream| !stream.desired.is_empty());
-    count(check, ("streams_moving", "Streams whose replicas are changing"), (CheckStatus::Warning, "moving"), &moving);
+    count(check, "streams_moving", "Streams whose replicas are changing", Warning, "moving", &moving);
     let replicas = streams.iter().flat_map(|stream| {
-        stream.replicas.iter().map(move |it| {
-            (format!("{} on {}", stream.title(), it.server), it.state, (it.lag, it.lag_ns), it.condition.as_str())
-        })
+        stream.replicas.iter().map(move |it| (format!("{} on {}", stream.title(), it.server), Member::of_stream(it)))
     });
     judge_members(replicas, lag, ["replicas_offline", "replicas_lagged", "replicas_recovering"], check);
 }
 
 fn judge_losses(streams: &[PlacedStream], accepted: u64, check: &mut Check) {
     let lost: u64 = streams.iter().map(|stream| stream.lost_messages).sum();
-    gauge(check, ("messages_lost", "Messages that disk damage has taken"), usize::try_from(lost).unwrap_or(usize::MAX));
+    check.metric(Metric::count("messages_lost", "Messages that disk damage has taken", lost));
     if lost > accepted {
         let names: Vec<_> = streams.iter().filter(|it| it.lost_messages > 0).map(PlacedStream::title).collect();
-        check.add(CheckStatus::Warning, format!("{} lost: {}", quantity::counted(lost, "message"), listed(&names)));
+        check.add(Warning, format!("{} lost: {}", quantity::counted(lost, "message"), listed(&names)));
     }
 }
 
-/// Judges members by name, state, lag and condition.
+/// Judges named members. `metrics` names the counts of those that are offline, lag and recover.
 fn judge_members<'a>(
-    members: impl Iterator<Item = (String, PeerState, (u64, Option<u64>), &'a str)>,
+    members: impl Iterator<Item = (String, Member<'a>)>,
     limit: LagFlag,
     metrics: [&'static str; 3],
     check: &mut Check,
 ) {
     let (mut offline, mut lagged, mut recovering) = (Vec::new(), Vec::new(), Vec::new());
-    for (name, state, lag, condition) in members {
-        match member_trouble(state, lag, condition, limit.lag_critical) {
+    for (name, member) in members {
+        match member.trouble(limit.lag_critical) {
             Some(MemberTrouble::Offline) => offline.push(name),
             Some(MemberTrouble::Lagging) => lagged.push(name),
             Some(MemberTrouble::Recovering(reason)) => recovering.push(format!("{name} ({reason})")),
             None => {}
         }
     }
-    count(
-        check,
-        (metrics[0], "Replicas on servers that are offline"),
-        (CheckStatus::Critical, "with a replica offline"),
-        &offline,
-    );
-    count(check, (metrics[1], "Replicas that lack too many entries"), (CheckStatus::Critical, "lagging"), &lagged);
-    count(
-        check,
-        (metrics[2], "Replicas that join, catch up or are repaired"),
-        (CheckStatus::Warning, "recovering"),
-        &recovering,
-    );
-}
-
-const fn is_behind(state: PeerState) -> bool {
-    matches!(state, PeerState::Lagging | PeerState::Joining)
+    count(check, metrics[0], "Replicas on servers that are offline", Critical, "with a replica offline", &offline);
+    count(check, metrics[1], "Replicas that lack too many entries", Critical, "lagging", &lagged);
+    count(check, metrics[2], "Replicas that join, catch up or are repaired", Warning, "recovering", &recovering);
 }
 
 /// Adds the number of things as a metric, and a finding if there are any.
 fn count(
     check: &mut Check,
-    metric: (&'static str, &'static str),
-    (status, finding): (CheckStatus, &str),
+    name: &'static str,
+    help: &'static str,
+    status: CheckStatus,
+    finding: &str,
     names: &[String],
 ) {
-    gauge(check, metric, names.len());
+    gauge(check, name, help, names.len());
     if !names.is_empty() {
         check.add(status, format!("{} {finding}: {}", names.len(), listed(names)));
     }
 }
 
-#[expect(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
-pub(super) fn gauge(check: &mut Check, (name, help): (&'static str, &'static str), value: usize) {
-    check.metric(Metric { help, name, value: value as f64, ..Metric::default() });
+pub(super) fn gauge(check: &mut Check, name: &'static str, help: &'static str, value: usize) {
+    check.metric(Metric::count(name, help, value as u64));
 }

@@ -57,7 +57,7 @@ async fn measure(args: &Args, invocation: &Invocation, check: &mut Check) -> Res
     };
     let connected = start.elapsed();
     let limits = Limits::seconds(args.connect_warn, args.connect_critical);
-    check.metric(seconds("connect_time", "Time taken to connect to NATS", connected, limits));
+    check.metric(Metric::seconds("connect_time", "Time taken to connect to NATS", connected).at_most(limits));
     let status = limits.judge_span(connected);
     check.add(
         status,
@@ -68,7 +68,7 @@ async fn measure(args: &Args, invocation: &Invocation, check: &mut Check) -> Res
     );
     let rtt = connection.sync().await?;
     let limits = Limits::seconds(args.rtt_warn, args.rtt_critical);
-    check.metric(seconds("rtt", "The round-trip-time of the connection", rtt, limits));
+    check.metric(Metric::seconds("rtt", "The round-trip-time of the connection", rtt).at_most(limits));
     let status = limits.judge_span(rtt);
     check.add(
         status,
@@ -93,7 +93,9 @@ async fn measure_message(args: &Args, connection: &client::Connection, check: &m
     };
     let taken = start.elapsed();
     let limits = Limits::seconds(args.req_warn, args.req_critical);
-    check.metric(seconds("request_time", "Time taken for a full Request-Reply operation", taken, limits));
+    check.metric(
+        Metric::seconds("request_time", "Time taken for a full Request-Reply operation", taken).at_most(limits),
+    );
     if received.payload != message.as_bytes() {
         check.critical("did not receive expected message");
     }
@@ -110,9 +112,4 @@ fn exceeded(status: CheckStatus, limits: Limits) -> Option<f64> {
         CheckStatus::Warning => Some(limits.warning),
         CheckStatus::Critical => Some(limits.critical),
     }
-}
-
-pub(super) fn seconds(name: &'static str, help: &'static str, value: Duration, limits: Limits) -> Metric {
-    let Limits { warning, critical } = limits;
-    Metric { help, name, value: value.as_secs_f64(), warning, critical, unit: "s", ..Metric::default() }
 }

@@ -2,14 +2,13 @@
 
 use std::time::Duration;
 
-use client::{Check, CheckStatus, Limits};
+use client::{Check, CheckStatus, Limits, Metric};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::invocation::Invocation;
 use jetstream_api::{ConsumerInfo, PriorityPolicy};
 
-use super::connection::seconds;
-use super::jetstream_asset::{connect, count, limit, span_threshold, threshold};
+use super::jetstream_asset::{connect, limit, span_threshold, threshold};
 
 /// Arguments of the command. What is not given is taken from the consumer's metadata, `io.nats.monitor.*`.
 #[derive(Debug, Default, clap::Args)]
@@ -78,53 +77,61 @@ fn judge_thresholds(check: &mut Check, args: &Args, info: &ConsumerInfo, now: Ti
     let ack = span(args.last_ack_critical, "last-ack-critical")?;
 
     let help = "The number of messages waiting to be Acknowledged";
-    check.metric(count("ack_pending", help, info.num_ack_pending, 0, acks));
-    check.metric(count("pull_waiting", "The number of waiting Pull requests", info.num_waiting, 0, waiting));
+    judge_count(check, "Ack Pending", Metric::count("ack_pending", help, info.num_ack_pending), acks);
+    let help = "The number of waiting Pull requests";
+    judge_count(check, "Waiting Pulls", Metric::count("pull_waiting", help, info.num_waiting), waiting);
     let help = "The number of messages that have not yet been consumed";
-    check.metric(count("pending", help, info.num_pending, 0, unprocessed));
+    judge_count(check, "Unprocessed Messages", Metric::count("pending", help, info.num_pending), unprocessed);
     let help = "The number of messages currently being redelivered";
-    check.metric(count("redelivered", help, info.num_redelivered, 0, redelivery));
-    let (delivered, acked) = (info.delivered.last_active, info.ack_floor.last_active);
-    if let Some(time) = delivered {
-        let limits = Limits::seconds(Duration::ZERO, delivery);
-        check.metric(seconds("last_delivery", "Seconds since the last message was delivered", now.since(time), limits));
-    }
-    if let Some(time) = acked {
-        let limits = Limits::seconds(Duration::ZERO, ack);
-        check.metric(seconds("last_ack", "Seconds since the last message was acknowledged", now.since(time), limits));
-    }
-
-    judge_count(check, "Ack Pending", info.num_ack_pending, acks);
-    judge_count(check, "Waiting Pulls", info.num_waiting, waiting);
-    judge_count(check, "Unprocessed Messages", info.num_pending, unprocessed);
-    judge_count(check, "Redelivered", info.num_redelivered, redelivery);
-    judge_time(check, ("Last delivery", "No deliveries"), delivered, delivery, now);
-    judge_time(check, ("Last ack", "No acks"), acked, ack, now);
+    judge_count(check, "Redelivered", Metric::count("redelivered", help, info.num_redelivered), redelivery);
+    DELIVERY.judge(check, info.delivered.last_active, delivery, now);
+    ACK.judge(check, info.ack_floor.last_active, ack, now);
     judge_pinned(check, info, args.pinned);
     Ok(())
 }
 
-fn judge_count(check: &mut Check, name: &str, value: u64, critical: u64) {
-    if critical > 0 {
-        let status = if value >= critical { CheckStatus::Critical } else { CheckStatus::Ok };
-        check.add(status, format!("{name}: {value}"));
-    }
+fn judge_count(check: &mut Check, title: &str, metric: Metric, critical: u64) {
+    let text = format!("{title}: {}", metric.value);
+    check.judge(metric.at_most(Limits::counts(0, critical)), text);
 }
 
-fn judge_time(
-    check: &mut Check,
-    (name, none): (&str, &str),
-    time: Option<Timestamp>,
-    critical: Duration,
-    now: Timestamp,
-) {
-    match time {
-        _ if critical.is_zero() => {}
-        None => check.critical(none),
-        Some(time) if now.since(time) >= critical => {
-            check.critical(format!("{name} {} ago", clock::format_duration(now.since(time))));
-        }
-        Some(time) => check.add(CheckStatus::Ok, format!("{name} {time}")),
+/// The words for something that a consumer should have done recently.
+struct Activity {
+    metric: &'static str,
+    help: &'static str,
+    title: &'static str,
+    never: &'static str,
+}
+
+const DELIVERY: Activity = Activity {
+    metric: "last_delivery",
+    help: "Seconds since the last message was delivered",
+    title: "Last delivery",
+    never: "No deliveries",
+};
+const ACK: Activity = Activity {
+    metric: "last_ack",
+    help: "Seconds since the last message was acknowledged",
+    title: "Last ack",
+    never: "No acks",
+};
+
+impl Activity {
+    fn judge(&self, check: &mut Check, last: Option<Timestamp>, critical: Duration, now: Timestamp) {
+        let limits = Limits::seconds(Duration::ZERO, critical);
+        let Some(last) = last else {
+            if limits.is_set() {
+                check.critical(self.never);
+            }
+            return;
+        };
+        let age = now.since(last);
+        let text = if limits.judge_span(age) == CheckStatus::Ok {
+            format!("{} {last}", self.title)
+        } else {
+            format!("{} {} ago", self.title, clock::format_duration(age))
+        };
+        check.judge(Metric::seconds(self.metric, self.help, age).at_most(limits), text);
     }
 }
 
@@ -135,8 +142,8 @@ fn judge_pinned(check: &mut Check, info: &ConsumerInfo, is_asked: bool) {
     let is_pinning = config.priority_policy == PriorityPolicy::PinnedClient;
     if is_pinning {
         let help = "The number of consumers groups with pinned clients";
-        check.metric(count("pinned_groups", help, pinned, 0, 0));
-        check.metric(count("groups", "The total number of consumers groups", groups, 0, 0));
+        check.metric(Metric::count("pinned_groups", help, pinned));
+        check.metric(Metric::count("groups", "The total number of consumers groups", groups));
     }
     if !is_asked {
         return;

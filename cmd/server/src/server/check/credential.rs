@@ -3,7 +3,8 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use client::{Bounds, Check, CheckStatus, Limits, Metric};
+use client::health::judge_expiry;
+use client::{Check, CheckStatus, Limits, Metric};
 use clock::{Clock, Timestamp, format_duration};
 use cmd_base::argument;
 use data_encoding::BASE64URL_NOPAD;
@@ -73,29 +74,21 @@ fn claims(text: &str) -> Option<Claims> {
 fn judge(args: &Args, end: i64, now: Timestamp, check: &mut Check) {
     let limits = Limits::seconds(args.validity_warn, args.validity_critical);
     let left = end.saturating_sub(now.nanos() / 1_000_000_000);
-    check.metric(Metric {
-        help: "Expiry time in seconds",
-        name: "expiry",
-        value: left as f64,
-        warning: limits.warning,
-        critical: limits.critical,
-        unit: "s",
-        bounds: Bounds::AtLeast,
-    });
-    let is_below = |limit: f64| limit > 0.0 && left as f64 <= limit;
+    let metric = Metric::seconds("expiry", "Expiry time in seconds", Duration::ZERO).at_least(limits);
+    check.metric(Metric { value: left as f64, ..metric });
     if end == 0 {
         let status = if args.no_require_expiry { CheckStatus::Ok } else { CheckStatus::Critical };
-        check.add(status, "never expires");
-    } else if left <= 0 {
-        check.critical("has expired");
-    } else if is_below(limits.critical) {
-        check.critical(format!("expires sooner than {}", format_duration(args.validity_critical)));
-    } else if is_below(limits.warning) {
-        check.add(CheckStatus::Warning, format!("expires sooner than {}", format_duration(args.validity_warn)));
-    } else {
-        let time = Timestamp::from_nanos(end.saturating_mul(1_000_000_000));
-        check.add(CheckStatus::Ok, format!("expires in {time}"));
+        return check.add(status, "never expires");
     }
+    let left = Duration::from_secs(u64::try_from(left).unwrap_or(0));
+    let status = judge_expiry(left, limits);
+    let text = match status {
+        _ if left.is_zero() => "has expired".to_owned(),
+        CheckStatus::Critical => format!("expires sooner than {}", format_duration(args.validity_critical)),
+        CheckStatus::Warning => format!("expires sooner than {}", format_duration(args.validity_warn)),
+        CheckStatus::Ok => format!("expires in {}", Timestamp::from_nanos(end.saturating_mul(1_000_000_000))),
+    };
+    check.add(status, text);
 }
 
 #[cfg(test)]

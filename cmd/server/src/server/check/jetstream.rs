@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use client::{Check, CheckStatus, Metric};
+use client::health::{self, Tolerance, TroubledFollowers};
+use client::{Check, CheckStatus, Limits, Metric};
 use cmd_base::argument;
 use cmd_base::invocation::Invocation;
 use jetstream_api::{AccountInfo, StreamInfo};
 
-use super::jetstream_asset::{connect, count};
+use super::jetstream_asset::connect;
 
 /// Arguments of the command. Percentages are of the account's limits; -1 is none.
 #[derive(Debug, clap::Args)]
@@ -76,89 +77,95 @@ pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
     check
 }
 
-/// One kind of usage: name, help, name and help of its percentage, unit.
-type Kind = (&'static str, &'static str, &'static str, &'static str, &'static str);
+/// The names of the two metrics of something that an account uses.
+#[derive(Clone, Copy)]
+struct Resource {
+    name: &'static str,
+    help: &'static str,
+    percent_name: &'static str,
+    percent_help: &'static str,
+    unit: &'static str,
+}
 
-const MEMORY: Kind =
-    ("memory", "JetStream memory resource usage", "memory_pct", "JetStream memory resource usage in percent", "B");
-const STORAGE: Kind =
-    ("storage", "JetStream storage resource usage", "storage_pct", "JetStream storage resource usage in percent", "B");
-const STREAMS: Kind =
-    ("streams", "JetStream streams resource usage", "streams_pct", "JetStream streams resource usage in percent", "");
-const CONSUMERS: Kind = (
-    "consumers",
-    "JetStream consumers resource usage",
-    "consumers_pct",
-    "JetStream consumers resource usage in percent",
-    "",
-);
+const MEMORY: Resource = Resource {
+    name: "memory",
+    help: "JetStream memory resource usage",
+    percent_name: "memory_pct",
+    percent_help: "JetStream memory resource usage in percent",
+    unit: "B",
+};
+const STORAGE: Resource = Resource {
+    name: "storage",
+    help: "JetStream storage resource usage",
+    percent_name: "storage_pct",
+    percent_help: "JetStream storage resource usage in percent",
+    unit: "B",
+};
+const STREAMS: Resource = Resource {
+    name: "streams",
+    help: "JetStream streams resource usage",
+    percent_name: "streams_pct",
+    percent_help: "JetStream streams resource usage in percent",
+    unit: "",
+};
+const CONSUMERS: Resource = Resource {
+    name: "consumers",
+    help: "JetStream consumers resource usage",
+    percent_name: "consumers_pct",
+    percent_help: "JetStream consumers resource usage in percent",
+    unit: "",
+};
 
 fn judge_usage(check: &mut Check, args: &Args, info: &AccountInfo) {
     let limits = &info.limits;
-    judge_one(check, MEMORY, info.memory, limits.max_memory, (args.mem_warn, args.mem_critical));
-    judge_one(check, STORAGE, info.storage, limits.max_storage, (args.store_warn, args.store_critical));
-    judge_one(check, STREAMS, info.streams, limits.max_streams, (args.streams_warn, args.streams_critical));
-    judge_one(check, CONSUMERS, info.consumers, limits.max_consumers, (args.consumers_warn, args.consumers_critical));
+    judge_one(check, MEMORY, info.memory, limits.max_memory, args.mem_warn, args.mem_critical);
+    judge_one(check, STORAGE, info.storage, limits.max_storage, args.store_warn, args.store_critical);
+    judge_one(check, STREAMS, info.streams, limits.max_streams, args.streams_warn, args.streams_critical);
+    judge_one(check, CONSUMERS, info.consumers, limits.max_consumers, args.consumers_warn, args.consumers_critical);
 }
 
-#[allow(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
-fn judge_one(check: &mut Check, kind: Kind, used: u64, limit: i64, (warning, critical): (i64, i64)) {
-    let (name, help, percent_name, percent_help, unit) = kind;
-    let limit = u64::try_from(limit).unwrap_or(0);
-    let percent = u128::from(used).saturating_mul(100).checked_div(u128::from(limit)).unwrap_or(0);
-    let percent = i64::try_from(percent).unwrap_or(i64::MAX);
-    check.metric(Metric { help, name, value: used as f64, unit, ..Metric::default() });
-    check.metric(Metric {
-        help: percent_help,
-        name: percent_name,
-        value: percent as f64,
-        warning: warning.max(0) as f64,
-        critical: critical.max(0) as f64,
-        unit: "%",
-        ..Metric::default()
-    });
+fn judge_one(check: &mut Check, resource: Resource, used: u64, limit: i64, warning: i64, critical: i64) {
+    let Resource { name, help, percent_name, percent_help, unit } = resource;
+    let percent = health::percent(used, limit).unwrap_or(0);
+    let limits = Limits::counts(warning.max(0).unsigned_abs(), critical.max(0).unsigned_abs());
+    check.metric(Metric::count(name, help, used).in_unit(unit));
+    check.metric(Metric::count(percent_name, percent_help, percent).in_unit("%").at_most(limits));
     if warning != -1 && critical != -1 && warning >= critical {
         return check.critical(format!("{name}: invalid thresholds"));
     }
     if percent > 100 {
         return check.critical(format!("{name}: exceed server limits"));
     }
-    if critical >= 0 && percent > critical {
-        check.critical(format!("{percent}% {name}"));
-    } else if warning >= 0 && percent > warning {
-        check.add(CheckStatus::Warning, format!("{percent}% {name}"));
+    let status = CheckStatus::by_limits(warning, critical, |limit| u64::try_from(limit).is_ok_and(|it| percent > it));
+    if status != CheckStatus::Ok {
+        check.add(status, format!("{percent}% {name}"));
     }
 }
 
 fn judge_copies(check: &mut Check, args: &ReplicaArgs, streams: &[StreamInfo]) {
-    let (mut sound, mut leaderless, mut short, mut lagged, mut unseen, mut failed) = (0, 0, 0, 0, 0, 0_u64);
-    for info in streams.iter().filter(|info| info.config.num_replicas > 1) {
-        let cluster = info.cluster.clone().unwrap_or_default();
-        let expected = usize::try_from(info.config.num_replicas).unwrap_or(0).saturating_sub(1);
-        let is_late =
-            cluster.replicas.iter().any(|peer| args.replica_lag_critical > 0 && peer.lag > args.replica_lag_critical);
-        let is_silent = |peer: &jetstream_api::PeerInfo| {
-            !args.replica_seen_critical.is_zero() && peer.active.to_duration() > args.replica_seen_critical
-        };
-        let is_unseen = cluster.replicas.iter().any(is_silent);
-        let is_offline = cluster.replicas.iter().any(|peer| peer.offline);
-        leaderless += u64::from(cluster.leader.is_empty());
-        short += u64::from(cluster.replicas.len() != expected);
-        lagged += u64::from(is_late);
-        unseen += u64::from(is_unseen);
-        let is_sound =
-            !cluster.leader.is_empty() && cluster.replicas.len() == expected && !is_late && !is_unseen && !is_offline;
-        if is_sound { sound += 1 } else { failed += 1 }
-    }
-    check.metric(count("replicas_ok", "Streams with healthy cluster state", sound, 0, 0));
-    check.metric(count("replicas_no_leader", "Streams with no leader elected", leaderless, 0, 0));
+    let tolerance = Tolerance { lag_max: args.replica_lag_critical, silence_max: args.replica_seen_critical };
+    let cluster = |info: &StreamInfo| info.cluster.clone().unwrap_or_default();
+    let followers = |info: &StreamInfo| tolerance.followers(&cluster(info));
+    let is_short = |info: &StreamInfo| cluster(info).replicas.len() as i64 + 1 != info.config.num_replicas;
+    let is_sound = |info: &StreamInfo| {
+        !health::is_leaderless(info) && !is_short(info) && followers(info) == TroubledFollowers::default()
+    };
+    let number = |is_meant: &dyn Fn(&StreamInfo) -> bool| {
+        streams.iter().filter(|info| info.config.num_replicas > 1 && is_meant(info)).count() as u64
+    };
+    check.metric(Metric::count("replicas_ok", "Streams with healthy cluster state", number(&is_sound)));
+    check.metric(Metric::count("replicas_no_leader", "Streams with no leader elected", number(&health::is_leaderless)));
     let help = "Streams where there are fewer known replicas than configured";
-    check.metric(count("replicas_missing_replicas", help, short, 0, 0));
-    check.metric(count("replicas_lagged", "Streams with lagged replicas", lagged, 0, args.replica_lag_critical));
-    let seen = args.replica_seen_critical.as_secs_f64();
-    let not_seen = count("replicas_not_seen", "Streams with replicas that were not seen", unseen, 0, 0);
-    check.metric(Metric { critical: seen, unit: "s", ..not_seen });
-    check.metric(count("replicas_fail", "Streams unhealthy cluster state", failed, 0, 0));
+    check.metric(Metric::count("replicas_missing_replicas", help, number(&is_short)));
+    // The official plugin prints the limits of single replicas beside these counts of streams.
+    let lagged = number(&|info| followers(info).lagging > 0);
+    let lagged = Metric::count("replicas_lagged", "Streams with lagged replicas", lagged);
+    check.metric(lagged.at_most(Limits::counts(0, tolerance.lag_max)));
+    let silent = number(&|info| followers(info).silent > 0);
+    let silent = Metric::count("replicas_not_seen", "Streams with replicas that were not seen", silent);
+    check.metric(silent.in_unit("s").at_most(Limits::seconds(Duration::ZERO, tolerance.silence_max)));
+    let failed = number(&|info| !is_sound(info));
+    check.metric(Metric::count("replicas_fail", "Streams unhealthy cluster state", failed));
     if failed > 0 {
         check.critical(format!("{failed} unhealthy streams"));
     }
@@ -170,9 +177,9 @@ mod tests {
 
     #[test]
     fn usage_is_judged_in_percent_of_the_limit() {
-        let status = |used, limit, thresholds| {
+        let status = |used, limit, (warning, critical)| {
             let mut check = Check::new("jetstream", "JetStream");
-            judge_one(&mut check, MEMORY, used, limit, thresholds);
+            judge_one(&mut check, MEMORY, used, limit, warning, critical);
             check.status()
         };
         assert_eq!(status(75, 100, (75, 90)), CheckStatus::Ok);

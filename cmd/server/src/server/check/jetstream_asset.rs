@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{Check, JetStream, Metric};
+use client::{Check, JetStream};
 use cmd_base::argument;
 use cmd_base::invocation::Invocation;
 
@@ -16,13 +16,6 @@ pub(super) async fn connect(check: &mut Check, invocation: &Invocation) -> Optio
             None
         }
     }
-}
-
-/// A plain number with thresholds; 0 is none.
-#[allow(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
-pub(super) fn count(name: &'static str, help: &'static str, value: u64, warning: u64, critical: u64) -> Metric {
-    let (warning, critical) = (warning as f64, critical as f64);
-    Metric { help, name, value: value as f64, warning, critical, ..Metric::default() }
 }
 
 /// A threshold: what the flag says, else what the metadata of the asset says.

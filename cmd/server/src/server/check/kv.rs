@@ -1,6 +1,6 @@
 //! `nats-rs server check kv`.
 
-use client::{Bounds, Check, CheckStatus, KeyValue, Metric};
+use client::{Bounds, Check, CheckStatus, KeyValue, Limits, Metric};
 use cmd_base::invocation::Invocation;
 use jetstream_api::key_value::Operation;
 
@@ -23,7 +23,6 @@ pub(crate) struct Args {
     key: Option<String>,
 }
 
-#[allow(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
 pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
     let mut check = Check::new("kv", args.bucket.clone());
     let Some(jetstream) = connect(&mut check, invocation).await else { return check };
@@ -40,21 +39,17 @@ pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
     };
     check.add(CheckStatus::Ok, format!("bucket {}", args.bucket));
     let state = &bucket.info().state;
-    let metric = |name, help, value: u64, unit| Metric { help, name, value: value as f64, unit, ..Metric::default() };
-    let is_low = args.values_critical < args.values_warn;
-    check.metric(Metric {
-        warning: args.values_warn.max(0) as f64,
-        critical: args.values_critical.max(0) as f64,
-        bounds: if is_low { Bounds::AtLeast } else { Bounds::AtMost },
-        ..metric("values", "How many values are stored in the bucket", state.messages, "")
-    });
+    let bounds = if args.values_critical < args.values_warn { Bounds::AtLeast } else { Bounds::AtMost };
+    let limits = Limits::counts(args.values_warn.max(0).unsigned_abs(), args.values_critical.max(0).unsigned_abs());
+    let values = Metric::count("values", "How many values are stored in the bucket", state.messages);
+    check.metric(values.limited(bounds, limits));
     if let Some(key) = &args.key {
         judge_key(&mut check, key, &bucket).await;
     }
     judge_values(&mut check, state.messages, args.values_warn, args.values_critical);
-    check.metric(metric("bytes", "Bytes stored in the bucket", state.bytes, "B"));
+    check.metric(Metric::count("bytes", "Bytes stored in the bucket", state.bytes).in_unit("B"));
     let replicas = u64::try_from(bucket.info().config.num_replicas).unwrap_or(0);
-    check.metric(metric("replicas", "", replicas, ""));
+    check.metric(Metric::count("replicas", "", replicas));
     check
 }
 
@@ -75,14 +70,7 @@ fn judge_values(check: &mut Check, values: u64, warning: i64, critical: i64) {
     let is_low = critical < warning;
     let is_over =
         |limit: i64| u64::try_from(limit).is_ok_and(|limit| if is_low { values <= limit } else { values >= limit });
-    let status = if is_over(critical) {
-        CheckStatus::Critical
-    } else if is_over(warning) {
-        CheckStatus::Warning
-    } else {
-        CheckStatus::Ok
-    };
-    check.add(status, format!("{values} values"));
+    check.add(CheckStatus::by_limits(warning, critical, is_over), format!("{values} values"));
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ use jetstream_api::StoredMessage;
 use jetstream_api::request::MsgGetRequest;
 use regex::bytes::Regex;
 
-use super::connection::seconds;
 use super::jetstream_asset::connect;
 
 /// Nanoseconds in a second.
@@ -51,7 +50,6 @@ pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
     check
 }
 
-#[allow(clippy::cast_precision_loss, reason = "monitoring systems count in floating point")]
 fn judge(check: &mut Check, args: &Args, message: &StoredMessage, now: Timestamp) {
     let time = if args.body_timestamp { body_time(&message.data) } else { Ok(message.time) };
     let time = match time {
@@ -60,15 +58,11 @@ fn judge(check: &mut Check, args: &Args, message: &StoredMessage, now: Timestamp
     };
     let age = now.since(time);
     let limits = Limits::seconds(args.age_warn, args.age_critical);
-    check.metric(seconds("age", "The age of the message", age, limits));
-    let size = message.data.len() as f64;
-    let help = "The size of the message";
-    check.metric(Metric { help, name: "size", value: size, unit: "B", ..Metric::default() });
-    let words = || format!("{} old", clock::format_duration(Duration::from_millis(age.as_millis() as u64)));
-    if !args.age_critical.is_zero() && age > args.age_critical {
-        check.critical(words());
-    } else if !args.age_warn.is_zero() && age > args.age_warn {
-        check.add(CheckStatus::Warning, words());
+    check.metric(Metric::seconds("age", "The age of the message", age).at_most(limits));
+    check.metric(Metric::count("size", "The size of the message", message.data.len() as u64).in_unit("B"));
+    let status = CheckStatus::by_limits(args.age_warn, args.age_critical, |limit| !limit.is_zero() && age > limit);
+    if status != CheckStatus::Ok {
+        check.add(status, format!("{} old", clock::format_duration(Duration::from_millis(age.as_millis() as u64))));
     }
     if !args.content.is_match(&message.data) {
         check.critical(format!("does not match regex: {}", args.content));

@@ -3,13 +3,11 @@
 use std::time::{Duration, Instant};
 
 use async_nats::Message;
-use client::{Check, CheckStatus, Limits};
+use client::{Check, CheckStatus, Limits, Metric};
 use cmd_base::argument::{self, Header};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use regex::bytes::Regex;
-
-use super::connection::seconds;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -51,7 +49,7 @@ pub(super) async fn check(args: &Args, invocation: &Invocation) -> Result<Check,
     let start = Instant::now();
     let answer = connection.request(&args.subject, headers, args.payload.clone().into()).await;
     let taken = start.elapsed();
-    check.metric(seconds("time", "How long the request took", taken, limits));
+    check.metric(Metric::seconds("time", "How long the request took", taken).at_most(limits));
     match answer {
         Err(error) => check.critical(format!("could not send request: {error}")),
         Ok(answer) => judge(args, &answer, taken, limits, &mut check),

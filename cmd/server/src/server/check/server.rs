@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use client::{
-    Check, Limits, ServerAnswer, ServerDemands, ServerFacts, ServerSelection, ask_servers, is_server_id, judge_server,
-};
+use client::{Check, Limits, ServerAnswer, ServerDemands, ServerSelection, ask_servers, is_server_id, judge_server};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
@@ -80,7 +78,7 @@ pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
         Ok(Some(varz)) if varz.identity.server_name != args.name && !is_server_id(&args.name) => {
             check.critical(format!("result from wrong server {:?}", varz.identity.server_name));
         }
-        Ok(Some(varz)) => judge_server(&mut check, &facts(&varz), &demands(args)),
+        Ok(Some(varz)) => judge_server(&mut check, &varz, &demands(args)),
     }
     check
 }
@@ -113,20 +111,5 @@ fn demands(args: &Args) -> ServerDemands {
         is_auth_required: times.auth_required,
         is_tls_required: times.tls_required,
         is_jetstream_required: times.js_required,
-    }
-}
-
-fn facts(varz: &Varz) -> ServerFacts {
-    ServerFacts {
-        cpu_percent: varz.process.cpu_percent,
-        memory_bytes: varz.process.memory_bytes,
-        connections: varz.traffic.connections.connections,
-        subscriptions: varz.traffic.subscriptions,
-        uptime: varz.process.now.since(varz.process.start),
-        now: varz.process.now,
-        certificate_ends: varz.certificate_ends(),
-        is_auth_required: varz.listener.auth_required,
-        is_tls_required: varz.listener.tls_required,
-        has_jetstream: varz.jetstream.config.is_some(),
     }
 }

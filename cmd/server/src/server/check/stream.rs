@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use client::{Bounds, Check, CheckStatus, Metric};
+use client::health::{Tolerance, is_leaderless};
+use client::{Bounds, Check, CheckStatus, Limits, Metric};
 use cmd_base::argument;
 use cmd_base::invocation::Invocation;
 use jetstream_api::{StreamInfo, StreamSourceInfo};
 
-use super::connection::seconds;
-use super::jetstream_asset::{connect, count, span_threshold, threshold};
+use super::jetstream_asset::{connect, span_threshold, threshold};
 
 /// Arguments of the command. What is not given is taken from the stream's metadata, `io.nats.monitor.*`.
 #[derive(Debug, Default, clap::Args)]
@@ -56,12 +56,12 @@ pub(crate) struct Args {
 struct Demands {
     lag: u64,
     seen: Duration,
-    sources: (u64, u64),
+    /// The least and the most.
+    sources: Limits,
     peers: u64,
-    peer_lag: u64,
-    peer_seen: Duration,
-    messages: (u64, u64),
-    subjects: (u64, u64),
+    tolerance: Tolerance,
+    messages: Limits,
+    subjects: Limits,
 }
 
 pub(super) async fn check(args: &Args, invocation: &Invocation) -> Check {
@@ -96,12 +96,17 @@ impl Args {
         Ok(Demands {
             lag: number(self.lag_critical, "lag-critical")?,
             seen: span(self.seen_critical, "seen-critical")?,
-            sources: (number(self.min_sources, "min-sources")?, number(self.max_sources, "max-sources")?),
+            sources: Limits::counts(number(self.min_sources, "min-sources")?, number(self.max_sources, "max-sources")?),
             peers: number(self.peer_expect, "peer-expect")?,
-            peer_lag: number(self.peer_lag_critical, "peer-lag-critical")?,
-            peer_seen: span(self.peer_seen_critical, "peer-seen-critical")?,
-            messages: (number(self.msgs_warn, "msgs-warn")?, number(self.msgs_critical, "msgs-critical")?),
-            subjects: (
+            tolerance: Tolerance {
+                lag_max: number(self.peer_lag_critical, "peer-lag-critical")?,
+                silence_max: span(self.peer_seen_critical, "peer-seen-critical")?,
+            },
+            messages: Limits::counts(
+                number(self.msgs_warn, "msgs-warn")?,
+                number(self.msgs_critical, "msgs-critical")?,
+            ),
+            subjects: Limits::counts(
                 number(self.subjects_warn, "subjects-warn")?,
                 number(self.subjects_critical, "subjects-critical")?,
             ),
@@ -117,6 +122,10 @@ fn judge(check: &mut Check, info: &StreamInfo, demands: &Demands) {
     judge_peers(check, info, demands);
 }
 
+fn is_late(upstream: &StreamSourceInfo, limit: u64) -> bool {
+    limit > 0 && upstream.lag >= limit
+}
+
 fn is_unseen(upstream: &StreamSourceInfo, limit: Duration) -> bool {
     !limit.is_zero() && (upstream.active.is_negative() || upstream.active.to_duration() >= limit)
 }
@@ -128,11 +137,13 @@ fn judge_mirror(check: &mut Check, info: &StreamInfo, demands: &Demands) {
     }
     let Some(mirror) = &info.config.mirror else { return check.critical("not mirrored") };
     let Some(state) = &info.mirror else { return check.critical("invalid state") };
-    let active = state.active.to_duration();
-    check.metric(count("lag", "Number of operations this peer is behind its origin", state.lag, 0, demands.lag));
-    let limits = client::Limits::seconds(Duration::ZERO, demands.seen);
-    check.metric(seconds("active", "Indicates if this peer is active and catching up if lagged", active, limits));
-    let (is_late, is_unseen) = (demands.lag > 0 && state.lag >= demands.lag, is_unseen(state, demands.seen));
+    let lag = Metric::count("lag", "Number of operations this peer is behind its origin", state.lag);
+    check.metric(lag.at_most(Limits::counts(0, demands.lag)));
+    let help = "Indicates if this peer is active and catching up if lagged";
+    let active = Metric::seconds("active", help, state.active.to_duration());
+    check.metric(active.at_most(Limits::seconds(Duration::ZERO, demands.seen)));
+    let is_late = is_late(state, demands.lag);
+    let is_unseen = is_unseen(state, demands.seen);
     if is_late {
         check.critical(format!("Mirror Lag {}", state.lag));
     }
@@ -146,20 +157,17 @@ fn judge_mirror(check: &mut Check, info: &StreamInfo, demands: &Demands) {
 
 fn judge_sources(check: &mut Check, sources: &[StreamSourceInfo], demands: &Demands) {
     let number = sources.len() as u64;
-    let (least, most) = demands.sources;
-    let metric = count("sources", "Number of sources being consumed by this stream", number, least, most);
-    check.metric(Metric { bounds: Bounds::Between, ..metric });
-    let is_wrong = (least > 0 && number < least) || (most > 0 && number > most);
-    let status = if is_wrong { CheckStatus::Critical } else { CheckStatus::Ok };
-    check.add(status, format!("{number} sources"));
+    let metric = Metric::count("sources", "Number of sources being consumed by this stream", number);
+    check.add(demands.sources.judge(metric.value, Bounds::Between), format!("{number} sources"));
+    check.metric(metric.limited(Bounds::Between, demands.sources));
     if demands.lag == 0 && demands.seen.is_zero() {
         return;
     }
-    let lagged = sources.iter().filter(|source| demands.lag > 0 && source.lag >= demands.lag).count() as u64;
+    let lagged = sources.iter().filter(|source| is_late(source, demands.lag)).count() as u64;
     let inactive = sources.iter().filter(|source| is_unseen(source, demands.seen)).count() as u64;
     let help = "Number of sources that are behind more than the configured threshold";
-    check.metric(count("sources_lagged", help, lagged, 0, 0));
-    check.metric(count("sources_inactive", "Number of sources that are inactive", inactive, 0, 0));
+    check.metric(Metric::count("sources_lagged", help, lagged));
+    check.metric(Metric::count("sources_inactive", "Number of sources that are inactive", inactive));
     if sources.is_empty() {
         return;
     }
@@ -173,38 +181,23 @@ fn judge_sources(check: &mut Check, sources: &[StreamSourceInfo], demands: &Dema
     }
 }
 
-fn judge_messages(check: &mut Check, messages: u64, (warning, critical): (u64, u64)) {
-    if warning == 0 && critical == 0 {
-        return;
+fn judge_messages(check: &mut Check, messages: u64, limits: Limits) {
+    if limits.is_set() {
+        let metric = Metric::count("messages", "Messages stored in the stream", messages);
+        check.judge(metric.at_least(limits), format!("{messages} messages"));
     }
-    let metric = count("messages", "Messages stored in the stream", messages, warning, critical);
-    check.metric(Metric { bounds: Bounds::AtLeast, ..metric });
-    let status = if critical > 0 && messages <= critical {
-        CheckStatus::Critical
-    } else if warning > 0 && messages <= warning {
-        CheckStatus::Warning
-    } else {
-        CheckStatus::Ok
-    };
-    check.add(status, format!("{messages} messages"));
 }
 
-fn judge_subjects(check: &mut Check, subjects: u64, (warning, critical): (u64, u64)) {
-    if warning == 0 && critical == 0 {
+fn judge_subjects(check: &mut Check, subjects: u64, limits: Limits) {
+    if !limits.is_set() {
         return;
     }
-    let bounds = if warning < critical { Bounds::AtMost } else { Bounds::AtLeast };
-    let metric = count("subjects", "Number of subjects stored in the stream", subjects, warning, critical);
-    check.metric(Metric { bounds, ..metric });
-    let is_over = |limit: u64| if bounds == Bounds::AtMost { subjects >= limit } else { subjects <= limit };
-    let status = if is_over(critical) {
-        CheckStatus::Critical
-    } else if is_over(warning) {
-        CheckStatus::Warning
-    } else {
-        CheckStatus::Ok
-    };
-    check.add(status, format!("{subjects} subjects"));
+    let metric = Metric::count("subjects", "Number of subjects stored in the stream", subjects);
+    let bounds = if limits.warning < limits.critical { Bounds::AtMost } else { Bounds::AtLeast };
+    // As in the official plugin, a limit that is not given is 0 here, and can be reached.
+    let is_reached = |limit| if bounds == Bounds::AtMost { metric.value >= limit } else { metric.value <= limit };
+    check.add(CheckStatus::by_limits(limits.warning, limits.critical, is_reached), format!("{subjects} subjects"));
+    check.metric(metric.limited(bounds, limits));
 }
 
 fn judge_peers(check: &mut Check, info: &StreamInfo, demands: &Demands) {
@@ -215,7 +208,7 @@ fn judge_peers(check: &mut Check, info: &StreamInfo, demands: &Demands) {
         }
         return;
     };
-    if cluster.leader.is_empty() {
+    if is_leaderless(info) {
         return check.critical("No leader");
     }
     let peers = cluster.replicas.len() as u64 + 1;
@@ -225,23 +218,19 @@ fn judge_peers(check: &mut Check, info: &StreamInfo, demands: &Demands) {
         }
         check.add(CheckStatus::Ok, format!("{peers} peers"));
     }
-    let number =
-        |is_so: &dyn Fn(&jetstream_api::PeerInfo) -> bool| cluster.replicas.iter().filter(|peer| is_so(peer)).count();
-    let offline = number(&|peer| peer.offline);
-    let lagged = number(&|peer| peer.lag > demands.peer_lag);
-    let inactive = number(&|peer| peer.active.to_duration() > demands.peer_seen);
-    if offline > 0 {
-        check.critical(format!("{offline} replicas offline"));
+    let troubled = demands.tolerance.followers(cluster);
+    if troubled.offline > 0 {
+        check.critical(format!("{} replicas offline", troubled.offline));
     }
-    match lagged {
-        _ if demands.peer_lag == 0 => {}
-        0 => check.add(CheckStatus::Ok, "replicas are current"),
-        _ => check.critical(format!("{lagged} replicas lagged")),
+    if troubled.lagging > 0 {
+        check.critical(format!("{} replicas lagged", troubled.lagging));
+    } else if demands.tolerance.lag_max > 0 {
+        check.add(CheckStatus::Ok, "replicas are current");
     }
-    match inactive {
-        _ if demands.peer_seen.is_zero() => {}
-        0 => check.add(CheckStatus::Ok, "replicas are active"),
-        _ => check.critical(format!("{inactive} replicas inactive")),
+    if troubled.silent > 0 {
+        check.critical(format!("{} replicas inactive", troubled.silent));
+    } else if !demands.tolerance.silence_max.is_zero() {
+        check.add(CheckStatus::Ok, "replicas are active");
     }
 }
 
@@ -261,7 +250,7 @@ mod tests {
         let mut info = StreamInfo::default();
         info.config.metadata.insert("io.nats.monitor.msgs-warn".to_owned(), "5".to_owned());
         let args = Args { msgs_critical: Some(2), ..Args::default() };
-        assert_eq!(args.demands(&info).map(|demands| demands.messages), Ok((5, 2)));
+        assert_eq!(args.demands(&info).map(|demands| demands.messages), Ok(Limits::counts(5, 2)));
         info.config.metadata.insert("io.nats.monitor.lag-critical".to_owned(), "x".to_owned());
         assert!(args.demands(&info).is_err());
     }
@@ -270,7 +259,11 @@ mod tests {
     fn few_messages_and_many_subjects_are_found() {
         let mut info = StreamInfo::default();
         (info.state.messages, info.state.num_subjects) = (5, 9);
-        let status = |messages, subjects| judged(&info, &Demands { messages, subjects, ..Demands::default() }).status();
+        let limits = |(warning, critical)| Limits::counts(warning, critical);
+        let status = |messages, subjects| {
+            judged(&info, &Demands { messages: limits(messages), subjects: limits(subjects), ..Demands::default() })
+                .status()
+        };
         assert_eq!(status((4, 3), (10, 20)), CheckStatus::Ok);
         assert_eq!(status((5, 3), (10, 20)), CheckStatus::Warning);
         assert_eq!(status((9, 5), (10, 20)), CheckStatus::Critical);
@@ -285,7 +278,11 @@ mod tests {
         let peer = |lag| PeerInfo { lag, current: true, ..PeerInfo::default() };
         info.cluster =
             Some(ClusterInfo { leader: "a".to_owned(), replicas: vec![peer(0), peer(7)], ..ClusterInfo::default() });
-        let demands = |peers, peer_lag| Demands { peers, peer_lag, ..Demands::default() };
+        let demands = |peers, lag_max| Demands {
+            peers,
+            tolerance: Tolerance { lag_max, ..Tolerance::default() },
+            ..Demands::default()
+        };
         assert_eq!(judged(&info, &demands(3, 10)).status(), CheckStatus::Ok);
         assert_eq!(judged(&info, &demands(3, 5)).status(), CheckStatus::Critical);
         assert_eq!(judged(&info, &demands(5, 10)).status(), CheckStatus::Critical);
