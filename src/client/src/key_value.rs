@@ -16,7 +16,7 @@ use jetstream_api::{ErrorCode, StreamInfo};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
-use crate::ordered::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
+use crate::reading::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
 
 /// A bucket.
 pub struct KeyValue {

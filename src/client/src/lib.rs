@@ -19,7 +19,6 @@ mod context_files;
 mod deliveries;
 pub mod diagnosis;
 mod dialer;
-mod direct;
 mod dry_run;
 mod error;
 mod expression;
@@ -38,12 +37,12 @@ pub mod message_trace;
 #[path = "../../../tests/fuzz/mutate.rs"]
 mod mutate;
 mod object_store;
-mod ordered;
 mod other_account;
 mod paging;
 mod pending;
 pub mod quantity;
 mod raw;
+mod reading;
 mod report;
 mod second_stream;
 pub mod secret;
@@ -78,8 +77,8 @@ pub use histogram::Histogram;
 pub use jetstream::{JetStream, Listed};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use object_store::{NewObject, ObjectFault, ObjectStore, ObjectWatch};
-pub use ordered::{OrderedReader, ReadMessage, ReadOptions, ReadStart, SharedReader};
 pub use raw::{RawDialer, RawStream};
+pub use reading::{OrderedReader, ReadMessage, ReadOptions, ReadStart, SharedReader};
 pub use report::{
     AccountRow, ConnectionRow, GatewayRow, HealthRow, JetStreamRow, LeafRow, RouteRow, RowServer, ServerRow,
     account_connection_rows, account_rows, connection_rows, gateway_rows, health_rows, jetstream_rows, leaf_rows,

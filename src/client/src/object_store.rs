@@ -24,7 +24,7 @@ use crate::ack_window::AckWindow;
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
-use crate::ordered::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
+use crate::reading::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
 
 /// Chunks that are on their way at once.
 const CHUNKS_IN_FLIGHT: usize = 16;

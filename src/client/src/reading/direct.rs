@@ -11,10 +11,10 @@ use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{StoredMessage, StreamConfig, json};
 use protocol::HeaderBlock;
 
+use super::ReadMessage;
 use crate::error::Error;
 use crate::features::BATCH_GET;
 use crate::jetstream::{JetStream, stream_name};
-use crate::ordered::ReadMessage;
 
 impl JetStream {
     /// The message that a request names, asked for directly where the stream's configuration allows that; `None` if there is none.

@@ -8,16 +8,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use async_nats::{HeaderMap, Message, StatusCode, Subscriber};
+use async_nats::{Message, StatusCode, Subscriber};
 use bytes::Bytes;
 use clock::Timestamp;
 use futures_util::StreamExt;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{CONSUMER_STALLED, LAST_CONSUMER};
 use jetstream_api::request::ConsumerAction;
-use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, ErrorCode, Nanos};
+use jetstream_api::{AckPolicy, ConsumerConfig, ErrorCode, Nanos};
 use tokio::sync::Mutex;
 
+use super::{ReadMessage, ReadOptions, ReadStart};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 
@@ -29,76 +30,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(12);
 const INACTIVE_MAX: Duration = Duration::from_secs(60);
 /// How often in a row the consumer is made anew without a message in between.
 const RESTARTS_MAX: u32 = 5;
-
-/// What to read.
-#[derive(Clone, Debug, Default)]
-pub struct ReadOptions {
-    /// Subjects to read; none are all.
-    pub filters: Vec<String>,
-    pub start: ReadStart,
-    /// Leaves bodies out.
-    pub is_headers_only: bool,
-}
-
-/// Where to begin.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ReadStart {
-    /// With the first message.
-    #[default]
-    First,
-    /// With what comes from now on.
-    New,
-    /// With the last message.
-    Last,
-    /// With the last message of each subject.
-    LastPerSubject,
-    /// With this sequence, or the next that exists.
-    Sequence(u64),
-    /// With the first message of this time or later.
-    Time(Timestamp),
-}
-
-impl ReadStart {
-    /// Lets a consumer begin here, with messages of these subjects.
-    pub fn apply(self, filters: &[String], config: &mut ConsumerConfig) {
-        match filters {
-            [] => {}
-            [one] => config.filter_subject.clone_from(one),
-            many => config.filter_subjects = many.to_vec(),
-        }
-        match self {
-            Self::First => config.deliver_policy = DeliverPolicy::All,
-            Self::New => config.deliver_policy = DeliverPolicy::New,
-            Self::Last => config.deliver_policy = DeliverPolicy::Last,
-            Self::LastPerSubject => {
-                config.deliver_policy = DeliverPolicy::LastPerSubject;
-                if filters.is_empty() {
-                    config.filter_subject = ">".to_owned();
-                }
-            }
-            Self::Sequence(seq) => {
-                config.deliver_policy = DeliverPolicy::ByStartSequence;
-                config.opt_start_seq = seq.max(1);
-            }
-            Self::Time(time) => {
-                config.deliver_policy = DeliverPolicy::ByStartTime;
-                config.opt_start_time = Some(time.into());
-            }
-        }
-    }
-}
-
-/// A message as it was read.
-#[derive(Clone, Debug)]
-pub struct ReadMessage {
-    pub subject: String,
-    pub seq: u64,
-    pub time: Timestamp,
-    /// How many matching messages were behind it.
-    pub pending: u64,
-    pub headers: HeaderMap,
-    pub data: Bytes,
-}
 
 /// A reader of a stream.
 pub struct OrderedReader {
