@@ -1,10 +1,9 @@
 //! Performs previews and confirmed changes, one at a time.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::JetStream;
 use client::quantity::date;
+use client::{JetStream, ReadMessage, ReadMethod, ReadOptions, ReadStart};
 use jetstream_api::ClusterInfo;
 use jetstream_api::request::MsgGetRequest;
 use tokio::sync::mpsc;
@@ -99,7 +98,7 @@ pub(crate) async fn cluster(jetstream: &JetStream, target: &Target) -> Result<Cl
 /// Gets the messages at the end of a stream, or those after a consumer's ack floor. Gets change nothing, also in a work queue.
 async fn preview(jetstream: &JetStream, target: &Target) -> Result<Vec<PreviewMessage>, client::Error> {
     let (stream, count) = (target.stream.name.as_str(), u64::from(PREVIEW_MESSAGES));
-    let (start, mut filters) = if let Some(consumer) = &target.consumer {
+    let (start, filters) = if let Some(consumer) = &target.consumer {
         let info = jetstream.consumer(stream, consumer).await?;
         (client::switches::finished_seq(&info).saturating_add(1), info.config.unwrap_or_default().filters().to_vec())
     } else {
@@ -108,22 +107,13 @@ async fn preview(jetstream: &JetStream, target: &Target) -> Result<Vec<PreviewMe
         let last = if state.messages > count { jetstream.message(stream, &last).await? } else { None };
         (last.map_or(0, |last| last.seq.saturating_sub(count)) + 1, Vec::new())
     };
-    if filters.is_empty() {
-        filters.push(">".to_owned());
+    let options = ReadOptions { filters, start: ReadStart::Sequence(start), is_headers_only: false };
+    let mut reader = jetstream.read_by(ReadMethod::Gets, stream, options).await?;
+    let mut found = Vec::new();
+    for _ in 0..count {
+        let Some(ReadMessage { seq, time, subject, data, .. }) = reader.next_present().await? else { break };
+        let text = String::from_utf8_lossy(&data[..data.len().min(PAYLOAD_BYTES_MAX)]).into_owned();
+        found.push(PreviewMessage { seq, time, subject, bytes: data.len() as u64, text });
     }
-    let mut found = BTreeMap::new();
-    for next_by_subj in filters {
-        let mut request = MsgGetRequest { seq: start, next_by_subj, ..MsgGetRequest::default() };
-        for _ in 0..count {
-            let Some(message) = jetstream.message(stream, &request).await? else { break };
-            let (seq, time, subject, bytes) = (message.seq, message.time, message.subject, message.data.len());
-            let text = String::from_utf8_lossy(&message.data[..bytes.min(PAYLOAD_BYTES_MAX)]).into_owned();
-            found.insert(seq, PreviewMessage { seq, time, subject, bytes: bytes as u64, text });
-            if found.len() as u64 > count && found.pop_last().is_some_and(|(last, _)| last == seq) {
-                break;
-            }
-            request.seq = seq.saturating_add(1);
-        }
-    }
-    Ok(found.into_values().collect())
+    Ok(found)
 }

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use async_nats::{HeaderMap, Message};
+use async_nats::Message;
+use client::{Headers, sorted_headers};
 use data_encoding::BASE64;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::output::{Style, harmless};
 
@@ -29,15 +30,29 @@ pub struct MessageRecord {
     pub description: Option<String>,
     /// Every header with its values.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub headers: BTreeMap<String, Vec<String>>,
+    pub headers: Headers,
     /// Bytes of the body.
     pub size: usize,
-    /// The body when it is text.
+    #[serde(flatten)]
+    pub body: BodyRecord,
+}
+
+/// The body of a message for programs: `data` if it is text, and otherwise `data_base64`.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct BodyRecord {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data: Option<String>,
-    /// The body in base64 when it is not.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_base64: Option<String>,
+}
+
+impl BodyRecord {
+    pub fn of(body: &[u8]) -> Self {
+        match std::str::from_utf8(body) {
+            Ok(text) => Self { data: Some(text.to_owned()), data_base64: None },
+            Err(_) => Self { data: None, data_base64: Some(BASE64.encode(body)) },
+        }
+    }
 }
 
 /// A message in the form of the official tool's dumps.
@@ -46,7 +61,7 @@ pub struct MessageRecord {
 pub struct DumpedMessage {
     subject: String,
     reply: String,
-    header: Option<BTreeMap<String, Vec<String>>>,
+    header: Option<Headers>,
     /// Base64, as Go writes bytes.
     data: Option<String>,
     sub: Option<()>,
@@ -55,7 +70,6 @@ pub struct DumpedMessage {
 impl MessageRecord {
     /// The record of a message that has just been received.
     pub fn of(message: &Message, number: Option<u64>) -> Self {
-        let text = std::str::from_utf8(&message.payload).ok();
         Self {
             number,
             time: clock::Clock::real().wall().to_string(),
@@ -65,16 +79,13 @@ impl MessageRecord {
             description: message.description.clone(),
             headers: message.headers.as_ref().map(sorted_headers).unwrap_or_default(),
             size: message.payload.len(),
-            data: text.map(str::to_owned),
-            data_base64: text.is_none().then(|| BASE64.encode(&message.payload)),
+            body: BodyRecord::of(&message.payload),
         }
     }
 
     /// Leaves out the body.
-    pub fn without_data(mut self) -> Self {
-        self.data = None;
-        self.data_base64 = None;
-        self
+    pub fn without_data(self) -> Self {
+        Self { body: BodyRecord::default(), ..self }
     }
 }
 
@@ -89,12 +100,6 @@ impl DumpedMessage {
             sub: None,
         }
     }
-}
-
-/// The headers in the order of their names, since the order of arrival is not kept.
-pub fn sorted_headers(headers: &HeaderMap) -> BTreeMap<String, Vec<String>> {
-    let values = |list: &Vec<async_nats::HeaderValue>| list.iter().map(|value| value.as_str().to_owned()).collect();
-    headers.iter().map(|(name, list)| (name.to_string(), values(list))).collect()
 }
 
 /// The headers for people, one per line, and an empty line behind them; nothing without headers.
@@ -129,6 +134,8 @@ pub fn body_lines(body: &[u8], style: Style) -> String {
 
 #[cfg(test)]
 mod tests {
+    use async_nats::HeaderMap;
+
     use super::*;
 
     fn message(payload: &'static [u8]) -> Message {
@@ -155,7 +162,7 @@ mod tests {
             json,
             r#"{"number":1,"time":"T","subject":"a.b","headers":{"A":["1"],"B":["2"]},"size":2,"data":"hi"}"#
         );
-        let binary = MessageRecord::of(&message(&[0xff]), None);
+        let binary = MessageRecord::of(&message(&[0xff]), None).body;
         assert_eq!((binary.data, binary.data_base64.as_deref()), (None, Some("/w==")));
     }
 

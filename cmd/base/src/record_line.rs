@@ -1,11 +1,10 @@
 //! Lines of files with messages or entries, one JSON object each, as exports and the JetStream API write them.
 
-use std::collections::BTreeMap;
-
+use client::{Headers, stored_headers};
 use data_encoding::BASE64;
 use serde_json::{Map, Value};
 
-use crate::stored_message::{StoredRecord, headers_of};
+use crate::stored_message::StoredRecord;
 
 /// One line.
 pub struct RecordLine {
@@ -21,7 +20,7 @@ pub struct ApiMessage {
     pub subject: String,
     pub seq: u64,
     /// Every header with its values.
-    pub headers: BTreeMap<String, Vec<String>>,
+    pub headers: Headers,
     pub body: Vec<u8>,
 }
 
@@ -90,7 +89,7 @@ impl RecordLine {
         Ok(Some(ApiMessage {
             subject: self.fields.get("subject").and_then(Value::as_str).unwrap_or_default().to_owned(),
             seq: self.fields.get("seq").and_then(Value::as_u64).unwrap_or_default(),
-            headers: headers_of(&bytes("hdrs")?),
+            headers: stored_headers(&bytes("hdrs")?),
             body: bytes("data")?,
         }))
     }
@@ -131,7 +130,7 @@ pub fn stored_record(line: &[u8]) -> Result<StoredRecord, String> {
     match line.fields.get_mut("headers") {
         // `store export` writes the block as it is stored.
         Some(Value::String(block)) => {
-            let headers = headers_of(block.as_bytes());
+            let headers = stored_headers(block.as_bytes());
             line.fields.insert("headers".to_owned(), serde_json::json!(headers));
         }
         Some(Value::Object(headers)) => {
@@ -156,18 +155,21 @@ mod tests {
     #[test]
     fn messages_are_read_in_every_form_that_tools_write() {
         let exported = read(r#"{"stream":"S","seq":1,"time":"","subject":"a","size":2,"data":"aGk="}"#).expect("valid");
-        assert_eq!(exported.data.as_deref(), Some("aGk="), "text of our own stays text");
+        assert_eq!(exported.encoded.data.as_deref(), Some("aGk="), "text of our own stays text");
         let message =
             r#"{"subject":"a","seq":7,"hdrs":"TkFUUy8xLjANCkE6IGINCg0K","data":"aGk=","time":"2024-02-14T00:00:00Z"}"#;
         for line in [message.to_owned(), format!(r#"{{"type":"x","message":{message}}}"#)] {
             let record = read(&line).expect("valid");
-            assert_eq!((record.seq, record.data.as_deref(), &record.headers["A"][0]), (7, Some("hi"), &"b".to_owned()));
+            assert_eq!(
+                (record.seq, record.encoded.data.as_deref(), &record.headers["A"][0]),
+                (7, Some("hi"), &"b".to_owned())
+            );
         }
         let bare = r#"{"subject":"a","seq":7,"data":"/w==","time":"2024-02-14T00:00:00Z""#;
         for line in [format!("{bare},\"hdrs\":\"\"}}"), format!("{{\"message\":{bare}}}}}")] {
-            assert_eq!(read(&line).expect("valid").data_base64.as_deref(), Some("/w=="));
+            assert_eq!(read(&line).expect("valid").encoded.data_base64.as_deref(), Some("/w=="));
         }
-        assert_eq!(read(&format!("{bare},\"size\":4}}")).expect("valid").data.as_deref(), Some("/w=="));
+        assert_eq!(read(&format!("{bare},\"size\":4}}")).expect("valid").encoded.data.as_deref(), Some("/w=="));
         let offline = r#"{"seq":1,"time":"","subject":"a","headers":"NATS/1.0\r\nA: b\r\n\r\n","data":"x"}"#;
         assert_eq!(read(offline).expect("valid").headers["A"], ["b"]);
         let typed = read("\u{feff}{\"Seq\":1.0,\"Subject\":\"a\",\"headers\":{\"A\":\"b\"},\"data\":\"x\"}\r\n")

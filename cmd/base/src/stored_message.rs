@@ -2,15 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use client::ReadMessage;
+use bytes::Bytes;
+use client::{Headers, ReadMessage};
 use clock::Timestamp;
-use data_encoding::BASE64;
-use jetstream_api::StoredMessage;
-use protocol::HeaderBlock;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{CommandError, CommandErrorKind};
-use crate::message::{body_lines, sorted_headers};
+use crate::message::{BodyRecord, body_lines};
 use crate::output::{Block, Style, View, harmless};
 use crate::record_line::ApiMessage;
 use crate::translate::{Words, translate};
@@ -29,91 +27,48 @@ pub struct StoredRecord {
     pub subject: String,
     /// Every header with its values.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub headers: BTreeMap<String, Vec<String>>,
+    pub headers: Headers,
     /// Bytes of the body.
     #[serde(default)]
     pub size: usize,
-    /// The body when it is text.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub data: Option<String>,
-    /// The body in base64 when it is not.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub data_base64: Option<String>,
+    #[serde(flatten)]
+    pub encoded: BodyRecord,
     /// The body as it is, for people.
     #[serde(skip)]
-    pub body: Vec<u8>,
-    #[serde(skip)]
-    pub stored: Timestamp,
+    pub body: Bytes,
 }
 
 impl StoredRecord {
-    /// The record of a message.
-    pub fn of(stream: &str, message: StoredMessage) -> Self {
-        let StoredMessage { subject, seq, headers, data, time } = message;
+    pub fn of(stream: &str, message: impl Into<ReadMessage>) -> Self {
+        let ReadMessage { subject, seq, time, headers, data, .. } = message.into();
         Self {
             stream: stream.to_owned(),
             seq,
-            time: time_of(time),
+            time: jetstream_api::time::time_text(time),
             subject,
-            headers: headers_of(&headers),
+            headers,
             size: data.len(),
-            data: None,
-            data_base64: None,
+            encoded: BodyRecord::of(&data),
             body: data,
-            stored: time,
         }
-        .with_data()
     }
 
-    /// The record of a message that a reader got.
-    pub fn of_read(stream: &str, message: ReadMessage) -> Self {
-        Self {
-            stream: stream.to_owned(),
-            seq: message.seq,
-            time: time_of(message.time),
-            subject: message.subject,
-            headers: sorted_headers(&message.headers),
-            size: message.data.len(),
-            data: None,
-            data_base64: None,
-            body: message.data.to_vec(),
-            stored: message.time,
-        }
-        .with_data()
-    }
-
-    /// The record of a message in the form of the API.
+    /// The record of a line in the form of the API, whose stream and time are not read.
     pub(crate) fn of_api(message: ApiMessage) -> Self {
-        Self {
-            stream: String::new(),
-            seq: message.seq,
-            time: String::new(),
-            subject: message.subject,
-            headers: message.headers,
-            size: message.body.len(),
-            data: None,
-            data_base64: None,
-            body: message.body,
-            stored: Timestamp::default(),
-        }
-        .with_data()
-    }
-
-    fn with_data(mut self) -> Self {
-        match std::str::from_utf8(&self.body) {
-            Ok(text) => (self.data, self.data_base64) = (Some(text.to_owned()), None),
-            Err(_) => (self.data, self.data_base64) = (None, Some(BASE64.encode(&self.body))),
-        }
-        self
+        let ApiMessage { subject, seq, headers, body } = message;
+        let message = ReadMessage { subject, seq, time: Timestamp::default(), pending: 0, headers, data: body.into() };
+        Self { time: String::new(), ..Self::of("", message) }
     }
 
     /// The record with what a command makes of the body; `{{Subject}}` in the command is the message's subject.
     pub async fn translated(mut self, command: Option<&Words>) -> Result<Self, CommandError> {
         let Some(Words(command)) = command else { return Ok(self) };
-        self.body = translate(command, &self.subject, &self.body)
+        let body = translate(command, &self.subject, &self.body)
             .await
             .map_err(|problem| CommandError::message(CommandErrorKind::Failed, problem))?;
-        Ok(self.with_data())
+        self.encoded = BodyRecord::of(&body);
+        self.body = body.into();
+        Ok(self)
     }
 
     /// The message for people.
@@ -135,21 +90,4 @@ impl View for StoredRecord {
     fn view(&self) -> Vec<Block> {
         vec![Block::data(self.lines(Style::default()))]
     }
-}
-
-/// The headers of a stored block by name; values that are not text are shown as far as they are.
-pub fn headers_of(block: &[u8]) -> BTreeMap<String, Vec<String>> {
-    let mut headers: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    if block.is_empty() {
-        return headers;
-    }
-    for (name, value) in HeaderBlock::new(block).fields() {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        headers.entry(text(name)).or_default().push(text(value));
-    }
-    headers
-}
-
-fn time_of(time: Timestamp) -> String {
-    jetstream_api::time::time_text(time)
 }

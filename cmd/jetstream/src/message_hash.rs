@@ -7,11 +7,10 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use client::{JetStream, MESSAGE_BACKUP, SnapshotOptions};
+use client::{JetStream, MESSAGE_BACKUP, SnapshotOptions, next_from};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::progress::Progress;
-use jetstream_api::request::MsgGetRequest;
 use store_backup::{BackupItem, BackupVersion, read_backup};
 use store_inspect::digest::{MessageParts, RangeDigest, RangeHasher};
 
@@ -109,7 +108,7 @@ impl MessageHash {
         progress: &Progress,
     ) -> Result<Vec<RangeDigest>, CommandError> {
         let (mut hasher, bar) = (RangeHasher::new(self.range_len), progress.bar("hash", self.last_seq));
-        let mut request = MsgGetRequest { seq: 1, next_by_subj: ">".to_owned(), ..MsgGetRequest::default() };
+        let mut request = next_from(1, ">");
         while request.seq <= self.last_seq
             && let Some(it) = jetstream.message(stream, &request).await?
         {

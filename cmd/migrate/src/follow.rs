@@ -5,18 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
 
-use client::{ReadOptions, ReadStart, shell};
+use client::{ReadMethod, ReadOptions, ReadStart, next_from, shell};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
 use jetstream_api::request::{MsgGetRequest, PurgeRequest};
-use jetstream_api::{ErrorCode, RetentionPolicy, StreamInfo, StreamState, headers};
+use jetstream_api::{ErrorCode, StreamInfo, StreamState, headers};
 use protocol::HeaderBlock;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep};
 
 use crate::relay::feed::{Feed, Feeds};
-use crate::relay::reader::next_from;
 use crate::rules::holdings::{Holdings, gaps, look_equal, surplus_below};
 use crate::rules::plan::Survey;
 use crate::rules::stall::Stall;
@@ -391,7 +390,7 @@ async fn holdings(side: &Side, recent: &StreamInfo) -> Result<Holdings, CommandE
         return Ok(listed);
     }
     // A consumer is the quick way, but may be on a replica that lags. Gets read the rest from the leader.
-    if info.config.retention == RetentionPolicy::Limits {
+    if ReadMethod::for_stream(&info.config) == ReadMethod::Consumer {
         let options = ReadOptions { start: ReadStart::Sequence(seq), is_headers_only: true, ..ReadOptions::default() };
         if let Ok(mut reader) = jetstream.read(name, options).await {
             while seq <= found.last_seq

@@ -3,13 +3,13 @@
 
 use std::cell::Cell;
 
+use client::next_from;
 use client::switches;
 use clock::Timestamp;
 use cmd_base::error::CommandError;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerConfig, ConsumerInfo, DeliverPolicy, StoredMessage, StreamInfo};
 
-use crate::relay::reader::next_from;
 use crate::rules::consumer::{self, Position, StartByTime};
 use crate::rules::state::SavedStream;
 use crate::side::Side;

@@ -122,7 +122,7 @@ impl JetStream {
         let config: StreamConfig = serde_json::from_value(head.config.clone()).unwrap_or_default();
         self.require_for_stream(&config).await?;
         let request = json!({"config": head.config, "state": head.state}).to_string();
-        let started: RestoreStarted = match self.ask_text(&path, request.into_bytes()).await {
+        let started: RestoreStarted = match self.send(&path, request.into_bytes()).await {
             Err(error) => return Err(self.name_overlap(&config, error).await),
             Ok(started) => started,
         };

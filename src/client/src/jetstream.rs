@@ -161,17 +161,13 @@ impl JetStream {
         self.send(path, Vec::new()).await
     }
 
-    /// Asks with a body that is text already.
-    pub(crate) async fn ask_text<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
-        self.send(path, body).await
-    }
-
     /// Nobody answers.
     pub(crate) fn unavailable(&self) -> Error {
         Error::JetStreamUnavailable { prefix: self.prefix.clone() }
     }
 
-    async fn send<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
+    /// Asks with a body that is encoded already.
+    pub(crate) async fn send<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
         match &self.account {
             Some(account) => self.decode(path, &self.request_for(account, path, body).await?),
             None => self.decode(path, &self.request(path, body).await?),

@@ -16,7 +16,7 @@ use jetstream_api::{ErrorCode, StreamInfo};
 
 use crate::error::Error;
 use crate::jetstream::JetStream;
-use crate::reading::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
+use crate::reading::{ReadMessage, ReadOptions, ReadStart, StreamReader};
 
 /// A bucket.
 pub struct KeyValue {
@@ -61,7 +61,7 @@ pub enum KeyValueScope {
 
 /// Entries of a bucket as they come.
 pub struct KeyValueWatch {
-    reader: OrderedReader,
+    reader: StreamReader,
     prefix: String,
 }
 
@@ -283,7 +283,7 @@ impl KeyValue {
 impl KeyValueWatch {
     /// How many entries there were when it began.
     pub fn waiting_at_start(&self) -> u64 {
-        self.reader.waiting_at_start()
+        self.reader.waiting_at_start().unwrap_or(0)
     }
 
     /// Waits for the next entry.
@@ -348,15 +348,14 @@ fn operation_headers(operation: Operation, ttl: Option<Duration>) -> HeaderMap {
 
 fn entry_of(prefix: &str, message: ReadMessage) -> Option<KeyValueEntry> {
     let key = message.subject.strip_prefix(prefix).filter(|key| !key.is_empty())?.to_owned();
-    let header = |name: &str| message.headers.get(name).map(|value| value.as_str().to_owned());
-    let operation = Operation::from_headers(header(OPERATION_HEADER).as_deref(), header(MARKER_REASON).as_deref());
+    let operation = Operation::from_headers(message.header(OPERATION_HEADER), message.header(MARKER_REASON));
     Some(KeyValueEntry {
         key,
         revision: message.seq,
         created: message.time,
         delta: message.pending,
         operation,
-        ttl: header(TTL),
+        ttl: message.header(TTL).map(str::to_owned),
         value: message.data,
     })
 }

@@ -78,7 +78,9 @@ pub use jetstream::{JetStream, Listed};
 pub use key_value::{KeyValue, KeyValueEntry, KeyValueScope, KeyValueWatch, bucket_name};
 pub use object_store::{NewObject, ObjectFault, ObjectStore, ObjectWatch};
 pub use raw::{RawDialer, RawStream};
-pub use reading::{OrderedReader, ReadMessage, ReadOptions, ReadStart, SharedReader};
+pub use reading::{
+    Headers, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader, sorted_headers, stored_headers,
+};
 pub use report::{
     AccountRow, ConnectionRow, GatewayRow, HealthRow, JetStreamRow, LeafRow, RouteRow, RowServer, ServerRow,
     account_connection_rows, account_rows, connection_rows, gateway_rows, health_rows, jetstream_rows, leaf_rows,
@@ -89,6 +91,7 @@ pub use service::{
     EndpointStats, ServiceEndpoint, ServiceIdentity, ServiceInfo, ServicePing, ServiceSelection, ServiceStats,
     ServiceVerb, ping_services, service_infos, service_stats,
 };
+pub use stream::next_from;
 pub use system::{
     ServerAnswer, ServerSelection, ServerSource, ask_about_account, ask_about_accounts, ask_servers, is_server_id,
     order_server, server_id,

@@ -24,7 +24,7 @@ use crate::ack_window::AckWindow;
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
-use crate::reading::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
+use crate::reading::{ReadMessage, ReadOptions, ReadStart, StreamReader};
 
 /// Chunks that are on their way at once.
 const CHUNKS_IN_FLIGHT: usize = 16;
@@ -56,7 +56,7 @@ pub struct NewObject {
 
 /// Descriptions of objects as they come.
 pub struct ObjectWatch {
-    reader: OrderedReader,
+    reader: StreamReader,
 }
 
 /// What a check of an object found.
@@ -336,7 +336,7 @@ impl ObjectWatch {
     /// Waits for the next description.
     ///
     /// # Errors
-    /// [`Error::Object`], and as of [`OrderedReader::next`].
+    /// [`Error::Object`], and as of [`StreamReader::next`].
     pub async fn next(&mut self) -> Result<ObjectInfo, Error> {
         object_info(&self.reader.next().await?)
     }

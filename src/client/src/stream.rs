@@ -307,6 +307,6 @@ fn is_leaderless(error: &Error) -> bool {
 }
 
 /// A request for the first message from a sequence on whose subject matches.
-fn next_from(seq: u64, subject: &str) -> MsgGetRequest {
+pub fn next_from(seq: u64, subject: &str) -> MsgGetRequest {
     MsgGetRequest { seq, next_by_subj: subject.to_owned(), ..MsgGetRequest::default() }
 }

@@ -4,13 +4,12 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::{JetStream, switches};
+use client::{JetStream, ReadMethod, ReadOptions, ReadStart, switches};
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, Table};
 use cmd_base::quantity;
-use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerInfo, RetentionPolicy, StreamConfig};
 use serde::Serialize;
 
@@ -113,20 +112,13 @@ async fn next_time(
     if let Some(time) = switches::oldest_key(info).and_then(|key| key.time) {
         return Ok(Some(time));
     }
-    let consumer = info.config.clone().unwrap_or_default();
-    let filters =
-        if consumer.filter_subjects.is_empty() { vec![consumer.filter_subject] } else { consumer.filter_subjects };
+    let filters = info.config.as_ref().map(|config| config.filters().to_vec()).unwrap_or_default();
     // What others took from a work queue is not there, so that the first message is the next one.
     let delivered = if config.retention == RetentionPolicy::WorkQueue { 0 } else { info.delivered.stream_seq };
-    let mut first: Option<clock::Timestamp> = None;
-    for filter in filters {
-        let next_by_subj = if filter.is_empty() { ">".to_owned() } else { filter };
-        let request = MsgGetRequest { seq: delivered.saturating_add(1), next_by_subj, ..MsgGetRequest::default() };
-        if let Some(message) = jetstream.message(&config.name, &request).await? {
-            first = Some(first.map_or(message.time, |first| first.min(message.time)));
-        }
-    }
-    Ok(first)
+    let options =
+        ReadOptions { filters, start: ReadStart::Sequence(delivered.saturating_add(1)), is_headers_only: false };
+    let mut reader = jetstream.read_by(ReadMethod::Gets, &config.name, options).await?;
+    Ok(reader.next_present().await?.map(|message| message.time))
 }
 
 impl Lag {

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use client::JetStream;
 use client::diagnosis::{Cause, Reason, RollCall, reasons};
 use client::survey::PeerState;
+use client::{JetStream, next_from};
 use clock::Clock;
 use cmd_base::argument;
 use cmd_base::connection_flags::ConnectionFlags;
@@ -15,7 +15,6 @@ use cmd_base::lookup::Lookup;
 use cmd_base::output::{Block, Fields, View};
 use cmd_base::quantity::{self, listed};
 use cmd_base::system_account::{no_answer, system_error};
-use jetstream_api::request::MsgGetRequest;
 use jetstream_api::{ConsumerInfo, DeliverPolicy, RetentionPolicy, StreamInfo};
 use serde::Serialize;
 
@@ -154,16 +153,13 @@ async fn unmatched(
         let others = format!("{} on other subjects", quantity::counted(stream.state.messages, "message"));
         return Ok(has_skipped_all.then(|| Reason::no_match(config, &[others])));
     };
-    let message = async |seq: u64, filter: &str| {
-        let request = MsgGetRequest { seq, next_by_subj: filter.to_owned(), ..MsgGetRequest::default() };
-        jetstream.message(&stream.config.name, &request).await
-    };
+    let first = async |filter: &str| jetstream.message(&stream.config.name, &next_from(1, filter)).await;
     for filter in config.filters() {
-        if message(1, filter).await?.is_some() {
+        if first(filter).await?.is_some() {
             return Ok(None);
         }
     }
-    let example = message(1, ">").await?.map(|message| format!("messages such as one on {}", message.subject));
+    let example = first(">").await?.map(|message| format!("messages such as one on {}", message.subject));
     Ok(example.map(|example| Reason::no_match(config, &[example])))
 }
 

@@ -45,15 +45,14 @@ impl Counter {
             let text = format!("the last message of {} is not a counter: {error}", message.subject);
             CommandError::message(CommandErrorKind::Failed, text)
         })?;
-        let header = |name: &str| message.headers.get(name).map(|value| value.as_str().to_owned());
-        let sources = header(COUNTER_SOURCES).and_then(|text| serde_json::from_str::<Value>(&text).ok());
+        let sources = message.header(COUNTER_SOURCES).and_then(|text| serde_json::from_str::<Value>(text).ok());
         Ok(Self {
             subject: message.subject.clone(),
             value: value.val,
             stream: stream.to_owned(),
             seq: message.seq,
             time: message.time.to_string(),
-            increment: header(INCREMENT),
+            increment: message.header(INCREMENT).map(str::to_owned),
             sources: sources.map(|value| sources_of(&value)).unwrap_or_default(),
         })
     }

@@ -258,7 +258,7 @@ async fn load(
     prefix: Option<&str>,
     invocation: &Invocation,
 ) -> Result<(), CommandError> {
-    let mut reading = Reading::open(from, &args.source, &SelectFlags::default()).await?;
+    let mut reading = Reading::open(from, &args.source, &SelectFlags::default(), None).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("clone", reading.last_seq());
     let (mut window, mut second) = (to.ack_window(WINDOW).await?, SecondStream::default());
@@ -270,7 +270,7 @@ async fn load(
             checked.map_err(|error| error.hint("allow the user of the other context to publish on _INBOX.>"))?;
         }
         let subject = prefix.map_or_else(|| record.subject.clone(), |prefix| format!("{prefix}.{}", record.subject));
-        if let Some(ack) = window.publish(&subject, Some(headers), record.body.into()).await? {
+        if let Some(ack) = window.publish(&subject, Some(headers), record.body).await? {
             ack.ack?;
         }
     }

@@ -236,7 +236,7 @@ impl DeadLetters {
             // `Nats-Expected-Stream` would be stored and republished, and a stream that receives it from there would reject it.
             let publishing = async {
                 jetstream.check_sole_receiver(&subject).await?;
-                jetstream.publish(&subject, headers, std::mem::take(&mut copy.body).into()).await
+                jetstream.publish(&subject, headers, std::mem::take(&mut copy.body)).await
             };
             match publishing.await {
                 Ok(ack) if ack.stream == stream => is_duplicate = ack.duplicate,

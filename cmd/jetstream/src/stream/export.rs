@@ -47,7 +47,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         }
     };
     let jetstream = invocation.jetstream().await?;
-    let mut reading = Reading::open(&jetstream, &args.name, &select).await?;
+    let mut reading = Reading::open(&jetstream, &args.name, &select, None).await?;
     let progress = invocation.progress(args.file.is_some());
     let bar = progress.bar("export", reading.last_seq());
     let mut count = 0;

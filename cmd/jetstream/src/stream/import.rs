@@ -232,7 +232,7 @@ fn message(line: &[u8], number: u64, args: &Args) -> Result<Option<Message>, Com
             .hint("create such a file with 'nats-rs stream export'")
     };
     let record = stored_record(line).map_err(wrong)?;
-    let body = match (&record.data, &record.data_base64) {
+    let body = match (&record.encoded.data, &record.encoded.data_base64) {
         (Some(text), _) => text.clone().into_bytes(),
         (None, Some(encoded)) => BASE64.decode(encoded.as_bytes()).map_err(|error| wrong(error.to_string()))?,
         (None, None) => Vec::new(),

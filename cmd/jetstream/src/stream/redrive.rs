@@ -158,7 +158,7 @@ async fn publish_again(record: StoredRecord, to: Option<&str>, jetstream: &JetSt
     headers.insert(MSG_ID, format!("redrive:{}:{}:{}", record.stream, record.seq, record.time));
     let subject = to.unwrap_or(&record.subject);
     jetstream.check_sole_receiver(subject).await?;
-    let ack = jetstream.publish(subject, Some(headers), record.body.into()).await?;
+    let ack = jetstream.publish(subject, Some(headers), record.body).await?;
     Ok(ack.duplicate)
 }
 

@@ -42,7 +42,7 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let pattern = RegexBuilder::new(&args.pattern).case_insensitive(args.ignore_case).build();
     let pattern = pattern.map_err(|error| CommandError::invalid_pattern(&args.pattern, &error))?;
     let jetstream = invocation.jetstream().await?;
-    let mut reading = Reading::open(&jetstream, &args.name, &args.select).await?;
+    let mut reading = Reading::open(&jetstream, &args.name, &args.select, None).await?;
     let progress = invocation.progress(true);
     let bar = progress.bar("search", reading.last_seq());
     invocation.output.expect_records();

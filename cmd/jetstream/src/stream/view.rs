@@ -2,13 +2,13 @@
 
 use std::io::{IsTerminal, stdin, stdout};
 
+use client::{ReadMethod, ReadOptions, ReadStart};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
+use cmd_base::stored_message::StoredRecord;
 use cmd_base::translate::{Words, split_words_value};
-
-use super::cat::Walk;
 
 /// Messages on a page unless asked otherwise.
 const PAGE_DEFAULT: u64 = 10;
@@ -41,12 +41,15 @@ pub struct Args {
 /// Shows a page, and on a terminal further ones as long as they are wanted.
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
-    let mut walk = Walk::new(&args.name, argument::all_words(&args.subject), args.id, args.since);
+    let start = ReadStart::at(args.since, args.id);
+    let options = ReadOptions { filters: argument::all_words(&args.subject), start, is_headers_only: false };
+    let mut reader = jetstream.read_by(ReadMethod::Gets, &args.name, options).await?;
     let may_ask = invocation.output.is_table() && stdin().is_terminal() && stdout().is_terminal();
     invocation.output.expect_records();
     loop {
         for _ in 0..args.size {
-            let Some(record) = walk.next(&jetstream).await? else { return Ok(()) };
+            let Some(message) = reader.next_present().await? else { return Ok(()) };
+            let record = StoredRecord::of(&args.name, message);
             super::cat::print(record, args.raw, args.translate.as_ref(), invocation).await?;
         }
         invocation.output.flush()?;

@@ -3,7 +3,7 @@
 mod render;
 
 use bytes::Bytes;
-use client::{Connection, ReadOptions, ReadStart, SharedReader};
+use client::{Connection, ReadOptions, ReadStart, StreamReader};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::error::CommandError;
@@ -68,16 +68,16 @@ struct EventRecord<'a> {
 
 /// Prints events until a signal comes or the count is reached.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    let reader = match &args.stream {
+    let mut reader = match &args.stream {
         Some(stream) => {
-            let start = args.since.map_or(ReadStart::First, ReadStart::Time);
+            let start = ReadStart::at(args.since, None);
             let options = ReadOptions { start, ..ReadOptions::default() };
-            Some(SharedReader::new(invocation.jetstream().await?.read(stream, options).await?))
+            Some(invocation.jetstream().await?.read(stream, options).await?)
         }
         None => None,
     };
-    let mut events = match &reader {
-        Some(reader) => read(reader.clone()),
+    let mut events = match &mut reader {
+        Some(reader) => read(reader),
         None => listen(args, invocation).await?,
     };
     if !invocation.output.is_official_document() {
@@ -110,10 +110,10 @@ struct Event {
     body: Bytes,
 }
 
-type Events = BoxStream<'static, Result<Event, CommandError>>;
+type Events<'a> = BoxStream<'a, Result<Event, CommandError>>;
 
 /// Events that happen from now on.
-async fn listen(args: &Args, invocation: &Invocation) -> Result<Events, CommandError> {
+async fn listen(args: &Args, invocation: &Invocation) -> Result<Events<'static>, CommandError> {
     let prefix = invocation.context()?.jetstream.event_prefix;
     let subjects = subjects(args, &prefix);
     if subjects.is_empty() {
@@ -145,12 +145,12 @@ async fn listen(args: &Args, invocation: &Invocation) -> Result<Events, CommandE
 }
 
 /// Events that a stream has kept, and those that it stores from now on.
-fn read(reader: SharedReader) -> Events {
-    let next = |reader: SharedReader| async move {
+fn read(reader: &mut StreamReader) -> Events<'_> {
+    let events = try_unfold(reader, |reader| async move {
         let message = reader.next().await?;
-        Ok::<_, CommandError>(Some((Event { subject: message.subject, body: message.data }, reader)))
-    };
-    try_unfold(reader, next).boxed()
+        Ok(Some((Event { subject: message.subject, body: message.data }, reader)))
+    });
+    events.boxed()
 }
 
 /// Whether servers answer this user, which they do in the system account and where it exports its services.

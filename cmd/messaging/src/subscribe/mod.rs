@@ -9,20 +9,20 @@ mod stored;
 use std::time::Duration;
 
 use async_nats::Message;
-use client::{Connection, JetStream, NoticeKind, SharedReader};
+use client::{Connection, JetStream, NoticeKind};
 use cmd_base::argument;
 use cmd_base::consuming::acknowledge_message;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::translate;
 use futures_util::StreamExt;
-use futures_util::stream::SelectAll;
+use futures_util::stream::{BoxStream, SelectAll};
 
 use self::graph::Graph;
 use self::matching::Matcher;
 use self::print::Printer;
 use self::report::Report;
-use self::stored::{Place, StoredArgs};
+use self::stored::{Place, Stored, StoredArgs};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -112,7 +112,7 @@ struct Incoming {
     place: Option<Place>,
 }
 
-type Subscriptions = SelectAll<futures_util::stream::BoxStream<'static, Result<Incoming, CommandError>>>;
+type Messages<'a> = BoxStream<'a, Result<Incoming, CommandError>>;
 
 /// Prints until the count is reached, nothing comes for the time given, or a signal comes.
 pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
@@ -126,7 +126,12 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
     if args.inbox && subjects.is_empty() {
         subjects.push(connection.client().new_inbox());
     }
-    let Source { name, mut incoming, reader } = subscribe(args, &subjects, &jetstream).await?;
+    let mut stored = open_stream(args, &subjects, &jetstream).await?;
+    let name = stored.as_ref().map_or_else(|| subjects.join(", "), |stored| format!("the stream {}", stored.stream));
+    let mut incoming = match &mut stored {
+        Some(stored) => stored.messages(),
+        None => subscribe(args, &subjects, &connection).await?,
+    };
     if (invocation.output.is_table() && !args.form.raw && args.form.dump.is_none()) || args.inbox {
         invocation.remark(&format!("Subscribing on {name}"));
     }
@@ -173,34 +178,30 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         }
     }
     drop(incoming);
-    if let Some(reader) = reader {
-        reader.close().await;
+    if let Some(stored) = stored {
+        stored.close().await;
     }
     sink.finish(invocation)
 }
 
-/// Where messages come from.
-struct Source {
-    /// For people.
-    name: String,
-    incoming: Subscriptions,
-    /// Of a stream; it is to be closed at the end.
-    reader: Option<SharedReader>,
+/// Begins to read a stream, if the flags ask for one.
+async fn open_stream(args: &Args, subjects: &[String], jetstream: &JetStream) -> Result<Option<Stored>, CommandError> {
+    if !args.stored.is_wanted() {
+        return Ok(None);
+    }
+    if args.queue.is_some() || args.inbox || args.match_replies {
+        return Err(CommandError::usage("--queue, --inbox and --match-replies do not apply to stored messages"));
+    }
+    let is_headers_only = args.form.headers_only || args.form.subjects_only;
+    args.stored.open(subjects, args.count, is_headers_only, jetstream).await.map(Some)
 }
 
-/// Begins to receive.
-async fn subscribe(args: &Args, subjects: &[String], jetstream: &JetStream) -> Result<Source, CommandError> {
-    let mut incoming: Subscriptions = SelectAll::new();
-    if args.stored.is_wanted() {
-        if args.queue.is_some() || args.inbox || args.match_replies {
-            return Err(CommandError::usage("--queue, --inbox and --match-replies do not apply to stored messages"));
-        }
-        let is_headers_only = args.form.headers_only || args.form.subjects_only;
-        let stored = args.stored.open(subjects, args.count, is_headers_only, jetstream).await?;
-        incoming.push(stored.messages);
-        return Ok(Source { name: format!("the stream {}", stored.stream), incoming, reader: stored.reader });
-    }
-    let connection: &Connection = jetstream.connection();
+async fn subscribe(
+    args: &Args,
+    subjects: &[String],
+    connection: &Connection,
+) -> Result<Messages<'static>, CommandError> {
+    let mut incoming: SelectAll<Messages<'static>> = SelectAll::new();
     let received = |subscription, message| Ok(Incoming { subscription, message, place: None });
     if args.match_replies {
         let inbox = connection.client().new_inbox();
@@ -216,7 +217,7 @@ async fn subscribe(args: &Args, subjects: &[String], jetstream: &JetStream) -> R
     for subject in subjects {
         connection.denied(subject)?;
     }
-    Ok(Source { name: subjects.join(", "), incoming, reader: None })
+    Ok(incoming.boxed())
 }
 
 impl Args {

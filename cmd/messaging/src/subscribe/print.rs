@@ -88,7 +88,7 @@ impl Printer {
             None => None,
         };
         match &self.form {
-            Form::Full => self.print_full(number, (&message, place), reply.as_ref(), invocation)?,
+            Form::Full => self.print_full(number, &message, place, reply.as_ref(), invocation)?,
             Form::Raw => {
                 for message in std::iter::once(&message).chain(&reply) {
                     invocation.output.bytes(&message.payload)?;
@@ -114,12 +114,13 @@ impl Printer {
     fn print_full(
         &self,
         number: u64,
-        (message, place): (&Message, Option<&Place>),
+        message: &Message,
+        place: Option<&Place>,
         reply: Option<&Message>,
         invocation: &mut Invocation,
     ) -> Result<(), CommandError> {
         if invocation.output.format() == OutputFormat::Table {
-            let text = self.lines(number, (message, place), reply, invocation.output.style());
+            let text = self.lines(number, message, place, reply, invocation.output.style());
             return Ok(invocation.output.text(&text)?);
         }
         let record = |message: &Message, number| {
@@ -137,7 +138,8 @@ impl Printer {
     fn lines(
         &self,
         number: u64,
-        (message, place): (&Message, Option<&Place>),
+        message: &Message,
+        place: Option<&Place>,
         reply: Option<&Message>,
         style: Style,
     ) -> String {

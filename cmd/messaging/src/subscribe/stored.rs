@@ -1,26 +1,18 @@
 //! Messages of a stream in place of those that are published right now.
 
-use std::collections::VecDeque;
-use std::time::Duration;
-
-use async_nats::Message;
-use client::{Deliveries, JetStream, ReadMessage, ReadOptions, ReadStart, SharedReader};
+use async_nats::{HeaderMap, HeaderName, HeaderValue, Message};
+use client::{Deliveries, JetStream, ReadMessage, ReadMethod, ReadOptions, ReadStart, StreamReader};
 use clock::Timestamp;
 use cmd_base::argument;
 use cmd_base::consuming::unheard;
 use cmd_base::error::{CommandError, CommandErrorKind};
-use futures_util::stream::{BoxStream, StreamExt, try_unfold};
+use futures_util::stream::{StreamExt, try_unfold};
 use jetstream_api::api_subjects::AckSubject;
-use jetstream_api::request::{ConsumerAction, MsgGetRequest};
-use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, RetentionPolicy, StreamInfo};
+use jetstream_api::request::ConsumerAction;
+use jetstream_api::{AckPolicy, ConsumerConfig, ConsumerInfo, StreamConfig};
 use serde::Serialize;
 
-use super::Incoming;
-
-/// Messages got directly at once.
-const BATCH: i64 = 256;
-/// How often a stream is asked for new messages that nobody sends by himself.
-const PAUSE: Duration = Duration::from_millis(250);
+use super::{Incoming, Messages};
 
 /// Which messages of a stream are wanted, if any.
 #[derive(Debug, clap::Args)]
@@ -79,36 +71,20 @@ pub(super) struct Place {
 /// A stream whose messages are received.
 pub(super) struct Stored {
     pub(super) stream: String,
-    pub(super) messages: BoxStream<'static, Result<Incoming, CommandError>>,
-    /// What has to be closed when the messages are not read any more.
-    pub(super) reader: Option<SharedReader>,
-}
-
-/// Messages of one stream in their order.
-struct Reading {
-    stream: String,
     source: Source,
-    /// How many messages are still there; counted only where the end is to be noticed.
-    left: Option<u64>,
-    /// How many messages are wanted at the most.
-    wanted: u64,
+    /// Whether the messages end when there are no further ones.
+    is_ending: bool,
 }
 
 enum Source {
-    Reader(SharedReader),
-    Consumer(Box<Deliveries>),
-    Batches(Box<Batches>),
-}
-
-/// Messages got directly, batch by batch.
-struct Batches {
-    jetstream: JetStream,
-    config: jetstream_api::StreamConfig,
-    filter: String,
-    request: MsgGetRequest,
-    /// Where to go on behind a first batch that was no part of the stream's order.
-    next_seq: Option<u64>,
-    waiting: VecDeque<ReadMessage>,
+    Reader(StreamReader),
+    Durable {
+        deliveries: Box<Deliveries>,
+        /// The messages that it has not delivered yet.
+        pending: u64,
+        /// The most messages that may be taken from it.
+        wanted: u64,
+    },
 }
 
 impl StoredArgs {
@@ -134,31 +110,18 @@ impl StoredArgs {
     ) -> Result<Stored, CommandError> {
         let stream = self.stream_of(subjects, jetstream).await?;
         let info = jetstream.stream(&stream).await?;
-        let has_own_order = info.config.retention == RetentionPolicy::Limits && !self.direct;
-        let mut shared = None;
-        let (source, waiting) = match &self.durable {
-            Some(name) => {
-                let consumer = self.consumer(name, &stream, subjects, jetstream).await?;
-                let waiting = consumer.num_pending.saturating_add(consumer.num_ack_pending);
-                (Source::Consumer(Box::new(jetstream.deliveries(&consumer, None).await?)), waiting)
+        let source = if let Some(name) = &self.durable {
+            let consumer = self.consumer(name, &stream, subjects, jetstream).await?;
+            Source::Durable {
+                deliveries: Box::new(jetstream.deliveries(&consumer, None).await?),
+                pending: consumer.num_pending.saturating_add(consumer.num_ack_pending),
+                wanted: count.unwrap_or(u64::MAX),
             }
-            None if has_own_order => {
-                let start = self.start.read_start();
-                let options = ReadOptions { filters: subjects.to_vec(), start, is_headers_only };
-                let reader = jetstream.read(&stream, options).await?;
-                let waiting = reader.waiting_at_start();
-                let reader = shared.insert(SharedReader::new(reader)).clone();
-                (Source::Reader(reader), waiting)
-            }
-            // What is there shows when it is asked for.
-            None => (Source::Batches(Box::new(self.batches(subjects, info, jetstream).await?)), u64::MAX),
+        } else {
+            let options = ReadOptions { filters: subjects.to_vec(), start: self.start.read_start(), is_headers_only };
+            Source::Reader(jetstream.read_by(self.method(&info.config, subjects)?, &stream, options).await?)
         };
-        let left = self.terminate_at_end.then_some(waiting);
-        let reading = Reading { stream: stream.clone(), source, left, wanted: count.unwrap_or(u64::MAX) };
-        let next = |mut reading: Reading| async move {
-            Ok::<_, CommandError>(reading.next().await?.map(|incoming| (incoming, reading)))
-        };
-        Ok(Stored { stream, messages: try_unfold(reading, next).boxed(), reader: shared })
+        Ok(Stored { stream, source, is_ending: self.terminate_at_end })
     }
 
     async fn stream_of(&self, subjects: &[String], jetstream: &JetStream) -> Result<String, CommandError> {
@@ -195,126 +158,90 @@ impl StoredArgs {
         Ok(jetstream.create_consumer(stream, &config, ConsumerAction::Create).await?)
     }
 
-    async fn batches(
-        &self,
-        subjects: &[String],
-        info: StreamInfo,
-        jetstream: &JetStream,
-    ) -> Result<Batches, CommandError> {
-        let filter = match subjects {
-            [] => ">".to_owned(),
-            [one] => one.clone(),
-            _ => return Err(CommandError::usage("direct gets read one subject at a time")),
-        };
-        let (config, next) = (info.config, info.state.last_seq.saturating_add(1));
-        let mut request = MsgGetRequest { next_by_subj: filter.clone(), ..MsgGetRequest::default() };
-        let mut next_seq = None;
-        match self.start.read_start() {
-            ReadStart::First => request.seq = 1,
-            ReadStart::New => request.seq = next,
-            ReadStart::Sequence(seq) => request.seq = seq,
-            ReadStart::Time(time) => request.start_time = Some(time),
-            ReadStart::Last => {
-                let last = MsgGetRequest { last_by_subj: filter.clone(), ..MsgGetRequest::default() };
-                request.seq = jetstream.message(&config.name, &last).await?.map_or(next, |message| message.seq);
-            }
-            ReadStart::LastPerSubject if config.allow_direct => {
-                request = MsgGetRequest { multi_last: vec![filter.clone()], ..MsgGetRequest::default() };
-                next_seq = Some(next);
-            }
-            ReadStart::LastPerSubject => {
-                let text =
-                    format!("the stream {} does not allow direct gets of the last message per subject", config.name);
-                return Err(CommandError::message(CommandErrorKind::Failed, text)
-                    .hint("allow them with 'nats-rs stream edit --allow-direct'"));
-            }
+    fn method(&self, config: &StreamConfig, subjects: &[String]) -> Result<ReadMethod, CommandError> {
+        if ReadMethod::for_stream(config) == ReadMethod::Consumer && !self.direct {
+            Ok(ReadMethod::Consumer)
+        } else if subjects.len() > 1 {
+            Err(CommandError::usage("direct gets read one subject at a time"))
+        } else if config.allow_direct {
+            Ok(ReadMethod::DirectGets)
+        } else if self.start.last_per_subject {
+            let text = format!("the stream {} does not allow direct gets of the last message per subject", config.name);
+            Err(CommandError::message(CommandErrorKind::Failed, text)
+                .hint("allow them with 'nats-rs stream edit --allow-direct'"))
+        } else {
+            Ok(ReadMethod::Gets)
         }
-        let jetstream = jetstream.clone();
-        Ok(Batches { jetstream, config, filter, request, next_seq, waiting: VecDeque::new() })
     }
 }
 
 impl StartArgs {
     fn read_start(&self) -> ReadStart {
-        match (self.since, self.start_sequence) {
-            (Some(time), _) => ReadStart::Time(time),
-            (None, Some(seq)) => ReadStart::Sequence(seq),
-            (None, None) if self.new => ReadStart::New,
-            (None, None) if self.last => ReadStart::Last,
-            (None, None) if self.last_per_subject => ReadStart::LastPerSubject,
-            (None, None) => ReadStart::First,
+        if self.new {
+            ReadStart::New
+        } else if self.last {
+            ReadStart::Last
+        } else if self.last_per_subject {
+            ReadStart::LastPerSubject
+        } else {
+            ReadStart::at(self.since, self.start_sequence)
         }
     }
 }
 
-impl Reading {
-    /// The next message; `None` at the end, if it is to be noticed.
+impl Stored {
+    /// Returns its messages. A request that is under way continues while the caller turns to something else.
+    pub(super) fn messages(&mut self) -> Messages<'_> {
+        try_unfold(self, |stored| async move { Ok(stored.next().await?.map(|incoming| (incoming, stored))) }).boxed()
+    }
+
+    pub(super) async fn close(self) {
+        if let Source::Reader(reader) = self.source {
+            reader.close().await;
+        }
+    }
+
     async fn next(&mut self) -> Result<Option<Incoming>, CommandError> {
-        if self.left == Some(0) {
-            return Ok(None);
-        }
-        let (message, seq, time, pending) = match &mut self.source {
-            Source::Consumer(messages) => {
-                let message = messages.next(self.wanted).await;
-                let message = message.map_err(|error| unheard(&self.stream, "of this name", error))?;
-                let place = message.reply.as_ref().and_then(|reply| AckSubject::parse(reply));
-                let (seq, time, pending) =
-                    place.map_or((0, 0, 0), |place| (place.stream_seq, place.timestamp_ns, place.pending));
-                (message, seq, Timestamp::from_nanos(time), pending)
-            }
-            Source::Reader(reader) => parts(reader.next().await?),
-            Source::Batches(batches) => match batches.next(self.left.is_some()).await? {
-                Some(message) => {
-                    let (message, seq, time, _) = parts(message);
-                    (message, seq, time, u64::MAX)
-                }
-                None => return Ok(None),
-            },
+        let incoming = |seq, time: Timestamp, message| {
+            let place = Place { stream: self.stream.clone(), seq, time: time.to_string() };
+            Incoming { subscription: Some(0), message, place: Some(place) }
         };
-        self.wanted = self.wanted.saturating_sub(1).max(1);
-        self.left = self.left.map(|_| pending);
-        let place = Place { stream: self.stream.clone(), seq, time: time.to_string() };
-        Ok(Some(Incoming { subscription: Some(0), message, place: Some(place) }))
-    }
-}
-
-impl Batches {
-    async fn next(&mut self, is_ending: bool) -> Result<Option<ReadMessage>, CommandError> {
-        loop {
-            if let Some(message) = self.waiting.pop_front() {
-                return Ok(Some(message));
+        match &mut self.source {
+            Source::Reader(reader) => {
+                let read = if self.is_ending { reader.next_present().await? } else { Some(reader.next().await?) };
+                Ok(read.map(|read| incoming(read.seq, read.time, as_received(read))))
             }
-            let got = if self.config.allow_direct {
-                let batch = if self.request.multi_last.is_empty() { BATCH } else { 0 };
-                let request = MsgGetRequest { batch, ..self.request.clone() };
-                self.jetstream.read_batch(&self.config.name, &request).await?
-            } else {
-                self.jetstream.read_one(&self.config, &self.request).await?.into_iter().collect()
-            };
-            let next = self.next_seq.take().or_else(|| got.last().map(|message| message.seq.saturating_add(1)));
-            if let Some(seq) = next {
-                self.request = MsgGetRequest { seq, next_by_subj: self.filter.clone(), ..MsgGetRequest::default() };
-            }
-            match got.is_empty() {
-                false => self.waiting.extend(got),
-                true if is_ending => return Ok(None),
-                true => tokio::time::sleep(PAUSE).await,
+            Source::Durable { pending: 0, .. } if self.is_ending => Ok(None),
+            Source::Durable { deliveries, pending, wanted } => {
+                let message = deliveries.next(*wanted).await;
+                let message = message.map_err(|error| unheard(&self.stream, "of this name", error))?;
+                let ack = message.reply.as_ref().and_then(|reply| AckSubject::parse(reply));
+                let seq = ack.map_or(0, |ack| ack.stream_seq);
+                let time = Timestamp::from_nanos(ack.map_or(0, |ack| ack.timestamp_ns));
+                *pending = ack.map_or(0, |ack| ack.pending);
+                *wanted = wanted.saturating_sub(1).max(1);
+                Ok(Some(incoming(seq, time, message)))
             }
         }
     }
 }
 
-/// A read message as one that was received, with its sequence, its time and how many were behind it.
-fn parts(read: ReadMessage) -> (Message, u64, Timestamp, u64) {
-    let ReadMessage { subject, seq, time, pending, headers, data } = read;
-    let message = Message {
-        subject: subject.into(),
+/// Returns a stored message as a subscriber would receive it, without the headers that the client library cannot hold.
+fn as_received(read: ReadMessage) -> Message {
+    let mut headers = HeaderMap::new();
+    for (name, values) in &read.headers {
+        let Ok(name) = name.parse::<HeaderName>() else { continue };
+        for value in values.iter().filter_map(|value| value.parse::<HeaderValue>().ok()) {
+            headers.append(name.clone(), value);
+        }
+    }
+    Message {
+        subject: read.subject.into(),
         reply: None,
-        length: data.len(),
-        payload: data,
+        length: read.data.len(),
+        payload: read.data,
         headers: (!headers.is_empty()).then_some(headers),
         status: None,
         description: None,
-    };
-    (message, seq, time, pending)
+    }
 }

@@ -1,4 +1,7 @@
 //! [`Reader`]: the messages of a stream in order, byte for byte, without taking any from its consumers.
+//!
+//! `client::StreamReader` cannot serve here. Its library reorders headers, and fails on those that are not text. It also lets
+//! the server push, whereas all streams of a migration share a limited number of batches in memory.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -6,13 +9,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::JetStream;
+use client::{JetStream, ReadMethod, next_from};
 use clock::{Rng, Timestamp};
 use cmd_base::error::CommandError;
 use futures_util::future::join_all;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::request::{ConsumerAction, MsgGetRequest};
-use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, RetentionPolicy, StreamInfo};
+use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, StreamInfo};
 use protocol::Word;
 use tokio::sync::mpsc;
 
@@ -104,8 +107,8 @@ impl Reader {
             after,
             last: None,
             is_diverged: false,
-            // A consumer would remove messages from these streams, or take a place that an application needs.
-            uses_gets: config.retention != RetentionPolicy::Limits || config.max_consumers > 0,
+            // Under a limit, a consumer would take a place that an application needs.
+            uses_gets: ReadMethod::for_stream(config) == ReadMethod::Gets || config.max_consumers > 0,
             gets: 1,
             consumer: None,
             inbox: None,
@@ -246,9 +249,4 @@ impl Reader {
         }
         Ok(())
     }
-}
-
-/// The request for the first message from `seq` on that matches a filter.
-pub(crate) fn next_from(seq: u64, filter: &str) -> MsgGetRequest {
-    MsgGetRequest { seq, next_by_subj: filter.to_owned(), ..MsgGetRequest::default() }
 }

@@ -9,8 +9,8 @@ use clock::Timestamp;
 use cmd_base::argument::{self, WordList};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
+use cmd_base::message::BodyRecord;
 use cmd_base::quantity;
-use data_encoding::BASE64;
 use serde::Serialize;
 use store::Filter;
 use store_inspect::InspectError;
@@ -105,7 +105,7 @@ pub struct ExportArgs {
     to_file: PathBuf,
 }
 
-/// A message. The payload is `data` if it is text, else `data_base64`.
+/// A message, with its headers as they are stored.
 #[derive(Debug, Serialize)]
 pub(crate) struct Message {
     seq: u64,
@@ -113,10 +113,8 @@ pub(crate) struct Message {
     subject: String,
     #[serde(skip_serializing_if = "String::is_empty")]
     headers: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    data: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    data_base64: Option<String>,
+    #[serde(flatten)]
+    body: BodyRecord,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     deleted: bool,
 }
@@ -124,14 +122,12 @@ pub(crate) struct Message {
 impl Message {
     pub(crate) fn of(found: &FoundMessage<'_>) -> Self {
         let record = found.record;
-        let data = std::str::from_utf8(record.payload).ok().map(str::to_owned);
         Self {
             seq: record.seq,
             time: record.timestamp.to_string(),
             subject: String::from_utf8_lossy(record.subject).into_owned(),
             headers: String::from_utf8_lossy(record.headers).into_owned(),
-            data_base64: if data.is_none() { Some(BASE64.encode(record.payload)) } else { None },
-            data,
+            body: BodyRecord::of(record.payload),
             deleted: !found.is_live,
         }
     }
@@ -143,7 +139,7 @@ impl Message {
         for line in self.headers.lines().skip(1).filter(|line| !line.is_empty()) {
             text.push_str(&format!("  {line}\n"));
         }
-        let data = self.data.as_deref().or(self.data_base64.as_deref()).unwrap_or_default();
+        let data = self.body.data.as_deref().or(self.body.data_base64.as_deref()).unwrap_or_default();
         text.push_str(&format!("{data}\n\n"));
         text
     }

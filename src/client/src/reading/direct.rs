@@ -2,16 +2,15 @@
 //!
 //! Source: ADR-31, JetStream direct get.
 
-use async_nats::{HeaderMap, Message, StatusCode};
+use async_nats::{Message, StatusCode};
 use bytes::Bytes;
 use clock::Timestamp;
 use futures_util::StreamExt;
 use jetstream_api::headers::{LAST_SEQUENCE, NUM_PENDING, SEQUENCE, STREAM, SUBJECT, TIME_STAMP};
 use jetstream_api::request::MsgGetRequest;
-use jetstream_api::{StoredMessage, StreamConfig, json};
-use protocol::HeaderBlock;
+use jetstream_api::{StreamConfig, json};
 
-use super::ReadMessage;
+use super::{ReadMessage, sorted_headers};
 use crate::error::Error;
 use crate::features::BATCH_GET;
 use crate::jetstream::{JetStream, stream_name};
@@ -106,36 +105,13 @@ fn direct_message(stream: &str, answer: Message, appended: &[&str]) -> Result<Re
         let description = "the response lacks the subject, sequence or time of the message".to_owned();
         return Err(Error::DirectRefused { stream: stream.to_owned(), description });
     };
-    let mut headers = HeaderMap::new();
-    for (name, values) in all.iter() {
-        let stored = values.len().saturating_sub(usize::from(appended.contains(&name.as_ref())));
-        for value in values.iter().take(stored) {
-            headers.append(name.clone(), value.clone());
+    let mut headers = sorted_headers(&all);
+    headers.retain(|name, values| {
+        if appended.contains(&name.as_str()) {
+            values.pop();
         }
-    }
+        !values.is_empty()
+    });
     let pending = value(NUM_PENDING).and_then(|count| count.parse().ok()).unwrap_or(0);
     Ok(ReadMessage { subject: subject.to_owned(), seq, time, pending, headers, data: answer.payload })
-}
-
-impl From<StoredMessage> for ReadMessage {
-    fn from(message: StoredMessage) -> Self {
-        let mut headers = HeaderMap::new();
-        if !message.headers.is_empty() {
-            for (name, value) in HeaderBlock::new(&message.headers).fields() {
-                let name = String::from_utf8_lossy(name).parse::<async_nats::HeaderName>();
-                let value = String::from_utf8_lossy(value).parse::<async_nats::HeaderValue>();
-                if let (Ok(name), Ok(value)) = (name, value) {
-                    headers.append(name, value);
-                }
-            }
-        }
-        Self {
-            subject: message.subject,
-            seq: message.seq,
-            time: message.time,
-            pending: 0,
-            headers,
-            data: Bytes::from(message.data),
-        }
-    }
 }

@@ -1,14 +1,47 @@
-//! Reading the messages of a stream.
+//! [`StreamReader`]: the messages of a stream in their order, without taking any from its consumers.
+//!
+//! It reads by a [`ReadMethod`], and each gives the same [`ReadMessage`]. Headers are text there, sorted by name. What needs
+//! their bytes as they are stored uses [`JetStream::message`], a snapshot, or a [`crate::RawDialer`].
 
 mod direct;
+mod gets;
 mod ordered;
+
+use std::collections::BTreeMap;
+use std::time::Duration;
 
 use async_nats::HeaderMap;
 use bytes::Bytes;
 use clock::Timestamp;
-use jetstream_api::{ConsumerConfig, DeliverPolicy};
+use jetstream_api::{ConsumerConfig, DeliverPolicy, RetentionPolicy, StoredMessage, StreamConfig};
+use protocol::HeaderBlock;
 
-pub use self::ordered::{OrderedReader, SharedReader};
+use self::gets::GetReader;
+use self::ordered::OrderedReader;
+use crate::error::Error;
+use crate::jetstream::JetStream;
+
+/// How often a stream that is read by gets is asked for new messages.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// How messages are requested.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReadMethod {
+    /// Through a short-lived consumer, which is the fastest way.
+    Consumer,
+    /// With one request to the leader for each message. Every stream allows that.
+    Gets,
+    /// With requests for batches, which any replica may serve. The stream must allow direct gets.
+    DirectGets,
+}
+
+impl ReadMethod {
+    /// Returns the fastest method that leaves the messages in the stream. With interest or work queue retention, a
+    /// consumer would remove what it has read, or be refused because another one has its subjects.
+    pub fn for_stream(config: &StreamConfig) -> Self {
+        if config.retention == RetentionPolicy::Limits { Self::Consumer } else { Self::Gets }
+    }
+}
 
 /// What to read.
 #[derive(Clone, Debug, Default)]
@@ -16,7 +49,7 @@ pub struct ReadOptions {
     /// Subjects to read; none are all.
     pub filters: Vec<String>,
     pub start: ReadStart,
-    /// Leaves bodies out.
+    /// Lets a consumer leave bodies out.
     pub is_headers_only: bool,
 }
 
@@ -39,6 +72,11 @@ pub enum ReadStart {
 }
 
 impl ReadStart {
+    /// Begins at a time or a sequence if one is given, and otherwise with the first message.
+    pub fn at(time: Option<Timestamp>, seq: Option<u64>) -> Self {
+        time.map(Self::Time).or(seq.map(Self::Sequence)).unwrap_or_default()
+    }
+
     /// Lets a consumer begin here, with messages of these subjects.
     pub fn apply(self, filters: &[String], config: &mut ConsumerConfig) {
         match filters {
@@ -68,14 +106,111 @@ impl ReadStart {
     }
 }
 
+/// The values of a message's headers, by name.
+pub type Headers = BTreeMap<String, Vec<String>>;
+
+/// Returns the headers of a received message. The client library does not keep their order.
+pub fn sorted_headers(headers: &HeaderMap) -> Headers {
+    let values = |list: &Vec<async_nats::HeaderValue>| list.iter().map(|value| value.as_str().to_owned()).collect();
+    headers.iter().map(|(name, list)| (name.to_string(), values(list))).collect()
+}
+
+/// Returns the headers in a stored block. Bytes that are not UTF-8 are replaced.
+pub fn stored_headers(block: &[u8]) -> Headers {
+    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
+    let mut headers = Headers::new();
+    for (name, value) in HeaderBlock::new(block).fields() {
+        headers.entry(text(name)).or_default().push(text(value));
+    }
+    headers
+}
+
 /// A message as it was read.
 #[derive(Clone, Debug)]
 pub struct ReadMessage {
     pub subject: String,
     pub seq: u64,
     pub time: Timestamp,
-    /// How many matching messages were behind it.
+    /// How many matching messages were behind it; 0 if the server has not told.
     pub pending: u64,
-    pub headers: HeaderMap,
+    pub headers: Headers,
     pub data: Bytes,
+}
+
+impl ReadMessage {
+    /// Returns the first value of a header.
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.headers.get(name)?.first().map(String::as_str)
+    }
+}
+
+impl From<StoredMessage> for ReadMessage {
+    fn from(message: StoredMessage) -> Self {
+        let StoredMessage { subject, seq, headers, data, time } = message;
+        Self { subject, seq, time, pending: 0, headers: stored_headers(&headers), data: data.into() }
+    }
+}
+
+/// A reader of a stream. One that is dropped deletes its consumer in the background.
+pub struct StreamReader(Source);
+
+enum Source {
+    Consumer(Box<OrderedReader>),
+    Gets(Box<GetReader>),
+}
+
+impl JetStream {
+    /// Begins to read a stream through a consumer. Work queues refuse that.
+    pub async fn read(&self, stream: &str, options: ReadOptions) -> Result<StreamReader, Error> {
+        self.read_by(ReadMethod::Consumer, stream, options).await
+    }
+
+    /// Begins to read a stream. Without a consumer, [`ReadStart::LastPerSubject`] needs a stream that allows direct gets.
+    pub async fn read_by(&self, method: ReadMethod, stream: &str, options: ReadOptions) -> Result<StreamReader, Error> {
+        Ok(StreamReader(match method {
+            ReadMethod::Consumer => Source::Consumer(Box::new(OrderedReader::open(self, stream, options).await?)),
+            ReadMethod::Gets | ReadMethod::DirectGets => {
+                Source::Gets(Box::new(GetReader::open(self, method, stream, options).await?))
+            }
+        }))
+    }
+}
+
+impl StreamReader {
+    /// How many messages there were to read when it began. Only a consumer counts them.
+    pub fn waiting_at_start(&self) -> Option<u64> {
+        match &self.0 {
+            Source::Consumer(reader) => Some(reader.waiting_at_start),
+            Source::Gets(_) => None,
+        }
+    }
+
+    /// Waits for the next message, as long as that takes.
+    pub async fn next(&mut self) -> Result<ReadMessage, Error> {
+        match &mut self.0 {
+            Source::Consumer(reader) => reader.next().await,
+            Source::Gets(reader) => loop {
+                if let Some(message) = reader.next().await? {
+                    return Ok(message);
+                }
+                tokio::time::sleep(POLL_INTERVAL).await;
+            },
+        }
+    }
+
+    /// Returns the next message, or `None` once the reader has caught up with the stream.
+    pub async fn next_present(&mut self) -> Result<Option<ReadMessage>, Error> {
+        match &mut self.0 {
+            Source::Consumer(reader) if reader.pending == 0 => Ok(None),
+            Source::Consumer(reader) => reader.next().await.map(Some),
+            Source::Gets(reader) => reader.next().await,
+        }
+    }
+
+    /// Ends the reading, and waits until its consumer is deleted.
+    pub async fn close(self) {
+        if let Source::Consumer(reader) = self.0 {
+            reader.close().await;
+        }
+    }
 }

@@ -5,7 +5,6 @@
 //!
 //! Source: ADR-17, ordered consumer.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use async_nats::{Message, StatusCode, Subscriber};
@@ -16,9 +15,8 @@ use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{CONSUMER_STALLED, LAST_CONSUMER};
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::{AckPolicy, ConsumerConfig, ErrorCode, Nanos};
-use tokio::sync::Mutex;
 
-use super::{ReadMessage, ReadOptions, ReadStart};
+use super::{ReadMessage, ReadOptions, ReadStart, sorted_headers};
 use crate::error::Error;
 use crate::jetstream::JetStream;
 
@@ -31,54 +29,42 @@ const INACTIVE_MAX: Duration = Duration::from_secs(60);
 /// How often in a row the consumer is made anew without a message in between.
 const RESTARTS_MAX: u32 = 5;
 
-/// A reader of a stream.
-pub struct OrderedReader {
+pub(super) struct OrderedReader {
     jetstream: JetStream,
     stream: String,
     options: ReadOptions,
     consumer: String,
     inbox: Subscriber,
-    waiting_at_start: u64,
-    /// What is known to be left of that; `None` before the first message.
-    left: Option<u64>,
+    pub(super) waiting_at_start: u64,
+    /// The matching messages after the last one that was returned, as far as the server has counted them.
+    pub(super) pending: u64,
     consumer_seq: u64,
     stream_seq: u64,
     restarts: u32,
 }
 
-impl JetStream {
-    /// Begins to read a stream.
-    ///
-    /// # Errors
-    /// As of [`JetStream::stream`]; streams whose messages are taken away by consumers (work queues) refuse a second reader.
-    pub async fn read(&self, stream: &str, options: ReadOptions) -> Result<OrderedReader, Error> {
-        let (consumer, inbox, waiting_at_start) = start(self, stream, &options, None).await?;
-        Ok(OrderedReader {
-            jetstream: self.clone(),
+impl OrderedReader {
+    pub(super) async fn open(jetstream: &JetStream, stream: &str, options: ReadOptions) -> Result<Self, Error> {
+        let (consumer, inbox, waiting_at_start) = start(jetstream, stream, &options, None).await?;
+        Ok(Self {
+            jetstream: jetstream.clone(),
             stream: stream.to_owned(),
             options,
             consumer,
             inbox,
             waiting_at_start,
-            left: None,
+            pending: waiting_at_start,
             consumer_seq: 0,
             stream_seq: 0,
             restarts: 0,
         })
-    }
-}
-
-impl OrderedReader {
-    /// How many messages there were to read when it began.
-    pub fn waiting_at_start(&self) -> u64 {
-        self.waiting_at_start
     }
 
     /// Waits for the next message, as long as that takes.
     ///
     /// # Errors
     /// As of [`JetStream::read`] when the consumer has to be made anew and that fails.
-    pub async fn next(&mut self) -> Result<ReadMessage, Error> {
+    pub(super) async fn next(&mut self) -> Result<ReadMessage, Error> {
         loop {
             let received = tokio::time::timeout(SILENCE_MAX, self.inbox.next()).await;
             let Ok(Some(message)) = received else {
@@ -97,19 +83,8 @@ impl OrderedReader {
         }
     }
 
-    /// The next message of those that were there when the reading began, as far as the counts of the server tell; `None` behind
-    /// the last of them.
-    pub async fn next_present(&mut self) -> Result<Option<ReadMessage>, Error> {
-        if self.left.unwrap_or(self.waiting_at_start) == 0 {
-            return Ok(None);
-        }
-        let message = self.next().await?;
-        self.left = Some(message.pending);
-        Ok(Some(message))
-    }
-
     /// Ends the reading; the server forgets the consumer at once.
-    pub async fn close(mut self) {
+    pub(super) async fn close(mut self) {
         let consumer = std::mem::take(&mut self.consumer);
         // It would be forgotten a little later all the same.
         self.jetstream.delete_consumer(&self.stream, &consumer).await.ok();
@@ -127,13 +102,14 @@ impl OrderedReader {
         }
         self.consumer_seq = place.consumer_seq;
         self.stream_seq = place.stream_seq;
+        self.pending = place.pending;
         self.restarts = 0;
         Ok(Some(ReadMessage {
             subject: message.subject.to_string(),
             seq: place.stream_seq,
             time: Timestamp::from_nanos(place.timestamp_ns),
             pending: place.pending,
-            headers: message.headers.unwrap_or_default(),
+            headers: message.headers.as_ref().map(sorted_headers).unwrap_or_default(),
             data: message.payload,
         }))
     }
@@ -178,29 +154,6 @@ impl Drop for OrderedReader {
         self.jetstream.connection().bid_farewell(async move {
             jetstream.delete_consumer(&stream, &consumer).await.ok();
         });
-    }
-}
-
-/// A reader in two hands: one waits for messages, the other one ends the reading.
-#[derive(Clone)]
-pub struct SharedReader(Arc<Mutex<OrderedReader>>);
-
-impl SharedReader {
-    /// Shares a reader.
-    pub fn new(reader: OrderedReader) -> Self {
-        Self(Arc::new(Mutex::new(reader)))
-    }
-
-    /// As [`OrderedReader::next`].
-    pub async fn next(&self) -> Result<ReadMessage, Error> {
-        self.0.lock().await.next().await
-    }
-
-    /// Ends the reading, as soon as nobody else has the reader any more.
-    pub async fn close(self) {
-        if let Some(reader) = Arc::into_inner(self.0) {
-            reader.into_inner().close().await;
-        }
     }
 }
 
