@@ -164,21 +164,11 @@ fn login(address: &str) -> Option<(&str, &str, &str)> {
     rest.rsplit_once('@').map(|(login, host)| (scheme, login, host))
 }
 
-/// Splits `host`, `host:port`, `[v6]` or `[v6]:port`; the host comes without brackets.
+/// Returns the host without brackets, and the port.
 fn split_authority(authority: &str, default_port: u16) -> Option<(&str, u16)> {
-    let (host, port) = if let Some(rest) = authority.strip_prefix('[') {
-        let (host, after) = rest.split_once(']')?;
-        (host, after.strip_prefix(':').or(if after.is_empty() { Some("") } else { None })?)
-    } else {
-        authority.split_once(':').unwrap_or((authority, ""))
-    };
-    let has_odd_byte =
-        host.is_empty() || host.contains(['@', ' ', '/', '?', '#']) || host.chars().any(char::is_control);
-    if has_odd_byte || port.contains(':') {
-        return None;
-    }
-    let port = if port.is_empty() { default_port } else { port.parse().ok().filter(|port| *port > 0)? };
-    Some((host, port))
+    let (host, port) = human_input::host_and_port(authority)?;
+    let is_odd = host.is_empty() || host.contains(['@', ' ', '/', '?', '#']) || host.chars().any(char::is_control);
+    (!is_odd && port != Some(0)).then_some((host, port.unwrap_or(default_port)))
 }
 
 /// The path that asks for the connections of `query`, with their users and accounts.

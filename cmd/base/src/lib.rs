@@ -38,7 +38,6 @@ pub mod system_account;
 pub mod template;
 pub mod translate;
 pub mod wait;
-pub mod waiting;
 pub mod words;
 mod yaml_slips;
 

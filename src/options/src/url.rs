@@ -115,28 +115,10 @@ fn is_scheme(text: &str) -> bool {
 
 fn split_host(address: &str) -> Result<(String, Option<u16>), String> {
     let bad = || "the URL has a bad host or port".to_owned();
-    let (host, port) = match address.strip_prefix('[') {
-        Some(rest) => {
-            let (host, after) = rest.split_once(']').ok_or_else(bad)?;
-            match after.strip_prefix(':') {
-                Some(port) => (host, Some(port)),
-                None if after.is_empty() => (host, None),
-                None => return Err(bad()),
-            }
-        }
-        None => match address.split_once(':') {
-            Some((host, port)) => (host, Some(port)),
-            None => (address, None),
-        },
-    };
+    let (host, port) = human_input::host_and_port(address).ok_or_else(bad)?;
     if host.contains([' ', '<', '>', '"', '\\', '^', '`', '{', '|', '}']) {
         return Err(bad());
     }
-    let port = match port {
-        None | Some("") => None,
-        Some(port) if port.bytes().all(|byte| byte.is_ascii_digit()) => Some(port.parse().map_err(|_| bad())?),
-        Some(_) => return Err(bad()),
-    };
     Ok((decode(host)?, port))
 }
 

@@ -5,7 +5,7 @@ use client::survey::PeerState;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use cmd_base::quantity::counted;
-use cmd_base::waiting::{Attempt, Times, until};
+use cmd_base::wait::{Progress, Times};
 use jetstream_api::StreamInfo;
 
 /// Arguments of the command.
@@ -37,15 +37,16 @@ enum Condition {
 pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let jetstream = invocation.jetstream().await?;
     let sentence = format!("the stream {}, {}", args.name, args.until.words());
-    until(&sentence, args.times, invocation, async |_| match jetstream.stream(&args.name).await {
-        Ok(info) => Ok(args.until.judge(&info)),
-        Err(client::Error::Api { error }) if error.is(jetstream_api::ErrorCode::StreamNotFound) => {
-            let is_met = args.until == Condition::Gone;
-            Ok(if is_met { Attempt::Met } else { Attempt::Unmet("the stream does not exist".to_owned()) })
-        }
-        Err(error) => Err(error.into()),
-    })
-    .await
+    args.times
+        .wait_for(&sentence, invocation, async |_| match jetstream.stream(&args.name).await {
+            Ok(info) => Ok(args.until.judge(&info)),
+            Err(client::Error::Api { error }) if error.is(jetstream_api::ErrorCode::StreamNotFound) => {
+                let is_met = args.until == Condition::Gone;
+                Ok(if is_met { Progress::Done(()) } else { Progress::Waiting("the stream does not exist".to_owned()) })
+            }
+            Err(error) => Err(error.into()),
+        })
+        .await
 }
 
 impl Condition {
@@ -62,7 +63,7 @@ impl Condition {
         }
     }
 
-    fn judge(self, info: &StreamInfo) -> Attempt {
+    fn judge(self, info: &StreamInfo) -> Progress<()> {
         let cluster = info.cluster.clone().unwrap_or_default();
         let late: Vec<&str> = cluster
             .replicas
@@ -72,16 +73,16 @@ impl Condition {
             .collect();
         let lag: u64 = info.mirror.iter().chain(&info.sources).map(|upstream| upstream.lag).sum();
         let reach = |now: u64, wanted: u64, what: &str| {
-            if now >= wanted { Attempt::Met } else { Attempt::Unmet(format!("it has {now} {what}")) }
+            if now >= wanted { Progress::Done(()) } else { Progress::Waiting(format!("it has {now} {what}")) }
         };
         match self {
-            Self::Exists => Attempt::Met,
-            Self::Gone => Attempt::Unmet("the stream still exists".to_owned()),
-            Self::Leader | Self::Current if is_leaderless(info) => Attempt::Unmet("it has no leader".to_owned()),
-            Self::Current if !late.is_empty() => Attempt::Unmet(format!("not current: {}", late.join(", "))),
-            Self::Leader | Self::Current => Attempt::Met,
-            Self::Lag(most) if lag > most => Attempt::Unmet(format!("it is {} behind", counted(lag, "message"))),
-            Self::Lag(_) => Attempt::Met,
+            Self::Exists => Progress::Done(()),
+            Self::Gone => Progress::Waiting("the stream still exists".to_owned()),
+            Self::Leader | Self::Current if is_leaderless(info) => Progress::Waiting("it has no leader".to_owned()),
+            Self::Current if !late.is_empty() => Progress::Waiting(format!("not current: {}", late.join(", "))),
+            Self::Leader | Self::Current => Progress::Done(()),
+            Self::Lag(most) if lag > most => Progress::Waiting(format!("it is {} behind", counted(lag, "message"))),
+            Self::Lag(_) => Progress::Done(()),
             Self::Messages(count) => reach(info.state.messages, count, "messages"),
             Self::Sequence(seq) => reach(info.state.last_seq, seq, "as last sequence"),
             Self::Consumers(count) => reach(info.state.consumer_count, count, "consumers"),

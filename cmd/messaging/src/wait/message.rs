@@ -5,9 +5,8 @@ use std::time::Instant;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::message::{MessageRecord, body_lines};
+use cmd_base::wait::Times;
 use futures_util::StreamExt;
-
-use cmd_base::waiting::Times;
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]

@@ -4,7 +4,7 @@ use async_nats::HeaderMap;
 use bytes::Bytes;
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
-use cmd_base::waiting::{Attempt, Times, until};
+use cmd_base::wait::{Progress, Times};
 use monitor_api::message_trace::TraceEvent;
 
 use crate::trace;
@@ -21,7 +21,7 @@ pub struct Args {
 /// Waits until a traced message, which is not delivered, would go out somewhere.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
     let subject = args.subject.clone();
-    until(&format!("a subscriber on {subject:?}"), args.times, invocation, async |invocation| {
+    args.times.wait_for(&format!("a subscriber on {subject:?}"), invocation, async |invocation| {
         let connection = invocation.connect().await?;
         if !connection.client().is_server_compatible(2, 11, 0) {
             let message = "checking for subscribers needs nats-server 2.11 or later";
@@ -30,12 +30,12 @@ pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
         let collector = trace::collect(&connection, &subject, HeaderMap::new(), Bytes::new(), false).await?;
         let goes_out = |step: &TraceEvent| matches!(step, TraceEvent::Egress(egress) if egress.error.is_empty());
         match collector.into_tree() {
-            Some(report) if report.events.iter().any(goes_out) => Ok(Attempt::Met),
-            Some(report) if trace::ends_at_import(&report) => Ok(Attempt::Unmet(format!(
+            Some(report) if report.events.iter().any(goes_out) => Ok(Progress::Done(())),
+            Some(report) if trace::ends_at_import(&report) => Ok(Progress::Waiting(format!(
                 "{subject:?} is imported, and no subscriber is visible; an account shows them only with 'allow_trace'"
             ))),
-            Some(_) => Ok(Attempt::Unmet(format!("{subject:?} has no subscriber"))),
-            None => Ok(Attempt::Unmet("the server did not send a trace".to_owned())),
+            Some(_) => Ok(Progress::Waiting(format!("{subject:?} has no subscriber"))),
+            None => Ok(Progress::Waiting("the server did not send a trace".to_owned())),
         }
     })
     .await

@@ -2,7 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::waiting::{Attempt, Times, until};
+use cmd_base::wait::{Progress, Times};
 
 /// Arguments of the command.
 #[derive(Debug, clap::Args)]
@@ -13,9 +13,10 @@ pub struct Args {
 
 /// Waits until a connection can be made and used.
 pub(super) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), CommandError> {
-    until("a reachable server", args.times, invocation, async |invocation| {
-        invocation.connect().await?.sync().await?;
-        Ok(Attempt::Met)
-    })
-    .await
+    args.times
+        .wait_for("a reachable server", invocation, async |invocation| {
+            invocation.connect().await?.sync().await?;
+            Ok(Progress::Done(()))
+        })
+        .await
 }
