@@ -97,7 +97,8 @@ pub(crate) async fn cluster(jetstream: &JetStream, target: &Target) -> Result<Cl
 
 /// Gets the messages at the end of a stream, or those after a consumer's ack floor. Gets change nothing, also in a work queue.
 async fn preview(jetstream: &JetStream, target: &Target) -> Result<Vec<PreviewMessage>, client::Error> {
-    let (stream, count) = (target.stream.name.as_str(), u64::from(PREVIEW_MESSAGES));
+    let stream = target.stream.name.as_str();
+    let count = u64::from(PREVIEW_MESSAGES);
     let (start, filters) = if let Some(consumer) = &target.consumer {
         let info = jetstream.consumer(stream, consumer).await?;
         (client::switches::finished_seq(&info).saturating_add(1), info.config.unwrap_or_default().filters().to_vec())

@@ -127,7 +127,8 @@ fn find_silent(board: &Board, found: &mut Vec<Warning>) {
 }
 
 fn find_closed(board: &Board, found: &mut Vec<Warning>) {
-    let (load, growth) = (&board.server.load, &board.growth);
+    let load = &board.server.load;
+    let growth = &board.growth;
     if growth.slow_consumers > 0 {
         found.push(critical(format!(
             "{} new slow consumer(s) closed, {} since the start",

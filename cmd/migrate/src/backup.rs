@@ -52,10 +52,12 @@ impl Backups<'_> {
     pub(crate) async fn copy(
         &self,
         saved: &SavedStream,
-        (target, id): (&Side, &str),
+        target: &Side,
+        id: &str,
         scratch: &Path,
     ) -> Result<StreamInfo, CommandError> {
-        let (name, config) = (&saved.config.name, stream::staged(&saved.wanted, id));
+        let name = &saved.config.name;
+        let config = stream::staged(&saved.wanted, id);
         let folder = scratch.join(Rng::from_system().alphanumeric(8));
         let stage = |own: &ConsumerConfig| consumer::staged(own, &saved.wanted, &target.facts);
         let Written { info, state, fresh } = loop {
@@ -69,7 +71,8 @@ impl Backups<'_> {
         // After a restore of the newer format, nats-server forgets the IDs of the messages.
         let mut file = folder.join(DATA_FILE);
         if !target.facts.is_nats_rs && config.storage == StorageType::File {
-            let (newer, older) = (folder.clone(), folder.join("older"));
+            let newer = folder.clone();
+            let older = folder.join("older");
             file = older.join(DATA_FILE);
             blocking(move || to_older(&newer, &older)).await?;
         }
@@ -78,7 +81,8 @@ impl Backups<'_> {
             Some(_) => return Err(failed("the target already has a stream of this name")),
             None => {}
         }
-        let (head, mut input) = (SnapshotHead { config: json!(config), state: json!(state) }, File::open(&file)?);
+        let head = SnapshotHead { config: json!(config), state: json!(state) };
+        let mut input = File::open(&file)?;
         let give = |len: usize| {
             let mut chunk = Vec::with_capacity(len);
             (&mut input).take(len as u64).read_to_end(&mut chunk).map(|_| chunk)
@@ -113,7 +117,8 @@ impl Backups<'_> {
         let name = &config.name;
         let consumers = self.side.consumers(name).await?;
         let info = persist(async || self.side.jetstream.stream(name).await).await?;
-        let (mut entries, mut fresh) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut fresh = Vec::new();
         for (found, own) in consumers.iter().filter_map(|it| Some((it, saved.consumers.get(&it.name)?))) {
             let Position { seq, is_fresh } = Search::new(self.side, &info, own).position(saved, found).await?;
             fresh.extend(is_fresh.then(|| stage(own)));
@@ -125,7 +130,9 @@ impl Backups<'_> {
         fs::create_dir_all(folder)?;
         // A backup begins with the number of its messages, but some may expire while they are read. So they are spooled first.
         let mut spool = begin(&folder.join(SPOOL), &json!({}))?;
-        let (last_seq, last_ts, consumer_count) = (info.state.last_seq, info.state.last_ts, entries.len() as u64);
+        let last_seq = info.state.last_seq;
+        let last_ts = info.state.last_ts;
+        let consumer_count = entries.len() as u64;
         let first_seq = if last_seq == 0 { 0 } else { last_seq.saturating_add(1) };
         let mut state = StreamState { first_seq, last_seq, last_ts, consumer_count, ..StreamState::default() };
         let mut reader = Reader::once(self.inboxes, &info);
@@ -136,10 +143,12 @@ impl Backups<'_> {
             }
             for Stored { seq, time, message } in batch.into_iter().filter(|it| it.seq <= last_seq) {
                 if state.messages == 0 {
-                    (state.first_seq, state.first_ts) = (seq, Some(time));
+                    state.first_seq = seq;
+                    state.first_ts = Some(time);
                 }
                 state.messages += 1;
-                let (subject, payload) = (message.subject.to_vec(), message.payload.to_vec());
+                let subject = message.subject.to_vec();
+                let payload = message.payload.to_vec();
                 let headers = without_origin_identity(&message.headers).into_owned();
                 spool
                     .put_message(StoredMessage { seq, timestamp: time, subject, headers, payload })
@@ -148,7 +157,8 @@ impl Backups<'_> {
         }
         state.bytes = info.state.bytes;
         spool.finish().map_err(io::Error::other)?.into_inner().map_err(io::Error::from)?;
-        let (folder, head) = (folder.to_owned(), json!({ "config": config, "state": state }));
+        let folder = folder.to_owned();
+        let head = json!({ "config": config, "state": state });
         blocking(move || Ok(assemble(&folder, &head, &entries)?)).await?;
         Ok(Written { info, state, fresh })
     }
@@ -162,7 +172,8 @@ fn begin(path: &Path, state: &Value) -> io::Result<BackupWriter<BufWriter<File>>
 }
 
 fn assemble(folder: &Path, head: &Value, consumers: &[(String, Value)]) -> io::Result<()> {
-    let (mut writer, now) = (begin(&folder.join(DATA_FILE), &head["state"])?, Clock::real().wall());
+    let mut writer = begin(&folder.join(DATA_FILE), &head["state"])?;
+    let now = Clock::real().wall();
     for (name, entry) in consumers {
         writer.put_consumer(name, entry.to_string().as_bytes(), now).map_err(io::Error::other)?;
     }

@@ -144,11 +144,12 @@ pub async fn run(command: &Command, invocation: &mut Invocation) -> Result<(), C
 
 async fn plan(args: &PlanArgs, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut state = State::new(args.from.clone(), args.to.clone(), args.leaf.clone().unwrap_or_default());
-    let (source, target) = (Side::open(invocation, &state.from).await?, Side::open(invocation, &state.to).await?);
+    let source = Side::open(invocation, &state.from).await?;
+    let target = Side::open(invocation, &state.to).await?;
     let mut plan;
     (plan, state.streams) = survey(&source, &target, &state).await?;
     let outcome =
-        if args.leaf.is_some() { survey_as_leaf((&source, &target), &state, &mut plan).await } else { check(&plan) };
+        if args.leaf.is_some() { survey_as_leaf(&source, &target, &state, &mut plan).await } else { check(&plan) };
     invocation.output.show(&plan)?;
     outcome
 }
@@ -165,10 +166,11 @@ async fn start(args: &StartArgs, invocation: &mut Invocation) -> Result<(), Comm
                 );
             }
         } else {
-            let (source, target) = (Side::open(invocation, from).await?, Side::open(invocation, to).await?);
+            let source = Side::open(invocation, from).await?;
+            let target = Side::open(invocation, to).await?;
             let mut plan;
             (plan, state.streams) = survey(&source, &target, &state).await?;
-            survey_as_leaf((&source, &target), &state, &mut plan).await?;
+            survey_as_leaf(&source, &target, &state, &mut plan).await?;
             remark_plan(invocation, &plan);
             let _claim = folder.claim().await?;
             if folder.load()?.filter(is_open).is_some() {
@@ -196,7 +198,8 @@ async fn status(args: &StateFlag, invocation: &mut Invocation) -> Result<(), Com
     let state = folder.state()?;
     let mut status = Status::new(&state, folder.is_claimed());
     let reading = async {
-        let (source, target) = (Side::open(invocation, &state.from).await?, Side::open(invocation, &state.to).await?);
+        let source = Side::open(invocation, &state.from).await?;
+        let target = Side::open(invocation, &state.to).await?;
         status.add_streams(&source, &target, &state).await
     };
     let outcome = reading.await.inspect_err(|error| status.fail(error));
@@ -241,7 +244,8 @@ async fn rollback(args: &RollbackArgs, invocation: &mut Invocation) -> Result<()
 
 /// Prints the plan of the way back. This changes nothing, and the command that forwards keeps running.
 async fn plan_rollback(state: &State, leaf: &str, invocation: &Invocation) -> Result<(), CommandError> {
-    let (new, old) = (Side::open(invocation, &state.to).await?, Side::open(invocation, &state.from).await?);
+    let new = Side::open(invocation, &state.to).await?;
+    let old = Side::open(invocation, &state.from).await?;
     let mut reverse = state.reversed(&new, leaf).await?;
     let mut plan;
     (plan, reverse.streams) = survey(&new, &old, &reverse).await?;

@@ -107,7 +107,8 @@ impl Cutover<'_> {
     /// Fences the source, and makes the target equal to it. Returns the streams with their final sequences.
     pub(crate) async fn transfer(&self, forwarder: &Forwarder) -> Result<BTreeMap<String, SavedStream>, CommandError> {
         let Follower { source, target, feeds, .. } = self.follower;
-        let (mut streams, waves) = (self.state.streams.clone(), waves(&self.state.streams));
+        let mut streams = self.state.streams.clone();
+        let waves = waves(&self.state.streams);
         self.begin("Fencing the source");
         for wave in &waves {
             each(named(&streams, wave), async |saved| {
@@ -144,7 +145,7 @@ impl Cutover<'_> {
                     Method::Follow => self.follower.settle(saved, saved.final_seq).await?,
                     Method::Copy => {
                         Backups { side: source, inboxes: &feeds.inboxes }
-                            .copy(saved, (target, &self.state.id), &self.scratch)
+                            .copy(saved, target, &self.state.id, &self.scratch)
                             .await?
                     }
                     Method::CopyLater => return Ok(None),
@@ -170,7 +171,8 @@ impl Cutover<'_> {
     /// Fails if the target would refuse a stream for a reason that the plan cannot see. After the commit, that would leave the
     /// stream without a side that serves it.
     async fn prove_target(&self) -> Result<(), CommandError> {
-        let (target, id) = (self.follower.target, &self.state.id);
+        let target = self.follower.target;
+        let id = &self.state.id;
         let listed = target.streams().await?;
         let (ours, foreign): (Vec<_>, Vec<_>) =
             listed.iter().map(|info| &info.config).partition(|config| stream::mark(config, id).is_some());
@@ -195,7 +197,8 @@ impl Cutover<'_> {
 
     /// Fails unless the source has exactly the saved streams, each as expected.
     async fn check_source(&self, is_expected: impl Fn(&SavedStream, &StreamInfo) -> bool) -> Result<(), CommandError> {
-        let (streams, saved) = (self.follower.source.streams().await?, &self.state.streams);
+        let streams = self.follower.source.streams().await?;
+        let saved = &self.state.streams;
         let changed =
             streams.iter().find(|info| !saved.get(&info.config.name).is_some_and(|saved| is_expected(saved, info)));
         let text = match changed {
@@ -218,7 +221,8 @@ impl Cutover<'_> {
 
     /// Checks that a stream still has the saved consumers. Those of a followed stream get their positions.
     async fn place_consumers(&self, saved: &SavedStream, stream: &StreamInfo) -> Result<(), CommandError> {
-        let (Follower { source, target, .. }, name) = (self.follower, &saved.config.name);
+        let Follower { source, target, .. } = self.follower;
+        let name = &saved.config.name;
         let stage = |config: &ConsumerConfig| consumer::staged(config, &saved.wanted, &target.facts);
         let listed = source.consumers(name).await?;
         let moved: Vec<_> = listed
@@ -345,7 +349,8 @@ async fn wait_for_consumers(
 /// `STREAM.INFO` does not count the messages that the stream has received and not stored yet. A publish waits behind them, and
 /// the error for its impossible expectation names the sequence of the last.
 async fn barrier(source: &Side, saved: &SavedStream) -> Result<u64, CommandError> {
-    let (name, jetstream) = (&saved.config.name, &source.jetstream);
+    let name = &saved.config.name;
+    let jetstream = &source.jetstream;
     if !stream::is_writable(&saved.config) {
         return Ok(0);
     }

@@ -54,7 +54,8 @@ impl Folder {
 
     /// Replaces the state. Durable on return; after an error, the file has either state.
     pub(crate) fn save(&self, state: &State) -> Result<(), CommandError> {
-        let (path, new) = (self.0.join(STATE), self.0.join("state.new"));
+        let path = self.0.join(STATE);
+        let new = self.0.join("state.new");
         let write = || {
             let mut file = private(&new)?;
             file.set_len(0)?;
@@ -71,7 +72,8 @@ impl Folder {
         let claiming = async {
             fs::DirBuilder::new().recursive(true).mode(0o700).create(&self.0)?;
             File::open(self.0.join(".."))?.sync_all()?;
-            let (running, waiting) = (private(&self.0.join(RUNNING))?, private(&self.0.join(WAITING))?);
+            let running = private(&self.0.join(RUNNING))?;
+            let waiting = private(&self.0.join(WAITING))?;
             for file in [&waiting, &running] {
                 while !try_lock(file)? {
                     tokio::time::sleep(LOCK_INTERVAL).await;

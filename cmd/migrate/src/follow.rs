@@ -76,14 +76,16 @@ impl Drop for Follower<'_> {
 impl<'a> Follower<'a> {
     pub(crate) async fn open(source: &'a Side, target: &'a Side, state: &State) -> Result<Self, CommandError> {
         let feeds = Feeds::open(source, target, &state.leaf, &state.id).await?;
-        let (id, earlier) = (state.id.clone(), state.replaced.clone());
+        let id = state.id.clone();
+        let earlier = state.replaced.clone();
         let (trim_due, ahead, stalls, told, listing) = Default::default();
         Ok(Self { source, target, feeds, id, earlier, trim_due, ahead, began: Instant::now(), stalls, told, listing })
     }
 
     /// Returns when all mirrors are connected and current.
     pub(crate) async fn catch_up(&self, invocation: &Invocation) -> Result<(), CommandError> {
-        let (mut shown_at, mut worked_at) = (Instant::now(), Instant::now());
+        let mut shown_at = Instant::now();
+        let mut worked_at = Instant::now();
         loop {
             if let Some(lags) = self.tolerant_round(invocation, worked_at.elapsed() < FAILING_MAX).await? {
                 if lags.iter().all(|lag| lag.is_connected) && self.reaches(&lags).await? {
@@ -130,12 +132,16 @@ impl<'a> Follower<'a> {
             }
         };
         let outcome = self.round(&tell).await;
-        self.feeds.take_complaint().into_iter().for_each(|text| tell(format!("The target reports: {text}")));
+        if let Some(text) = self.feeds.take_complaint() {
+            tell(format!("The target reports: {text}"));
+        }
         match outcome {
             Ok(lags) => {
-                let problems =
-                    lags.iter().filter_map(|lag| Some(format!("Stream {}: {}", lag.name, lag.problem.as_ref()?)));
-                problems.for_each(tell);
+                for lag in &lags {
+                    if let Some(problem) = &lag.problem {
+                        tell(format!("Stream {}: {problem}", lag.name));
+                    }
+                }
                 Ok(Some(lags))
             }
             Err(error) if is_passing(&error) || error.kind() == CommandErrorKind::NotFound => {
@@ -153,12 +159,15 @@ impl<'a> Follower<'a> {
         let (ours, foreign): (Vec<_>, Vec<_>) =
             self.target.streams().await?.into_iter().partition(|it| stream::mark(&it.config, &self.id).is_some());
         let streams = self.source.streams().await?;
-        let (source, target, earlier) = (&self.source.facts, &self.target.facts, self.earlier.as_ref());
+        let source = &self.source.facts;
+        let target = &self.target.facts;
+        let earlier = self.earlier.as_ref();
         let survey = Survey { source, target, streams: &streams, consumers: &[], foreign: &foreign, earlier };
         let mut ours: BTreeMap<&str, &StreamInfo> = ours.iter().map(|it| (it.config.name.as_str(), it)).collect();
         let mut followed = Vec::new();
         for info in &streams {
-            let (saved, name) = (survey.saved(info), info.config.name.as_str());
+            let saved = survey.saved(info);
+            let name = info.config.name.as_str();
             if let Some(objection) = survey.objections(info, &saved).first() {
                 tell(format!("Stream {name} cannot move: {objection}"));
                 ours.remove(name);
@@ -192,11 +201,10 @@ impl<'a> Follower<'a> {
         mirror: Option<&StreamInfo>,
         tell: &impl Fn(String),
     ) -> Result<Lag, CommandError> {
-        let (name, source_seq) = (&info.config.name, info.state.last_seq);
-        let (feed, mut lag) = (
-            self.feeds.feed(name),
-            Lag { name: name.clone(), source_seq, behind: source_seq, is_connected: false, problem: None },
-        );
+        let name = &info.config.name;
+        let source_seq = info.state.last_seq;
+        let feed = self.feeds.feed(name);
+        let mut lag = Lag { name: name.clone(), source_seq, behind: source_seq, is_connected: false, problem: None };
         let config = stream::mirror(&saved.wanted, saved.created_ns, &self.id, &self.target.facts);
         let Some(mirror) = mirror.filter(|mirror| self.is_mirror_of(mirror, saved) && !feed.is_diverged.get()) else {
             if mirror.is_some() {
@@ -229,7 +237,8 @@ impl<'a> Follower<'a> {
         let refusal = mirror.mirror.as_ref().and_then(|it| it.error.as_ref()).filter(|_| !lag.is_connected);
         lag.problem = feed.problem.borrow().clone().or(refusal.map(ToString::to_string));
         self.check_size(name, &feed)?;
-        let (now, last_seq) = (self.began.elapsed(), mirror.state.last_seq);
+        let now = self.began.elapsed();
+        let last_seq = mirror.state.last_seq;
         let is_tried = feed.tried_seq.get() > last_seq
             || refusal.is_some_and(|error| !error.is(ErrorCode::MirrorConsumerSetupFailed));
         if self.stalls.borrow_mut().entry(name.clone()).or_default().observe(now, last_seq, source_seq, is_tried) {
@@ -260,7 +269,8 @@ impl<'a> Follower<'a> {
     /// Deletes the surplus of a mirror. Returns the last sequence and the number of messages of the source that it was compared
     /// with, unless the mirror was ahead.
     async fn trim(&self, mirror: &StreamInfo, info: &StreamInfo) -> Result<Option<(u64, u64)>, CommandError> {
-        let (name, target) = (&info.config.name, &self.target.jetstream);
+        let name = &info.config.name;
+        let target = &self.target.jetstream;
         // Limits remove the oldest messages, also behind the fence. That must not need the lists, which grow with the stream.
         let purged = if self.purge(mirror, info).await? { Some(target.stream(name).await?) } else { None };
         let mirror = purged.as_ref().unwrap_or(mirror);
@@ -319,10 +329,13 @@ impl<'a> Follower<'a> {
     /// Waits until a mirror equals its fenced source, which has acknowledged messages up to `final_seq`. Returns the source as
     /// it was then.
     pub(crate) async fn settle(&self, saved: &SavedStream, final_seq: u64) -> Result<StreamInfo, CommandError> {
-        let (name, source, target) = (&saved.config.name, &self.source.jetstream, &self.target.jetstream);
+        let name = &saved.config.name;
+        let source = &self.source.jetstream;
+        let target = &self.target.jetstream;
         let feed = self.feeds.feed(name);
         let attempt = async || {
-            let (mut mirror, info) = (target.stream(name).await?, source.stream(name).await?);
+            let mut mirror = target.stream(name).await?;
+            let info = source.stream(name).await?;
             if !saved.is(&info) || !self.is_mirror_of(&mirror, saved) {
                 return Err(failed("it was created again during the cutover"));
             }
@@ -381,7 +394,8 @@ fn by_seq(seq: u64) -> MsgGetRequest {
 
 /// Reads which sequences of a stream have a message now. `recent` chooses the way.
 async fn holdings(side: &Side, recent: &StreamInfo) -> Result<Holdings, CommandError> {
-    let (name, jetstream) = (&recent.config.name, &side.jetstream);
+    let name = &recent.config.name;
+    let jetstream = &side.jetstream;
     let is_listed = gaps(&recent.state) <= GAPS_LISTED_MAX;
     let info = if is_listed { jetstream.stream_with_deleted(name).await? } else { jetstream.stream(name).await? };
     let mut found = Holdings::up_to(info.state.last_seq);

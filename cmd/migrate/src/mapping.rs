@@ -60,7 +60,8 @@ impl Side {
 
     async fn try_filters(&self, filters: &[String]) -> Result<Vec<Mapping>, CommandError> {
         let connection = self.jetstream.connection();
-        let (inbox, mut headers) = (connection.client().new_inbox(), HeaderMap::new());
+        let inbox = connection.client().new_inbox();
+        let mut headers = HeaderMap::new();
         headers.insert(TRACE_DESTINATION, inbox.as_str());
         headers.insert(TRACE_ONLY, "true");
         let mut reports = connection.subscribe(&inbox, None).await?;

@@ -40,7 +40,8 @@ impl State {
     /// A migration that has not begun.
     pub(crate) fn new(from: String, to: String, leaf: String) -> Self {
         let id = Rng::from_system().alphanumeric(10);
-        let (phase, streams) = (Phase::Copying, BTreeMap::new());
+        let phase = Phase::Copying;
+        let streams = BTreeMap::new();
         Self { format: FORMAT, id, phase, from, to, leaf, streams, replaced: None, mappings: None }
     }
 
@@ -53,7 +54,8 @@ impl State {
             let copies = new.streams().await?;
             replaced.retain(|name, _| copies.iter().any(|info| info.config.name == *name));
         }
-        let (replaced, mappings) = (Some(replaced), self.mappings.clone().map(BothMappings::reversed));
+        let replaced = Some(replaced);
+        let mappings = self.mappings.clone().map(BothMappings::reversed);
         let fresh = Self::new(self.to.clone(), self.from.clone(), leaf.to_owned());
         Ok(Self { phase: Phase::Clearing, replaced, mappings, ..fresh })
     }
@@ -70,7 +72,8 @@ pub(crate) async fn survey(
         .partition(|info| stream::mark(&info.config, &state.id).is_some() || replaced(info).is_some());
     let streams = source.streams().await?;
     let consumers = source.all_consumers(&streams).await?;
-    let (earlier, facts) = (state.replaced.as_ref(), (&source.facts, &target.facts));
+    let earlier = state.replaced.as_ref();
+    let facts = (&source.facts, &target.facts);
     let survey = Survey {
         source: facts.0,
         target: facts.1,
@@ -105,7 +108,8 @@ pub(crate) async fn survey(
 
 /// Checks the leafnode port of the target, and adds to a plan what only a leafnode can see.
 pub(crate) async fn survey_as_leaf(
-    (source, target): (&Side, &Side),
+    source: &Side,
+    target: &Side,
     state: &State,
     plan: &mut Plan,
 ) -> Result<(), CommandError> {
@@ -231,7 +235,8 @@ impl Migration<'_> {
         self.state.streams = streams;
         self.state.mappings = Some(mappings);
         self.enter(Phase::Fencing)?;
-        let (invocation, state) = (&*self.invocation, &self.state);
+        let invocation = &*self.invocation;
+        let state = &self.state;
         let cutover = Cutover { follower: &follower, state, scratch: self.scratch(), invocation, step: "".into() };
         let attempt = async {
             cutover.prepare().await?;
@@ -241,7 +246,8 @@ impl Migration<'_> {
             }
             let began = Instant::now();
             let streams = timeout(flags.max_pause, cutover.transfer(&forwarder)).await.map_err(|_| {
-                let (limit, step) = (clock::plain_duration(flags.max_pause), cutover.step.get().to_lowercase());
+                let limit = clock::plain_duration(flags.max_pause);
+                let step = cutover.step.get().to_lowercase();
                 CommandError::message(CommandErrorKind::Timeout, format!("the pause reached {limit} while {step}"))
                     .hint("--max-pause allows more time")
             })??;
@@ -307,24 +313,25 @@ impl Migration<'_> {
     /// Performs the last steps after the commit. The phase stays until all streams serve.
     async fn complete(
         &mut self,
-        sides: (&Side, &Side),
+        source: &Side,
+        target: &Side,
         activated: Result<(), CommandError>,
     ) -> Result<(), CommandError> {
         if self.state.phase == Phase::Committed {
-            switch::complete(sides, &self.state, &self.scratch(), activated).await?;
+            switch::complete(source, target, &self.state, &self.scratch(), activated).await?;
             self.enter(Phase::Active)?;
         }
         Ok(())
     }
 
     /// Activates the remaining streams again and again, until the target has accepted all.
-    async fn complete_later(&self, sides: (&Side, &Side)) {
+    async fn complete_later(&self, source: &Side, target: &Side) {
         let mut pause = WATCH_INTERVAL;
         loop {
             sleep(pause).await;
             pause = RETRY_PAUSE_MAX.min(2 * pause);
-            let activated = switch::activate_streams(sides.1, &self.state).await;
-            if switch::complete(sides, &self.state, &self.scratch(), activated).await.is_ok() {
+            let activated = switch::activate_streams(target, &self.state).await;
+            if switch::complete(source, target, &self.state, &self.scratch(), activated).await.is_ok() {
                 return self.invocation.remark("The target serves all streams");
             }
         }
@@ -345,8 +352,7 @@ impl Migration<'_> {
     ) -> Result<(), CommandError> {
         let interrupted = self.invocation.interrupted();
         let working = async {
-            let sides = (&serving.source, &serving.target);
-            let mut completed = self.complete(sides, activated).await;
+            let mut completed = self.complete(&serving.source, &serving.target, activated).await;
             if let Err(error) = &completed {
                 warn(&format!("not all streams serve: {}; {INACTIVE_REMEDY}", error.summary()));
             }
@@ -354,7 +360,7 @@ impl Migration<'_> {
             self.invocation.remark("Forwarding publishes from the source; 'nats-rs migrate finish' ends this");
             let retrying = async {
                 if completed.is_err() {
-                    self.complete_later(sides).await;
+                    self.complete_later(&serving.source, &serving.target).await;
                     completed = self.folder.save(&State { phase: Phase::Active, ..self.state.clone() });
                 }
                 std::future::pending().await
@@ -430,10 +436,12 @@ impl Migration<'_> {
     }
 
     async fn back_up(&self, old: &Side) -> Result<(), CommandError> {
-        let (inboxes, backups) = (Inboxes::open(old).await?, self.folder.0.join("backups"));
+        let inboxes = Inboxes::open(old).await?;
+        let backups = self.folder.0.join("backups");
         self.invocation.remark(&format!("Writing backups of the old streams to {}", backups.display()));
         for saved in self.state.streams.values() {
-            let (name, written) = (&saved.config.name, self.scratch().join("backup"));
+            let name = &saved.config.name;
+            let written = self.scratch().join("backup");
             if !backups.join(name).exists() && old.find(name).await?.is_some() {
                 Backups { side: old, inboxes: &inboxes }.write(saved, &saved.config, Clone::clone, &written).await?;
                 backup::keep(&written, &backups.join(name))?;
@@ -453,7 +461,7 @@ impl Migration<'_> {
                 left.streams.remove(&name);
             }
             let activated = switch::activate_streams(&target, &left).await;
-            let completed = switch::complete((&source, &target), &left, &self.scratch(), activated).await;
+            let completed = switch::complete(&source, &target, &left, &self.scratch(), activated).await;
             let give_up = "to finish without a stream, delete it from the target; the source keeps it, fenced";
             completed.map_err(|error| error.hint(INACTIVE_REMEDY).hint(give_up))?;
         }
@@ -519,7 +527,8 @@ impl Serving {
             system = None;
             warn(error.summary());
         }
-        let (began, mut kicked) = (Instant::now(), usize::MAX);
+        let began = Instant::now();
+        let mut kicked = usize::MAX;
         while flags.forward_for.is_none_or(|span| began.elapsed() < span) {
             if let Some(system) = system {
                 match switch::kick_clients(&self.source, system).await {
@@ -533,7 +542,9 @@ impl Serving {
             if let Err(error) = switch::guard_fence(&self.source, state).await {
                 warn(format!("cannot check the fence: {}", error.summary()));
             }
-            self.forwarder.take_complaint().into_iter().for_each(|text| warn(format!("a server reports: {text}")));
+            if let Some(text) = self.forwarder.take_complaint() {
+                warn(format!("a server reports: {text}"));
+            }
         }
     }
 }

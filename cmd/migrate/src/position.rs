@@ -35,7 +35,8 @@ impl<'a> Search<'a> {
 
     /// Where the consumer continues, in a stream that no longer changes.
     pub(crate) async fn position(&self, saved: &SavedStream, info: &ConsumerInfo) -> Result<Position, CommandError> {
-        let (finished, end) = (switches::finished_seq(info), self.end());
+        let finished = switches::finished_seq(info);
+        let end = self.end();
         let reported = Position { seq: consumer::resume_seq(info, self.stream.state.last_seq), is_fresh: false };
         let created = info.created.filter(|_| consumer::has_comparable_times(saved, self.stream));
         Ok(match self.config.deliver_policy {
@@ -90,7 +91,9 @@ impl<'a> Search<'a> {
     /// The consumer's last message before a sequence. Servers only search forwards, so this doubles its steps and then bisects.
     async fn previous(&self, before: u64) -> Result<Option<u64>, CommandError> {
         let first = self.stream.state.first_seq.max(1);
-        let (mut found, mut end, mut step) = (None::<u64>, before, 1_u64);
+        let mut found = None::<u64>;
+        let mut end = before;
+        let mut step = 1_u64;
         loop {
             let from = match found {
                 None if end > first => end.saturating_sub(step).max(first),
@@ -125,7 +128,8 @@ impl<'a> Search<'a> {
         }
         // With order by key, a consumer passes messages without delivering them.
         let wanted = if switches::is_ordered(info) { 0 } else { consumer::delivered_max(info) };
-        let (mut latest, mut before) = (Vec::new(), info.delivered.stream_seq.saturating_add(1));
+        let mut latest = Vec::new();
+        let mut before = info.delivered.stream_seq.saturating_add(1);
         while (latest.len() as u64) < wanted
             && self.requests.get() < REQUESTS_MAX
             && let Some(seq) = self.previous(before).await?

@@ -112,8 +112,9 @@ struct StreamStatus {
 
 impl Status {
     pub(crate) fn new(state: &State, is_running: bool) -> Self {
-        let (from, to, is_rollback) =
-            (redact_servers(&state.from), redact_servers(&state.to), state.replaced.is_some());
+        let from = redact_servers(&state.from);
+        let to = redact_servers(&state.to);
+        let is_rollback = state.replaced.is_some();
         Self { from, to, phase: state.phase, is_rollback, is_running, error: None, streams: Vec::new() }
     }
 
@@ -127,7 +128,8 @@ impl Status {
         target: &Side,
         state: &State,
     ) -> Result<(), CommandError> {
-        let (copies, streams) = (target.streams().await?, source.streams().await?);
+        let copies = target.streams().await?;
+        let streams = source.streams().await?;
         let is_committed = [Phase::Committed, Phase::Active, Phase::Finished].contains(&state.phase);
         let none = StreamInfo::default();
         for info in &streams {
@@ -149,7 +151,8 @@ impl Status {
                 (Some(saved), None) if !saved.is_unchanged(info) => "configuration changed",
                 (Some(_), None) => "",
             };
-            let (source_seq, target_seq) = (info.state.last_seq, copy.state.last_seq);
+            let source_seq = info.state.last_seq;
+            let target_seq = copy.state.last_seq;
             self.streams.push(StreamStatus {
                 name: name.clone(),
                 method: Method::of(info, &streams, &target.facts),

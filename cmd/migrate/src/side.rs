@@ -128,7 +128,8 @@ impl Side {
     /// Whether a message published here reaches `other`. A publish would then be stored on both sides.
     pub(crate) async fn reaches(&self, other: &Self) -> Result<bool, CommandError> {
         let subject = format!("$MIGRATE.link.{}", Rng::from_system().alphanumeric(12));
-        let (here, there) = (self.jetstream.connection(), other.jetstream.connection());
+        let here = self.jetstream.connection();
+        let there = other.jetstream.connection();
         let mut arrivals = there.subscribe(&subject, None).await?;
         there.sync().await?;
         for _ in 0..LINK_PROBES {

@@ -53,7 +53,8 @@ async fn activate(target: &Side, saved: &SavedStream, id: &str) -> Result<(), Co
         return Ok(());
     }
     if info.state.last_seq < saved.final_seq {
-        let (found, wanted) = (info.state.last_seq, saved.final_seq);
+        let found = info.state.last_seq;
+        let wanted = saved.final_seq;
         if !persist(async || target.has_reached(&saved.config.name, wanted).await).await? {
             return Err(failed(format!("the target has lost the sequences from {} to {wanted}", found + 1)));
         }
@@ -92,7 +93,8 @@ pub(crate) async fn activate_consumers(target: &Side, state: &State) -> Result<(
 
 /// Performs the steps after [`activate_streams`], whose outcome is `activated`. Succeeds if all streams serve.
 pub(crate) async fn complete(
-    (source, target): (&Side, &Side),
+    source: &Side,
+    target: &Side,
     state: &State,
     scratch: &Path,
     activated: Result<(), CommandError>,
@@ -106,7 +108,8 @@ pub(crate) async fn complete(
 /// The streams that were deleted from the target, or from the source before their late copy. Nothing can activate them.
 pub(crate) async fn lost_streams(source: &Side, target: &Side, state: &State) -> Result<Vec<String>, CommandError> {
     let names = |streams: Vec<StreamInfo>| streams.into_iter().map(|info| info.config.name).collect::<BTreeSet<_>>();
-    let (kept, copied) = (names(source.streams().await?), names(target.streams().await?));
+    let kept = names(source.streams().await?);
+    let copied = names(target.streams().await?);
     let is_lost = |(name, saved): &(&String, &SavedStream)| {
         !copied.contains(*name) && (saved.method != Method::CopyLater || !kept.contains(*name))
     };
@@ -127,7 +130,7 @@ async fn copy_late_mirrors(source: &Side, target: &Side, state: &State, scratch:
         let copying = async {
             let found = target.find(&saved.config.name).await?;
             if found.is_none_or(|info| stream::mark(&info.config, &state.id).is_some()) {
-                Backups { side: source, inboxes: &inboxes }.copy(saved, (target, &state.id), scratch).await?;
+                Backups { side: source, inboxes: &inboxes }.copy(saved, target, &state.id, scratch).await?;
             }
             activate(target, saved, &state.id).await
         };

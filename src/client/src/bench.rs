@@ -114,7 +114,8 @@ impl BenchResult {
         text.push('\n');
         for (index, row) in self.clients.iter().enumerate() {
             let BenchRow { messages, bytes, seconds, messages_per_second, bytes_per_second, latency } = row;
-            let (run_id, prefix) = (&self.run_id, self.prefix);
+            let run_id = &self.run_id;
+            let prefix = self.prefix;
             write!(
                 text,
                 "{run_id},{prefix}{index},{messages},{bytes},{messages_per_second:.0},{bytes_per_second:.6},{seconds:.6}"

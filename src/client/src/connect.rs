@@ -38,7 +38,9 @@ pub(crate) async fn connect(
     let deadline = Instant::now() + settings.timeout;
     let share = settings.timeout / u32::try_from(addresses.len().max(1)).unwrap_or(u32::MAX);
     let head_start = HEAD_START_MAX.min(share);
-    let (mut attempts, mut next, mut failures) = (FuturesUnordered::new(), 0, Vec::new());
+    let mut attempts = FuturesUnordered::new();
+    let mut next = 0;
+    let mut failures = Vec::new();
     loop {
         if let (Some(first), Some(server)) = (addresses.get(next), named.get(next)) {
             let dialer = Arc::new(Dialer::new(first, server, &named));
@@ -113,7 +115,9 @@ fn connect_options(
     if !context.windows.store.is_empty() {
         return Err(Error::setting("windows_cert_store", "the Windows certificate store is not supported"));
     }
-    let (login, answering, choosing) = (Arc::clone(login), Arc::clone(dialer), Arc::clone(dialer));
+    let login = Arc::clone(login);
+    let answering = Arc::clone(dialer);
+    let choosing = Arc::clone(dialer);
     let mut options =
         ConnectOptions::with_auth_callback(move |nonce| ready(login.auth(&nonce, &answering.login_address())))
             .reconnect_to_server_callback(move |pool, _| ready(choosing.choose(&pool)))

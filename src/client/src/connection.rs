@@ -262,7 +262,8 @@ impl Connection {
                 self.notices.add_probe(&inbox);
                 let mut probe = self.subscribe(&inbox, None).await?;
                 self.client.flush().await.map_err(|_| Error::ConnectionLost)?;
-                let (start, (bytes_before, messages_before)) = (Instant::now(), received());
+                let start = Instant::now();
+                let (bytes_before, messages_before) = received();
                 probe.drain().await.map_err(|_| Error::ConnectionLost)?;
                 while probe.next().await.is_some() {}
                 let spent = start.elapsed();

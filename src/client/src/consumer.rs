@@ -47,7 +47,8 @@ impl JetStream {
     /// As of [`JetStream::stream`]; so do all the others here.
     pub async fn consumer_names(&self, stream: &str) -> Result<Vec<String>, Error> {
         let path = format!("CONSUMER.NAMES.{}", stream_name(stream)?);
-        let (mut names, mut paging) = (Vec::new(), Paging::default());
+        let mut names = Vec::new();
+        let mut paging = Paging::default();
         loop {
             let page: ConsumerNames = self.ask(&path, &PagedRequest { offset: paging.offset() }).await?;
             let ConsumerNames { total, offset, limit, consumers } = page;
@@ -62,7 +63,8 @@ impl JetStream {
     /// A stream's consumers.
     pub async fn consumers(&self, stream: &str) -> Result<Listed<ConsumerInfo>, Error> {
         let path = format!("CONSUMER.LIST.{}", stream_name(stream)?);
-        let (mut listed, mut paging) = (Listed::default(), Paging::default());
+        let mut listed = Listed::default();
+        let mut paging = Paging::default();
         loop {
             let page: ConsumerList = self.ask(&path, &PagedRequest { offset: paging.offset() }).await?;
             let ConsumerList { total, offset, limit, consumers, missing, offline } = page;
@@ -183,7 +185,8 @@ impl JetStream {
         let subject = self.subject(&path(ConsumerVerb::MsgNext, stream, consumer)?);
         let span = request.expires.positive().filter(|_| request.max_bytes == 0 && !self.is_single_server());
         let ends_at = span.and_then(|span| Instant::now().checked_add(span));
-        let (connection, request) = (self.connection().clone(), request.clone());
+        let connection = self.connection().clone();
+        let request = request.clone();
         let (answers, patience) = send_pull(&connection, &subject, &request, ends_at.is_some()).await?;
         let missing = usize::try_from(request.batch).unwrap_or(1).max(1);
         Ok(Pull { connection, subject, request, ends_at, answers, patience, missing, is_heard: false, end: None })
@@ -201,7 +204,8 @@ async fn send_pull(
     let mut silence = request.expires.positive().unwrap_or(connection.timeout());
     // The server requires room for two heartbeats.
     if has_heartbeats && silence >= 2 * PULL_HEARTBEAT {
-        (request.idle_heartbeat, silence) = (Nanos::from(PULL_HEARTBEAT), 2 * PULL_HEARTBEAT);
+        request.idle_heartbeat = Nanos::from(PULL_HEARTBEAT);
+        silence = 2 * PULL_HEARTBEAT;
     }
     let inbox = connection.client().new_inbox();
     let answers = connection.subscribe(&inbox, None).await?;
@@ -274,7 +278,8 @@ impl Pull {
             self.end = Some("408 Request Timeout".to_owned());
             return Ok(());
         }
-        (self.request.expires, self.request.batch) = (Nanos::from(left), i64::try_from(self.missing).unwrap_or(1));
+        self.request.expires = Nanos::from(left);
+        self.request.batch = i64::try_from(self.missing).unwrap_or(1);
         (self.answers, self.patience) = send_pull(&self.connection, &self.subject, &self.request, true).await?;
         self.is_heard = false;
         Ok(())

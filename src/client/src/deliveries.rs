@@ -47,7 +47,8 @@ impl JetStream {
             self.connection().denied(&config.deliver_subject)?;
             Source::Push(messages)
         };
-        let (stream, consumer) = (info.stream_name.clone(), info.name.clone());
+        let stream = info.stream_name.clone();
+        let consumer = info.name.clone();
         Ok(Deliveries { jetstream: self.clone(), stream, consumer, source })
     }
 }

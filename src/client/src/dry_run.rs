@@ -205,7 +205,8 @@ impl DryRun {
     ) -> Result<(), Error> {
         self.jetstream.require_for_consumer(config).await?;
         let stream = self.stream(stream)?.clone();
-        let (account, is_single_server) = (self.limits(stream.num_replicas), self.is_single_server);
+        let account = self.limits(stream.num_replicas);
+        let is_single_server = self.is_single_server;
         let consumers = self.consumers_of(&stream.name).await?;
         let name = if config.name.is_empty() { &config.durable_name } else { &config.name };
         let subject = ConsumerCreateSubject::Named { stream: &stream.name, consumer: name, filter: None };

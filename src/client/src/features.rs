@@ -79,7 +79,8 @@ impl JetStream {
 /// Fails if a response lacks settings of the request.
 pub(crate) fn check_kept(what: String, wanted: &impl Serialize, given: &impl Serialize) -> Result<(), Error> {
     let value = |config: Result<Value, serde_json::Error>| config.unwrap_or_default();
-    let (wanted, given) = (value(serde_json::to_value(wanted)), value(serde_json::to_value(given)));
+    let wanted = value(serde_json::to_value(wanted));
+    let given = value(serde_json::to_value(given));
     let settings = dropped(&wanted, &given);
     if settings.is_empty() { Ok(()) } else { Err(Error::SettingsDropped { what, settings: settings.join(", ") }) }
 }

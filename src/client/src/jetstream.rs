@@ -149,7 +149,8 @@ impl JetStream {
         body: &(impl Serialize + Sync),
         patience: std::time::Duration,
     ) -> Result<A, Error> {
-        let (subject, patience) = (self.subject(path), patience.max(self.connection.timeout()));
+        let subject = self.subject(path);
+        let patience = patience.max(self.connection.timeout());
         match self.connection.request_within(&subject, json::encode(body).into(), patience).await {
             Err(Error::NoResponders { .. }) => Err(self.unavailable()),
             response => self.decode(path, &response?.payload),

@@ -77,7 +77,8 @@ impl JetStream {
     /// # Errors
     /// As of [`JetStream::step_down_stream`]; no change is in progress.
     pub async fn cancel_stream_move(&self, account: Option<&str>, stream: &str) -> Result<(), Error> {
-        let (verb, stream) = (StreamVerb::CancelMove.as_str(), stream_name(stream)?);
+        let verb = StreamVerb::CancelMove.as_str();
+        let stream = stream_name(stream)?;
         let path = account.map_or_else(|| format!("{verb}.{stream}"), |name| format!("ACCOUNT.{verb}.{name}.{stream}"));
         let StreamMoveCancelled { success: _ } = self.ask_plainly(&path).await?;
         Ok(())

@@ -86,7 +86,8 @@ impl Login {
                 None => {}
             },
             Identity::User { name, password } => {
-                (auth.username, auth.password) = (Some(name.clone()), Some(password.clone()));
+                auth.username = Some(name.clone());
+                auth.password = Some(password.clone());
             }
             Identity::Nkey(key) => {
                 auth.nkey = Some(key.public_key());

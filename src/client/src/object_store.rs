@@ -272,7 +272,9 @@ impl ObjectStore {
         to: &mut (impl AsyncWrite + Unpin),
         progress: &mut impl FnMut(u64),
     ) -> Result<Option<ObjectFault>, Error> {
-        let (mut size, mut chunks, mut digest) = (0_u64, 0_u32, Sha256::new());
+        let mut size = 0_u64;
+        let mut chunks = 0_u32;
+        let mut digest = Sha256::new();
         let filters = vec![chunk_subject(&self.name, &info.nuid)];
         let options = ReadOptions { filters, start: ReadStart::First, is_headers_only: false };
         let mut reader = self.jetstream.read(&self.info.config.name, options).await?;
@@ -304,7 +306,8 @@ impl ObjectStore {
         let found = self.object(object).await?.filter(|info| !info.deleted);
         let mut info = found.ok_or_else(|| self.unknown(object))?;
         info.deleted = true;
-        (info.size, info.chunks) = (0, 0);
+        info.size = 0;
+        info.chunks = 0;
         info.digest.clear();
         self.put_info(&info).await?;
         self.purge_chunks(&info.nuid).await?;

@@ -25,7 +25,8 @@ impl JetStream {
     /// Returns the JetStream of the account with this ID, which is its key in operator mode.
     pub fn for_account(&self, id: &str) -> Self {
         let mut other = self.clone();
-        (other.account, other.api_level) = (Some(id.to_owned()), Default::default());
+        other.account = Some(id.to_owned());
+        other.api_level = Default::default();
         other
     }
 
@@ -76,7 +77,8 @@ impl JetStream {
         let options = JszOptions { consumer: has_consumers, account, ..Survey::stream_options() };
         let reports = self.reports(&options).await?;
         let is_wanted = |account: &str| self.other_account().is_none_or(|wanted| wanted == account);
-        let (mut groups, mut unled) = (BTreeMap::new(), BTreeSet::new());
+        let mut groups = BTreeMap::new();
+        let mut unled = BTreeSet::new();
         for (server, jsz) in &reports {
             unled.extend(jsz.assignments.iter().flatten().map(|it| (it.account.clone(), it.name.clone())));
             for account in &jsz.account_details {
@@ -94,8 +96,8 @@ impl JetStream {
             }
             if subject.is_empty() || config.subjects.iter().any(|it| subject::overlap::filters_overlap(subject, it)) {
                 let group = groups.get(&[&stream.leader, &stream.account, &config.name].map(String::as_str));
-                (stream.info.cluster, stream.info.ts) =
-                    (group.and_then(|it| typed(it.as_ref()?).ok()), Some(stream.now));
+                stream.info.cluster = group.and_then(|it| typed(it.as_ref()?).ok());
+                stream.info.ts = Some(stream.now);
                 listed.items.push(stream);
             }
         }
@@ -126,7 +128,8 @@ impl JetStream {
         let domain = self.chosen_domain(&roll_call);
         let servers: Vec<&ServerInfo> =
             roll_call.servers().filter(|it| it.jetstream && domain.is_none_or(|domain| it.domain == *domain)).collect();
-        let (mut reports, mut failure) = (Vec::new(), None);
+        let mut reports = Vec::new();
+        let mut failure = None;
         for server in servers {
             match report::<Jsz>(connection, server, ServerRequest::Jsz, options).await {
                 Ok(jsz) => reports.push((server.clone(), jsz)),

@@ -29,7 +29,8 @@ impl JetStream {
 
     async fn list_pending(&self, info: &ConsumerInfo, first_seq: u64, limit: u64) -> Result<PendingPage, Error> {
         let path = path(ConsumerVerb::Pending, &info.stream_name, &info.name)?;
-        let (mut request, mut messages) = (PendingRequest { first_seq, limit }, Vec::new());
+        let mut request = PendingRequest { first_seq, limit };
+        let mut messages = Vec::new();
         loop {
             let page: PendingPage = self.ask(&path, &request).await?;
             let limit = request.limit.saturating_sub(page.messages.len() as u64);
@@ -49,7 +50,9 @@ impl JetStream {
         first_seq: u64,
         limit: u64,
     ) -> Result<Option<PendingPage>, Error> {
-        let (floor, last, mut page) = (info.ack_floor.stream_seq, info.delivered.stream_seq, PendingPage::default());
+        let floor = info.ack_floor.stream_seq;
+        let last = info.delivered.stream_seq;
+        let mut page = PendingPage::default();
         if last.saturating_sub(floor) != info.num_ack_pending {
             return Ok((info.num_ack_pending == 0).then_some(page));
         }
@@ -64,7 +67,8 @@ impl JetStream {
             if self.other_account().is_none()
                 && let Some(stored) = self.message(&info.stream_name, &request).await?
             {
-                (message.subject, message.time) = (stored.subject, Some(stored.time));
+                message.subject = stored.subject;
+                message.time = Some(stored.time);
             }
             page.messages.push(message);
         }

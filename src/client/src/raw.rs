@@ -111,7 +111,8 @@ impl RawDialer {
             stream.write_all(b"PING\r\nPING\r\n").await?;
             stream.flush().await?;
             let mut lines = BufReader::new(stream.take(INFO_LEN_MAX as u64)).lines();
-            let (mut payload_max, mut pongs) = (None, 0);
+            let mut payload_max = None;
+            let mut pongs = 0;
             while pongs < 2 {
                 let line = lines.next_line().await?.ok_or(io::ErrorKind::UnexpectedEof)?;
                 pongs += usize::from(line == "PONG");
@@ -159,7 +160,8 @@ impl RawDialer {
         }
         // Servers tell clients from leafnodes by `lang`.
         if !self.is_leaf {
-            (connect["lang"], connect["no_responders"]) = (json!("rust"), json!(true));
+            connect["lang"] = json!("rust");
+            connect["no_responders"] = json!(true);
         }
         stream.write_all(format!("CONNECT {connect}\r\n").as_bytes()).await?;
         self.advertised = advertised(&info, self.is_leaf, needs_tls, name);

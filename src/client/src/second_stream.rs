@@ -46,7 +46,8 @@ impl SecondStream {
         if jetstream.require([TRACES]).await.is_err() {
             return Ok(false);
         }
-        let (connection, mut headers) = (jetstream.connection(), HeaderMap::new());
+        let connection = jetstream.connection();
+        let mut headers = HeaderMap::new();
         let inbox = connection.client().new_inbox();
         let mut reports = connection.subscribe(&inbox, None).await?;
         headers.insert(TRACE_DESTINATION, inbox.as_str());
@@ -54,7 +55,9 @@ impl SecondStream {
         // A server that ignores the trace must not store the message. No name of a stream has a dot.
         headers.insert(EXPECTED_STREAM, "no.stream");
         connection.publish(subject, None, Some(headers), Bytes::new()).await?;
-        let (until, mut trace, mut streams) = (tokio::time::Instant::now() + TRACE_WAIT, TraceCollector::default(), 0);
+        let until = tokio::time::Instant::now() + TRACE_WAIT;
+        let mut trace = TraceCollector::default();
+        let mut streams = 0;
         while !trace.is_complete()
             && let Ok(Ok(Some(report))) =
                 connection.unless_denied(&inbox, tokio::time::timeout_at(until, reports.next())).await

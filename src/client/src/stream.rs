@@ -24,7 +24,8 @@ impl JetStream {
     /// # Errors
     /// [`Error::Api`] and what [`crate::Connection::request`] fails with; so do all the others here.
     pub async fn stream_names(&self, subject: &str) -> Result<Vec<String>, Error> {
-        let (mut names, mut paging) = (Vec::new(), Paging::default());
+        let mut names = Vec::new();
+        let mut paging = Paging::default();
         loop {
             let request = StreamNamesRequest { offset: paging.offset(), subject: subject.to_owned() };
             let StreamNames { total, offset, limit, streams } = self.ask("STREAM.NAMES", &request).await?;
@@ -38,7 +39,8 @@ impl JetStream {
 
     /// All streams, or those that store some of the subjects that `subject` matches.
     pub async fn streams(&self, subject: &str) -> Result<Listed<StreamInfo>, Error> {
-        let (mut listed, mut paging) = (Listed::default(), Paging::default());
+        let mut listed = Listed::default();
+        let mut paging = Paging::default();
         loop {
             let request = StreamListRequest { offset: paging.offset(), subject: subject.to_owned() };
             let page: StreamList = self.ask("STREAM.LIST", &request).await?;
@@ -68,7 +70,8 @@ impl JetStream {
     pub async fn stream_with_subjects(&self, name: &str, filter: &str) -> Result<StreamInfo, Error> {
         let mut request = StreamInfoRequest { subjects_filter: filter.to_owned(), ..StreamInfoRequest::default() };
         let (mut info, mut page) = self.stream_info_page(name, &request).await?;
-        let (mut paging, mut received) = (Paging::default(), info.state.subjects.len());
+        let mut paging = Paging::default();
+        let mut received = info.state.subjects.len();
         while paging.advance(page, received) {
             request.offset = paging.offset();
             let next;
@@ -171,7 +174,8 @@ impl JetStream {
     /// halving of the stream.
     async fn first_since(&self, stream: &str, time: Timestamp) -> Result<u64, Error> {
         let state = self.stream(stream).await?.state;
-        let (mut low, mut high) = (state.first_seq.max(1), state.last_seq.saturating_add(1));
+        let mut low = state.first_seq.max(1);
+        let mut high = state.last_seq.saturating_add(1);
         while low < high {
             let middle = low.midpoint(high);
             match self.one_message(stream, &next_from(middle, ">")).await? {
@@ -276,7 +280,8 @@ impl JetStream {
         payload: bytes::Bytes,
     ) -> Result<async_nats::Message, Error> {
         let has_id = headers.as_ref().is_some_and(|headers| headers.get(async_nats::header::NATS_MESSAGE_ID).is_some());
-        let (mut unreceived, mut unanswered) = (0, 0);
+        let mut unreceived = 0;
+        let mut unanswered = 0;
         loop {
             let result = self.connection().request(subject, headers.clone(), payload.clone()).await;
             let is_open = has_id

@@ -40,13 +40,15 @@ impl UnfinishedStream {
 
     /// Keeps the stream.
     pub fn finish(mut self) {
-        (self.name, self.config) = (String::new(), None);
+        self.name = String::new();
+        self.config = None;
     }
 }
 
 impl Drop for UnfinishedStream {
     fn drop(&mut self) {
-        let (jetstream, name) = (self.jetstream.clone(), std::mem::take(&mut self.name));
+        let jetstream = self.jetstream.clone();
+        let name = std::mem::take(&mut self.name);
         if !name.is_empty() {
             self.jetstream.connection().bid_farewell(async move { _ = jetstream.delete_stream(&name).await });
         } else if let Some(config) = self.config.take() {

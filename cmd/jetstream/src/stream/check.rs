@@ -52,7 +52,8 @@ pub(crate) async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), 
     let jetstream = invocation.jetstream().await?;
     let info = jetstream.stream(&args.name).await?;
     let mut problems = problems(&info);
-    let (mut hashes, mut replicas) = (Vec::new(), Vec::new());
+    let mut hashes = Vec::new();
+    let mut replicas = Vec::new();
     if args.hash {
         let hash = MessageHash { last_seq: info.state.last_seq, range_len: args.ranges, includes: |_| true };
         hashes = hash.of(&jetstream, &args.name, invocation).await?.into_iter().map(HashRow::from).collect();

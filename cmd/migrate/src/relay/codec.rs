@@ -31,8 +31,11 @@ pub(crate) struct Message {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Operation {
     Message(Message),
-    /// `LS+` (true) or `LS-`, unless it is of a queue group.
-    Interest(String, bool),
+    /// `LS+` or `LS-`, unless it is of a queue group.
+    Interest {
+        subject: String,
+        is_added: bool,
+    },
     Ping,
     Pong,
     Error(String),
@@ -65,7 +68,9 @@ pub(crate) fn decode(input: &mut BytesMut, role: Role) -> Result<Option<Operatio
             return message(&frame, line_len, role).map(|it| Some(Operation::Message(it))).ok_or(INVALID);
         }
         b"LS+" | b"LS-" if words(line).nth(2).is_some() => Operation::Other,
-        b"LS+" | b"LS-" => Operation::Interest(text(words(line).nth(1).unwrap_or_default()), verb == b"LS+"),
+        b"LS+" | b"LS-" => {
+            Operation::Interest { subject: text(words(line).nth(1).unwrap_or_default()), is_added: verb == b"LS+" }
+        }
         b"PING" => Operation::Ping,
         b"PONG" => Operation::Pong,
         b"-ERR" => Operation::Error(text(line.trim_ascii().get(4..).unwrap_or_default().trim_ascii())),
@@ -77,7 +82,9 @@ pub(crate) fn decode(input: &mut BytesMut, role: Role) -> Result<Option<Operatio
 
 fn message(frame: &Bytes, line_len: usize, role: Role) -> Option<Message> {
     let mut words = words(&frame[..line_len]);
-    let (verb, subject, _total) = (words.next()?, words.next()?, words.next_back()?);
+    let verb = words.next()?;
+    let subject = words.next()?;
+    let _total = words.next_back()?;
     let headers_len = if verb == b"HMSG" { usize::try_from(number(words.next_back()?)?).ok()? } else { 0 };
     let sid = if role == Role::Client { number(words.next()?)? } else { 0 };
     let (headers, payload) = frame.get(line_len..frame.len() - 2)?.split_at_checked(headers_len)?;

@@ -130,7 +130,8 @@ impl Feeds {
         feeds.wire.subscribe(&format!("{}>", feeds.confirm_prefix), Word::EMPTY).await;
         feeds.task.replace(Some(Task::spawn(listen(Rc::downgrade(&feeds), events))));
         feeds.wire.check_login().await.map_err(hint)?;
-        let (probe, connection) = (format!("{}probe", feeds.deliver_prefix), target.jetstream.connection());
+        let probe = format!("{}probe", feeds.deliver_prefix);
+        let connection = target.jetstream.connection();
         let _subscription = connection.subscribe(&probe, None).await?;
         if !feeds.wait_for_interest(&probe, connection.timeout()).await {
             let text = "the leafnode connection does not reach the account of the target's user";
@@ -220,14 +221,14 @@ async fn listen(feeds: Weak<Feeds>, mut events: mpsc::Receiver<Event>) {
     while let (Some(event), Some(feeds)) = (events.recv().await, feeds.upgrade()) {
         match event {
             Event::Message(message) => feeds.handle_message(message),
-            Event::Interest(subject, is_added) if subject.starts_with(&feeds.deliver_prefix) => {
+            Event::Interest { subject, is_added } if subject.starts_with(&feeds.deliver_prefix) => {
                 feeds.handle_interest(subject, is_added);
             }
-            Event::Interest(subject, false) => _ = feeds.account_interest.borrow_mut().remove(&subject),
-            Event::Interest(subject, true) if feeds.account_interest.borrow().len() < INTEREST_MAX => {
+            Event::Interest { subject, is_added: false } => _ = feeds.account_interest.borrow_mut().remove(&subject),
+            Event::Interest { subject, is_added: true } if feeds.account_interest.borrow().len() < INTEREST_MAX => {
                 feeds.account_interest.borrow_mut().insert(subject);
             }
-            Event::Interest(..) => {}
+            Event::Interest { .. } => {}
             Event::Broken => feeds.interest.send_modify(BTreeSet::clear),
         }
     }
@@ -265,7 +266,8 @@ impl Session {
 
     /// Returns when the mirror has unsubscribed.
     async fn serve(&self, request: &Request) -> Result<(), CommandError> {
-        let (feeds, deliver_subject) = (&self.feeds, &request.config.deliver_subject);
+        let feeds = &self.feeds;
+        let deliver_subject = &request.config.deliver_subject;
         let info = persist(async || feeds.source.stream(&self.stream).await).await?;
         // A new mirror skips to the first message in one step. In an empty stream, a placeholder takes the last sequence.
         let start = match request.config.opt_start_seq {
@@ -285,7 +287,8 @@ impl Session {
             return Err(failed("the target's mirror did not subscribe"));
         }
         self.feed.is_connected.set(true);
-        let (sent, mut interest) = (Cell::new(0), feeds.interest.subscribe());
+        let sent = Cell::new(0);
+        let mut interest = feeds.interest.subscribe();
         let beating = async {
             loop {
                 tokio::time::sleep(HEARTBEAT).await;
@@ -301,8 +304,12 @@ impl Session {
 
     /// Sends batches until the mirror stops confirming them.
     async fn pump(&self, mut reader: Reader, deliver_subject: &str, name: &str, sent: &Cell<u64>) -> CommandError {
-        let (feeds, feed, deliver_subject) = (&self.feeds, &self.feed, Word::escaped(deliver_subject.as_bytes()));
-        let (mut confirmed, mut open, mut is_idle) = (feed.confirmed.subscribe(), VecDeque::new(), false);
+        let feeds = &self.feeds;
+        let feed = &self.feed;
+        let deliver_subject = Word::escaped(deliver_subject.as_bytes());
+        let mut confirmed = feed.confirmed.subscribe();
+        let mut open = VecDeque::new();
+        let mut is_idle = false;
         loop {
             // A stream that holds room must not wait for more, or all streams could wait for each other.
             let spare = if is_idle || open.len() >= STREAM_BATCHES_MAX { None } else { feeds.room.try_acquire().ok() };
@@ -344,8 +351,8 @@ impl Session {
             }
             let number = feed.batches.get() + 1;
             feed.batches.set(number);
-            let (mut out, mut count) =
-                (Vec::with_capacity(batch.iter().map(|it| it.message.len() + 200).sum()), sent.get());
+            let mut out = Vec::with_capacity(batch.iter().map(|it| it.message.len() + 200).sum());
+            let mut count = sent.get();
             for Stored { seq, time, message } in batch.drain(..) {
                 count += 1;
                 let ack = format!("$JS.ACK.S.{name}.1.{seq}.{count}.{}.0@", time.nanos());

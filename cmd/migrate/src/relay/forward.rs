@@ -61,11 +61,18 @@ impl Forwarder {
     /// Connects to both sides; `from` is the source of the `mappings`. Messages are held until [`Forwarder::release`].
     pub(crate) async fn open(from: &Side, to: &Side, mappings: BothMappings) -> Result<Self, CommandError> {
         let reply_prefix = format!("{}.", to.jetstream.connection().client().new_inbox());
-        let ((from, requests), (to, mut responses)) =
-            (Wire::open(&from.settings, None).await?, Wire::open(&to.settings, None).await?);
+        let (from, requests) = Wire::open(&from.settings, None).await?;
+        let (to, mut responses) = Wire::open(&to.settings, None).await?;
         to.subscribe(&format!("{reply_prefix}>"), Word::EMPTY).await;
-        let (forwarded, unanswered, misled) = Default::default();
-        let ends = Rc::new(Ends { from, to, reply_prefix, forwarded, unanswered, mappings, misled });
+        let ends = Rc::new(Ends {
+            from,
+            to,
+            reply_prefix,
+            forwarded: Cell::new(0),
+            unanswered: Cell::new(0),
+            mappings,
+            misled: Cell::new(0),
+        });
         let (mode, modes) = watch::channel(Mode::Holding);
         let back = Rc::clone(&ends);
         let responding = Task::spawn(async move {
@@ -152,7 +159,9 @@ impl Ends {
         mut requests: mpsc::Receiver<Event>,
         mut modes: watch::Receiver<Mode>,
     ) -> Vec<Message> {
-        let (mut held, mut held_bytes, mut is_released) = (Vec::new(), 0, false);
+        let mut held = Vec::new();
+        let mut held_bytes = 0;
+        let mut is_released = false;
         loop {
             let mode = *modes.borrow_and_update();
             if mode == Mode::Forwarding && !is_released {
@@ -176,7 +185,7 @@ impl Ends {
                     held.push(message);
                 }
                 Some(Event::Message(message)) => self.reject(&message).await,
-                Some(Event::Interest(..) | Event::Broken) => {}
+                Some(Event::Interest { .. } | Event::Broken) => {}
                 None => return held,
             }
         }
@@ -188,8 +197,8 @@ impl Ends {
         if way.is_none() {
             self.misled.set(self.misled.get() + 1);
             if self.misled.get().is_power_of_two() {
-                let (subject, count) =
-                    (String::from_utf8_lossy(&message.subject), counted(self.misled.get(), "message"));
+                let subject = String::from_utf8_lossy(&message.subject);
+                let count = counted(self.misled.get(), "message");
                 warn(&format!(
                     "a mapping could change {subject}, so it is not forwarded ({count} so far); move its publisher"
                 ));

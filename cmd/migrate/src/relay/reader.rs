@@ -132,7 +132,8 @@ impl Reader {
             found = self.get().await?;
         }
         if let Some(last) = found.last() {
-            (self.after, self.last) = (last.seq, Some((last.seq, last.time)));
+            self.after = last.seq;
+            self.last = Some((last.seq, last.time));
         }
         Ok(found)
     }
@@ -142,7 +143,9 @@ impl Reader {
         let seqs = (self.after.saturating_add(1)..u64::MAX).take(self.gets);
         let requests: Vec<_> = seqs.map(|seq| next_from(seq, ">")).collect();
         let responses = join_all(requests.iter().map(|it| self.inboxes.jetstream.message(&self.stream, it))).await;
-        let (mut found, mut after, mut largest) = (Vec::new(), self.after, 1);
+        let mut found = Vec::new();
+        let mut after = self.after;
+        let mut largest = 1;
         for (request, response) in requests.iter().zip(responses) {
             if request.seq <= after {
                 continue;
@@ -155,9 +158,12 @@ impl Reader {
                 let remedy = format!("delete it with: {delete}");
                 return Err(failed(format!("the subject of message {seq} is empty or has white space; {remedy}")));
             }
-            let (subject, headers, payload) = (Bytes::from(got.subject), got.headers.into(), got.data.into());
+            let subject = Bytes::from(got.subject);
+            let headers = got.headers.into();
+            let payload = got.data.into();
             let message = Message { subject, headers, payload, ..Message::default() };
-            (after, largest) = (got.seq, largest.max(message.len()));
+            after = got.seq;
+            largest = largest.max(message.len());
             found.push(Stored { seq: got.seq, time: got.time, message });
         }
         self.gets = (found.len() * 2).min(BATCH_BYTES / largest).clamp(1, GETS_MAX);
@@ -177,7 +183,8 @@ impl Reader {
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{}.{}", self.stream, consumer.name);
         let request = format!(r#"{{"batch":{batch},"max_bytes":{bytes},"no_wait":true}}"#);
         self.inboxes.wire.publish(subject.as_bytes(), &[reply.as_bytes()], b"", request.as_bytes()).await;
-        let (mut found, mut received) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut received = 0;
         consumer.is_next_large = false;
         while received < batch {
             // Each early return leaves the consumer behind, and the next pull creates another.
@@ -198,8 +205,11 @@ impl Reader {
             } else if ack.consumer_seq != consumer.delivered + 1 {
                 return Ok(found);
             }
-            (consumer.delivered, received) = (ack.consumer_seq, received + 1);
-            let (seq, time, is_last) = (ack.stream_seq, Timestamp::from_nanos(ack.timestamp_ns), ack.pending == 0);
+            consumer.delivered = ack.consumer_seq;
+            received = received + 1;
+            let seq = ack.stream_seq;
+            let time = Timestamp::from_nanos(ack.timestamp_ns);
+            let is_last = ack.pending == 0;
             if seq > self.after {
                 found.push(Stored { seq, time, message });
             }
@@ -214,8 +224,8 @@ impl Reader {
     async fn create_consumer(&mut self) -> Result<(), CommandError> {
         let Inboxes { wire, jetstream, routes, .. } = &*self.inboxes;
         if self.inbox.is_none() {
-            let (inbox, (route, arrivals)) =
-                (jetstream.connection().client().new_inbox(), mpsc::channel(2 * BATCH_LEN));
+            let inbox = jetstream.connection().client().new_inbox();
+            let (route, arrivals) = mpsc::channel(2 * BATCH_LEN);
             let sid = wire.subscribe(&format!("{inbox}.*"), Word::EMPTY).await;
             routes.borrow_mut().retain(|_, route| !route.is_closed());
             routes.borrow_mut().insert(sid, route);

@@ -30,8 +30,11 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(200);
 #[derive(Debug)]
 pub(crate) enum Event {
     Message(Message),
-    /// The server has gained (true) or lost interest in a subject. Only leafnodes learn this.
-    Interest(String, bool),
+    /// The server has gained or lost interest in a subject. Only leafnodes learn this.
+    Interest {
+        subject: String,
+        is_added: bool,
+    },
     /// The connection broke, and its interest with it.
     Broken,
 }
@@ -72,7 +75,8 @@ impl Wire {
         let unreachable =
             |error| CommandError::message(CommandErrorKind::Unreachable, format!("cannot connect to {error}"));
         let stream = dialer.dial().await.map_err(unreachable)?;
-        let ((outgoing, queue), (arrived, events)) = (mpsc::channel(QUEUE_LEN), mpsc::channel(QUEUE_LEN));
+        let (outgoing, queue) = mpsc::channel(QUEUE_LEN);
+        let (arrived, events) = mpsc::channel(QUEUE_LEN);
         let shared = Rc::new(Shared::default());
         let task = Task::spawn(keep_connected(dialer, stream, role, Rc::clone(&shared), queue, arrived));
         let wire = Self { role, outgoing, shared, timeout: settings.timeout, _task: task };
@@ -121,7 +125,8 @@ impl Wire {
     }
 
     fn encode(&self, subject: &[u8], reply: &[&[u8]], headers: &[u8], payload: &[u8]) -> Option<Vec<u8>> {
-        let (mut out, reply) = (Vec::new(), reply.iter().map(|part| Word::new(*part)).collect::<Option<Vec<_>>>()?);
+        let mut out = Vec::new();
+        let reply = reply.iter().map(|part| Word::new(*part)).collect::<Option<Vec<_>>>()?;
         codec::encode(&mut out, self.role, Word::required(subject)?, &reply, headers, payload);
         Some(out)
     }
@@ -129,7 +134,8 @@ impl Wire {
     /// Subscribes to a subject, in a queue group unless that is empty. Returns the subscription's ID.
     pub(crate) async fn subscribe(&self, subject: &str, queue: &Word) -> u64 {
         let sid = self.shared.subscriptions.borrow().last_key_value().map_or(1, |(last, _)| last + 1);
-        let (subject, id) = (Word::escaped(subject.as_bytes()), sid.to_string());
+        let subject = Word::escaped(subject.as_bytes());
+        let id = sid.to_string();
         let words: [&[u8]; 4] = match self.role {
             Role::Client => [b"SUB", &subject, queue, id.as_bytes()],
             Role::Leaf => [b"LS+", &subject, queue, b""],
@@ -193,7 +199,9 @@ async fn read(
             match operation {
                 // Without a receiver, the wire still sends.
                 Operation::Message(message) => drop(arrived.send(Event::Message(message)).await),
-                Operation::Interest(subject, is_added) => drop(arrived.send(Event::Interest(subject, is_added)).await),
+                Operation::Interest { subject, is_added } => {
+                    drop(arrived.send(Event::Interest { subject, is_added }).await)
+                }
                 Operation::Ping => shared.pinged.notify_one(),
                 Operation::Pong => drop(shared.pings.borrow_mut().pop_front().flatten().map(|waiter| waiter.send(()))),
                 Operation::Error(text) => drop(shared.complaint.replace(Some(text))),

@@ -34,7 +34,8 @@ impl Holdings {
         let mut holdings = Self::up_to(state.last_seq);
         if state.messages > 0 {
             state.deleted.sort_unstable();
-            let (mut start, end) = (state.first_seq, state.last_seq.saturating_add(1));
+            let mut start = state.first_seq;
+            let end = state.last_seq.saturating_add(1);
             for gap in state.deleted.into_iter().chain([end]) {
                 holdings.add(start..gap);
                 start = start.max(gap.saturating_add(1));
@@ -71,7 +72,9 @@ impl Holdings {
         let mut surplus = without(&self.runs, &source.runs);
         surplus.retain(|run| run.start >= kept_from);
         let mut passed = Self::up_to(self.last_seq);
-        source.runs.iter().for_each(|run| passed.add(run.clone()));
+        for run in &source.runs {
+            passed.add(run.clone());
+        }
         Some(Difference {
             purge_below: needs_purge.then_some(kept_from),
             surplus,
@@ -82,7 +85,8 @@ impl Holdings {
 
 /// The sequences of `runs` that are not in `others`.
 fn without(runs: &[Range<u64>], others: &[Range<u64>]) -> Vec<Range<u64>> {
-    let (mut left, mut others) = (Vec::new(), others.iter().peekable());
+    let mut left = Vec::new();
+    let mut others = others.iter().peekable();
     for run in runs {
         let mut start = run.start;
         while start < run.end {

@@ -82,7 +82,8 @@ impl Mapping {
 }
 
 fn fixed_destination(from: &str, results: &[(String, String)]) -> Option<Destination> {
-    let (mut known, mut rows) = (BTreeMap::new(), Vec::new());
+    let mut known = BTreeMap::new();
+    let mut rows = Vec::new();
     for (sent, arrived) in results {
         if arrived.is_empty() || *known.entry(sent).or_insert(arrived) != arrived {
             return None;
@@ -93,7 +94,8 @@ fn fixed_destination(from: &str, results: &[(String, String)]) -> Option<Destina
     if rows.iter().any(|(_, other)| other.len() != tokens.len()) {
         return None;
     }
-    let (mut filter, mut origins) = (Vec::new(), Vec::new());
+    let mut filter = Vec::new();
+    let mut origins = Vec::new();
     for (place, token) in tokens.iter().enumerate() {
         let origin = (0..values.len()).find(|wildcard| rows.iter().all(|row| row.0[*wildcard] == row.1[place]));
         if origin.is_none() && rows.iter().all(|row| row.1[place] == *token) {
@@ -147,7 +149,8 @@ fn is_wildcard(token: &str) -> bool {
 
 /// Replaces each wildcard of a filter with the value for its number.
 fn fill(filter: &str, value: impl Fn(usize) -> String) -> String {
-    let (mut tokens, mut wildcard) = (Vec::new(), 0);
+    let mut tokens = Vec::new();
+    let mut wildcard = 0;
     for token in filter.split('.') {
         if is_wildcard(token) {
             tokens.push(value(wildcard));

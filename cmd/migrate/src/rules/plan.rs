@@ -117,18 +117,22 @@ impl Survey<'_> {
     pub(crate) fn plan(&self) -> Plan {
         let mut plan = Plan { estimated_pause_ms: PAUSE_MS.0, ..Plan::default() };
         if self.target.max_payload < self.source.max_payload {
-            let (source, target) = (self.source.max_payload, self.target.max_payload);
+            let source = self.source.max_payload;
+            let target = self.target.max_payload;
             plan.objections.push(format!("max_payload is {target} on the target; raise it to the source's {source}"));
         }
         let mut all = BTreeMap::new();
         for info in self.streams {
-            let (saved, name) = (self.saved(info), &info.config.name);
+            let saved = self.saved(info);
+            let name = &info.config.name;
             plan.objections.extend(self.objections(info, &saved).iter().map(|text| format!("stream {name}: {text}")));
             self.add_losses(&mut plan, &self.intended(info), &saved);
-            let (method, consumers) = (saved.method, saved.consumers.len() as u64);
+            let method = saved.method;
+            let consumers = saved.consumers.len() as u64;
             let copying = if method == Method::Copy { PAUSE_MS.3 + info.state.bytes / COPIED_PER_MS } else { 0 };
             plan.estimated_pause_ms += PAUSE_MS.1 + PAUSE_MS.2 * consumers + copying;
-            let (messages, bytes) = (info.state.messages, info.state.bytes);
+            let messages = info.state.messages;
+            let bytes = info.state.bytes;
             plan.streams.push(PlannedStream { name: name.clone(), method, messages, bytes, consumers });
             all.insert(name.clone(), saved);
         }
@@ -157,7 +161,8 @@ impl Survey<'_> {
         for name in opening_waves(streams).concat() {
             let (Some(saved), Some(old)) = (streams.get(name), configs.get(name)) else { continue };
             let find = |name: &str| configs.get(name);
-            let (server, account) = (ServerLimits::default(), AccountLimits::UNLIMITED);
+            let server = ServerLimits::default();
+            let account = AccountLimits::UNLIMITED;
             let context = StreamContext { server, account, find: &find, is_pedantic: false };
             if check_stream(&saved.wanted, StreamContext { find: &|_| None, ..context }).is_ok()
                 && let Err(error) = check_stream_update(old, &saved.wanted, false, context)
@@ -171,7 +176,8 @@ impl Survey<'_> {
 
     /// Why a stream cannot move.
     pub(crate) fn objections(&self, info: &StreamInfo, saved: &SavedStream) -> Vec<String> {
-        let (intended, mut found) = (self.intended(info), Vec::new());
+        let intended = self.intended(info);
+        let mut found = Vec::new();
         let config = &intended.config;
         for other in self.foreign.iter().map(|other| &other.config) {
             if other.name == config.name {
@@ -225,7 +231,8 @@ impl Survey<'_> {
 
     /// Which limits for a single stream or consumer it would exceed in the target's account.
     fn exceeded_limits(&self, saved: &SavedStream) -> Vec<String> {
-        let (account, wanted) = (&self.target.account, &saved.wanted);
+        let account = &self.target.account;
+        let wanted = &saved.wanted;
         let limits = account.tiers.get(&format!("R{}", wanted.num_replicas)).map_or(account.limits, |tier| tier.limits);
         let bytes_max = match wanted.storage {
             StorageType::Memory => limits.memory_max_stream_bytes,
@@ -250,7 +257,8 @@ impl Survey<'_> {
     }
 
     fn add_losses(&self, plan: &mut Plan, info: &StreamInfo, saved: &SavedStream) {
-        let (config, is_followed) = (&info.config, saved.method == Method::Follow);
+        let config = &info.config;
+        let is_followed = saved.method == Method::Follow;
         let drops_messages = config.retention != RetentionPolicy::Limits || info.state.messages < info.state.last_seq;
         let of_stream = [
             (saved.wanted.num_replicas < config.num_replicas, "The target is a single server, so one replica remains."),

@@ -106,7 +106,10 @@ pub(crate) fn wanted(
         }
     }
     match (&target.cluster, &mut config.placement) {
-        (None, _) => (config.num_replicas, config.placement) = (1, None),
+        (None, _) => {
+            config.num_replicas = 1;
+            config.placement = None;
+        }
         (Some(cluster), Some(placement)) if source.cluster.as_ref() == Some(&placement.cluster) => {
             placement.cluster.clone_from(cluster);
         }
@@ -128,7 +131,8 @@ pub(crate) fn pin_sources(wanted: &mut StreamConfig, info: &StreamInfo) {
                 == (&source.name, &source.external, &source.filter_subject, &source.subject_transforms)
         });
         if let Some(found) = found.filter(|found| found.seq > 0) {
-            (source.opt_start_seq, source.opt_start_time) = (found.seq.saturating_add(1), None);
+            source.opt_start_seq = found.seq.saturating_add(1);
+            source.opt_start_time = None;
         }
     }
 }
@@ -171,7 +175,8 @@ pub(crate) fn mirror(wanted: &StreamConfig, created_ns: i64, id: &str, target: &
         // A stream that discards old messages is usually full, and a mirror that rejected new ones would never be current. If
         // it drops a message that the source has kept, the comparison finds that.
         let discard = if wanted.retention == RetentionPolicy::Limits { wanted.discard } else { DiscardPolicy::New };
-        (config.max_bytes, config.discard) = (wanted.max_bytes, discard);
+        config.max_bytes = wanted.max_bytes;
+        config.discard = discard;
     }
     // With another value of any of these, the mirror holds the wrong messages and starts over.
     let StreamConfig { max_msgs_per_subject, allow_msg_ttl, max_bytes, .. } = config;
@@ -232,7 +237,8 @@ pub(crate) fn fenced(config: &StreamConfig) -> Option<StreamConfig> {
         fenced.subjects = vec![parked_subject(&config.name)];
         fenced.sources.retain(|source| source.external.is_none());
         // The barrier must reach the check of its header, and needs a response.
-        (fenced.no_ack, fenced.max_msg_size) = (false, -1);
+        fenced.no_ack = false;
+        fenced.max_msg_size = -1;
     }
     (!config.sealed && fenced != *config).then_some(fenced)
 }

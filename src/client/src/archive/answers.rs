@@ -210,7 +210,8 @@ impl Archive {
         let servers: Vec<(ServerInfo, Varz)> = self.reports(artifact::VARIABLES)?;
         let mut answers = Vec::new();
         for (file, tags) in self.find(|tags| tags.is(artifact::PROFILE) && tags.profile_name() == Some(&name)) {
-            let (own, cluster) = (tags.server_name().unwrap_or_default(), tags.cluster_name().unwrap_or_default());
+            let own = tags.server_name().unwrap_or_default();
+            let cluster = tags.cluster_name().unwrap_or_default();
             let known = servers.iter().find(|(server, _)| server.name == own && server.cluster == cluster);
             let unknown = || ServerInfo { name: own.to_owned(), cluster: cluster.to_owned(), ..ServerInfo::default() };
             let server = known.map_or_else(unknown, |(server, _)| server.clone());

@@ -117,7 +117,9 @@ impl Tags {
             return Ok(format!("capture/misc/{name}"));
         }
         let get = |name| self.get(name).unwrap_or_default();
-        let (cluster, server, kind) = (get(CLUSTER), get(SERVER), get(KIND));
+        let cluster = get(CLUSTER);
+        let server = get(SERVER);
+        let kind = get(KIND);
         Ok(match (self.account_name(), self.stream_name(), self.profile_name()) {
             (Some(account), Some(stream), _) => {
                 format!("capture/accounts/{account}/streams/{stream}/replicas/{cluster}__{server}/{kind}")

@@ -114,6 +114,10 @@ fn zip_time(time: Timestamp) -> DateTime {
         text.as_str().split(|c: char| !c.is_ascii_digit()).map(|part| part.parse::<u16>().unwrap_or_default());
     let year = parts.next().unwrap_or_default();
     let mut small = || parts.next().and_then(|part| u8::try_from(part).ok()).unwrap_or_default();
-    let (month, day, hour, minute, second) = (small(), small(), small(), small(), small());
+    let month = small();
+    let day = small();
+    let hour = small();
+    let minute = small();
+    let second = small();
     DateTime::from_date_and_time(year, month, day, hour, minute, second).unwrap_or_default()
 }

@@ -234,7 +234,8 @@ impl Check {
                 gauges.entry(name).or_insert_with(|| Gauge::new(metric.help)).samples += &sample;
             }
             let name = format!("{prefix}{}_status_code", check.suite);
-            let (status, code) = (check.status.name(), check.status.exit_status());
+            let status = check.status.name();
+            let code = check.status.exit_status();
             let sample = format!("{name}{{item=\"{item}\",status=\"{status}\"}} {code}\n");
             let help = || Gauge::new(format!("Nagios compatible status code for {}", check.suite));
             gauges.entry(name).or_insert_with(help).samples += &sample;

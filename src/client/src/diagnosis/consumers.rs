@@ -109,7 +109,8 @@ impl Reason {
 
     /// Returns the reason for a consumer whose filters match no stored message.
     pub fn no_match(config: &ConsumerConfig, subjects: &[String]) -> Self {
-        let (filters, subjects) = (listed(config.filters()), listed(subjects));
+        let filters = listed(config.filters());
+        let subjects = listed(subjects);
         let text = format!("has a filter that matches nothing: {filters}, while the stream has {subjects}");
         Self::new(Cause::FilterMatchesNothing, text, "Correct the filter with 'nats-rs consumer edit --filter'.")
     }
@@ -196,7 +197,8 @@ fn waiting_key(info: &ConsumerInfo, earlier: Option<&ConsumerInfo>, is_advancing
     if !is_same || !is_waiting || info.num_ack_pending <= switches::dying(info) {
         return None;
     }
-    let (times, behind) = (counted(key.deliveries, "time"), counted(key.behind, "later message"));
+    let times = counted(key.deliveries, "time");
+    let behind = counted(key.behind, "later message");
     let text = format!("has a key that waits: {}, delivered {times}", switches::key_place(key));
     let text = if key.behind > 0 { format!("{text}, with at least {behind}") } else { text };
     let advice = if switches::dying(info) > 0 {
@@ -225,7 +227,8 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
         return reasons;
     }
     if let Some(history) = info.history.as_ref().filter(|it| it.delayed > info.num_ack_pending / 2) {
-        let (delayed, due) = (count(history.delayed), span(history.delayed_for.to_duration()));
+        let delayed = count(history.delayed);
+        let due = span(history.delayed_for.to_duration());
         let all = counted(info.num_ack_pending, "unacknowledged message");
         let text = format!(
             "is stalled by delayed NAKs: {delayed} of its {all} wait for their delay, the first for another {due} (max ack \
@@ -263,7 +266,8 @@ fn delivery_reasons(stream: &StreamInfo, info: &ConsumerInfo, is_advancing: bool
         let text = format!("has {unacknowledged} in backoff, with delays of {delays}");
         reasons.push(Reason::new(Cause::Backoff, text, advice));
     } else if with_clients > 0 && info.num_redelivered > 0 {
-        let (again, floor) = (counted(info.num_redelivered, "message"), count(info.ack_floor.stream_seq));
+        let again = counted(info.num_redelivered, "message");
+        let floor = count(info.ack_floor.stream_seq);
         let text = format!("redelivers {again}, and its ack floor stays at sequence {floor}");
         reasons.push(Reason::new(Cause::Redelivering, text, advice));
     } else if with_clients > 0 && !is_at_ack_limit(info) {
@@ -327,7 +331,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
     // The consumers of MQTT sessions wait for as long as their devices are offline.
     for stream in now.streams.iter().filter(|stream| !stream.info.config.name.starts_with("$MQTT_")) {
         let before = earlier.and_then(|earlier| earlier.stream(stream));
-        let (mut findings, mut unused) = (Vec::new(), leaks::UnusedConsumers::default());
+        let mut findings = Vec::new();
+        let mut unused = leaks::UnusedConsumers::default();
         for info in stream.consumers.iter().filter(|consumer| consumer.is_led).map(|consumer| &consumer.info) {
             let before = before.and_then(|before| before.consumer(&info.name)).map(|before| &before.info);
             let own = stuck(now, stream, info, before).into_iter().chain(unfit_target(now, stream, info));
@@ -368,7 +373,8 @@ fn past_troubles(
             // They were sent again, or deleted.
             Some(target) if target.info.state.messages == 0 => None,
             Some(target) => {
-                let (name, messages) = (&target.info.config.name, counted(target.info.state.messages, "message"));
+                let name = &target.info.config.name;
+                let messages = counted(target.info.state.messages, "message");
                 let next = Command::new(["stream", "info"]).name(name).option("--account", now.account_to_name(stream));
                 Some(finding.because([format!("they are in the stream {name}, which has {messages}")]).run(next))
             }
@@ -380,7 +386,8 @@ fn past_troubles(
 
 /// Finds dead letters that no consumer reports, because it was restarted, has another leader, or is elsewhere.
 fn new_dead_letters(now: &Observation, target: &LedStream) -> Option<Finding> {
-    let (config, state) = (&target.info.config, &target.info.state);
+    let config = &target.info.config;
+    let state = &target.info.state;
     let is_target = config.subjects.iter().all(|subject| subject.starts_with(dead_letter::SUBJECT_PREFIX));
     let age = target.now.since(state.last_ts?);
     if config.subjects.is_empty() || !is_target || state.messages == 0 || age >= Tally::PAUSE {

@@ -79,14 +79,19 @@ impl RollCall {
     /// [`Error::NoResponders`] or [`Error::PermissionDenied`] for a user outside the system account;
     /// [`Error::Answer`]. No response at all is an empty roll call.
     pub async fn take(connection: &Connection, patience: Duration) -> Result<Self, Error> {
-        let (subject, inbox) = (ServerRequest::Statsz.ping_subject(), connection.client().new_inbox());
+        let subject = ServerRequest::Statsz.ping_subject();
+        let inbox = connection.client().new_inbox();
         let mut responses = connection.subscribe(&inbox, None).await?;
-        let (clock, start) = (Clock::real(), Instant::now());
-        let (own_id, sent) = (connection.client().server_info().server_id, clock.wall().nanos());
+        let clock = Clock::real();
+        let start = Instant::now();
+        let own_id = connection.client().server_info().server_id;
+        let sent = clock.wall().nanos();
         connection.publish(&subject, Some(&inbox), None, Bytes::new()).await?;
-        let (mut servers, mut known) = (Vec::new(), 0_u64);
+        let mut servers = Vec::new();
+        let mut known = 0_u64;
         // Servers and clusters, by name.
-        let (mut connected, mut heard) = (BTreeSet::new(), BTreeSet::new());
+        let mut connected = BTreeSet::new();
+        let mut heard = BTreeSet::new();
         while servers.len() < SERVERS_MAX {
             let wait = match servers.len() as u64 {
                 0 => connection.timeout(),
@@ -244,7 +249,8 @@ pub(crate) async fn report<T: DeserializeOwned>(
 }
 
 async fn query(connection: &Connection, server: &mut ServerReports, detail: Detail) {
-    let (info, details) = (server.info.clone(), HealthzOptions { details: true, ..HealthzOptions::default() });
+    let info = server.info.clone();
+    let details = HealthzOptions { details: true, ..HealthzOptions::default() };
     let wanted = monitor_api::VarzOptions { symptoms: detail == Detail::All };
     let is_nats_rs = server.topology.as_ref().is_some_and(|topology| !topology.implementation.is_empty());
     let (inventory, subscriber, varz, health, leafz, ()) = tokio::join!(
@@ -302,8 +308,10 @@ async fn jetstream(connection: &Connection, server: &ServerReports, detail: Deta
         let counts = topology.jetstream.as_ref();
         !topology.implementation.is_empty() && counts.is_some_and(|jetstream| jetstream.meta.is_some())
     });
-    let (has_consumers, config) = (detail != Detail::Streams, detail != Detail::States || !has_shared_leaders);
-    let (consumer, history) = (has_consumers && !has_shared_leaders, detail == Detail::All);
+    let has_consumers = detail != Detail::Streams;
+    let config = detail != Detail::States || !has_shared_leaders;
+    let consumer = has_consumers && !has_shared_leaders;
+    let history = detail == Detail::All;
     let options = JszOptions { consumer, config, history, ..report_options() };
     let mut jsz: Jsz = report(connection, &server.info, ServerRequest::Jsz, &options).await?;
     if !has_consumers || options.consumer || jsz.assets.consumers == 0 {
@@ -378,9 +386,11 @@ pub async fn observe_account(jetstream: &JetStream) -> Result<Observation, Error
         unread.extend(silent.map(|name| format!("{prefix}{name}, for which no leader responded")));
     };
     note_absent("the stream ", list.missing, list.offline);
-    let (mut streams, mut failures) = (Vec::new(), Vec::new());
+    let mut streams = Vec::new();
+    let mut failures = Vec::new();
     for info in list.items {
-        let (name, mut consumers) = (&info.config.name, Vec::new());
+        let name = &info.config.name;
+        let mut consumers = Vec::new();
         if info.state.consumer_count > 0 {
             match with_history.consumers(name).await {
                 Ok(list) => {

@@ -119,7 +119,8 @@ fn activations(account: &AccountInfo, time: Timestamp, found: &mut Vec<Finding>)
         let seconds = jwt::decode_token(text("token")).ok().and_then(|claims| claims["exp"].as_i64());
         let end = seconds.filter(|it| *it > 0).map(|it| Timestamp::from_nanos(it.saturating_mul(1_000_000_000)));
         if let Some((severity, what)) = end.and_then(|end| expiry(end, time)) {
-            let (name, subject) = (&account.claims.name_tag, text("subject"));
+            let name = &account.claims.name_tag;
+            let subject = text("subject");
             let summary = one_line(&format!("the activation of the import {subject} in account {name} {what}"));
             let advice = "The import ends then. Get a new token from the exporting account, and add the import again.";
             found.push(

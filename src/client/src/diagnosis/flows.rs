@@ -59,7 +59,8 @@ fn unmatched(now: &Observation, streams: &[LedStream], stream: &LedStream, upstr
         return None;
     }
     let kind = if stream.info.config.mirror.is_some() { "origin" } else { "source" };
-    let (title, name) = (stream.title(), &origin.name);
+    let title = stream.title();
+    let name = &origin.name;
     let summary =
         format!("stream {title} has a filter that matches no subject of its {kind} {name}: {}", listed(filters));
     let finding = Finding::new(Severity::Warning, Rule::Upstream, summary)
@@ -99,7 +100,8 @@ impl<'a> Flows<'a> {
     fn next(&self, (index, subject): &Arrival) -> Vec<Arrival> {
         let config = &self.streams[*index].info.config;
         let stored = config.subject_transform.as_ref().and_then(|it| transformed(&it.src, &it.dest, subject));
-        let (stored, mut next) = (stored.as_ref().unwrap_or(subject), Vec::new());
+        let stored = stored.as_ref().unwrap_or(subject);
+        let mut next = Vec::new();
         let republish = config.republish.as_ref().filter(|it| !it.dest.is_empty());
         if let Some(subject) = republish.and_then(|it| transformed(&it.src, &it.dest, stored)) {
             let mut matches = MatchResult::new();
@@ -153,7 +155,8 @@ fn example(filter: &str) -> String {
 
 /// A server rejects a stream that republishes to itself, but not a loop through several.
 fn loops(now: &Observation, earlier: Option<&Observation>, streams: &[LedStream], found: &mut Vec<Finding>) {
-    let (flows, mut reported) = (Flows::new(streams), BTreeSet::new());
+    let flows = Flows::new(streams);
+    let mut reported = BTreeSet::new();
     for (index, stream) in streams.iter().enumerate() {
         let config = &stream.info.config;
         let Some(republish) = config.republish.as_ref().filter(|_| !reported.contains(&index)) else { continue };

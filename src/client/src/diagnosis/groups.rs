@@ -36,7 +36,8 @@ fn reported_offline(now: &Observation) -> BTreeMap<&str, Vec<&str>> {
 }
 
 fn offline_servers(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
-    let (reported, reported_before) = (reported_offline(now), earlier.map(reported_offline));
+    let reported = reported_offline(now);
+    let reported_before = earlier.map(reported_offline);
     let mut routed: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for server in &now.servers {
         for route in server.topology.iter().flat_map(|it| &it.routes).filter(|route| !route.name.is_empty()) {
@@ -109,7 +110,8 @@ fn meta_leaders(now: &Observation, earlier: Option<&Observation>, found: &mut Ve
             found.push(finding.advise(advice).run(["meta", "bootstrap", "--dry-run"]).in_domain(now, domain));
         } else if let Some(meta) = meta.filter(|meta| has_none && (meta.names(false).len() as u64) < meta.quorum_needed)
         {
-            let (online, needed) = (meta.names(false).len(), meta.quorum_needed);
+            let online = meta.names(false).len();
+            let needed = meta.quorum_needed;
             let finding = critical(format!("{group} has lost its quorum and has no leader"))
                 .because([format!("{online} of {} servers respond, and {needed} are needed", meta.size)])
                 .because(["no stream can be created, changed or deleted".to_owned()]);
@@ -166,9 +168,15 @@ fn subject(titles: &[String]) -> (String, Option<String>) {
     }
 }
 
+/// Why streams have no leader. It has no servers if enough replicas are online for an election.
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Outage<'a> {
+    offline: Vec<&'a str>,
+    has_all_replicas: bool,
+}
+
 fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
-    // By the offline servers that they wait for, and whether those have all their replicas.
-    let mut causes: BTreeMap<(Vec<&str>, bool), Vec<&PlacedStream>> = BTreeMap::new();
+    let mut causes: BTreeMap<Outage<'_>, Vec<&PlacedStream>> = BTreeMap::new();
     for stream in now.placed.iter().filter(|stream| stream.leader.is_empty()) {
         if stream.replicas.iter().any(|replica| now.unsurveyed.contains(&replica.server)) {
             continue;
@@ -176,29 +184,28 @@ fn leaderless_streams(now: &Observation, earlier: Option<&Observation>, found: &
         let offline = stream.replicas.iter().filter(|replica| replica.state == PeerState::Offline);
         let offline: Vec<&str> = offline.map(|replica| replica.server.as_str()).collect();
         if !offline.is_empty() && offline.len() * 2 >= stream.replicas.len() {
-            let has_all = offline.len() == stream.replicas.len();
-            causes.entry((offline, has_all)).or_default().push(stream);
+            let has_all_replicas = offline.len() == stream.replicas.len();
+            causes.entry(Outage { offline, has_all_replicas }).or_default().push(stream);
         } else if earlier.is_none_or(|it| it.placed_stream(stream).is_some_and(|before| before.leader.is_empty())) {
-            causes.entry((Vec::new(), false)).or_default().push(stream);
+            causes.entry(Outage::default()).or_default().push(stream);
         }
     }
-    for ((offline, has_all), streams) in causes {
+    for (Outage { offline, has_all_replicas }, streams) in causes {
         let Some(first) = streams.first() else { continue };
         let (subject, list) = subject(&streams.iter().map(|it| now.title(&it.account, &it.name)).collect::<Vec<_>>());
-        let (verb, servers) = (if streams.len() == 1 { "has" } else { "have" }, listed(&offline));
+        let verb = if streams.len() == 1 { "has" } else { "have" };
+        let servers = listed(&offline);
         let rescue =
             Command::new(["stream", "cluster", "rescue"]).name(&first.name).option("--account", &first.account);
         let rescue = now.directed(&rescue.to_string(), &first.domain);
-        let (what, advice) = match (offline.is_empty(), has_all) {
-            (true, _) => (
-                "no leader".to_owned(),
-                "An election takes a few seconds. If this lasts, read the logs of the replicas.".to_owned(),
-            ),
-            (false, true) => (format!("no replica online without {servers}"), format!("Start {servers}.")),
-            (false, false) => (
-                format!("no quorum and no leader without {servers}"),
-                format!("Start {servers}. Only if that is impossible, use: {rescue}"),
-            ),
+        let (what, advice) = if offline.is_empty() {
+            let advice = "An election takes a few seconds. If this lasts, read the logs of the replicas.";
+            ("no leader".to_owned(), advice.to_owned())
+        } else if has_all_replicas {
+            (format!("no replica online without {servers}"), format!("Start {servers}."))
+        } else {
+            let advice = format!("Start {servers}. Only if that is impossible, use: {rescue}");
+            (format!("no quorum and no leader without {servers}"), advice)
         };
         let conditions = first.replicas.iter().filter(|replica| offline.is_empty() && !replica.condition.is_empty());
         let finding = Finding::new(Severity::Critical, Rule::NoLeader, format!("{subject} {verb} {what}"))
@@ -213,7 +220,8 @@ fn leaderless_by_own_view(now: &Observation, earlier: Option<&Observation>, foun
     let has_none = |consumer: &crate::survey::LedConsumer| {
         !consumer.is_led && consumer.info.cluster.as_ref().is_some_and(|cluster| cluster.leader.is_empty())
     };
-    let (mut streams, mut consumers) = (Vec::new(), Vec::new());
+    let mut streams = Vec::new();
+    let mut consumers = Vec::new();
     for stream in now.streams.iter().filter(|stream| stream.is_clustered) {
         let before = earlier.map(|earlier| earlier.stream(stream));
         if stream.leader.is_empty() {
@@ -288,8 +296,8 @@ fn replicas(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Fi
 
 fn placements(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.placed {
-        let (title, before) =
-            (|| now.title(&stream.account, &stream.name), earlier.and_then(|it| it.placed_stream(stream)));
+        let title = || now.title(&stream.account, &stream.name);
+        let before = earlier.and_then(|it| it.placed_stream(stream));
         if !stream.desired.is_empty() {
             let summary = format!("stream {} is moving to {}", title(), listed(&stream.desired));
             let finding = Finding::new(Severity::Warning, Rule::Replica, summary)

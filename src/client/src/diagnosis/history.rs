@@ -39,7 +39,8 @@ pub(super) fn troubles(
     }
     troubles.extend(late_acks(config, history, now).or_else(|| repetitions(info, earlier, config)));
     if let Some((severity, when)) = recent(history.given_up, now) {
-        let (messages, attempts) = (counted(history.given_up.count, "message"), config.max_deliver);
+        let messages = counted(history.given_up.count, "message");
+        let attempts = config.max_deliver;
         let text = format!("has given up on {messages} at its max_deliver of {attempts}, {when}");
         let advice =
             "Find out why its clients fail. 'nats-rs consumer edit --dead-letter max_deliver' keeps such messages.";
@@ -87,7 +88,8 @@ fn losses(
 /// Returns the limit by which a stream removes messages, and whether the stream is at that limit now. Returns `None` for a
 /// stream that keeps the latest values, whose consumers are meant to miss older ones.
 fn removing_limit(stream: &StreamInfo, now: Timestamp) -> Option<(String, bool)> {
-    let (config, state) = (&stream.config, &stream.state);
+    let config = &stream.config;
+    let state = &stream.state;
     if config.msgs_per_subject_max() == Some(1) || config.name.starts_with("KV_") || config.name.starts_with("OBJ_") {
         return None;
     }
@@ -132,7 +134,8 @@ fn skipped(stream: &StreamInfo, info: &ConsumerInfo, earlier: Option<&ConsumerIn
 }
 
 fn late_acks(config: &ConsumerConfig, history: &ConsumerHistory, now: Timestamp) -> Option<(Severity, Reason)> {
-    let (late, ack_wait) = (history.late_acks.count, config.ack_wait.to_duration());
+    let late = history.late_acks.count;
+    let ack_wait = config.ack_wait.to_duration();
     let (severity, when) = recent(history.late_acks, now)?;
     let slowest = history.slowest_ack.to_duration();
     // The last condition ends the finding when the setting has been raised.
@@ -157,7 +160,8 @@ fn repetitions(
     earlier: Option<&ConsumerInfo>,
     config: &ConsumerConfig,
 ) -> Option<(Severity, Reason)> {
-    let (deliveries, messages) = (info.delivered.consumer_seq, info.delivered.stream_seq);
+    let deliveries = info.delivered.consumer_seq;
+    let messages = info.delivered.stream_seq;
     let repeated = |info: &ConsumerInfo| info.delivered.consumer_seq.saturating_sub(info.delivered.stream_seq);
     let is_frequent = deliveries >= DELIVERIES_MIN && repeated(info) >= messages / 2;
     let continues = info.num_redelivered > 0 || earlier.is_some_and(|earlier| repeated(info) > repeated(earlier));
@@ -165,7 +169,8 @@ fn repetitions(
     if !is_frequent || !continues || info.ack_floor.consumer_seq == 0 {
         return None;
     }
-    let (messages, ack_wait) = (counted(messages, "message"), plain_duration(config.ack_wait.to_duration()));
+    let messages = counted(messages, "message");
+    let ack_wait = plain_duration(config.ack_wait.to_duration());
     let text = format!("has needed {} deliveries for {messages}, with an ack_wait of {ack_wait}", count(deliveries));
     let advice = "Its clients reject messages, do not acknowledge them, or work for longer than that time, which 'nats-rs \
                   consumer edit --wait' raises.";

@@ -5,7 +5,8 @@ use crate::quantity::span;
 
 pub(super) fn find(now: &Observation, found: &mut Vec<Finding>) {
     for server in &now.servers {
-        let (name, Some(varz)) = (&server.info.name, &server.varz) else { continue };
+        let name = &server.info.name;
+        let Some(varz) = &server.varz else { continue };
         for issuer in varz.statistics.oidc_issuers.iter().filter(|issuer| !issuer.error.is_empty()) {
             let (severity, what, effect) = match issuer.loaded.filter(|_| issuer.keys > 0) {
                 None => (Severity::Critical, "no keys".to_owned(), "all tokens of this issuer are refused"),

@@ -80,7 +80,9 @@ pub fn subjects_options(client: &ConnectionInfo) -> Option<ConnzOptions> {
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for server in &now.servers {
         let Some(client) = &server.largest_subscriber else { continue };
-        let (name, cid, subscriptions) = (&server.info.name, client.identity.cid, client.activity.subscriptions);
+        let name = &server.info.name;
+        let cid = client.identity.cid;
+        let subscriptions = client.activity.subscriptions;
         let before =
             earlier.and_then(|it| it.server(name)?.largest_subscriber.as_ref()).filter(|it| it.identity.cid == cid);
         let added = before.map_or(0, |before| subscriptions.saturating_sub(before.activity.subscriptions));
@@ -101,7 +103,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             None if is_many || added > 0 => Severity::Notice,
             None => continue,
         };
-        let (account, identity) = (&client.access.account, &client.identity);
+        let account = &client.access.account;
+        let identity = &client.identity;
         let summary =
             format!("client {cid} of {name} has {}, and may leak them", counted(subscriptions, "subscription"));
         let mut who = format!("it connects from {}:{}", identity.ip, identity.port);

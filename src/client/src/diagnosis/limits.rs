@@ -38,7 +38,8 @@ pub(super) fn find(now: &Observation, _earlier: Option<&Observation>, found: &mu
         }
     }
     for (server, jsz) in now.survey.servers() {
-        let (used, limit) = (jsz.stats.ha_assets, jsz.limits.as_ref().map_or(0, |limits| limits.max_ha_assets));
+        let used = jsz.stats.ha_assets;
+        let limit = jsz.limits.as_ref().map_or(0, |limits| limits.max_ha_assets);
         if is_near_limit(used, limit) {
             let summary = format!("server {} has {used} of {limit} allowed replicated assets", server.name);
             let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
@@ -83,7 +84,8 @@ fn of_tier(now: &Observation, account: &str, name: &str, tier: &TierUsage) -> Ve
 
 /// Finds a stream that can have few more consumers.
 pub(super) fn consumers(now: &Observation, stream: &LedStream) -> Option<Finding> {
-    let (config, used) = (&stream.info.config, stream.info.state.consumer_count);
+    let config = &stream.info.config;
+    let used = stream.info.state.consumer_count;
     if used == 0 {
         return None;
     }
@@ -127,7 +129,8 @@ fn connections(now: &Observation, found: &mut Vec<Finding>) {
         }
     }
     for LimitUse { account, account_name, setting, used, limit } in fullest.into_values() {
-        let (name, share) = (if account_name.is_empty() { &account } else { &account_name }, count(used));
+        let name = if account_name.is_empty() { &account } else { &account_name };
+        let share = count(used);
         let share = format!("{share} of {} allowed {}", count(limit), setting.trim_start_matches("max_"));
         let mut next = Command::new(["server", "report", "connections"]).option("--account", &account);
         let mut summary = format!("account {name} has {share}");

@@ -17,7 +17,8 @@ pub(super) fn find(now: &Observation, _: Option<&Observation>, found: &mut Vec<F
         let configured = servers.iter().filter_map(|server| server.varz.as_ref());
         let largest = configured.max_by_key(|varz| configured_size(varz));
         if let Some(varz) = largest.filter(|varz| !is_server_offline && configured_size(varz) > servers.len()) {
-            let (size, name) = (configured_size(varz), &varz.identity.server_name);
+            let size = configured_size(varz);
+            let name = &varz.identity.server_name;
             let summary = format!("cluster {cluster} has {} of the {size} servers in its routes", servers.len());
             let finding = Finding::new(Severity::Warning, Rule::Link, summary)
                 .because([format!("the routes of {name}: {}", listed(&varz.cluster.urls))]);
@@ -79,7 +80,8 @@ fn leafnodes(server: &ServerReports, found: &mut Vec<Finding>) {
     for (account, urls) in remotes {
         let connected = leafz.leafs.iter().filter(|leaf| leaf.identity.account == account).count();
         if connected < urls.len() {
-            let (name, missing) = (&server.info.name, counted((urls.len() - connected) as u64, "leafnode connection"));
+            let name = &server.info.name;
+            let missing = counted((urls.len() - connected) as u64, "leafnode connection");
             let finding =
                 Finding::new(Severity::Critical, Rule::Link, format!("server {name} lacks {missing} of {account}"))
                     .because(urls.iter().map(|urls| format!("configured: {}", listed(*urls))));

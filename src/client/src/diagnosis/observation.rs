@@ -93,7 +93,8 @@ impl Observation {
     /// Joins the reports of servers.
     pub fn new(scope: Scope, mut servers: Vec<ServerReports>, accounts: Vec<AccountInfo>) -> Self {
         servers.sort_by(|a, b| a.info.name.cmp(&b.info.name));
-        let (mut answers, mut unsurveyed) = (Vec::new(), BTreeSet::new());
+        let mut answers = Vec::new();
+        let mut unsurveyed = BTreeSet::new();
         let mut apart = BTreeMap::new();
         for server in &mut servers {
             match server.jsz.take() {

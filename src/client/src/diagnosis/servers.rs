@@ -84,7 +84,8 @@ fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>
         let advice = "Spread its leaders and clients, or give it more cores.";
         found.push(Finding::new(Severity::Warning, Rule::Cpu, summary).advise(advice).run(["server", "report", "cpu"]));
     }
-    let (open, limit) = (varz.traffic.connections.connections, varz.limits.max_connections);
+    let open = varz.traffic.connections.connections;
+    let limit = varz.limits.max_connections;
     if is_near_limit(open, limit) {
         let summary = format!("server {name} has {open} of {limit} allowed connections");
         let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
@@ -118,7 +119,8 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
     let before = earlier.and_then(|earlier| delayed_percent(earlier, earlier.server(name)?));
     let lasts = before.is_none_or(|percent| percent > DELAYED_PERCENT_MAX);
     let measured = Measured::of(name, now, earlier);
-    let (delayed, pauses) = (is_slow(server).filter(|_| lasts && !is_relay_slow), measured.pauses());
+    let delayed = is_slow(server).filter(|_| lasts && !is_relay_slow);
+    let pauses = measured.pauses();
     let is_paused = pauses.is_some();
     if delayed.is_some() || is_paused {
         let longest = span(server.round_trips.iter().max().copied().unwrap_or_default());
@@ -167,7 +169,8 @@ fn clocks(now: &Observation, found: &mut Vec<Finding>) {
     let Some(usual) = offsets.get(offsets.len() / 2) else { return };
     for server in &now.servers {
         let Some(own) = &server.clock_offset else { continue };
-        let (ahead, behind) = (own.start().saturating_sub(*usual.end()), usual.start().saturating_sub(*own.end()));
+        let ahead = own.start().saturating_sub(*usual.end());
+        let behind = usual.start().saturating_sub(*own.end());
         let distance = Duration::from_nanos(u64::try_from(ahead.max(behind)).unwrap_or(0));
         if distance > CLOCK_WARNING {
             let severity = if distance > CLOCK_CRITICAL { Severity::Critical } else { Severity::Warning };
@@ -251,7 +254,8 @@ fn access(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
     let reported: Vec<_> =
         servers.iter().filter_map(|it| Some((&it.inventory.as_ref()?.access, it.info.name.as_str()))).collect();
     let items: BTreeSet<&String> = reported.iter().flat_map(|(access, _)| access.keys()).collect();
-    let (mut differing, mut facts) = (Vec::new(), Vec::new());
+    let mut differing = Vec::new();
+    let mut facts = Vec::new();
     for item in items {
         let value = |access: &BTreeMap<String, String>| access.get(item).map_or("missing", String::as_str).to_owned();
         let lines = differences(reported.iter().map(|(access, server)| (value(access), *server)));
@@ -270,7 +274,8 @@ fn access(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
 }
 
 fn health(now: &Observation, server: &ServerReports, before: Option<&ServerReports>, found: &mut Vec<Finding>) {
-    let (name, Some(health)) = (&server.info.name, &server.health) else { return };
+    let name = &server.info.name;
+    let Some(health) = &server.health else { return };
     fn asset(finding: &HealthFinding) -> [&str; 3] {
         [&finding.account, &finding.stream, &finding.consumer]
     }

@@ -91,7 +91,8 @@ fn members<'a>(now: &Observation, cluster: &'a ClusterInfo, is_led: bool) -> Vec
 
 fn judge(group: impl FnOnce() -> String, members: &[(&str, PeerState)], stopped: &[&str]) -> Option<Obstacle> {
     let (leaving, staying): (Vec<&(&str, PeerState)>, Vec<_>) = members.iter().partition(|it| stopped.contains(&it.0));
-    let (current, needed) = (staying.iter().filter(|(_, state)| state.is_current()).count(), members.len() / 2 + 1);
+    let current = staying.iter().filter(|(_, state)| state.is_current()).count();
+    let needed = members.len() / 2 + 1;
     if leaving.is_empty() || current >= needed {
         return None;
     }

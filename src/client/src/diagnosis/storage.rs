@@ -102,7 +102,9 @@ struct Replica<'a> {
 impl Storage {
     /// Sums up a survey that lists streams with their configurations.
     pub fn new(now: &Survey, earlier: Option<&Survey>) -> Self {
-        let (mut servers, mut accounts, mut streams) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+        let mut servers = Vec::new();
+        let mut accounts = BTreeMap::new();
+        let mut streams = BTreeMap::new();
         for (server, jsz) in now.servers() {
             let before = earlier.and_then(|earlier| earlier.servers().iter().find(|(it, _)| it.name == server.name));
             let replicas = replicas(jsz, before.map(|(_, jsz)| jsz));
@@ -154,7 +156,8 @@ fn replicas<'a>(jsz: &'a Jsz, before: Option<&Jsz>) -> Vec<Replica<'a>> {
     let mut replicas = Vec::new();
     for account in &jsz.account_details {
         for detail in &account.streams {
-            let (bytes, earlier) = (number(&detail.state, "bytes"), sizes.get(&(&account.id, &detail.name)));
+            let bytes = number(&detail.state, "bytes");
+            let earlier = sizes.get(&(&account.id, &detail.name));
             let storage = detail.config.as_ref().and_then(|config| config.get("storage")).and_then(OrderedJson::as_str);
             replicas.push(Replica {
                 account_id: &account.id,
@@ -214,7 +217,8 @@ impl ServerStorage {
                 storage.full_in_seconds = Some(room / total);
                 break;
             }
-            (room, total) = (room - rate * end, total - rate);
+            room -= rate * end;
+            total -= rate;
         }
         storage
     }
@@ -276,7 +280,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
             let is_full = disk.free_bytes < reserve(disk);
             let (severity, what) =
                 if is_full { (Severity::Critical, "full") } else { (Severity::Warning, "nearly full") };
-            let (free, total) = (bytes(disk.free_bytes), bytes(disk.total_bytes));
+            let free = bytes(disk.free_bytes);
+            let total = bytes(disk.total_bytes);
             add(severity, Rule::Disk, format!("the disk of {name} is {what}: {free} of {total} are free"), false);
         }
         for (setting, used, limit, is_in_memory) in [
@@ -297,7 +302,8 @@ fn inodes(server: &ServerStorage) -> Option<Finding> {
     let disk = server.disk.filter(|disk| disk.free_inodes < (disk.total_inodes / 10).min(INODES_ENOUGH))?;
     let (severity, what) =
         if disk.free_inodes < INODES_MIN { (Severity::Critical, "has run") } else { (Severity::Warning, "is running") };
-    let (free, total) = (count(disk.free_inodes), count(disk.total_inodes));
+    let free = count(disk.free_inodes);
+    let total = count(disk.total_inodes);
     let summary = format!("the disk of {} {what} out of inodes: {free} of {total} are free", server.server);
     let advice = "Each stream, consumer and block needs files. Delete unused ones or other files on that disk; 'df -i' there \
                   shows the result.";
@@ -315,7 +321,8 @@ fn account_limits(now: &Observation, found: &mut Vec<Finding>) {
     // Each server reports the use of the whole account, and its limits as what it has reserved.
     let mut fullest: BTreeMap<(&str, &str), (u64, i64)> = BTreeMap::new();
     for account in now.survey.servers().iter().flat_map(|(_, jsz)| &jsz.account_details) {
-        let (name, stats) = (account_name(account), &account.stats);
+        let name = account_name(account);
+        let stats = &account.stats;
         for (what, used, limit) in [
             ("file storage", stats.storage_bytes, stats.reserved_storage_bytes.cast_signed()),
             ("memory", stats.memory_bytes, stats.reserved_memory_bytes.cast_signed()),
@@ -343,7 +350,8 @@ fn stream_counts(now: &Observation, found: &mut Vec<Finding>) {
         limits.extend(jsz.account_details.iter().filter_map(|it| Some(((place, &it.id), it.max_streams?))));
     }
     for streams in now.streams.chunk_by(|a, b| a.place == b.place && a.account == b.account) {
-        let (first, used) = (&streams[0], streams.len() as u64);
+        let first = &streams[0];
+        let used = streams.len() as u64;
         let Some(&limit) = limits.get(&(&first.place, &first.account)) else { continue };
         if is_near_limit(used, limit) {
             let summary = format!("account {} has {used} of {limit} allowed streams", first.account_name);

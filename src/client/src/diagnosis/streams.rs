@@ -16,7 +16,8 @@ const CONNECTING_MAX: Duration = Duration::from_secs(2);
 
 pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut Vec<Finding>) {
     for stream in &now.streams {
-        let (config, state) = (&stream.info.config, &stream.info.state);
+        let config = &stream.info.config;
+        let state = &stream.info.state;
         let mut add = |finding: Finding| {
             found.push(finding.run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
         };
@@ -57,7 +58,8 @@ pub(super) fn find(now: &Observation, earlier: Option<&Observation>, found: &mut
 
 /// Describes the messages of a work queue that no consumer will remove.
 fn without_consumer(stream: &LedStream) -> Option<String> {
-    let (config, state) = (&stream.info.config, &stream.info.state);
+    let config = &stream.info.config;
+    let state = &stream.info.state;
     let has_all = stream.consumers.iter().filter(|it| it.is_led).count() as u64 == state.consumer_count;
     if config.retention != RetentionPolicy::WorkQueue || config.allow_msg_schedules || !has_all {
         return None;

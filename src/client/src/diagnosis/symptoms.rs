@@ -79,14 +79,16 @@ impl<'a> Joined<'a> {
 fn since_restart(now: &Observation) -> Option<Duration> {
     let reports = now.servers.iter().filter_map(|server| server.varz.as_ref());
     let uptimes = reports.map(|varz| varz.process.now.since(varz.process.start));
-    let (shortest, longest) = (uptimes.clone().min()?, uptimes.max()?);
+    let shortest = uptimes.clone().min()?;
+    let longest = uptimes.max()?;
     (longest - shortest > COMMON_START).then_some(shortest)
 }
 
 /// Returns one finding for all accounts that reach a threshold.
 fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Joined<'_>>) -> Option<Finding> {
     let levels = [(Severity::Warning, report.warning), (Severity::Notice, report.notice)];
-    let (mut affected, since_restart) = (Vec::new(), since_restart(now));
+    let mut affected = Vec::new();
+    let since_restart = since_restart(now);
     for (account, joined) in accounts {
         let Some(latest) = joined.latest else { continue };
         let is_of_restart = since_restart.is_some_and(|since| latest.age.saturating_add(RECOVERY) >= since);
@@ -100,11 +102,13 @@ fn judge(now: &Observation, report: &SymptomReport, accounts: &BTreeMap<&str, Jo
     }
     affected.sort_by_key(|(severity, _, joined, _)| (*severity, std::cmp::Reverse(joined.recent.count)));
     let (severity, first_account, ..) = *affected.first()?;
-    let (mut evidence, mut names) = (Vec::new(), Vec::new());
+    let mut evidence = Vec::new();
+    let mut names = Vec::new();
     for (_, account, joined, latest) in affected {
         let name = now.account_name(account);
         let place = if name.is_empty() { String::new() } else { format!(" in account {name}") };
-        let (times, servers) = (counted(joined.recent.count, "time"), listed(&joined.servers));
+        let times = counted(joined.recent.count, "time");
+        let servers = listed(&joined.servers);
         let within = clock::plain_duration(SymptomHistory::SPAN);
         evidence.push(format!("{times} within {within}{place}, on {servers}; the last {} ago", span(latest.age)));
         if !latest.example.is_empty() {

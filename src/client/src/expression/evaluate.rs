@@ -218,7 +218,8 @@ pub(super) fn arithmetic(how: Arithmetic, left: &Value, right: &Value) -> Result
         let nothing = value.is_null().then(|| Number::from(0));
         value.as_number().cloned().or(nothing).ok_or_else(|| mismatch(format!("{value} is not a number")))
     };
-    let (left, right) = (number(left)?, number(right)?);
+    let left = number(left)?;
+    let right = number(right)?;
     let is_division = matches!(how, Arithmetic::Divide | Arithmetic::Remainder);
     if is_division && right.as_f64() == Some(0.0) {
         return Err(mismatch(format!("cannot divide {left} by 0")));
@@ -226,7 +227,8 @@ pub(super) fn arithmetic(how: Arithmetic, left: &Value, right: &Value) -> Result
     if let Some(whole) = left.as_i128().zip(right.as_i128()).and_then(|(left, right)| whole(how, left, right)) {
         return Ok(Value::Number(whole));
     }
-    let (left, right) = (left.as_f64().unwrap_or(f64::NAN), right.as_f64().unwrap_or(f64::NAN));
+    let left = left.as_f64().unwrap_or(f64::NAN);
+    let right = right.as_f64().unwrap_or(f64::NAN);
     let result = match how {
         Arithmetic::Add => left + right,
         Arithmetic::Subtract => left - right,

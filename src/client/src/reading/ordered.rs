@@ -149,7 +149,8 @@ impl Drop for OrderedReader {
         if self.consumer.is_empty() {
             return;
         }
-        let (stream, consumer) = (std::mem::take(&mut self.stream), std::mem::take(&mut self.consumer));
+        let stream = std::mem::take(&mut self.stream);
+        let consumer = std::mem::take(&mut self.consumer);
         let jetstream = self.jetstream.clone();
         self.jetstream.connection().bid_farewell(async move {
             jetstream.delete_consumer(&stream, &consumer).await.ok();

@@ -90,15 +90,18 @@ impl MetaGroup {
             };
             let mut row = MetaPeer { name: name.to_owned(), peer: peer.peer.clone(), state, ..MetaPeer::default() };
             if leader.is_some() {
-                (row.lag, row.active_ns) = (peer.lag, (!peer.active.is_zero()).then(|| nanos(peer.active)));
+                row.lag = peer.lag;
+                row.active_ns = (!peer.active.is_zero()).then(|| nanos(peer.active));
             }
             peers.insert(name, row);
         }
         for (server, meta) in views {
             let row = peers.entry(&server.name).or_default();
-            (row.name, row.cluster) = (server.name.clone(), server.cluster.clone());
+            row.name = server.name.clone();
+            row.cluster = server.cluster.clone();
             if leader.is_some_and(|(leader, _)| leader.name == server.name) {
-                (row.state, row.peer) = (PeerState::Leader, meta.peer.clone());
+                row.state = PeerState::Leader;
+                row.peer = meta.peer.clone();
             }
         }
         let levels = Levels::reported(views.iter().map(|(server, meta)| (server.name.as_str(), *meta)));

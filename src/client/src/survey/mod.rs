@@ -57,11 +57,14 @@ impl PeerState {
     }
 
     const fn reported(is_offline: bool, is_pending: bool, is_current: bool) -> Self {
-        match (is_offline, is_pending, is_current) {
-            (true, _, _) => Self::Offline,
-            (false, true, _) => Self::Joining,
-            (false, false, true) => Self::Current,
-            (false, false, false) => Self::Lagging,
+        if is_offline {
+            Self::Offline
+        } else if is_pending {
+            Self::Joining
+        } else if is_current {
+            Self::Current
+        } else {
+            Self::Lagging
         }
     }
 

@@ -184,7 +184,8 @@ impl PlacedStream {
     /// Servers do not respond at the same moment, so only replicas that have not changed since `earlier` are compared.
     pub fn diverged(&self, earlier: &Self) -> Vec<&str> {
         let settled = |server: &str| {
-            let (now, before) = (self.replica(server)?, earlier.replica(server)?);
+            let now = self.replica(server)?;
+            let before = earlier.replica(server)?;
             let is_settled = now.state.is_current() && now.lag == 0 && now == before;
             // An empty stream reports 0 or the next sequence as its first one.
             let comparable = |it: ReplicaContent| ReplicaContent {

@@ -91,7 +91,8 @@ impl Survey {
                 group.commit_latency_ns = Some(nanos(replication.commit_latency));
                 for member in &mut group.members {
                     let (bytes, time) = replication.lag_of(&member.server);
-                    (member.lag_bytes, member.lag_ns) = (Some(bytes), Some(nanos(time)));
+                    member.lag_bytes = Some(bytes);
+                    member.lag_ns = Some(nanos(time));
                 }
             }
             RaftGroup {

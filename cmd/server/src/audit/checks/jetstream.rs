@@ -48,7 +48,8 @@ pub(super) fn subjects(found: &Deployment, _: AssetChecks, findings: &mut Findin
 
 pub(super) fn limits(found: &Deployment, _: AssetChecks, findings: &mut Findings) -> Result<Outcome, String> {
     for replica in leaders(found)? {
-        let (state, config) = (&replica.info.state, &replica.info.config);
+        let state = &replica.info.state;
+        let config = &replica.info.config;
         for (what, used, limit) in [
             ("messages", state.messages, config.max_msgs),
             ("bytes", state.bytes, config.max_bytes),

@@ -217,7 +217,9 @@ fn judge_members<'a>(
     metrics: [&'static str; 3],
     check: &mut Check,
 ) {
-    let (mut offline, mut lagged, mut recovering) = (Vec::new(), Vec::new(), Vec::new());
+    let mut offline = Vec::new();
+    let mut lagged = Vec::new();
+    let mut recovering = Vec::new();
     for (name, member) in members {
         match member.trouble(limit.lag_critical) {
             Some(MemberTrouble::Offline) => offline.push(name),
