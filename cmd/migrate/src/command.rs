@@ -249,7 +249,7 @@ async fn plan_rollback(state: &State, leaf: &str, invocation: &Invocation) -> Re
     let mut reverse = state.reversed(&new, leaf).await?;
     let mut plan;
     (plan, reverse.streams) = survey(&new, &old, &reverse).await?;
-    let outcome = survey_as_leaf((&new, &old), &reverse, &mut plan).await;
+    let outcome = survey_as_leaf(&new, &old, &reverse, &mut plan).await;
     remark_plan(invocation, &plan);
     outcome.map_err(|error| error.hint("nothing was changed"))
 }

@@ -403,7 +403,7 @@ impl Migration<'_> {
     pub(crate) async fn reverse(&mut self, leaf: &str, keeps_backups: bool) -> Result<(), CommandError> {
         let (new, activated) = self.open_active_target().await?;
         let old = Side::open(self.invocation, &self.state.from).await?;
-        if let Err(error) = self.complete((&old, &new), activated).await {
+        if let Err(error) = self.complete(&old, &new, activated).await {
             warn(&format!("not all streams serve, and those return as they were: {}", error.summary()));
         }
         // After 'finish', the old side may have other streams under the same names.
