@@ -206,7 +206,7 @@ impl Reader {
                 return Ok(found);
             }
             consumer.delivered = ack.consumer_seq;
-            received = received + 1;
+            received += 1;
             let seq = ack.stream_seq;
             let time = Timestamp::from_nanos(ack.timestamp_ns);
             let is_last = ack.pending == 0;
