@@ -49,7 +49,8 @@ impl Round<'_> {
         self.connect_to(self.peers.iter().cycle().nth(index).unwrap_or(self.server))
     }
 
-    fn connect_to(&self, server: &Server) -> Result<Connection, BenchError> {
+    /// Opens a client connection to one of the servers.
+    pub fn connect_to(&self, server: &Server) -> Result<Connection, BenchError> {
         match self.websocket {
             Some((address, offers_deflate)) => Connection::open_websocket(address, offers_deflate),
             None => Connection::open(server.address(), self.tls.as_ref()),
@@ -59,6 +60,16 @@ impl Round<'_> {
     /// Waits until the first server knows the subscriptions of the others.
     pub fn await_interest(&self) -> Result<(), BenchError> {
         self.peers.iter().try_for_each(|peer| linked::await_interest(self.server, peer))
+    }
+
+    /// Waits until every server knows the subscriptions of all others.
+    pub fn await_all_interest(&self) -> Result<(), BenchError> {
+        for learner in self.servers() {
+            for owner in self.servers().filter(|owner| owner.address() != learner.address()) {
+                linked::await_interest(learner, owner)?;
+            }
+        }
+        Ok(())
     }
 
     /// Returns all servers.

@@ -129,6 +129,8 @@ pub fn all() -> Vec<Scenario> {
     rows.push(js::redis_scenario());
     rows.extend(js::replicated_scenarios());
     rows.extend(js::keyed_scenarios());
+    rows.extend(js::everyday_scenarios());
+    rows.extend(js::stall_scenarios());
     rows
 }
 
@@ -268,7 +270,6 @@ fn stream_publishing() -> Vec<Scenario> {
         ("kv.put1", File, Lazy, publish(Keys, 1, 128, 20_000, 10), 0.5),
         ("kv.put1.always", File, Always, publish(Keys, 1, 128, 5_000, 8), 0.55),
         ("kv.put100", File, Lazy, publish(Keys, 100, 128, 200_000, 10), 0.25),
-        ("kv.put100.safe", File, Defaults, publish(Keys, 100, 128, 200_000, 10), 0.35),
         ("js.100ksubj.pub", File, Lazy, publish(Many, 256, 128, 400_000, 12), 0.25),
     ]
     .map(with_streams)

@@ -2,6 +2,7 @@
 
 mod api;
 mod crowd;
+mod everyday;
 mod incidents;
 mod keyed;
 mod load;
@@ -12,7 +13,9 @@ mod recovery;
 mod redis;
 mod replicated;
 mod setup;
+mod stalls;
 mod steady;
+mod waiting;
 mod window;
 mod writer;
 
@@ -49,6 +52,8 @@ pub enum Task {
         has_own_stream: bool,
         messages: u64,
     },
+    /// Connections that each fetch one message, and acknowledge it.
+    Workers { count: usize, messages: u64 },
     /// A consumer that is asked for messages.
     Pull {
         /// Messages of one request.
@@ -73,6 +78,8 @@ pub enum Task {
     Api(api::ApiTask),
     /// Workers with order by key.
     Keyed(keyed::KeyedTask),
+    /// A request about a large stream, beside a publisher.
+    Stall(stalls::Stall),
     /// Something beside many consumers.
     Crowd {
         consumers: u64,
@@ -83,11 +90,13 @@ pub enum Task {
 
 pub use api::ApiTask;
 pub use crowd::{CrowdTask, Reopening};
+pub use everyday::scenarios as everyday_scenarios;
 pub use keyed::scenarios as keyed_scenarios;
 pub use publish::{Publish, Subjects};
 pub use recovery::{Ending, Recovery};
 pub use redis::scenario as redis_scenario;
 pub use replicated::{ReplicatedTask, scenarios as replicated_scenarios};
+pub use stalls::scenarios as stall_scenarios;
 
 /// Where a stream is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -152,13 +161,15 @@ impl JsWork {
                 Ok(Figures { named: vec![(redis::CPU_RATIO, ratio)], ..figures })
             }
             Task::Publishers { count, has_own_stream, messages } => {
-                publish::many(round, self.storage, (count, has_own_stream), messages)
+                waiting::publishers(round, self.storage, count, has_own_stream, messages)
             }
+            Task::Workers { count, messages } => waiting::workers(round, self.storage, count, messages),
             Task::Pull { batch, has_acks, messages } => read::pull(round, self.storage, (batch, has_acks), messages),
             Task::Push { is_ordered, messages } => read::push(round, self.storage, is_ordered, messages),
             Task::Get { window, messages } => api::get(round, window, messages),
             Task::Api(task) => task.run(round),
             Task::Keyed(task) => task.run(round),
+            Task::Stall(stall) => stall.run(round),
             Task::Crowd { consumers, task } => task.run(round, consumers),
         }
     }

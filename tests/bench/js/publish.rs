@@ -1,17 +1,15 @@
 //! Publishing with acknowledgements.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use rustix::event::epoll;
 use support::Random;
 
 use super::setup::Client;
 use super::window::{Window, is_pub_ack};
 use super::{LOOP_BOUND, Storage};
-use crate::connection::{Connection, Frame};
+use crate::connection::Connection;
 use crate::error::BenchError;
 use crate::measure::{Figures, Latency, Span};
-use crate::receive::wait_for_events;
 use crate::round::Round;
 
 /// The seed of subjects, the same in every round.
@@ -19,9 +17,6 @@ const SUBJECT_SEED: u64 = 0x9E37_79B9_7F4A_7C15;
 
 /// Keys of a bucket.
 pub const KEYS: u64 = 10_000;
-
-/// Events taken from the kernel at once.
-const EVENTS_MAX: usize = 256;
 
 /// One publisher with many messages out.
 #[derive(Clone, Copy, Debug)]
@@ -142,104 +137,4 @@ pub fn preload(
         text.extend_from_slice(line.as_bytes());
     });
     window.run(connection, count, Duration::from_secs(300), &mut Vec::new())
-}
-
-/// One of many publishers.
-struct Publisher {
-    connection: Connection,
-    message: Vec<u8>,
-    sent_at: Instant,
-}
-
-impl Publisher {
-    fn send(&mut self) -> Result<(), BenchError> {
-        self.sent_at = Instant::now();
-        self.connection.send(&self.message)
-    }
-
-    /// How long the message took, if its acknowledgement is there.
-    fn take_ack(&mut self) -> Result<Option<u64>, BenchError> {
-        self.connection.inbox.fill(&mut self.connection.stream)?;
-        while let Some(frame) = self.connection.inbox.next()? {
-            match frame {
-                Frame::Message { payload, .. } if is_pub_ack(payload) => {
-                    return Ok(Some(u64::try_from(self.sent_at.elapsed().as_nanos()).unwrap_or(u64::MAX)));
-                }
-                Frame::Message { payload, .. } => return Err(BenchError::protocol("a wrong answer", payload)),
-                Frame::Ping => self.connection.send(b"PONG\r\n")?,
-                Frame::Info | Frame::Pong => {}
-            }
-        }
-        Ok(None)
-    }
-}
-
-/// Runs publishers with one message out each, into one stream or each into its own, and counts acknowledgements.
-///
-/// # Errors
-/// Any error of the sockets or the server.
-pub fn many(
-    round: &Round<'_>,
-    storage: Storage,
-    (count, has_own_stream): (usize, bool),
-    messages: u64,
-) -> Result<Figures, BenchError> {
-    let mut client = Client::open(round)?;
-    if !has_own_stream {
-        client.create_stream("S", "s.>", storage)?;
-    }
-    let payload = "x".repeat(128);
-    let mut publishers = Vec::new();
-    for index in 0..count {
-        if has_own_stream {
-            client.create_stream(&format!("S{index}"), &format!("s.{index}"), storage)?;
-        }
-        let mut connection = round.connect()?;
-        connection.send(format!("SUB _INBOX.pub{index:06}.* 1\r\n").as_bytes())?;
-        connection.ping()?;
-        let message = format!("PUB s.{index} _INBOX.pub{index:06}.1 128\r\n{payload}\r\n").into_bytes();
-        publishers.push(Publisher { connection, message, sent_at: Instant::now() });
-    }
-    let bound = Duration::from_secs(8);
-    let mut nanos = Vec::new();
-    let span = Span::begin_all(round.servers())?;
-    publish_at_once(&mut publishers, round.scaled(messages), bound, &mut nanos)?;
-    let figures = span.end(nanos.len() as u64)?;
-    Ok(Figures { latency: Latency::of(nanos), ..figures })
-}
-
-fn publish_at_once(
-    publishers: &mut [Publisher],
-    messages: u64,
-    bound: Duration,
-    nanos: &mut Vec<u64>,
-) -> Result<(), BenchError> {
-    let poll = epoll::create(epoll::CreateFlags::CLOEXEC).map_err(BenchError::errno("creating an epoll"))?;
-    for (index, publisher) in publishers.iter().enumerate() {
-        let data = epoll::EventData::new_u64(index as u64);
-        epoll::add(&poll, publisher.connection.stream.socket(), data, epoll::EventFlags::IN)
-            .map_err(BenchError::errno("watching a socket"))?;
-    }
-    let deadline = Instant::now() + bound;
-    let mut sent = 0;
-    for publisher in publishers.iter_mut() {
-        publisher.send()?;
-        sent += 1;
-    }
-    let mut events = Vec::with_capacity(EVENTS_MAX);
-    while (nanos.len() as u64) < sent {
-        wait_for_events(&poll, &mut events)?;
-        for event in &events {
-            let index = usize::try_from(event.data.u64()).unwrap_or(usize::MAX);
-            let Some(publisher) = publishers.get_mut(index) else { continue };
-            if let Some(elapsed) = publisher.take_ack()? {
-                nanos.push(elapsed);
-                if sent < messages && Instant::now() < deadline {
-                    publisher.send()?;
-                    sent += 1;
-                }
-            }
-        }
-    }
-    Ok(())
 }

@@ -19,7 +19,8 @@ const ACK_POLL: Duration = Duration::from_millis(5);
 /// Pull requests that are out.
 const PULLS: u64 = 2;
 
-fn filled_stream(round: &Round<'_>, storage: Storage, messages: u64) -> Result<Client, BenchError> {
+/// Creates the stream `S` with messages of 128 bytes.
+pub fn filled_stream(round: &Round<'_>, storage: Storage, messages: u64) -> Result<Client, BenchError> {
     let mut client = Client::open(round)?;
     client.create_stream("S", "s.>", storage)?;
     client.connection.send(b"SUB _INBOX.bench1234.* 1\r\n")?;
@@ -66,7 +67,8 @@ pub fn pull(
     span.end(messages)
 }
 
-fn acks_pending(client: &mut Client) -> Result<u64, BenchError> {
+/// Returns how many acknowledgements the consumer `C` waits for.
+pub fn acks_pending(client: &mut Client) -> Result<u64, BenchError> {
     let info = client.request("$JS.API.CONSUMER.INFO.S.C", "")?;
     number_behind(&info, b"\"num_ack_pending\":").ok_or_else(|| BenchError::protocol("an info without acks", &info))
 }

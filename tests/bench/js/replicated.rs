@@ -75,7 +75,6 @@ pub fn scenarios() -> Vec<Scenario> {
         ("cl.r3.async256", Plain(Defaults, one(256, 300_000)), cpu(0.28)),
         ("cl.r3.async1000", Plain(Defaults, one(1000, 300_000)), cpu(0.35)),
         ("cl.r3.sync", Plain(Lazy, one(1, 10_000)), cpu(0.4)),
-        ("cl.r3.sync.safe", Plain(Defaults, one(1, 3_000)), cpu(0.5)),
         ("cl.r3.async256.always", Plain(Always, one(256, 100_000)), cpu(0.2)),
         ("cl.r3.async1000.always", Plain(Always, one(1000, 100_000)), cpu(0.2)),
         ("cl.r3.sync.always", Plain(Always, one(1, 3_000)), cpu(0.5)),

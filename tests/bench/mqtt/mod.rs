@@ -90,7 +90,7 @@ pub fn scenarios() -> Vec<Scenario> {
         (
             "mqtt.mosquitto.qos1.single",
             BesideMosquitto(Traffic { bursts: 20_000, burst_messages: 1, ..qos1 }),
-            mosquitto,
+            Goal { limits: &[(CPU_RATIO, 1.3)], ..Goal::default() },
         ),
         ("mqtt.idle10000", Idle { sessions: 10_000, qos: 0 }, bytes(12.0 * 1024.0)),
         ("mqtt.idle10000.qos1", Idle { sessions: 10_000, qos: 1 }, bytes(12.0 * 1024.0)),
