@@ -22,6 +22,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("protocol", 0),
     ("jwt", 0),
     ("clock", 0),
+    ("go-json", 0),
     ("human-input", 0),
     ("disk", 0),
     ("level", 0),
@@ -68,6 +69,7 @@ const LAYERS: &[(&str, u8)] = &[
 /// Edges inside a layer, each with its reason.
 const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
+    ("go-json", "clock", "it reads and writes timestamps"),
     ("human-input", "clock", "durations and times are its types"),
     ("store-format", "clock", "records and states contain timestamps"),
     ("store", "store-scan", "the engine opens a store with the scan that the tools use"),

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
-
-use crate::omit::is_empty;
 
 /// What an account may use of JetStream; -1 is unlimited, of the two stream limits 0 is too.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,13 +3,12 @@
 //! Each has a subject below `$JS.EVENT` and a type; the fields stand in the Go server's order.
 
 use clock::Timestamp;
+use go_json::is_empty;
+use go_json::time::{known_time, time_or_zero};
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use crate::json;
-use crate::omit::is_empty;
 use crate::state::{PeerInfo, StreamState};
-use crate::time::{known_time, time_or_zero};
 
 /// What the subjects of advisories begin with.
 pub const ADVISORY_PREFIX: &str = "$JS.EVENT.ADVISORY";
@@ -42,7 +41,7 @@ impl Advisory {
 
     /// The payload.
     pub fn encode(&self) -> Vec<u8> {
-        json::encode(self)
+        go_json::encode(self)
     }
 }
 

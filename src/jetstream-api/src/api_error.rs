@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::error_code::ErrorCode;
-use crate::omit::is_empty;
 
 /// An error in an answer: a row of the catalogue with its placeholders filled.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

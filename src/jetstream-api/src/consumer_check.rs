@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use go_json::Nanos;
 use subject::overlap::is_subset;
 use subject::subject::{is_literal, is_valid_subject};
 
@@ -12,7 +13,6 @@ use crate::api_error::ApiError;
 use crate::consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, PriorityPolicy};
 use crate::error_code::ErrorCode;
 use crate::names::is_valid_name;
-use crate::nanos::Nanos;
 use crate::stream_check::{DESCRIPTION_LEN_MAX, METADATA_LEN_MAX, invalid};
 use crate::stream_config::{ConsumerLimits, RetentionPolicy, StreamConfig};
 use crate::switches::{self, DEAD_LETTER_KEY, ORDER_BY_KEY, Switches};
@@ -349,9 +349,9 @@ fn check_sampling(text: &str) -> Result<(), ApiError> {
         // There is no error to tell of, and that is what the Go server prints.
         Ok(_) if is_number => "<nil>".to_owned(),
         Err(_) if is_number => {
-            format!("strconv.Atoi: parsing {}: value out of range", crate::json::go_quote(number))
+            format!("strconv.Atoi: parsing {}: value out of range", go_json::go_quote(number))
         }
-        Ok(_) | Err(_) => format!("strconv.Atoi: parsing {}: invalid syntax", crate::json::go_quote(number)),
+        Ok(_) | Err(_) => format!("strconv.Atoi: parsing {}: invalid syntax", go_json::go_quote(number)),
     };
     Err(ErrorCode::ConsumerInvalidSampling.because(reason))
 }

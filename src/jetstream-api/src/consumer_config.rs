@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::time::{WrittenTime, ZERO_TIME, optional_time};
+use go_json::{Nanos, is_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::json::raw_text::{cannot_unmarshal, words};
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
 use crate::stream_config::RetentionPolicy;
-use crate::time::{WrittenTime, ZERO_TIME, optional_time};
+use crate::words::{cannot_unmarshal, words};
+use go_json::is_empty;
 
 words! {
     /// Where a consumer starts.

@@ -1,12 +1,13 @@
 //! Whether a request to create a consumer agrees with its subject.
 
+use go_json::Nanos;
+
 use crate::api_error::ApiError;
 use crate::api_subjects::ConsumerCreateSubject;
 use crate::consumer_check::{ConsumerContext, INACTIVE_THRESHOLD_DEFAULT, check_consumer};
 use crate::consumer_config::ConsumerConfig;
 use crate::error_code::ErrorCode;
 use crate::names::{NAME_LEN_MAX, is_valid_name};
-use crate::nanos::Nanos;
 use crate::request::CreateConsumerRequest;
 
 /// Checks a request against its subject, and takes the consumer's name from there.

@@ -5,11 +5,11 @@
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::time::time_or_zero;
+use go_json::{Nanos, is_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
-use crate::time::time_or_zero;
+use go_json::is_empty;
 
 /// The header with which `CONSUMER.INFO` and `CONSUMER.LIST` request the history. Other servers ignore it.
 pub const HISTORY_HEADER: &str = "Nats-Rs-History";

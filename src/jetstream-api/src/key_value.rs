@@ -5,9 +5,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use go_json::Nanos;
+
 use crate::error::Error;
 use crate::headers::MarkerReason;
-use crate::nanos::Nanos;
 use crate::stream_check::DUPLICATE_WINDOW_DEFAULT;
 use crate::stream_config::{
     DiscardPolicy, Placement, Republish, StorageType, StoreCompression, StreamConfig, StreamSource,

@@ -1,12 +1,12 @@
 //! Requests about the files of streams that do not run: deleted streams and orphans. Only nats-rs has them.
 
 use clock::Timestamp;
+use go_json::is_empty;
+use go_json::time::time_or_zero;
 use serde::{Deserialize, Serialize};
 
 use crate::StreamConfig;
-use crate::omit::is_empty;
 use crate::request::Request;
-use crate::time::time_or_zero;
 
 /// Why the files of a stream are not used.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -63,14 +63,14 @@ impl<'de> Deserialize<'de> for Metadata {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{StreamConfig, json, set_stream_level};
+    use crate::{StreamConfig, set_stream_level};
 
     #[test]
     fn streams_share_their_level_until_one_is_changed() {
         let mut checked = StreamConfig::default();
         set_stream_level(&mut checked);
         let mut decoded: StreamConfig =
-            json::decode_whole(&json::encode(&checked), "StreamConfig").expect("it was encoded");
+            go_json::decode_whole(&go_json::encode(&checked), "StreamConfig").expect("it was encoded");
         assert!(Arc::ptr_eq(&checked.metadata.0, &decoded.metadata.0));
         decoded.metadata.insert("team".to_owned(), "a".to_owned());
         assert_eq!((checked.metadata.len(), decoded.metadata.len()), (1, 2));

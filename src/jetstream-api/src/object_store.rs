@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use data_encoding::{BASE64URL, BASE64URL_NOPAD};
+use go_json::time::time_or_zero;
+use go_json::{Nanos, is_empty};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::key_value::BucketName;
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
 use crate::stream_config::{DiscardPolicy, Placement, StorageType, StoreCompression, StreamConfig};
-use crate::time::time_or_zero;
+use go_json::is_empty;
 
 /// What the streams of object stores begin with.
 pub const STREAM_PREFIX: &str = "OBJ_";
@@ -160,8 +160,8 @@ pub struct ObjectLink {
 #[cfg(test)]
 mod tests {
     use super::{ObjectInfo, bucket_of_stream, digest_of, meta_subject, object_of_subject, parse_digest};
-    use crate::json::{decode_fields, encode};
     use crate::key_value::BucketName;
+    use go_json::{decode_fields, encode};
 
     #[test]
     fn names_of_objects_are_tokens() {

@@ -1,14 +1,14 @@
 //! `CONSUMER.PENDING.<stream>.<consumer>`, which only nats-rs has: the messages that wait for their acknowledgements.
 
 use clock::Timestamp;
+use go_json::time::optional_time;
+use go_json::{JsonProblem, decode_fields, is_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::Nanos;
-use crate::json::{JsonProblem, decode_fields};
-use crate::omit::is_empty;
 use crate::request::Request;
 use crate::response::ResponseBody;
-use crate::time::optional_time;
+use go_json::is_empty;
 
 /// Requests one page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

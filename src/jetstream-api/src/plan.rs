@@ -1,12 +1,12 @@
 //! [`Plan`]: what a request to move, remove, balance or rescue changes. nats-server has no such shape.
 
+use go_json::{JsonProblem, decode_fields, is_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::json::{JsonProblem, decode_fields};
-use crate::omit::is_empty;
 use crate::request::Request;
 use crate::response::ResponseBody;
 use crate::stream_config::Placement;
+use go_json::is_empty;
 
 /// `STREAM.PEER.PLAN.<stream>` and `SERVER.PLAN`: asks what removing or evacuating a server would do. It changes nothing.
 ///

@@ -1,10 +1,9 @@
 //! The acknowledgement that a publisher receives.
 
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::ApiError;
-use crate::json;
-use crate::omit::is_empty;
 
 /// The answer to a message that was stored.
 ///
@@ -55,14 +54,14 @@ impl PubAckResponse {
     ///
     /// # Errors
     /// The text is not JSON or not of this shape.
-    pub fn decode(text: &[u8]) -> Result<Self, json::JsonProblem> {
+    pub fn decode(text: &[u8]) -> Result<Self, go_json::JsonProblem> {
         #[derive(Default, Deserialize)]
         #[serde(default)]
         struct Envelope {
             error: Option<ApiError>,
         }
-        let Envelope { error } = json::decode_fields(text, "JSPubAckResponse")?;
-        let ack: PubAck = json::decode_fields(text, "JSPubAckResponse")?;
+        let Envelope { error } = go_json::decode_fields(text, "JSPubAckResponse")?;
+        let ack: PubAck = go_json::decode_fields(text, "JSPubAckResponse")?;
         Ok(Self { error, ack: Some(ack).filter(|ack| !ack.stream.is_empty()) })
     }
 }
@@ -105,7 +104,7 @@ pub struct CounterValue {
 mod tests {
     use super::{BatchFlow, PubAck, PubAckResponse};
     use crate::error_code::ErrorCode;
-    use crate::json::encode;
+    use go_json::encode;
 
     fn text<T: serde::Serialize>(value: &T) -> String {
         String::from_utf8(encode(value)).expect("JSON is UTF-8")

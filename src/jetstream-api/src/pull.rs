@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use crate::json::{JsonProblem, decode_fields, only_value};
-use crate::nanos::Nanos;
+use go_json::{JsonProblem, Nanos, decode_fields, only_value};
+
 use crate::request::NextRequest;
+use go_json::Nanos;
 
 /// Reads a pull request: nothing is one message, a number is that many, and an object says everything.
 ///

@@ -1,10 +1,9 @@
 //! Requests that only nats-rs has: beginning and upgrading a cluster, rescuing a stream, and comparing its replicas.
 
+use go_json::{JsonProblem, decode_fields, is_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::json::{JsonProblem, decode_fields};
 use crate::leftovers::{Leftovers, MessageStamps};
-use crate::omit::is_empty;
 use crate::request::Request;
 use crate::response::ResponseBody;
 

@@ -3,19 +3,18 @@
 //! Every body may be empty, which leaves all fields at their defaults. [`decode_request`] reads any of them.
 
 use clock::Timestamp;
+use go_json::time::{WrittenTime, optional_time, time_or_zero};
+use go_json::{Nanos, Strictness, decode, is_empty};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::ApiError;
 use crate::consumer_config::ConsumerConfig;
 use crate::error_code::ErrorCode;
-use crate::json::raw_text::words;
-use crate::json::{Strictness, decode};
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
 use crate::state::StreamState;
 use crate::stream_config::{Placement, StreamConfig};
-use crate::time::{WrittenTime, optional_time, time_or_zero};
+use crate::words::words;
+use go_json::Nanos;
 
 /// A body of a request with the name that errors give it.
 pub trait Request: DeserializeOwned + Default {
@@ -96,7 +95,7 @@ impl StreamConfigRequest {
     pub fn decode(body: &[u8], strictness: Strictness) -> Result<Self, ApiError> {
         let refused = |problem| ErrorCode::InvalidJson.because(problem);
         let name = "StreamConfigRequest";
-        let (config, pedantic) = crate::json::decode_beside(body, name, strictness, "pedantic").map_err(refused)?;
+        let (config, pedantic) = go_json::decode_beside(body, name, strictness, "pedantic").map_err(refused)?;
         Ok(Self { config, pedantic })
     }
 }

@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use go_json::time::{WrittenTime, time_or_zero};
+use go_json::{JsonProblem, Nanos, is_empty};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::account::AccountInfo;
 use crate::api_error::ApiError;
-use crate::json::{self, JsonProblem};
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
 use crate::state::{ConsumerInfo, StoredMessage, StreamInfo, StreamState, null_if_empty};
 use crate::stream_config::StreamConfig;
-use crate::time::{WrittenTime, time_or_zero};
+use go_json::Nanos;
 
 /// What types of answers begin with.
 pub const TYPE_PREFIX: &str = "io.nats.jetstream.api.v1.";
@@ -72,7 +71,7 @@ impl<T: ResponseBody> Response<T> {
 
     /// The bytes to send.
     pub fn encode(&self) -> Vec<u8> {
-        json::encode(self)
+        go_json::encode(self)
     }
 }
 
@@ -86,7 +85,7 @@ pub fn decode_response<T: ResponseBody>(text: &[u8]) -> Result<Result<T, ApiErro
     struct Envelope {
         error: Option<ApiError>,
     }
-    let envelope: Envelope = json::decode_fields(text, "ApiResponse")?;
+    let envelope: Envelope = go_json::decode_fields(text, "ApiResponse")?;
     match envelope.error {
         Some(error) => Ok(Err(error)),
         None => T::decode(text).map(Ok),
@@ -95,7 +94,7 @@ pub fn decode_response<T: ResponseBody>(text: &[u8]) -> Result<Result<T, ApiErro
 
 /// A refusal that concerns no request in particular.
 pub fn encode_system_refusal(error: ApiError) -> Vec<u8> {
-    json::encode(&Response { r#type: SYSTEM_RESPONSE, error: Some(error), body: Empty {} })
+    go_json::encode(&Response { r#type: SYSTEM_RESPONSE, error: Some(error), body: Empty {} })
 }
 
 #[derive(Serialize)]
@@ -122,7 +121,7 @@ impl Page {
 }
 
 fn fields<T: DeserializeOwned + Default>(text: &[u8]) -> Result<T, JsonProblem> {
-    json::decode_fields(text, "ApiResponse")
+    go_json::decode_fields(text, "ApiResponse")
 }
 
 /// Bodies whose fields all stand side by side.

@@ -5,13 +5,13 @@
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::time::parse_time;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::{AmbiguousOffset, TimeZone};
 use jiff::{SignedDuration, ToSpan};
 
 use crate::api_error::ApiError;
 use crate::error_code::ErrorCode;
-use crate::time::parse_time;
 
 /// The shortest interval.
 const INTERVAL_MIN: Duration = Duration::from_secs(1);

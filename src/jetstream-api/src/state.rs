@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::time::{known_time, optional_time, time_or_zero};
+use go_json::{Nanos, is_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::ApiError;
 use crate::consumer_config::ConsumerConfig;
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
 use crate::stream_config::{ExternalStream, Placement, RetentionPolicy, StreamConfig, SubjectTransformConfig};
-use crate::time::{known_time, optional_time, time_or_zero};
+use go_json::is_empty;
 
 /// The state of a stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -295,9 +295,9 @@ pub struct PriorityGroupState {
 pub struct StoredMessage {
     pub subject: String,
     pub seq: u64,
-    #[serde(rename = "hdrs", with = "crate::base64", skip_serializing_if = "is_empty")]
+    #[serde(rename = "hdrs", with = "go_json::base64", skip_serializing_if = "is_empty")]
     pub headers: Vec<u8>,
-    #[serde(with = "crate::base64", skip_serializing_if = "is_empty")]
+    #[serde(with = "go_json::base64", skip_serializing_if = "is_empty")]
     pub data: Vec<u8>,
     #[serde(with = "known_time")]
     pub time: Timestamp,

@@ -1,10 +1,10 @@
 //! [`StoredConfig`]: what `meta.inf` says of a stream or consumer.
 
 use clock::Timestamp;
+use go_json::{JsonProblem, decode_all_but, decode_fields, decode_readable};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use crate::json::{JsonProblem, decode_all_but, decode_fields, decode_readable};
 use crate::switches::{Switches, remove_none};
 use crate::{ConsumerConfig, StreamConfig, unsupported_level};
 

@@ -2,13 +2,13 @@
 //!
 //! Field names, order and defaults are those of the JSON. What is valid is decided in [`crate::stream_check`].
 
+use go_json::time::{WrittenTime, optional_time};
+use go_json::{Nanos, is_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::json::raw_text::{cannot_unmarshal, words};
 use crate::metadata::Metadata;
-use crate::nanos::Nanos;
-use crate::omit::is_empty;
-use crate::time::{WrittenTime, optional_time};
+use crate::words::{cannot_unmarshal, words};
+use go_json::is_empty;
 
 words! {
     /// How long messages stay.

@@ -1,9 +1,10 @@
 //! What of a stream's configuration may change.
 
+use go_json::Nanos;
+
 use crate::api_error::ApiError;
 use crate::consumer_config::ConsumerConfig;
 use crate::error_code::ErrorCode;
-use crate::nanos::Nanos;
 use crate::request::StreamConfigRequest;
 use crate::stream_check::{StreamContext, check_discard, check_stream, refuse_if};
 use crate::stream_config::{DiscardPolicy, RetentionPolicy, StreamConfig};

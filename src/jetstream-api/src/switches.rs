@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, ReplayPolicy};
-use crate::omit::is_empty;
 
 /// The metadata key for order by key: `subject`, or ascending token positions from 1.
 pub const ORDER_BY_KEY: &str = "nats-rs.order_by";
@@ -125,7 +125,7 @@ pub struct OldestKey {
     /// The sequence of its message.
     pub stream_seq: u64,
     /// When that was stored; only a leader reports it.
-    #[serde(with = "crate::time::time_or_zero")]
+    #[serde(with = "go_json::time::time_or_zero")]
     pub time: Option<Timestamp>,
     /// How often it was delivered; 0 if not yet.
     pub deliveries: u64,

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::{OrderedJson, is_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
 use crate::go_time::{time, time_or_zero, times_by_name};
-use crate::omit::is_empty;
-use crate::ordered_json::OrderedJson;
 use crate::query::Query;
 use crate::service_latency::ServiceLatency;
 use crate::subsz::SublistStats;
+use go_json::OrderedJson;
 
 /// The answer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

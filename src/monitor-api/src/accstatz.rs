@@ -16,7 +16,7 @@ pub struct Accstatz {
     /// When the answer was made.
     #[serde(with = "time")]
     pub now: Timestamp,
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub account_statz: Vec<AccountStat>,
 }
 
@@ -55,7 +55,7 @@ impl AccountStat {
 #[serde(default)]
 pub struct AccstatzOptions {
     /// Only these accounts, in this order; all if empty.
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub accounts: Vec<String>,
     /// Whether accounts without connections are told.
     pub include_unused: bool,

@@ -1,9 +1,8 @@
 //! What a monitoring request can be refused for.
 
-use jetstream_api::json::JsonProblem;
-use thiserror::Error;
+use go_json::{JsonProblem, quote};
 
-use crate::go_quote::quote;
+use thiserror::Error;
 
 /// A refusal; its text is what the asker is told, over HTTP and over `$SYS.REQ` alike.
 #[derive(Debug, Error)]

@@ -3,13 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use go_json::{OrderedJson, is_empty, quote};
 use serde::{Deserialize, Serialize};
 
-use crate::go_json::to_compact_json;
-use crate::go_quote::quote;
 use crate::go_time::nanos;
-use crate::omit::is_empty;
-use crate::ordered_json::OrderedJson;
+use crate::writer::to_compact_json;
 
 /// The body of `EXPVARZ`. nats-server has no such options, and ignores them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]

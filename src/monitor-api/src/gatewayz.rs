@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::connz::ConnectionInfo;
 use crate::error::Error;
 use crate::go_time::time;
-use crate::omit::is_empty;
 use crate::query::{Query, SubscriptionDetail};
 use crate::subsz::SubscriptionInfo;
 
@@ -32,7 +32,7 @@ pub struct Gatewayz {
     /// Connections to other clusters by their names; `null` when the one asked for is not connected.
     pub outbound_gateways: Option<BTreeMap<String, RemoteGateway>>,
     /// Connections from other clusters by their names.
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub inbound_gateways: BTreeMap<String, Vec<RemoteGateway>>,
 }
 

@@ -2,12 +2,12 @@
 
 use std::fmt;
 
+use go_json::{is_empty, quote};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::go_quote::quote;
-use crate::omit::is_empty;
 use crate::query::Query;
+use go_json::is_empty;
 
 /// The answer. Over HTTP it is compact and without its code, which is the status of the answer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::omit::is_empty;
 use crate::query::Query;
 
 /// The answer: queues by name. Over HTTP it is indented by three spaces.

@@ -6,15 +6,15 @@
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::{OrderedJson, is_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
 use crate::go_time::{nanos, time, time_or_zero};
 use crate::latency::{Replication, ServerLatency};
-use crate::omit::is_empty;
-use crate::ordered_json::OrderedJson;
 use crate::page;
 use crate::query::Query;
+use go_json::OrderedJson;
 
 /// The answer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

@@ -1,12 +1,12 @@
 //! `/leafz` and `LEAFZ`: leafnode connections.
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::connz::ProxyInfo;
 use crate::error::Error;
 use crate::go_time::time;
-use crate::omit::is_empty;
 use crate::query::Query;
 
 /// The answer.
@@ -18,7 +18,7 @@ pub struct Leafz {
     #[serde(with = "time")]
     pub now: Timestamp,
     pub leafnodes: u64,
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub leafs: Vec<LeafInfo>,
 }
 

@@ -18,8 +18,6 @@ mod endpoint;
 mod error;
 mod expvarz;
 mod gatewayz;
-mod go_json;
-mod go_quote;
 mod go_time;
 mod healthz;
 mod index_page;
@@ -30,8 +28,6 @@ mod latency;
 mod leafz;
 pub mod message_trace;
 pub mod metrics;
-mod omit;
-mod ordered_json;
 mod page;
 mod probe;
 mod query;
@@ -46,6 +42,7 @@ mod subsz;
 mod symptom;
 mod traffic;
 mod varz;
+mod writer;
 
 pub use accountz::{
     AccountClaims, AccountExport, AccountImport, AccountInfo, AccountStatus, Accountz, AccountzOptions, AccountzSource,
@@ -62,7 +59,7 @@ pub use endpoint::{BodyKind, Endpoint, NOT_FOUND, REFUSAL_CONTENT_TYPE, straight
 pub use error::{Error, NumberFault};
 pub use expvarz::{Expvarz, ExpvarzOptions, Profilez, ProfilezOptions};
 pub use gatewayz::{AccountGateway, Gatewayz, GatewayzOptions, RemoteGateway};
-pub use go_json::{to_compact_json, to_pretty_json, to_wide_json};
+pub use go_json::OrderedJson;
 pub use go_time::{parse_uptime, rtt_text, uptime_text};
 pub use healthz::{
     HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions, HealthzSource, JetStreamHealth, healthz,
@@ -77,7 +74,6 @@ pub use jsz::{
 };
 pub use latency::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency, SizeHistogram};
 pub use leafz::{LeafActivity, LeafIdentity, LeafInfo, Leafz, LeafzOptions};
-pub use ordered_json::OrderedJson;
 pub use page::DEFAULT_LIMIT;
 pub use probe::{Probe, ProbeSource};
 pub use query::{Query, SubscriptionDetail};
@@ -109,3 +105,4 @@ pub use varz::{
     VarzConnections, VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess,
     VarzStatistics, VarzTraffic, WebsocketVarz,
 };
+pub use writer::{to_compact_json, to_pretty_json, to_wide_json};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::go_time::time;
-use crate::omit::is_empty;
 use crate::server_info::ServerInfo;
 
 /// Header: where trace events go; its presence asks for tracing.
@@ -58,7 +58,7 @@ pub struct MessageTraceEvent {
     #[serde(skip_serializing_if = "is_empty")]
     pub hops: u32,
     /// What happened, in order; the first one is the ingress.
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub events: Vec<TraceEvent>,
 }
 

@@ -4,8 +4,9 @@
 
 use std::borrow::Cow;
 
+use go_json::quote;
+
 use crate::error::{Error, NumberFault};
-use crate::go_quote::quote;
 
 /// The decoded query of one request.
 ///

@@ -25,7 +25,7 @@ pub struct Routez {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub export: Option<SubjectPermission>,
     pub num_routes: u64,
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub routes: Vec<RouteInfo>,
 }
 

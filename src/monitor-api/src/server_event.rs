@@ -5,12 +5,12 @@
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::accstatz::AccountStat;
 use crate::go_time::{nanos, time};
 use crate::jsz::JetStreamVarz;
-use crate::omit::is_empty;
 use crate::server_info::{ClientInfo, ServerInfo};
 use crate::traffic::{ConnectionKindCounts, DataStats};
 use crate::varz::{VarzProcess, VarzTraffic};

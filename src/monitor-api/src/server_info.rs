@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::go_time::{nanos, time, time_or_zero};
-use crate::omit::is_empty;
 
 /// The `server` block of every `$SYS` message.
 ///

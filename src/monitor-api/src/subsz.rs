@@ -1,13 +1,13 @@
 //! `/subsz`, `/subscriptionsz` and `SUBSZ`: interest, in figures and line by line.
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 use subject::overlap::matches_filter;
 use subject::subject::{tokens, wildcard_of};
 
 use crate::error::Error;
 use crate::go_time::time;
-use crate::omit::is_empty;
 use crate::page;
 use crate::query::Query;
 

@@ -7,12 +7,13 @@ mod upstreams;
 
 use std::time::Duration;
 
+use go_json::Nanos;
+
 use crate::account::{AccountLimits, ServerLimits};
 use crate::api_error::ApiError;
 use crate::api_level::set_stream_level;
 use crate::error_code::ErrorCode;
 use crate::names::{NAME_LEN_MAX, is_valid_name};
-use crate::nanos::Nanos;
 use crate::request::StreamConfigRequest;
 use crate::stream_config::{DiscardPolicy, PersistMode, Placement, RetentionPolicy, StorageType, StreamConfig};
 

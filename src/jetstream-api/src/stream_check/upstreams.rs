@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use go_json::go_quote;
 use subject::SubjectTransform;
 use subject::overlap::{filters_overlap, is_subset};
 use subject::subject::{is_literal, is_valid_publish_subject, is_valid_subject};
@@ -10,7 +11,6 @@ use subject::transform::validate_mapping;
 use super::{StreamContext, invalid, refuse_if};
 use crate::api_error::ApiError;
 use crate::error_code::ErrorCode;
-use crate::json::go_quote;
 use crate::names::is_valid_name;
 use crate::stream_config::{StreamConfig, StreamSource, SubjectTransformConfig};
 

@@ -12,10 +12,10 @@ pub use record::{ClientDescription, ClosedRecord, ConnectionCounters, Connection
 pub use report::{ConnzSource, connz};
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::go_time::{time, time_or_zero};
-use crate::omit::is_empty;
 use crate::subsz::SubscriptionInfo;
 
 /// The answer.

@@ -1,10 +1,11 @@
 //! Metrics of accounts: figures, state and limits.
 
+use go_json::OrderedJson;
+
 use super::exposition::{Exposition, MetricKind};
 use super::float;
 use crate::accountz::AccountInfo;
 use crate::accstatz::Accstatz;
-use crate::ordered_json::OrderedJson;
 
 /// The figures of accounts.
 pub(super) fn add_figures(metrics: &mut Exposition, server_id: &str, accstatz: &Accstatz) {

@@ -1,11 +1,11 @@
 //! Metrics of JetStream: the server, accounts, streams, consumers, sources and mirrors.
 
 use clock::Timestamp;
+use go_json::OrderedJson;
 
 use super::exposition::{Exposition, MetricKind};
 use super::float;
 use crate::jsz::{AccountDetail, Jsz, StreamDetail};
-use crate::ordered_json::OrderedJson;
 use crate::varz::Varz;
 
 /// The name that stands for all ephemeral consumers of a stream.

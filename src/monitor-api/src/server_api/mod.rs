@@ -4,7 +4,7 @@ mod report_options;
 
 pub use report_options::ReportOptions;
 
-use jetstream_api::json::decode_whole;
+use go_json::decode_whole;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

@@ -11,6 +11,7 @@ mod tests;
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 pub use catalogue::Symptom;
@@ -19,7 +20,6 @@ pub use of_errors::{shown_subject, without_quoted};
 
 use crate::error::Error;
 use crate::go_time::{nanos, time};
-use crate::omit::is_empty;
 use crate::query::Query;
 
 /// The body of `VARZ`. nats-server has no such options, and ignores them.

@@ -5,10 +5,10 @@
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::is_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::go_time::{nanos, time_or_zero};
-use crate::omit::is_empty;
 
 /// A port for servers of other clusters or for leafnodes.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]

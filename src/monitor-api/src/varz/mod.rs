@@ -14,14 +14,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::{OrderedJson, is_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::go_time::{nanos, time, time_or_zero};
 use crate::jsz::JetStreamVarz;
-use crate::omit::is_empty;
-use crate::ordered_json::OrderedJson;
 use crate::symptom::SymptomReport;
 use crate::traffic::ConnectionKindCounts;
+use go_json::OrderedJson;
 
 /// The answer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -246,7 +246,7 @@ pub struct VarzMessages {
 #[serde(default)]
 pub struct VarzConfiguration {
     /// Requests to the monitoring port by path, without the base path.
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub http_req_stats: BTreeMap<String, u64>,
     /// When the configuration was last read.
     #[serde(with = "time")]

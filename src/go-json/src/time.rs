@@ -11,8 +11,8 @@ use jiff::civil::DateTime;
 use jiff::fmt::temporal::Pieces;
 use serde::{Deserializer, Serializer};
 
-use crate::json::go_quote;
-use crate::json::raw_text::{self, FromRawText};
+use crate::go_quote;
+use crate::raw_text::{self, FromRawText};
 
 /// Stands for Go's zero time, `0001-01-01T00:00:00Z`, where a time is given but means none.
 pub const ZERO_TIME: Timestamp = Timestamp::from_nanos(i64::MIN);
@@ -127,7 +127,7 @@ impl FromRawText for ReadTime {
 ///
 /// # Errors
 /// Go's text for a time that can't be parsed.
-pub(crate) fn parse_time(text: &str) -> Result<Timestamp, String> {
+pub fn parse_time(text: &str) -> Result<Timestamp, String> {
     let is_rfc_3339 = text.as_bytes().get(10) == Some(&b'T') && !text.contains(['[', 't', 'z']);
     if is_rfc_3339 {
         if let Some(time) = Timestamp::parse(&in_nanoseconds(text)) {
@@ -151,56 +151,50 @@ fn in_nanoseconds(text: &str) -> Cow<'_, str> {
 }
 
 /// A field that is always written; `None` is the zero time.
-pub(crate) mod time_or_zero {
+pub mod time_or_zero {
     use super::{Deserializer, ReadTime, Serializer, WrittenTime, ZERO_TEXT, ZERO_TIME, raw_text};
 
     #[expect(clippy::ref_option, reason = "the signature that serde's `with` calls")]
-    pub(crate) fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(
-        time: &Option<T>,
-        to: S,
-    ) -> Result<S::Ok, S::Error> {
+    pub fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(time: &Option<T>, to: S) -> Result<S::Ok, S::Error> {
         match time.map(T::into) {
             Some(time) => to.serialize_str(&time.to_string()),
             None => to.serialize_str(ZERO_TEXT),
         }
     }
 
-    pub(crate) fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
+    pub fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
         let ReadTime(time) = raw_text::deserialize_time(from)?;
         Ok(time.filter(|time| time.instant != ZERO_TIME).map(T::from))
     }
 }
 
 /// A field that may be absent; a zero time that is given stays one ([`ZERO_TIME`]).
-pub(crate) mod optional_time {
+pub mod optional_time {
     use super::{Deserializer, ReadTime, Serializer, WrittenTime, raw_text};
 
     #[expect(clippy::ref_option, reason = "the signature that serde's `with` calls")]
-    pub(crate) fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(
-        time: &Option<T>,
-        to: S,
-    ) -> Result<S::Ok, S::Error> {
+    pub fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(time: &Option<T>, to: S) -> Result<S::Ok, S::Error> {
         match time.map(T::into) {
             Some(time) => to.serialize_str(&time.to_string()),
             None => to.serialize_none(),
         }
     }
 
-    pub(crate) fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
+    pub fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
         let ReadTime(time) = raw_text::deserialize_time(from)?;
         Ok(time.map(T::from))
     }
 }
 
 /// A time that is always known.
-pub(crate) mod known_time {
+pub mod known_time {
     use super::{Deserializer, ReadTime, Serializer, Timestamp, raw_text, time_text};
 
-    pub(crate) fn serialize<S: Serializer>(time: &Timestamp, to: S) -> Result<S::Ok, S::Error> {
+    pub fn serialize<S: Serializer>(time: &Timestamp, to: S) -> Result<S::Ok, S::Error> {
         to.serialize_str(&time_text(*time))
     }
 
-    pub(crate) fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Timestamp, D::Error> {
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Timestamp, D::Error> {
         let ReadTime(time) = raw_text::deserialize_time(from)?;
         Ok(time.map(Timestamp::from).unwrap_or_default())
     }

@@ -31,7 +31,7 @@ impl ScanFault {
 ///
 /// # Errors
 /// What is wrong with the text, in the words that Go has for one that was read as a whole.
-pub(crate) fn only_value(text: &[u8]) -> Result<(usize, usize), JsonProblem> {
+pub fn only_value(text: &[u8]) -> Result<(usize, usize), JsonProblem> {
     let (start, end) = next_value(text, 0).map_err(|fault| match fault {
         ScanFault::Nothing | ScanFault::Truncated => JsonProblem::new("unexpected end of JSON input"),
         ScanFault::Syntax { problem, .. } => JsonProblem::new(problem),

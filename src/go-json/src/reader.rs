@@ -28,7 +28,7 @@ pub fn decode<T: DeserializeOwned + Default>(
 }
 
 /// Reads an object strictly whose fields belong to a shape, but for the field `beside`, which somebody else reads.
-pub(crate) fn decode_all_but<T: DeserializeOwned + Default>(
+pub fn decode_all_but<T: DeserializeOwned + Default>(
     text: &[u8],
     name: &'static str,
     beside: &'static str,
@@ -58,7 +58,7 @@ pub fn decode_whole<T: DeserializeOwned>(text: &[u8], name: &'static str) -> Res
 }
 
 /// Reads an object whose fields belong to a shape, but for the flag `beside`, which stands among them.
-pub(crate) fn decode_beside<T: DeserializeOwned + Default>(
+pub fn decode_beside<T: DeserializeOwned + Default>(
     text: &[u8],
     name: &'static str,
     strictness: Strictness,
@@ -121,10 +121,7 @@ pub fn decode_fields<T: DeserializeOwned + Default>(text: &[u8], name: &'static 
 ///
 /// # Errors
 /// The text is not a JSON object.
-pub(crate) fn decode_readable<T: DeserializeOwned + Default>(
-    text: &[u8],
-    name: &'static str,
-) -> Result<T, JsonProblem> {
+pub fn decode_readable<T: DeserializeOwned + Default>(text: &[u8], name: &'static str) -> Result<T, JsonProblem> {
     decode_fields(text, name).or_else(|problem| {
         let text = String::from_utf8_lossy(text);
         let (start, end) = only_value(text.as_bytes()).map_err(|_| problem.clone())?;

@@ -134,13 +134,13 @@ impl<'de> Visitor<'de> for OrderedVisitor {
 #[cfg(test)]
 mod tests {
     use super::OrderedJson;
-    use crate::to_compact_json;
+    use crate::encode;
 
     #[test]
     fn members_keep_their_order_and_numbers_their_digits() {
         let text = r#"{"z":1,"a":[true,null,"x",18446744073709551615,-5,0.25],"m":{}}"#;
         let value: OrderedJson = serde_json::from_str(text).expect("valid JSON");
-        assert_eq!(to_compact_json(&value).expect("a plain value"), text.as_bytes());
+        assert_eq!(encode(&value), text.as_bytes());
         assert_eq!(value.get("z").and_then(OrderedJson::as_f64), Some(1.0));
         assert_eq!(value.get("a").and_then(|list| list.get("z")), None);
     }

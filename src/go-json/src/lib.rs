@@ -6,19 +6,23 @@
 //!
 //! Shapes need nothing but `#[derive(Deserialize)] #[serde(default)]` to be read this way.
 
+pub mod base64;
+mod nanos;
+mod omit;
+mod ordered_json;
 mod problem;
-pub(crate) mod raw_text;
+mod quote;
+pub mod raw_text;
 mod reader;
 mod scan;
+pub mod time;
 mod writer;
 
-#[cfg(test)]
-mod tests;
-
+pub use nanos::Nanos;
+pub use omit::{is_empty, null_is_empty};
+pub use ordered_json::OrderedJson;
 pub use problem::{JsonProblem, Strictness};
-pub use reader::{decode, decode_fields, decode_whole};
-pub use scan::go_quote;
+pub use quote::quote;
+pub use reader::{decode, decode_all_but, decode_beside, decode_fields, decode_readable, decode_whole};
+pub use scan::{go_quote, only_value};
 pub use writer::encode;
-
-pub(crate) use reader::{decode_all_but, decode_beside, decode_readable};
-pub(crate) use scan::only_value;

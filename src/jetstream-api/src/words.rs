@@ -1,55 +1,4 @@
-//! Values that judge their own JSON text: times and the words of enumerations.
-//!
-//! A mistake in one of them ends the reading, whatever else is wrong, as it does in the Go server.
-
-use std::fmt;
-use std::marker::PhantomData;
-
-use serde::Deserializer;
-use serde::de::{Deserialize, Error, Visitor};
-
-/// The name by which the reader knows that it has to hand out the raw text.
-pub(crate) const NAME: &str = "jetstream-api raw text";
-
-/// The same for times, of which only texts are wanted.
-pub(crate) const TIME_NAME: &str = "jetstream-api time";
-
-/// A value that is made from a JSON text such as `"file"` (with its quotes) or `null`.
-pub(crate) trait FromRawText: Sized {
-    fn from_raw_text(raw: &str) -> Result<Self, String>;
-}
-
-/// Reads such a value from any deserializer: from the reader of this crate as it stands, from others by way of a text.
-pub(crate) fn deserialize<'de, T: FromRawText, D: Deserializer<'de>>(from: D) -> Result<T, D::Error> {
-    from.deserialize_newtype_struct(NAME, RawVisitor(PhantomData))
-}
-
-/// The same for a time.
-pub(crate) fn deserialize_time<'de, T: FromRawText, D: Deserializer<'de>>(from: D) -> Result<T, D::Error> {
-    from.deserialize_newtype_struct(TIME_NAME, RawVisitor(PhantomData))
-}
-
-struct RawVisitor<T>(PhantomData<T>);
-
-impl<'de, T: FromRawText> Visitor<'de> for RawVisitor<T> {
-    type Value = T;
-
-    fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("a text")
-    }
-
-    fn visit_str<E: Error>(self, raw: &str) -> Result<T, E> {
-        T::from_raw_text(raw).map_err(E::custom)
-    }
-
-    fn visit_newtype_struct<D: Deserializer<'de>>(self, from: D) -> Result<T, D::Error> {
-        let raw = match Option::<String>::deserialize(from)? {
-            Some(text) => format!("\"{text}\""),
-            None => "null".to_owned(),
-        };
-        T::from_raw_text(&raw).map_err(D::Error::custom)
-    }
-}
+//! Enumerations whose values are words in JSON.
 
 /// Declares an enumeration whose values are words on the wire.
 ///
@@ -103,7 +52,7 @@ macro_rules! words {
             }
         }
 
-        impl crate::json::raw_text::FromRawText for $name {
+        impl go_json::raw_text::FromRawText for $name {
             fn from_raw_text(raw: &str) -> Result<Self, String> {
                 let is_folded = false $(|| $any_case)?;
                 let folded = if is_folded { raw.to_lowercase() } else { raw.to_owned() };
@@ -115,7 +64,7 @@ macro_rules! words {
 
         impl<'de> serde::Deserialize<'de> for $name {
             fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-                crate::json::raw_text::deserialize(from)
+                go_json::raw_text::deserialize(from)
             }
         }
     };
@@ -123,7 +72,7 @@ macro_rules! words {
 
 /// What the Go server says of a word that most enumerations don't know.
 pub(crate) fn cannot_unmarshal(raw: &str) -> String {
-    format!("can not unmarshal {}", super::go_quote(raw))
+    format!("can not unmarshal {}", go_json::go_quote(raw))
 }
 
 pub(crate) use words;

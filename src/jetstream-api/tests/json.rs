@@ -1,5 +1,7 @@
-use super::{Strictness, decode, encode};
-use crate::{ConsumerConfig, StreamConfig, StreamState};
+//! The types of the API in Go's JSON.
+
+use go_json::{Strictness, decode, encode};
+use jetstream_api::{ConsumerConfig, DiscardPolicy, StreamConfig, StreamState};
 use proptest::prelude::{prop_assert, prop_assert_eq, proptest};
 
 fn problem(text: &str) -> String {
@@ -88,7 +90,7 @@ fn mistakes_are_described_as_by_the_go_server() {
 fn what_the_go_server_accepts_is_accepted() {
     assert_eq!(config(" ").name, "");
     assert_eq!(config(r#"{"NAME":"B","Max_Msgs":7,"max_age":null,"mirror":null,"name":"C"}"#).name, "C");
-    assert_eq!(config(r#"{"discard":"NEW"}"#).discard, crate::DiscardPolicy::New);
+    assert_eq!(config(r#"{"discard":"NEW"}"#).discard, DiscardPolicy::New);
     assert_eq!(config(r#"{"name":"\ud83d\ude00\ud800\n\/"}"#).name, "\u{1f600}\u{fffd}\n/");
     let lenient = decode::<StreamConfig>(br#"{"bogus":{"a":[1]},"name":"B"}"#, "x", Strictness::Lenient);
     assert_eq!(lenient.map(|config| config.name).as_deref(), Ok("B"));

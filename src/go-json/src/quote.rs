@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 /// Quotes bytes as Go's `strconv.Quote` does.
-pub(crate) fn quote(bytes: &[u8]) -> String {
+pub fn quote(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len() + 2);
     out.push('"');
     for chunk in bytes.utf8_chunks() {
