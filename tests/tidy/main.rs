@@ -23,6 +23,7 @@ const LAYERS: &[(&str, u8)] = &[
     ("jwt", 0),
     ("clock", 0),
     ("go-json", 0),
+    ("go-json-macros", 0),
     ("human-input", 0),
     ("disk", 0),
     ("level", 0),
@@ -70,7 +71,9 @@ const LAYERS: &[(&str, u8)] = &[
 const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
     ("go-json", "clock", "it reads and writes timestamps"),
+    ("go-json", "go-json-macros", "an attribute macro needs a crate of its own"),
     ("human-input", "clock", "durations and times are its types"),
+    ("protocol", "go-json", "CONNECT and INFO are JSON"),
     ("store-format", "clock", "records and states contain timestamps"),
     ("store", "store-scan", "the engine opens a store with the scan that the tools use"),
 ];

@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// The name by which the JSON reader knows the type.
-pub(crate) const NAME: &str = "Nanos";
+use crate::raw_text::NANOS_NAME;
 
 /// A span of time as the JSON API spells it: whole nanoseconds, which may be negative before validation.
 ///
@@ -83,7 +82,7 @@ impl Serialize for Nanos {
 
 impl<'de> Deserialize<'de> for Nanos {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        from.deserialize_newtype_struct(NAME, NanosVisitor)
+        from.deserialize_newtype_struct(NANOS_NAME, NanosVisitor)
     }
 }
 

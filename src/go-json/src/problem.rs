@@ -19,7 +19,7 @@ pub enum Strictness {
 pub struct JsonProblem(String);
 
 impl JsonProblem {
-    pub(crate) fn new(text: impl Into<String>) -> Self {
+    pub fn new(text: impl Into<String>) -> Self {
         Self(text.into())
     }
 }

@@ -1,23 +1,31 @@
-//! Quoting of what others gave, as Go's `%q` does it: error texts are part of what tools compare.
+//! Texts in double quotes, as Go's `%q` writes them. Clients and tools compare the errors that contain them.
+//!
+//! Source: Go standard library, `strconv.Quote`.
 
-use std::fmt::Write as _;
+/// Returns a text in double quotes, with escapes for what cannot be printed.
+pub fn go_quote(text: &str) -> String {
+    go_quote_bytes(text.as_bytes())
+}
 
-/// Quotes bytes as Go's `strconv.Quote` does.
-pub fn quote(bytes: &[u8]) -> String {
+/// As [`go_quote`]. Bytes that are not UTF-8 are escaped.
+pub fn go_quote_bytes(bytes: &[u8]) -> String {
     let mut out = String::with_capacity(bytes.len() + 2);
     out.push('"');
     for chunk in bytes.utf8_chunks() {
-        chunk.valid().chars().for_each(|c| quote_char(&mut out, c));
+        for letter in chunk.valid().chars() {
+            push_quoted(&mut out, letter);
+        }
         for byte in chunk.invalid() {
-            push_escape(&mut out, format_args!("\\x{byte:02x}"));
+            out.push_str(&format!("\\x{byte:02x}"));
         }
     }
     out.push('"');
     out
 }
 
-fn quote_char(out: &mut String, c: char) {
-    match c {
+fn push_quoted(out: &mut String, letter: char) {
+    let code = u32::from(letter);
+    match letter {
         '"' => out.push_str("\\\""),
         '\\' => out.push_str("\\\\"),
         '\u{7}' => out.push_str("\\a"),
@@ -27,26 +35,27 @@ fn quote_char(out: &mut String, c: char) {
         '\r' => out.push_str("\\r"),
         '\t' => out.push_str("\\t"),
         '\u{b}' => out.push_str("\\v"),
-        '\'' => out.push(c),
-        ascii if ascii.is_ascii_control() => push_escape(out, format_args!("\\x{:02x}", u32::from(ascii))),
-        printable if printable.escape_debug().len() == 1 => out.push(printable),
-        small if u32::from(small) < 0x1_0000 => push_escape(out, format_args!("\\u{:04x}", u32::from(small))),
-        large => push_escape(out, format_args!("\\U{:08x}", u32::from(large))),
+        _ if letter.is_ascii_control() => out.push_str(&format!("\\x{code:02x}")),
+        _ if letter.is_ascii() || is_printable(letter) => out.push(letter),
+        ..='\u{ffff}' => out.push_str(&format!("\\u{code:04x}")),
+        _ => out.push_str(&format!("\\U{code:08x}")),
     }
 }
 
-fn push_escape(out: &mut String, escape: std::fmt::Arguments<'_>) {
-    out.write_fmt(escape).expect("writing into a String cannot fail");
+/// Rust escapes the same classes of Unicode as Go, and also a combining mark if it is the first character of a text.
+fn is_printable(letter: char) -> bool {
+    format!(" {letter}").escape_debug().count() == 2
 }
 
 #[cfg(test)]
 mod tests {
-    use super::quote;
+    use super::{go_quote, go_quote_bytes};
 
     #[test]
     fn what_cannot_be_printed_is_escaped() {
-        assert_eq!(quote("a'b\"c\\\t\u{7}é\u{1f600}".as_bytes()), "\"a'b\\\"c\\\\\\t\\aé\u{1f600}\"");
-        assert_eq!(quote(b"\x00\x7f\xff"), "\"\\x00\\x7f\\xff\"");
-        assert_eq!(quote("\u{200b}\u{10ffff}".as_bytes()), "\"\\u200b\\U0010ffff\"");
+        assert_eq!(go_quote("a'b\"c\\\t\u{7}é\u{1f600}"), "\"a'b\\\"c\\\\\\t\\aé\u{1f600}\"");
+        assert_eq!(go_quote_bytes(b"\x00\x7f\xff"), "\"\\x00\\x7f\\xff\"");
+        assert_eq!(go_quote("\u{a0}\u{ad}\u{200b}\u{10ffff}"), "\"\\u00a0\\u00ad\\u200b\\U0010ffff\"");
+        assert_eq!(go_quote("\u{301}e\u{301}"), "\"\u{301}e\u{301}\"");
     }
 }

@@ -9,10 +9,13 @@ use serde::Deserializer;
 use serde::de::{Deserialize, Error, Visitor};
 
 /// The name by which the reader knows that it has to hand out the raw text.
-pub(crate) const NAME: &str = "jetstream-api raw text";
+pub const NAME: &str = "go-json raw text";
 
 /// The same for times, of which only texts are wanted.
-pub(crate) const TIME_NAME: &str = "jetstream-api time";
+pub const TIME_NAME: &str = "go-json time";
+
+/// The same for [`crate::Nanos`], which errors call `time.Duration`.
+pub const NANOS_NAME: &str = "go-json nanoseconds";
 
 /// A value that is made from a JSON text such as `"file"` (with its quotes) or `null`.
 pub trait FromRawText: Sized {

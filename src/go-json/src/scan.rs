@@ -1,6 +1,10 @@
-//! Where a JSON value ends, and what is wrong with it if it doesn't.
+//! The syntax of JSON: where a value ends, what is wrong with it if it doesn't, and its parts.
 
-use super::problem::JsonProblem;
+use std::borrow::Cow;
+use std::ops::Range;
+
+use crate::problem::JsonProblem;
+use crate::quote::go_quote;
 
 /// How deep values may nest. No shape needs more than a few levels; the bound protects the stack.
 const DEPTH_MAX: usize = 500;
@@ -31,32 +35,104 @@ impl ScanFault {
 ///
 /// # Errors
 /// What is wrong with the text, in the words that Go has for one that was read as a whole.
-pub fn only_value(text: &[u8]) -> Result<(usize, usize), JsonProblem> {
-    let (start, end) = next_value(text, 0).map_err(|fault| match fault {
+pub fn only_value(text: &[u8]) -> Result<Range<usize>, JsonProblem> {
+    let value = next_value(text, 0).map_err(|fault| match fault {
         ScanFault::Nothing | ScanFault::Truncated => JsonProblem::new("unexpected end of JSON input"),
         ScanFault::Syntax { problem, .. } => JsonProblem::new(problem),
     })?;
-    let mut rest = Scanner { text, at: end };
+    let mut rest = Scanner { text, at: value.end, parts: None };
     match rest.skip_white_space() {
         Ok(byte) => Err(JsonProblem::new(format!("invalid character {} after top-level value", quote_byte(byte)))),
-        Err(_) => Ok((start, end)),
+        Err(_) => Ok(value),
     }
 }
 
 /// Returns where the next value begins and ends.
-pub(crate) fn next_value(text: &[u8], from: usize) -> Result<(usize, usize), ScanFault> {
-    let mut scanner = Scanner { text, at: from };
+pub(crate) fn next_value(text: &[u8], from: usize) -> Result<Range<usize>, ScanFault> {
+    let mut scanner = Scanner { text, at: from, parts: None };
     let start = match scanner.skip_white_space() {
         Ok(_) => scanner.at,
         Err(_) => return Err(ScanFault::Nothing),
     };
     scanner.value(0)?;
-    Ok((start, scanner.at))
+    Ok(start..scanner.at)
+}
+
+/// Returns the keys and values of an object as they are written, and none for `null`. Returns `None` for any other text.
+pub(crate) fn members(text: &str) -> Option<Vec<(&str, &str)>> {
+    if !text.trim_ascii_start().starts_with(['{', 'n']) {
+        return None;
+    }
+    let parts = parts(text)?;
+    let member = |[key, value]: &[Range<usize>; 2]| (&text[key.clone()], &text[value.clone()]);
+    Some(parts.as_chunks().0.iter().map(member).collect())
+}
+
+/// Returns the elements of an array that is known to be valid, as they are written.
+pub(crate) fn elements(text: &str) -> Vec<&str> {
+    parts(text).unwrap_or_default().into_iter().map(|element| &text[element]).collect()
+}
+
+/// Scans a text that has only one value. Each part starts and ends with ASCII, so the text can be sliced there.
+fn parts(text: &str) -> Option<Vec<Range<usize>>> {
+    let mut scanner = Scanner { text: text.as_bytes(), at: 0, parts: Some(Vec::with_capacity(32)) };
+    scanner.value(0).ok()?;
+    let is_at_end = scanner.skip_white_space().is_err();
+    scanner.parts.filter(|_| is_at_end)
+}
+
+/// Replaces what is not UTF-8, as Go does. Valid text is the rule, and `from_utf8` checks it much faster.
+pub(crate) fn text_of(bytes: &[u8]) -> Cow<'_, str> {
+    std::str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::Borrowed)
+}
+
+/// The text of a JSON string that is known to be valid; half a surrogate pair becomes the replacement character.
+pub(crate) fn unquote(raw: &str) -> Cow<'_, str> {
+    let inner = raw.strip_prefix('"').and_then(|raw| raw.strip_suffix('"')).unwrap_or_default();
+    if !inner.as_bytes().contains(&b'\\') {
+        return inner.into();
+    }
+    let mut out = String::with_capacity(inner.len());
+    let mut rest = inner;
+    while let Some(at) = rest.find('\\') {
+        out.push_str(&rest[..at]);
+        let escape = rest.as_bytes().get(at + 1).copied().unwrap_or_default();
+        rest = rest.get(at + 2..).unwrap_or_default();
+        match escape {
+            b'b' => out.push('\u{8}'),
+            b'f' => out.push('\u{c}'),
+            b'n' => out.push('\n'),
+            b'r' => out.push('\r'),
+            b't' => out.push('\t'),
+            b'u' => rest = unquote_unicode(rest, &mut out),
+            other => out.push(char::from(other)),
+        }
+    }
+    out.push_str(rest);
+    out.into()
+}
+
+/// Reads the four digits after `\u`, and those of the second half of a pair, and returns what follows.
+fn unquote_unicode<'a>(rest: &'a str, out: &mut String) -> &'a str {
+    let digits = |text: &str| text.get(..4).and_then(|digits| u32::from_str_radix(digits, 16).ok());
+    let first = digits(rest).unwrap_or_default();
+    let rest = rest.get(4..).unwrap_or_default();
+    if (0xd800..0xdc00).contains(&first) {
+        let second = rest.strip_prefix("\\u").and_then(digits).filter(|second| (0xdc00..0xe000).contains(second));
+        if let Some(second) = second {
+            out.extend(char::from_u32(0x1_0000 + ((first - 0xd800) << 10) + (second - 0xdc00)));
+            return rest.get(6..).unwrap_or_default();
+        }
+    }
+    out.push(char::from_u32(first).unwrap_or(char::REPLACEMENT_CHARACTER));
+    rest
 }
 
 struct Scanner<'a> {
     text: &'a [u8],
     at: usize,
+    /// If wanted: the elements of the outermost array, or the keys and values of the outermost object in turn.
+    parts: Option<Vec<Range<usize>>>,
 }
 
 type Scanned<T> = Result<T, ScanFault>;
@@ -85,7 +161,9 @@ impl Scanner<'_> {
         if depth > DEPTH_MAX {
             return Err(ScanFault::Syntax { problem: "exceeded max depth".to_owned(), offset: self.at + 1 });
         }
-        match self.skip_white_space()? {
+        let first = self.skip_white_space()?;
+        let start = self.at;
+        match first {
             b'{' => self.object(depth),
             b'[' => self.array(depth),
             b'"' => self.string(),
@@ -94,6 +172,15 @@ impl Scanner<'_> {
             b'f' => self.literal("false"),
             b'n' => self.literal("null"),
             _ => self.fault("looking for beginning of value"),
+        }?;
+        self.record(depth, start);
+        Ok(())
+    }
+
+    /// Records the key or value that ends here.
+    fn record(&mut self, depth: usize, start: usize) {
+        if let (1, Some(parts)) = (depth, &mut self.parts) {
+            parts.push(start..self.at);
         }
     }
 
@@ -107,7 +194,9 @@ impl Scanner<'_> {
             if self.skip_white_space()? != b'"' {
                 return self.fault("looking for beginning of object key string");
             }
+            let start = self.at;
             self.string()?;
+            self.record(depth + 1, start);
             if self.skip_white_space()? != b':' {
                 return self.fault("after object key");
             }
@@ -146,6 +235,8 @@ impl Scanner<'_> {
     fn string(&mut self) -> Scanned<()> {
         self.at += 1;
         loop {
+            let rest = self.text.get(self.at..).unwrap_or_default();
+            self.at += rest.iter().position(|byte| matches!(byte, b'"' | b'\\' | 0..=0x1f)).unwrap_or(rest.len());
             match self.peek()? {
                 b'"' => {
                     self.at += 1;
@@ -155,8 +246,7 @@ impl Scanner<'_> {
                     self.at += 1;
                     self.escape()?;
                 }
-                0..=0x1f => return self.fault("in string literal"),
-                _ => self.at += 1,
+                _ => return self.fault("in string literal"),
             }
         }
     }
@@ -236,30 +326,6 @@ fn quote_byte(byte: u8) -> String {
     }
 }
 
-/// A text in double quotes with Go's escapes (`%q`).
-pub fn go_quote(text: &str) -> String {
-    let mut out = String::with_capacity(text.len() + 2);
-    out.push('"');
-    for character in text.chars() {
-        match character {
-            '"' => out.push_str("\\\""),
-            '\\' => out.push_str("\\\\"),
-            '\u{7}' => out.push_str("\\a"),
-            '\u{8}' => out.push_str("\\b"),
-            '\u{c}' => out.push_str("\\f"),
-            '\n' => out.push_str("\\n"),
-            '\r' => out.push_str("\\r"),
-            '\t' => out.push_str("\\t"),
-            '\u{b}' => out.push_str("\\v"),
-            '\0'..='\u{1f}' | '\u{7f}' => out.push_str(&format!("\\x{:02x}", u32::from(character))),
-            '\u{80}'..='\u{a0}' | '\u{ad}' => out.push_str(&format!("\\u{:04x}", u32::from(character))),
-            character => out.push(character),
-        }
-    }
-    out.push('"');
-    out
-}
-
 #[cfg(test)]
 mod tests {
     use super::{ScanFault, next_value};
@@ -271,7 +337,7 @@ mod tests {
     #[test]
     fn values_end_where_they_end() {
         for text in ["{}", "[]", "-0.5e+10", "true", "null", "\"a\\\"b\\u00e9\"", "{\"a\":[1,{\"b\":null}]}"] {
-            assert_eq!(next_value(format!(" {text} x").as_bytes(), 0), Ok((1, 1 + text.len())), "{text}");
+            assert_eq!(next_value(format!(" {text} x").as_bytes(), 0), Ok(1..1 + text.len()), "{text}");
         }
         assert_eq!(next_value(b" \n\t", 0), Err(ScanFault::Nothing));
         assert_eq!(next_value(b"{\"a\":", 0), Err(ScanFault::Truncated));

@@ -11,7 +11,7 @@ use jiff::civil::DateTime;
 use jiff::fmt::temporal::Pieces;
 use serde::{Deserializer, Serializer};
 
-use crate::go_quote;
+use crate::quote::go_quote;
 use crate::raw_text::{self, FromRawText};
 
 /// Stands for Go's zero time, `0001-01-01T00:00:00Z`, where a time is given but means none.
@@ -26,11 +26,7 @@ const LAYOUT: &str = "2006-01-02T15:04:05Z07:00";
 
 /// Spells a time, the zero time included.
 pub fn time_text(time: Timestamp) -> String {
-    match time {
-        ZERO_TIME => ZERO_TEXT.to_owned(),
-        FAR_TIME => FAR_TEXT.to_owned(),
-        time => time.to_string(),
-    }
+    WrittenTime::from(time).to_string()
 }
 
 /// A time in a configuration. It is written back in its zone, also if its year is beyond those of a [`Timestamp`]: tools such as
@@ -69,7 +65,6 @@ impl WrittenTime {
     }
 
     /// Returns the same time in UTC.
-    #[must_use]
     pub fn in_utc(self) -> Self {
         let utc =
             self.written.and_then(|(local, minutes)| local.checked_sub(SignedDuration::from_mins(minutes.into())).ok());
@@ -100,7 +95,11 @@ impl From<WrittenTime> for Timestamp {
 impl fmt::Display for WrittenTime {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.written {
-            None => out.write_str(&time_text(self.instant)),
+            None => match self.instant {
+                ZERO_TIME => out.write_str(ZERO_TEXT),
+                FAR_TIME => out.write_str(FAR_TEXT),
+                instant => instant.fmt(out),
+            },
             Some((local, 0)) => write!(out, "{local}Z"),
             Some((local, minutes)) => {
                 let sign = if minutes < 0 { '-' } else { '+' };
@@ -150,53 +149,83 @@ fn in_nanoseconds(text: &str) -> Cow<'_, str> {
     if digits > 9 { format!("{whole}.{}{}", &rest[..9], &rest[digits..]).into() } else { text.into() }
 }
 
+fn write<S: Serializer>(time: WrittenTime, to: S) -> Result<S::Ok, S::Error> {
+    to.collect_str(&time)
+}
+
+fn read<'de, D: Deserializer<'de>>(from: D) -> Result<Option<WrittenTime>, D::Error> {
+    let ReadTime(time) = raw_text::deserialize_time(from)?;
+    Ok(time)
+}
+
 /// A field that is always written; `None` is the zero time.
 pub mod time_or_zero {
-    use super::{Deserializer, ReadTime, Serializer, WrittenTime, ZERO_TEXT, ZERO_TIME, raw_text};
+    use super::{Deserializer, Serializer, WrittenTime, ZERO_TIME, read, write};
 
-    #[expect(clippy::ref_option, reason = "the signature that serde's `with` calls")]
     pub fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(time: &Option<T>, to: S) -> Result<S::Ok, S::Error> {
-        match time.map(T::into) {
-            Some(time) => to.serialize_str(&time.to_string()),
-            None => to.serialize_str(ZERO_TEXT),
-        }
+        write(time.map_or(ZERO_TIME.into(), T::into), to)
     }
 
     pub fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
-        let ReadTime(time) = raw_text::deserialize_time(from)?;
-        Ok(time.filter(|time| time.instant != ZERO_TIME).map(T::from))
+        Ok(read(from)?.filter(|time| time.instant != ZERO_TIME).map(T::from))
     }
 }
 
 /// A field that may be absent; a zero time that is given stays one ([`ZERO_TIME`]).
 pub mod optional_time {
-    use super::{Deserializer, ReadTime, Serializer, WrittenTime, raw_text};
+    use super::{Deserializer, Serializer, WrittenTime, read, write};
 
-    #[expect(clippy::ref_option, reason = "the signature that serde's `with` calls")]
     pub fn serialize<T: Copy + Into<WrittenTime>, S: Serializer>(time: &Option<T>, to: S) -> Result<S::Ok, S::Error> {
-        match time.map(T::into) {
-            Some(time) => to.serialize_str(&time.to_string()),
+        match *time {
+            Some(time) => write(time.into(), to),
             None => to.serialize_none(),
         }
     }
 
     pub fn deserialize<'de, T: From<WrittenTime>, D: Deserializer<'de>>(from: D) -> Result<Option<T>, D::Error> {
-        let ReadTime(time) = raw_text::deserialize_time(from)?;
-        Ok(time.map(T::from))
+        Ok(read(from)?.map(T::from))
     }
 }
 
 /// A time that is always known.
 pub mod known_time {
-    use super::{Deserializer, ReadTime, Serializer, Timestamp, raw_text, time_text};
+    use super::{Deserializer, Serializer, Timestamp, read, write};
 
     pub fn serialize<S: Serializer>(time: &Timestamp, to: S) -> Result<S::Ok, S::Error> {
-        to.serialize_str(&time_text(*time))
+        write((*time).into(), to)
     }
 
     pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Timestamp, D::Error> {
-        let ReadTime(time) = raw_text::deserialize_time(from)?;
-        Ok(time.map(Timestamp::from).unwrap_or_default())
+        Ok(read(from)?.map(Timestamp::from).unwrap_or_default())
+    }
+}
+
+/// As [`known_time`], but the zero time is read as a missing field is: as the start of 1970.
+pub mod time_or_epoch {
+    pub use super::known_time::serialize;
+    use super::{Deserializer, Timestamp, time_or_zero};
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Timestamp, D::Error> {
+        Ok(time_or_zero::deserialize::<Timestamp, D>(from)?.unwrap_or_default())
+    }
+}
+
+/// Times by name, such as revocations. One that cannot be read becomes the start of 1970.
+pub mod times_by_name {
+    use std::collections::BTreeMap;
+
+    use serde::Deserialize;
+
+    use super::{Deserializer, Serializer, Timestamp, ZERO_TIME, parse_time, time_text};
+
+    pub fn serialize<S: Serializer>(times: &BTreeMap<String, Timestamp>, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_map(times.iter().map(|(name, time)| (name, time_text(*time))))
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<BTreeMap<String, Timestamp>, D::Error> {
+        let texts = Option::<BTreeMap<String, String>>::deserialize(from)?.unwrap_or_default();
+        let known = |text: String| parse_time(&text).ok().filter(|time| *time != ZERO_TIME).unwrap_or_default();
+        Ok(texts.into_iter().map(|(name, text)| (name, known(text))).collect())
     }
 }
 

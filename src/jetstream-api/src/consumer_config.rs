@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use go_json::time::{WrittenTime, ZERO_TIME, optional_time};
-use go_json::{Nanos, is_empty};
+use go_json::{Nanos, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::stream_config::RetentionPolicy;
 use crate::words::{cannot_unmarshal, words};
-use go_json::is_empty;
 
 words! {
     /// Where a consumer starts.
@@ -72,105 +71,81 @@ words! {
 /// The configuration of a consumer.
 ///
 /// Source: NATS documentation, "Consumers", configuration.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerConfig {
-    #[serde(skip_serializing_if = "is_empty")]
     pub durable_name: String,
     /// The name; equal to `durable_name` if both are given.
-    #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
-    #[serde(skip_serializing_if = "is_empty")]
     pub description: String,
+    #[always]
     pub deliver_policy: DeliverPolicy,
     /// The sequence to start at.
-    #[serde(skip_serializing_if = "is_empty")]
     pub opt_start_seq: u64,
     /// The time to start at.
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub opt_start_time: Option<WrittenTime>,
     /// What has to be acknowledged.
+    #[always]
     pub ack_policy: AckPolicy,
     /// How long an acknowledgement may take.
-    #[serde(skip_serializing_if = "is_empty")]
     pub ack_wait: Nanos,
     /// How often a message is sent; -1 is unlimited.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_deliver: i64,
     /// How long each further acknowledgement may take.
-    #[serde(skip_serializing_if = "is_empty")]
     pub backoff: Vec<Nanos>,
-    #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
     /// Which messages are sent, if several filters are needed.
-    #[serde(skip_serializing_if = "is_empty")]
     pub filter_subjects: Vec<String>,
     /// How fast messages are sent.
+    #[always]
     pub replay_policy: ReplayPolicy,
     /// The most bits per second; 0 is unlimited.
-    #[serde(skip_serializing_if = "is_empty")]
     pub rate_limit_bps: u64,
     /// The share of acknowledgements that are reported, such as `50%`.
-    #[serde(skip_serializing_if = "is_empty")]
     pub sample_freq: String,
     /// The most pull requests that wait.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_waiting: i64,
     /// The most unacknowledged deliveries; -1 is unlimited.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_ack_pending: i64,
     /// Whether deliveries stop until the receiver answers.
-    #[serde(skip_serializing_if = "is_empty")]
     pub flow_control: bool,
     /// Whether payloads stay behind.
-    #[serde(skip_serializing_if = "is_empty")]
     pub headers_only: bool,
     /// The most messages of a pull request.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_batch: i64,
     /// How long a pull request may wait.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_expires: Nanos,
     /// The most bytes of a pull request.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_bytes: i64,
     /// Where a push consumer sends; empty makes a pull consumer.
-    #[serde(skip_serializing_if = "is_empty")]
     pub deliver_subject: String,
     /// The queue group of the receivers.
-    #[serde(skip_serializing_if = "is_empty")]
     pub deliver_group: String,
     /// After which silence a push consumer says that it lives.
-    #[serde(skip_serializing_if = "is_empty")]
     pub idle_heartbeat: Nanos,
     /// How long the consumer may be unused.
-    #[serde(skip_serializing_if = "is_empty")]
     pub inactive_threshold: Nanos,
     /// How many copies there are; 0 takes over the stream's.
+    #[always]
     pub num_replicas: i64,
     /// Whether its state is kept in memory whatever the stream does.
-    #[serde(skip_serializing_if = "is_empty")]
     pub mem_storage: bool,
     /// Whether it feeds a mirror or a source and has no state of its own.
-    #[serde(skip_serializing_if = "is_empty")]
     pub direct: bool,
     /// Whether it is a durable that feeds a mirror or a source.
-    #[serde(skip_serializing_if = "is_empty")]
     pub sourcing: bool,
     /// What users and the server note about the consumer.
-    #[serde(skip_serializing_if = "is_empty")]
     pub metadata: BTreeMap<String, String>,
     /// Until when nothing is sent.
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub pause_until: Option<WrittenTime>,
     /// The groups that pull requests name.
-    #[serde(skip_serializing_if = "is_empty")]
     pub priority_groups: Vec<String>,
     /// Which pull request is served first.
-    #[serde(skip_serializing_if = "is_empty")]
     pub priority_policy: PriorityPolicy,
     /// How long a pinned client may be silent.
-    #[serde(skip_serializing_if = "is_empty")]
     pub priority_timeout: Nanos,
 }
 

@@ -6,56 +6,45 @@ use std::time::Duration;
 
 use clock::Timestamp;
 use go_json::time::time_or_zero;
-use go_json::{Nanos, is_empty};
+use go_json::{Nanos, omit_empty};
 use serde::{Deserialize, Serialize};
-
-use go_json::is_empty;
 
 /// The header with which `CONSUMER.INFO` and `CONSUMER.LIST` request the history. Other servers ignore it.
 pub const HISTORY_HEADER: &str = "Nats-Rs-History";
 
 /// The recent past of a consumer.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConsumerHistory {
     /// Messages that left the stream while they waited for a delivery, unless a request has deleted or purged them.
-    #[serde(skip_serializing_if = "is_empty")]
     pub removed_unread: Tally,
     /// Deliveries that were not acknowledged in time.
-    #[serde(skip_serializing_if = "is_empty")]
     pub timeouts: Tally,
     /// Acknowledgements that came after the timeout of their delivery.
-    #[serde(skip_serializing_if = "is_empty")]
     pub late_acks: Tally,
     /// All acknowledgements from the first of `late_acks` on.
-    #[serde(skip_serializing_if = "is_empty")]
     pub acks: u64,
     /// The slowest of `late_acks` took at least this long.
-    #[serde(skip_serializing_if = "is_empty")]
     pub slowest_ack: Nanos,
     /// Messages that exceeded `max_deliver`, and did not become dead letters.
-    #[serde(skip_serializing_if = "is_empty")]
     pub given_up: Tally,
     /// Dead letters whose copies were stored.
-    #[serde(skip_serializing_if = "is_empty")]
     pub dead_letters: Tally,
     /// The messages that wait for the delay of a NAK. They are only counted at `max_ack_pending`.
-    #[serde(skip_serializing_if = "is_empty")]
     pub delayed: u64,
     /// The time until the first of those is due.
-    #[serde(skip_serializing_if = "is_empty")]
     pub delayed_for: Nanos,
     /// The last pull request.
-    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "time_or_zero")]
     pub last_pull: Option<Timestamp>,
     /// The shorter of the last two long pauses between pull requests.
-    #[serde(skip_serializing_if = "is_empty")]
     pub pull_interval: Nanos,
     /// When a client last reported that it still works on a message.
-    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "time_or_zero")]
     pub last_progress: Option<Timestamp>,
     /// Since when it has had messages to deliver without a break.
-    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "time_or_zero")]
     pub backlog_since: Option<Timestamp>,
 }
 

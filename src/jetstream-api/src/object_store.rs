@@ -8,13 +8,12 @@ use std::time::Duration;
 use clock::Timestamp;
 use data_encoding::{BASE64URL, BASE64URL_NOPAD};
 use go_json::time::time_or_zero;
-use go_json::{Nanos, is_empty};
+use go_json::{Nanos, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::key_value::BucketName;
 use crate::stream_config::{DiscardPolicy, Placement, StorageType, StoreCompression, StreamConfig};
-use go_json::is_empty;
 
 /// What the streams of object stores begin with.
 pub const STREAM_PREFIX: &str = "OBJ_";
@@ -136,14 +135,13 @@ pub struct ObjectInfo {
 }
 
 /// How an object is stored.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ObjectOptions {
     /// What it stands for, if it is a link.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub link: Option<ObjectLink>,
     /// The length of its chunks.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_chunk_size: u32,
 }
 

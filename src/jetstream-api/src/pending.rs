@@ -2,13 +2,12 @@
 
 use clock::Timestamp;
 use go_json::time::optional_time;
-use go_json::{JsonProblem, decode_fields, is_empty};
+use go_json::{JsonProblem, decode_fields, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::Nanos;
 use crate::request::Request;
 use crate::response::ResponseBody;
-use go_json::is_empty;
 
 /// Requests one page.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,21 +30,20 @@ pub struct PendingPage {
 }
 
 /// A message that was delivered and is not acknowledged.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PendingMessage {
+    #[always]
     pub stream_seq: u64,
     /// Its subject; empty for the system account, and if it cannot be read.
-    #[serde(skip_serializing_if = "is_empty")]
     pub subject: String,
     /// When it was stored, if it can be read.
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub time: Option<Timestamp>,
     /// How often it was delivered; 0 if that is unknown.
-    #[serde(skip_serializing_if = "is_empty")]
     pub deliveries: u64,
     /// The time until its ack wait, backoff or NAK delay ends; 0 if it waits for a client to be delivered again.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub due_in: Option<Nanos>,
 }
 

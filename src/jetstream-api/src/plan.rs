@@ -1,12 +1,11 @@
 //! [`Plan`]: what a request to move, remove, balance or rescue changes. nats-server has no such shape.
 
-use go_json::{JsonProblem, decode_fields, is_empty};
+use go_json::{JsonProblem, decode_fields, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::request::Request;
 use crate::response::ResponseBody;
 use crate::stream_config::Placement;
-use go_json::is_empty;
 
 /// `STREAM.PEER.PLAN.<stream>` and `SERVER.PLAN`: asks what removing or evacuating a server would do. It changes nothing.
 ///
@@ -51,20 +50,17 @@ impl ResponseBody for Plan {
 }
 
 /// What a request changes in a cluster, or would change.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Plan {
     /// One step for each stream that is concerned.
-    #[serde(skip_serializing_if = "is_empty")]
     pub steps: Vec<PlanStep>,
     /// The servers that are no longer waited for.
-    #[serde(skip_serializing_if = "is_empty")]
     pub missing: Vec<String>,
     /// What else happens, in sentences.
-    #[serde(skip_serializing_if = "is_empty")]
     pub notes: Vec<String>,
     /// What may be lost, in sentences.
-    #[serde(skip_serializing_if = "is_empty")]
     pub risks: Vec<String>,
 }
 

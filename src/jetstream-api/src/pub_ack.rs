@@ -1,6 +1,6 @@
 //! The acknowledgement that a publisher receives.
 
-use go_json::is_empty;
+use go_json::omit_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::ApiError;
@@ -8,25 +8,26 @@ use crate::api_error::ApiError;
 /// The answer to a message that was stored.
 ///
 /// Source: NATS documentation, "JetStream wire API reference", publishing.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PubAck {
+    #[always]
     pub stream: String,
     /// The message's sequence; of a batch the last one's.
+    #[always]
     pub seq: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
     /// Whether the message was there already.
-    #[serde(skip_serializing_if = "is_empty")]
     pub duplicate: bool,
     /// The new value of a counter, in decimal digits.
-    #[serde(rename = "val", skip_serializing_if = "is_empty")]
+    #[serde(rename = "val")]
     pub value: String,
     /// The id of the batch that was committed.
-    #[serde(rename = "batch", skip_serializing_if = "is_empty")]
+    #[serde(rename = "batch")]
     pub batch_id: String,
     /// How many messages it had.
-    #[serde(rename = "count", skip_serializing_if = "is_empty")]
+    #[serde(rename = "count")]
     pub batch_size: u64,
 }
 

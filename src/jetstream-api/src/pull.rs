@@ -5,7 +5,6 @@ use std::time::Duration;
 use go_json::{JsonProblem, Nanos, decode_fields, only_value};
 
 use crate::request::NextRequest;
-use go_json::Nanos;
 
 /// Reads a pull request: nothing is one message, a number is that many, and an object says everything.
 ///

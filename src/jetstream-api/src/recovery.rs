@@ -1,6 +1,6 @@
 //! Requests that only nats-rs has: beginning and upgrading a cluster, rescuing a stream, and comparing its replicas.
 
-use go_json::{JsonProblem, decode_fields, is_empty};
+use go_json::{JsonProblem, decode_fields, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::leftovers::{Leftovers, MessageStamps};
@@ -17,14 +17,13 @@ pub struct StreamRescueRequest {
 }
 
 /// The response to [`StreamRescueRequest`].
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamRescued {
     /// The servers whose replicas are given up.
-    #[serde(skip_serializing_if = "is_empty")]
     pub missing: Vec<String>,
     /// The servers whose replicas remain.
-    #[serde(skip_serializing_if = "is_empty")]
     pub remaining: Vec<String>,
 }
 

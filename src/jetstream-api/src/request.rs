@@ -4,7 +4,7 @@
 
 use clock::Timestamp;
 use go_json::time::{WrittenTime, optional_time, time_or_zero};
-use go_json::{Nanos, Strictness, decode, is_empty};
+use go_json::{Nanos, Strictness, decode, is_empty, omit_empty};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +14,6 @@ use crate::error_code::ErrorCode;
 use crate::state::StreamState;
 use crate::stream_config::{Placement, StreamConfig};
 use crate::words::words;
-use go_json::Nanos;
 
 /// A body of a request with the name that errors give it.
 pub trait Request: DeserializeOwned + Default {
@@ -169,16 +168,14 @@ pub struct StreamInfoRequest {
 }
 
 /// `STREAM.PURGE`.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PurgeRequest {
     /// Only messages below this sequence; excludes `keep`.
-    #[serde(skip_serializing_if = "is_empty")]
     pub seq: u64,
     /// Only messages of these subjects.
-    #[serde(skip_serializing_if = "is_empty")]
     pub filter: String,
-    #[serde(skip_serializing_if = "is_empty")]
     pub keep: u64,
 }
 
@@ -193,36 +190,29 @@ pub struct MsgDeleteRequest {
 }
 
 /// `STREAM.MSG.GET` and `DIRECT.GET`; the fields from `batch` on are for direct gets.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MsgGetRequest {
     /// The message, or where to begin.
-    #[serde(skip_serializing_if = "is_empty")]
     pub seq: u64,
     /// The last message of these subjects.
-    #[serde(skip_serializing_if = "is_empty")]
     pub last_by_subj: String,
     /// The next message of these subjects.
-    #[serde(skip_serializing_if = "is_empty")]
     pub next_by_subj: String,
-    #[serde(skip_serializing_if = "is_empty")]
     pub batch: i64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_bytes: i64,
     /// Messages from this time on.
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub start_time: Option<Timestamp>,
     /// The last messages of each of these subjects.
-    #[serde(skip_serializing_if = "is_empty")]
     pub multi_last: Vec<String>,
     /// Only messages up to this sequence.
-    #[serde(skip_serializing_if = "is_empty")]
     pub up_to_seq: u64,
     /// Only messages up to this time.
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub up_to_time: Option<Timestamp>,
     /// Whether headers stay behind.
-    #[serde(skip_serializing_if = "is_empty")]
     pub no_hdr: bool,
 }
 
@@ -244,22 +234,20 @@ impl MsgGetRequest {
 }
 
 /// `STREAM.SNAPSHOT`.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SnapshotRequest {
     /// Where the chunks go.
+    #[always]
     pub deliver_subject: String,
     /// Whether consumers stay behind.
-    #[serde(skip_serializing_if = "is_empty")]
     pub no_consumers: bool,
     /// The length of a chunk; see [`SnapshotRequest::chunk_len`].
-    #[serde(skip_serializing_if = "is_empty")]
     pub chunk_size: i64,
     /// How many bytes may be on their way; see [`SnapshotRequest::window_len`].
-    #[serde(skip_serializing_if = "is_empty")]
     pub window_size: i64,
     /// Whether checksums are verified first.
-    #[serde(skip_serializing_if = "is_empty")]
     pub jsck: bool,
 }
 
@@ -319,36 +307,27 @@ pub struct ConsumerResetRequest {
 }
 
 /// `CONSUMER.MSG.NEXT` as JSON; see [`crate::pull`] for its other forms.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NextRequest {
     /// How long it waits; 0 is until the client goes.
-    #[serde(skip_serializing_if = "is_empty")]
     pub expires: Nanos,
-    #[serde(skip_serializing_if = "is_empty")]
     pub batch: i64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_bytes: i64,
     /// Whether it goes when there is nothing.
-    #[serde(skip_serializing_if = "is_empty")]
     pub no_wait: bool,
     /// After which silence the server says that it lives.
-    #[serde(skip_serializing_if = "is_empty")]
     pub idle_heartbeat: Nanos,
     /// The priority group.
-    #[serde(skip_serializing_if = "is_empty")]
     pub group: String,
     /// Serve only from this many pending messages on.
-    #[serde(skip_serializing_if = "is_empty")]
     pub min_pending: i64,
     /// Serve only from this many unacknowledged deliveries on.
-    #[serde(skip_serializing_if = "is_empty")]
     pub min_ack_pending: i64,
     /// The id of the client that the group is pinned to.
-    #[serde(skip_serializing_if = "is_empty")]
     pub id: String,
     /// The lowest is served first, 0 to 9.
-    #[serde(skip_serializing_if = "is_empty")]
     pub priority: i64,
 }
 
@@ -388,17 +367,14 @@ pub struct MetaRescueRequest {
 }
 
 /// `ACCOUNT.STREAM.MOVE`.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamMoveRequest {
     /// The server to leave.
-    #[serde(skip_serializing_if = "is_empty")]
     pub server: String,
-    #[serde(skip_serializing_if = "is_empty")]
     pub cluster: String,
-    #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
     /// Tags of the servers to go to.
-    #[serde(skip_serializing_if = "is_empty")]
     pub tags: Vec<String>,
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use go_json::time::{WrittenTime, time_or_zero};
-use go_json::{JsonProblem, Nanos, is_empty};
+use go_json::{JsonProblem, Nanos, is_empty, omit_empty};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -11,7 +11,6 @@ use crate::account::AccountInfo;
 use crate::api_error::ApiError;
 use crate::state::{ConsumerInfo, StoredMessage, StreamInfo, StreamState, null_if_empty};
 use crate::stream_config::StreamConfig;
-use go_json::Nanos;
 
 /// What types of answers begin with.
 pub const TYPE_PREFIX: &str = "io.nats.jetstream.api.v1.";
@@ -366,12 +365,11 @@ pub struct StreamPurged {
 }
 
 /// `STREAM.SNAPSHOT`; chunks follow.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SnapshotStarted {
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<StreamConfig>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<StreamState>,
 }
 

@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 
 use clock::Timestamp;
 use go_json::time::{known_time, optional_time, time_or_zero};
-use go_json::{Nanos, is_empty};
+use go_json::{Nanos, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::ApiError;
 use crate::consumer_config::ConsumerConfig;
 use crate::stream_config::{ExternalStream, Placement, RetentionPolicy, StreamConfig, SubjectTransformConfig};
-use go_json::is_empty;
 
 /// The state of a stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,55 +102,48 @@ pub struct StreamAlternate {
 }
 
 /// How a stream gets along with one of its upstreams.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamSourceInfo {
     /// The upstream.
+    #[always]
     pub name: String,
     /// How it is reached.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub external: Option<ExternalStream>,
     /// How many messages are still to come.
+    #[always]
     pub lag: u64,
     /// The last sequence of the upstream that was looked at; sources only.
-    #[serde(skip_serializing_if = "is_empty")]
     pub seq: u64,
     /// How long ago something was heard; -1 ns is never.
+    #[always]
     pub active: Nanos,
     /// What stands in the way.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<ApiError>,
-    #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
     /// What becomes of their subjects.
-    #[serde(skip_serializing_if = "is_empty")]
     pub subject_transforms: Vec<SubjectTransformConfig>,
 }
 
 /// The servers that hold a stream or consumer.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClusterInfo {
-    #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
     /// The name of the group that replicates it.
-    #[serde(skip_serializing_if = "is_empty")]
     pub raft_group: String,
-    #[serde(skip_serializing_if = "is_empty")]
     pub leader: String,
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub leader_since: Option<Timestamp>,
     /// Whether replication runs in the system account.
-    #[serde(skip_serializing_if = "is_empty")]
     pub system_account: bool,
     /// The account in which it runs.
-    #[serde(skip_serializing_if = "is_empty")]
     pub traffic_account: String,
     /// The other servers.
-    #[serde(skip_serializing_if = "is_empty")]
     pub replicas: Vec<PeerInfo>,
     /// What the group is on its way to.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub desired: Option<DesiredClusterInfo>,
 }
 
@@ -178,17 +170,14 @@ pub struct PeerInfo {
 }
 
 /// What a group is on its way to.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct DesiredClusterInfo {
-    #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
     /// The servers.
-    #[serde(skip_serializing_if = "is_empty")]
     pub replicas: Vec<PeerInfo>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<DesiredClusterInfoOrigin>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<DesiredClusterInfoStatus>,
 }
 

@@ -3,12 +3,11 @@
 //! Field names, order and defaults are those of the JSON. What is valid is decided in [`crate::stream_check`].
 
 use go_json::time::{WrittenTime, optional_time};
-use go_json::{Nanos, is_empty};
+use go_json::{Nanos, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::metadata::Metadata;
 use crate::words::{cannot_unmarshal, words};
-use go_json::is_empty;
 
 words! {
     /// How long messages stay.
@@ -172,28 +171,25 @@ pub struct StreamConfig {
 }
 
 /// Bounds and defaults for the consumers of a stream; 0 sets none.
+#[omit_empty]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, rename = "StreamConsumerLimits")]
 pub struct ConsumerLimits {
     /// How long a consumer may be unused.
-    #[serde(skip_serializing_if = "is_empty")]
     pub inactive_threshold: Nanos,
     /// How many deliveries may be unacknowledged.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_ack_pending: i64,
 }
 
 /// On which servers an asset should lie.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Placement {
-    #[serde(skip_serializing_if = "is_empty")]
     pub cluster: String,
     /// Tags that the servers must have.
-    #[serde(skip_serializing_if = "is_empty")]
     pub tags: Vec<String>,
     /// The server that should lead; only in requests to step down.
-    #[serde(skip_serializing_if = "is_empty")]
     pub preferred: String,
 }
 
@@ -222,38 +218,34 @@ pub struct Republish {
 }
 
 /// An upstream of a stream.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamSource {
     /// The upstream's name.
+    #[always]
     pub name: String,
     /// The sequence to start from.
-    #[serde(skip_serializing_if = "is_empty")]
     pub opt_start_seq: u64,
     /// The time to start from.
-    #[serde(with = "optional_time", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "optional_time")]
     pub opt_start_time: Option<WrittenTime>,
-    #[serde(skip_serializing_if = "is_empty")]
     pub filter_subject: String,
     /// Which messages are taken, and what becomes of their subjects.
-    #[serde(skip_serializing_if = "is_empty")]
     pub subject_transforms: Vec<SubjectTransformConfig>,
     /// How to reach an upstream of another account or domain.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub external: Option<ExternalStream>,
     /// The durable consumer of the upstream that is used.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub consumer: Option<StreamConsumerSource>,
 }
 
 /// A durable consumer that feeds a stream.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamConsumerSource {
-    #[serde(skip_serializing_if = "is_empty")]
     pub name: String,
     /// The subject that it delivers on.
-    #[serde(skip_serializing_if = "is_empty")]
     pub deliver_subject: String,
 }
 

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use go_json::{OrderedJson, is_empty};
+use go_json::time::{time_or_epoch, time_or_zero, times_by_name};
+use go_json::{OrderedJson, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::go_time::{time, time_or_zero, times_by_name};
 use crate::query::Query;
 use crate::service_latency::ServiceLatency;
 use crate::subsz::SublistStats;
-use go_json::OrderedJson;
 
 /// The answer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -19,7 +18,7 @@ use go_json::OrderedJson;
 pub struct Accountz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub system_account: String,
@@ -32,6 +31,7 @@ pub struct Accountz {
 }
 
 /// All about one account.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountInfo {
@@ -39,20 +39,15 @@ pub struct AccountInfo {
     #[serde(flatten)]
     pub status: AccountStatus,
     /// Weighted mappings by source subject.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub mappings: BTreeMap<String, Vec<MappingDestination>>,
     /// What it offers to other accounts.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub exports: Vec<AccountExport>,
     /// What it takes from other accounts.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub imports: Vec<AccountImport>,
     #[serde(flatten)]
     pub claims: AccountClaims,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub sublist_stats: Option<SublistStats>,
     /// Reply mappings of requests that are under way, by the reply subject inside.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub responses: BTreeMap<String, AccountImport>,
 }
 
@@ -80,26 +75,21 @@ pub struct AccountStatus {
 }
 
 /// What the JWT of an account says; empty for accounts of the configuration, except for the name.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountClaims {
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub jwt: String,
     /// The key that signed it.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub issuer_key: String,
     /// The readable name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub name_tag: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub decoded_jwt: Option<OrderedJson>,
     /// What a validation of the claims found.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub validation_result_jwt: Vec<ValidationIssue>,
     /// Users whose credentials from before a time are revoked; `*` for all.
-    #[serde(with = "times_by_name", skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(with = "times_by_name")]
     pub revoked_user: BTreeMap<String, Timestamp>,
 }
 
@@ -159,60 +149,57 @@ impl SharedKind {
 }
 
 /// What an account offers to others.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountExport {
     /// The subject; may have wildcards.
+    #[always]
     pub subject: String,
     #[serde(rename = "type")]
+    #[always]
     pub kind: SharedKind,
     /// Whether an activation token is needed.
-    #[serde(skip_serializing_if = "is_empty")]
     pub token_req: bool,
     /// `Singleton`, `Streamed` or `Chunked`; services only.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub response_type: String,
     /// How requests are measured.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub service_latency: Option<LatencySampling>,
     /// The accounts that may import it; all if empty.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub approved_accounts: Vec<String>,
     /// Activations from before a time that are revoked, by account.
-    #[serde(with = "times_by_name", skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(with = "times_by_name")]
     pub revoked_activations: BTreeMap<String, Timestamp>,
 }
 
 /// What an account takes from another one.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountImport {
     /// The subject in the exporting account.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub subject: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
     /// For services, the same as `local_subject`.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub to: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub local_subject: String,
     #[serde(rename = "type")]
+    #[always]
     pub kind: SharedKind,
     /// Whether it does not work, for instance because its activation has expired.
+    #[always]
     pub invalid: bool,
     /// Whether the service learns who asks.
+    #[always]
     pub share: bool,
     /// Whether this request is measured.
+    #[always]
     pub tracking: bool,
     /// The headers that made it be measured.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub tracking_header: BTreeMap<String, Vec<String>>,
     /// How requests are measured.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub latency: Option<LatencySampling>,
     /// The first half of a measurement across servers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub m1: Option<Box<ServiceLatency>>,
 }
 

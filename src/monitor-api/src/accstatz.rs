@@ -1,10 +1,10 @@
 //! `/accstatz` and `STATZ`: the figures of accounts.
 
 use clock::Timestamp;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::go_time::time;
 use crate::query::Query;
 use crate::traffic::DataStats;
 
@@ -14,7 +14,7 @@ use crate::traffic::DataStats;
 pub struct Accstatz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     #[serde(deserialize_with = "go_json::null_is_empty")]
     pub account_statz: Vec<AccountStat>,

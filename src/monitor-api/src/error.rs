@@ -1,7 +1,6 @@
 //! What a monitoring request can be refused for.
 
-use go_json::{JsonProblem, quote};
-
+use go_json::{JsonProblem, go_quote};
 use thiserror::Error;
 
 /// A refusal; its text is what the asker is told, over HTTP and over `$SYS.REQ` alike.
@@ -66,13 +65,13 @@ pub enum Error {
     #[error("jetstream not enabled")]
     JetStreamNotEnabled,
     /// JetStream of an account was asked for that this server does not know.
-    #[error("account {} not found", quote(account.as_bytes()))]
+    #[error("account {} not found", go_quote(account))]
     JetStreamAccountNotFound {
         /// The account asked for.
         account: String,
     },
     /// JetStream of an account was asked for that has none.
-    #[error("account {} not jetstream enabled", quote(account.as_bytes()))]
+    #[error("account {} not jetstream enabled", go_quote(account))]
     JetStreamNotEnabledFor {
         /// The account asked for.
         account: String,

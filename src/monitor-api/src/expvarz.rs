@@ -3,11 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use go_json::{OrderedJson, is_empty, quote};
+use go_json::{OrderedJson, duration, go_quote, is_empty, to_compact_json};
 use serde::{Deserialize, Serialize};
-
-use crate::go_time::nanos;
-use crate::writer::to_compact_json;
 
 /// The body of `EXPVARZ`. nats-server has no such options, and ignores them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +69,7 @@ pub struct ProfilezOptions {
     /// How detailed it is.
     pub debug: i64,
     /// How long to measure; `cpu` only, at most 15 seconds.
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration", skip_serializing_if = "is_empty")]
     pub duration: Duration,
 }
 
@@ -91,7 +88,7 @@ impl Profilez {
         let error = if options.name.is_empty() {
             "Profile name not specified".to_owned()
         } else {
-            format!("Profile {} not found", quote(options.name.as_bytes()))
+            format!("Profile {} not found", go_quote(&options.name))
         };
         Self { profile: None, error }
     }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::time::time_or_epoch;
+use go_json::{is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::connz::ConnectionInfo;
 use crate::error::Error;
-use crate::go_time::time;
 use crate::query::{Query, SubscriptionDetail};
 use crate::subsz::SubscriptionInfo;
 
@@ -18,7 +18,7 @@ use crate::subsz::SubscriptionInfo;
 pub struct Gatewayz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     /// This cluster's name.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -57,25 +57,22 @@ pub struct RemoteGateway {
 }
 
 /// The interest that one account has in another cluster.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct AccountGateway {
+    #[always]
     pub name: String,
     /// `Optimistic`, `Transitioning` or `Interest-Only`.
+    #[always]
     pub interest_mode: String,
     /// Subjects that are known to have no interest.
-    #[serde(skip_serializing_if = "is_empty")]
     pub no_interest_count: u64,
     /// How many such subjects make the mode change.
-    #[serde(skip_serializing_if = "is_empty")]
     pub interest_only_threshold: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub num_subs: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub num_queue_subs: u64,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list_detail: Vec<SubscriptionInfo>,
 }
 

@@ -2,47 +2,46 @@
 
 use std::fmt;
 
-use go_json::{is_empty, quote};
+use go_json::{go_quote, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
 use crate::query::Query;
-use go_json::is_empty;
 
 /// The answer. Over HTTP it is compact and without its code, which is the status of the answer.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Healthz {
     /// `ok`, `unavailable` or `error`.
+    #[always]
     pub status: String,
     /// The HTTP status: 200, 400, 404, 500 or 503.
-    #[serde(skip_serializing_if = "is_empty")]
     pub status_code: u16,
     /// The first finding, unless details were asked for.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub error: String,
     /// All findings, if details were asked for.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub errors: Vec<HealthFinding>,
     /// What the server goes on in spite of, such as messages that damage on disk has taken. Not in nats-server's answers; left
     /// out if there is nothing.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<HealthFinding>,
 }
 
 /// One thing that is wrong.
+#[omit_empty]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HealthFinding {
     /// What it is about.
     #[serde(rename = "type")]
+    #[always]
     pub kind: HealthFindingKind,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default)]
     pub account: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default)]
     pub stream: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default)]
     pub consumer: String,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
+    #[serde(default)]
     pub error: String,
 }
 
@@ -63,32 +62,29 @@ pub enum HealthFindingKind {
 }
 
 /// The options, as the body of a `$SYS` request spells them.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct HealthzOptions {
     /// The old name of `js-enabled-only`.
-    #[serde(rename = "js-enabled", skip_serializing_if = "is_empty")]
+    #[serde(rename = "js-enabled")]
     pub js_enabled: bool,
     /// Only whether JetStream runs.
-    #[serde(rename = "js-enabled-only", skip_serializing_if = "is_empty")]
+    #[serde(rename = "js-enabled-only")]
     pub js_enabled_only: bool,
     /// Only whether the server accepts connections.
-    #[serde(rename = "js-server-only", skip_serializing_if = "is_empty")]
+    #[serde(rename = "js-server-only")]
     pub js_server_only: bool,
     /// Only whether the meta group is well.
-    #[serde(rename = "js-meta-only", skip_serializing_if = "is_empty")]
+    #[serde(rename = "js-meta-only")]
     pub js_meta_only: bool,
     /// Only this account.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
     /// Only this stream; needs an account.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub stream: String,
     /// Only this consumer; needs a stream.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub consumer: String,
     /// Whether all findings are listed.
-    #[serde(skip_serializing_if = "is_empty")]
     pub details: bool,
 }
 
@@ -158,21 +154,20 @@ impl HealthFinding {
     /// The account, stream or consumer that the options name was not found.
     pub fn not_found(kind: HealthFindingKind, options: &HealthzOptions) -> Self {
         let HealthzOptions { account, stream, consumer, .. } = options;
-        let quoted = |text: &str| quote(text.as_bytes());
         let error = match kind {
             HealthFindingKind::Stream => {
-                format!("JetStream stream {} not found on account {}", quoted(stream), quoted(account))
+                format!("JetStream stream {} not found on account {}", go_quote(stream), go_quote(account))
             }
             HealthFindingKind::Consumer => format!(
                 "JetStream consumer {} not found for stream {} on account {}",
-                quoted(consumer),
-                quoted(stream),
-                quoted(account)
+                go_quote(consumer),
+                go_quote(stream),
+                go_quote(account)
             ),
             HealthFindingKind::Account
             | HealthFindingKind::Connection
             | HealthFindingKind::BadRequest
-            | HealthFindingKind::JetStream => format!("JetStream account {} not found", quoted(account)),
+            | HealthFindingKind::JetStream => format!("JetStream account {} not found", go_quote(account)),
         };
         let mut finding = Self { account: account.clone(), ..Self::new(kind, error) };
         if matches!(kind, HealthFindingKind::Stream | HealthFindingKind::Consumer) {

@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
-
-use crate::go_time::time;
 
 /// The part of `EXPVARZ` that `doctor` requests.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +42,7 @@ pub struct UserJwt {
     pub account: String,
     /// The credentials file of a remote.
     pub file: String,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub expires: Timestamp,
 }
 
@@ -51,7 +50,7 @@ pub struct UserJwt {
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CertificateEnd {
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub not_after: Timestamp,
     pub subject: String,
     pub is_authority: bool,

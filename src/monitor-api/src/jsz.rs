@@ -6,57 +6,53 @@
 use std::time::Duration;
 
 use clock::Timestamp;
-use go_json::{OrderedJson, is_empty};
+use go_json::time::{time_or_epoch, time_or_zero};
+use go_json::{OrderedJson, duration, is_empty, omit_empty};
+use jetstream_api::PeerInfo;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::go_time::{nanos, time, time_or_zero};
 use crate::latency::{Replication, ServerLatency};
 use crate::page;
 use crate::query::Query;
-use go_json::OrderedJson;
 
 /// The answer.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Jsz {
     #[serde(flatten)]
     pub stats: JetStreamStats,
+    #[always]
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
+    #[always]
     pub now: Timestamp,
-    #[serde(skip_serializing_if = "is_empty")]
     pub disabled: bool,
+    #[always]
     pub config: JetStreamConfig,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub limits: Option<JetStreamLimits>,
     /// Streams and consumers.
     #[serde(flatten)]
     pub assets: JetStreamAssets,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub meta_cluster: Option<MetaClusterInfo>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub account_details: Vec<AccountDetail>,
     /// Accounts with JetStream.
+    #[always]
     pub total: u64,
     /// The part of `storage` that deleted streams take until it is needed. Not in nats-server's responses.
-    #[serde(rename = "deleted_storage", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "deleted_storage")]
     pub deleted_bytes: Option<u64>,
     /// Account and name of the last streams that were deleted within an hour, and can be undeleted. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recently_deleted: Vec<(String, String)>,
     /// Streams on this server's disk that the meta group does not know. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub orphans: Vec<Orphan>,
     /// All streams of the meta group, if they were requested. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub assignments: Option<Vec<StreamAssignment>>,
     /// The disk of the store directory, if it was requested. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub disk: Option<StoreDisk>,
     /// The durations of syncs and commits, if they were requested. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub latency: Option<ServerLatency>,
 }
 
@@ -73,7 +69,7 @@ pub struct StoreDisk {
     /// The size of the Raft log; 0 without a cluster.
     pub raft_log_bytes: u64,
     /// The duration of the last sync of the Raft log.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub raft_log_sync: Duration,
 }
 
@@ -150,66 +146,57 @@ pub struct JetStreamApiStats {
 }
 
 /// The configuration of JetStream.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamConfig {
     /// The most bytes in memory streams; negative: no limit.
     #[serde(rename = "max_memory")]
+    #[always]
     pub memory_bytes_max: i64,
     /// The most bytes in file streams; negative: no limit.
     #[serde(rename = "max_storage")]
+    #[always]
     pub storage_bytes_max: i64,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub store_dir: String,
     /// How often files are synced.
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration")]
     pub sync_interval: Duration,
     /// Whether messages are synced before they are acknowledged.
-    #[serde(skip_serializing_if = "is_empty")]
     pub sync_always: bool,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub domain: String,
     /// Whether raft traffic may be compressed.
-    #[serde(skip_serializing_if = "is_empty")]
     pub compress_ok: bool,
     /// The tag that replicas must differ in.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub unique_tag: String,
     /// Whether unknown members of requests are refused.
-    #[serde(skip_serializing_if = "is_empty")]
     pub strict: bool,
 }
 
 /// The limits that the configuration sets for JetStream; zero is not told.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamLimits {
     /// Messages in one pull.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_request_batch: i64,
     /// Messages delivered and not yet acknowledged.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_ack_pending: i64,
     /// Replicated streams and consumers.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_ha_assets: i64,
     /// How long duplicates are recognised.
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration")]
     pub max_duplicate_window: Duration,
     /// Open batches of one stream.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_batch_inflight_per_stream: i64,
     /// Open batches of the server.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_batch_inflight_total: i64,
     /// Messages of one batch.
-    #[serde(skip_serializing_if = "is_empty")]
     pub max_batch_size: i64,
     /// How long a batch may stay open.
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration")]
     pub max_batch_timeout: Duration,
     /// Consumers of a stream that sets no limit.
-    #[serde(skip_serializing_if = "is_empty")]
     pub default_max_consumers: i64,
 }
 
@@ -258,30 +245,6 @@ pub struct FormatLevels {
     pub servers: std::collections::BTreeMap<String, u32>,
 }
 
-/// A member of a group.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct PeerInfo {
-    /// Its server's name.
-    pub name: String,
-    /// Whether it was heard of recently and has everything.
-    pub current: bool,
-    /// Whether it has not been heard of for long.
-    #[serde(skip_serializing_if = "is_empty")]
-    pub offline: bool,
-    /// How long ago it was heard of.
-    #[serde(with = "nanos")]
-    pub active: Duration,
-    /// Entries that it lacks.
-    #[serde(skip_serializing_if = "is_empty")]
-    pub lag: u64,
-    /// Its short id.
-    pub peer: String,
-    /// Whether it is assigned but not yet a member.
-    #[serde(skip_serializing_if = "is_empty")]
-    pub pending: bool,
-}
-
 /// Snapshots of the meta group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -293,7 +256,7 @@ pub struct MetaSnapshotStats {
     /// When the last one was made.
     #[serde(with = "time_or_zero")]
     pub last_time: Option<Timestamp>,
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration", skip_serializing_if = "is_empty")]
     pub last_duration: Duration,
 }
 
@@ -320,37 +283,31 @@ pub struct AccountDetail {
 }
 
 /// One stream.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StreamDetail {
+    #[always]
     pub name: String,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
+    #[always]
     pub created: Timestamp,
     /// Its group.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub cluster: Option<OrderedJson>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<OrderedJson>,
+    #[always]
     pub state: OrderedJson,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consumer_detail: Vec<OrderedJson>,
     /// Consumers that mirrors and sources use.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub direct_consumer_detail: Vec<OrderedJson>,
     /// Where it is a mirror of.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub mirror: Option<OrderedJson>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sources: Vec<OrderedJson>,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub stream_raft_group: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consumer_raft_groups: Vec<RaftGroupDetail>,
     /// Why this server's replica is not current, if it is not. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub condition: String,
     /// What the leader of a replicated stream measures, if latencies were requested. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub replication: Option<Replication>,
 }
 
@@ -364,68 +321,52 @@ pub struct RaftGroupDetail {
 }
 
 /// The `jetstream` block of `/varz` and `statsz`; empty when JetStream is off.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JetStreamVarz {
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub config: Option<JetStreamConfig>,
     /// What it uses.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub stats: Option<JetStreamStats>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub meta: Option<MetaClusterInfo>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub limits: Option<JetStreamLimits>,
 }
 
 /// The options, as the body of a `$SYS` request spells them.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct JszOptions {
     /// Only this account.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
     /// Whether accounts are told.
-    #[serde(skip_serializing_if = "is_empty")]
     pub accounts: bool,
     /// Whether streams are told.
-    #[serde(skip_serializing_if = "is_empty")]
     pub streams: bool,
     /// Whether consumers are told.
-    #[serde(skip_serializing_if = "is_empty")]
     pub consumer: bool,
     /// Whether consumers of mirrors and sources are told.
-    #[serde(skip_serializing_if = "is_empty")]
     pub direct_consumer: bool,
     /// Whether configurations are told.
-    #[serde(skip_serializing_if = "is_empty")]
     pub config: bool,
     /// Whether only the meta leader answers.
-    #[serde(skip_serializing_if = "is_empty")]
     pub leader_only: bool,
     /// The first account told, by name.
-    #[serde(skip_serializing_if = "is_empty")]
     pub offset: i64,
     /// How many accounts are told; zero: 1024; below: all.
-    #[serde(skip_serializing_if = "is_empty")]
     pub limit: i64,
     /// Whether groups are told.
-    #[serde(rename = "raft", skip_serializing_if = "is_empty")]
+    #[serde(rename = "raft")]
     pub raft_groups: bool,
     /// Whether only streams that this server leads are told.
-    #[serde(skip_serializing_if = "is_empty")]
     pub stream_leader_only: bool,
     /// Whether the streams of the meta group are listed. nats-server ignores this.
-    #[serde(skip_serializing_if = "is_empty")]
     pub assignments: bool,
     /// Whether the disk is described. nats-server ignores this.
-    #[serde(skip_serializing_if = "is_empty")]
     pub disk: bool,
     /// Whether latencies and the lag of replicas are reported. nats-server ignores this.
-    #[serde(skip_serializing_if = "is_empty")]
     pub latency: bool,
     /// Whether the recent past of consumers is reported. nats-server ignores this.
-    #[serde(skip_serializing_if = "is_empty")]
     pub history: bool,
 }
 

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use go_json::duration;
 use serde::{Deserialize, Serialize};
-
-use crate::go_time::nanos;
 
 /// The durations that a server measures. Without a cluster, it has only `store_sync`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +52,7 @@ pub struct DurationHistogram {
     pub bounds_ns: Vec<u64>,
     /// The number of durations in each bucket.
     pub counts: Vec<u64>,
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub sum: Duration,
 }
 
@@ -97,7 +96,7 @@ pub struct Replication {
     /// The number of commits that this leader has timed.
     pub commits: u64,
     /// The moving average of their durations.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub commit_latency: Duration,
     /// The replicas that are not current.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -112,7 +111,7 @@ pub struct ReplicaLag {
     /// The bytes of the committed entries that it lacks, or of the rest of the snapshot that it fetches.
     pub bytes: u64,
     /// The time since the first of these entries was committed, at most since the election of the leader.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub time: Duration,
 }
 

@@ -2,11 +2,11 @@
 
 use clock::Timestamp;
 use go_json::is_empty;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 
 use crate::connz::ProxyInfo;
 use crate::error::Error;
-use crate::go_time::time;
 use crate::query::Query;
 
 /// The answer.
@@ -15,7 +15,7 @@ use crate::query::Query;
 pub struct Leafz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     pub leafnodes: u64,
     #[serde(deserialize_with = "go_json::null_is_empty")]

@@ -18,7 +18,6 @@ mod endpoint;
 mod error;
 mod expvarz;
 mod gatewayz;
-mod go_time;
 mod healthz;
 mod index_page;
 mod inventory;
@@ -41,8 +40,8 @@ mod service_latency;
 mod subsz;
 mod symptom;
 mod traffic;
+mod uptime;
 mod varz;
-mod writer;
 
 pub use accountz::{
     AccountClaims, AccountExport, AccountImport, AccountInfo, AccountStatus, Accountz, AccountzOptions, AccountzSource,
@@ -59,17 +58,17 @@ pub use endpoint::{BodyKind, Endpoint, NOT_FOUND, REFUSAL_CONTENT_TYPE, straight
 pub use error::{Error, NumberFault};
 pub use expvarz::{Expvarz, ExpvarzOptions, Profilez, ProfilezOptions};
 pub use gatewayz::{AccountGateway, Gatewayz, GatewayzOptions, RemoteGateway};
-pub use go_json::OrderedJson;
-pub use go_time::{parse_uptime, rtt_text, uptime_text};
+pub use go_json::{OrderedJson, to_compact_json, to_pretty_json, to_wide_json};
 pub use healthz::{
     HealthFinding, HealthFindingKind, HealthScope, Healthz, HealthzOptions, HealthzSource, JetStreamHealth, healthz,
 };
 pub use index_page::index_page;
 pub use inventory::{CertificateEnd, Inventory, LimitUse, UserJwt};
 pub use ipqueuesz::{Ipqueuesz, IpqueueszOptions, QueueStatus, ipqueuesz};
+pub use jetstream_api::PeerInfo;
 pub use jsz::{
     AccountDetail, FormatLevels, JetStreamApiStats, JetStreamAssets, JetStreamConfig, JetStreamLimits, JetStreamStats,
-    JetStreamVarz, Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupDetail, StoreDisk,
+    JetStreamVarz, Jsz, JszOptions, MetaClusterInfo, MetaSnapshotStats, Orphan, RaftGroupDetail, StoreDisk,
     StreamAssignment, StreamDetail, jsz_disabled,
 };
 pub use latency::{DurationHistogram, Latency, ReplicaLag, Replication, ServerLatency, SizeHistogram};
@@ -99,10 +98,10 @@ pub use symptom::{
     shown_subject, without_quoted,
 };
 pub use traffic::{ConnectionKindCounts, DataStats, MessageCount};
+pub use uptime::{parse_uptime, rtt_text, uptime_text};
 pub use varz::{
     ClusterVarz, DenyRules, DiskIoWaitStats, GatewayVarz, IssuerVarz, LeafnodeVarz, MqttRefusals, MqttVarz,
     OcspCacheVarz, PeerLinkVarz, PeerPortVarz, ProxiesVarz, RemoteGatewayVarz, RemoteLeafVarz, Varz, VarzConfiguration,
     VarzConnections, VarzIdentity, VarzImplementation, VarzLimits, VarzListener, VarzMessages, VarzProcess,
     VarzStatistics, VarzTraffic, WebsocketVarz,
 };
-pub use writer::{to_compact_json, to_pretty_json, to_wide_json};

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::time::time_or_epoch;
+use go_json::{is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::go_time::time;
 use crate::server_info::ServerInfo;
 
 /// Header: where trace events go; its presence asks for tracing.
@@ -63,14 +63,14 @@ pub struct MessageTraceEvent {
 }
 
 /// A traced message as it came in.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TracedRequest {
     /// Its headers, in the case they came in.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub header: BTreeMap<String, Vec<String>>,
     /// Bytes of headers and payload.
-    #[serde(rename = "msgsize", skip_serializing_if = "is_empty")]
+    #[serde(rename = "msgsize")]
     pub size_bytes: u64,
 }
 
@@ -133,7 +133,7 @@ pub enum TraceEvent {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceIngress {
-    #[serde(rename = "ts", with = "time")]
+    #[serde(rename = "ts", with = "time_or_epoch")]
     pub timestamp: Timestamp,
     /// The kind of connection, as [`TraceConnectionKind::number`].
     pub kind: u8,
@@ -154,7 +154,7 @@ pub struct TraceIngress {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceSubjectMapping {
-    #[serde(rename = "ts", with = "time")]
+    #[serde(rename = "ts", with = "time_or_epoch")]
     pub timestamp: Timestamp,
     /// The new subject.
     pub to: String,
@@ -164,7 +164,7 @@ pub struct TraceSubjectMapping {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceStreamExport {
-    #[serde(rename = "ts", with = "time")]
+    #[serde(rename = "ts", with = "time_or_epoch")]
     pub timestamp: Timestamp,
     #[serde(rename = "acc")]
     pub account: String,
@@ -176,7 +176,7 @@ pub struct TraceStreamExport {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceServiceImport {
-    #[serde(rename = "ts", with = "time")]
+    #[serde(rename = "ts", with = "time_or_epoch")]
     pub timestamp: Timestamp,
     #[serde(rename = "acc")]
     pub account: String,
@@ -190,7 +190,7 @@ pub struct TraceServiceImport {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceJetStream {
-    #[serde(rename = "ts", with = "time")]
+    #[serde(rename = "ts", with = "time_or_epoch")]
     pub timestamp: Timestamp,
     pub stream: String,
     /// The subject that it was stored under.
@@ -205,32 +205,32 @@ pub struct TraceJetStream {
 }
 
 /// Where a traced message was sent.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TraceEgress {
-    #[serde(rename = "ts", with = "time")]
+    #[serde(rename = "ts", with = "time_or_epoch")]
+    #[always]
     pub timestamp: Timestamp,
     /// The kind of connection, as [`TraceConnectionKind::number`].
+    #[always]
     pub kind: u8,
+    #[always]
     pub cid: u64,
     /// The client's or server's name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The hop that the other server will name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub hop: String,
     /// The account, where it is not that of the ingress.
-    #[serde(rename = "acc", skip_serializing_if = "String::is_empty")]
+    #[serde(rename = "acc")]
     pub account: String,
-    #[serde(rename = "sub", skip_serializing_if = "String::is_empty")]
+    #[serde(rename = "sub")]
     pub subscription: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub queue: String,
     /// Why it was not delivered; one of [`not_delivered`].
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub error: String,
     /// What the server that it was sent to told. Servers never send this; who gathers their events puts it here.
-    #[serde(skip_deserializing, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_deserializing)]
     pub link: Option<Box<MessageTraceEvent>>,
 }
 

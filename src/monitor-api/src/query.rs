@@ -4,7 +4,7 @@
 
 use std::borrow::Cow;
 
-use go_json::quote;
+use go_json::go_quote_bytes;
 
 use crate::error::{Error, NumberFault};
 
@@ -58,7 +58,7 @@ impl Query {
         match self.bytes(option) {
             b"1" | b"t" | b"T" | b"TRUE" | b"true" | b"True" => Ok(true),
             b"" | b"0" | b"f" | b"F" | b"FALSE" | b"false" | b"False" => Ok(false),
-            other => Err(Error::Boolean { option, quoted: quote(other) }),
+            other => Err(Error::Boolean { option, quoted: go_quote_bytes(other) }),
         }
     }
 
@@ -72,7 +72,7 @@ impl Query {
             return Ok(0);
         }
         let digits = given.strip_prefix(b"-").or_else(|| given.strip_prefix(b"+")).unwrap_or(given);
-        decimal(given, digits).map_err(|fault| Error::Integer { option, quoted: quote(given), fault })
+        decimal(given, digits).map_err(|fault| Error::Integer { option, quoted: go_quote_bytes(given), fault })
     }
 
     /// The value of `option` as a number from zero on, 0 when it was not given.
@@ -84,7 +84,7 @@ impl Query {
         if given.is_empty() {
             return Ok(0);
         }
-        decimal(given, given).map_err(|fault| Error::Unsigned { option, quoted: quote(given), fault })
+        decimal(given, given).map_err(|fault| Error::Unsigned { option, quoted: go_quote_bytes(given), fault })
     }
 
     /// The option `subs`: `detail` in any case, or a boolean.

@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 
 use clock::Timestamp;
+use go_json::time::time_or_zero;
 use go_json::{OrderedJson, is_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::go_time::time_or_zero;
 use crate::query::Query;
-use go_json::OrderedJson;
 
 /// The answer: groups by name, by account. Over HTTP it is indented by three spaces.
 pub type Raftz = BTreeMap<String, BTreeMap<String, RaftGroupInfo>>;

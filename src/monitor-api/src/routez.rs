@@ -1,10 +1,10 @@
 //! `/routez` and `ROUTEZ`: connections to other servers of the cluster.
 
 use clock::Timestamp;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::go_time::time;
 use crate::query::{Query, SubscriptionDetail};
 use crate::server_event::SubjectPermission;
 use crate::subsz::SubscriptionInfo;
@@ -16,7 +16,7 @@ pub struct Routez {
     pub server_id: String,
     pub server_name: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     /// What the cluster's permissions let in.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,10 +63,10 @@ pub struct RouteIdentity {
     pub is_configured: bool,
     pub ip: String,
     pub port: u16,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub start: Timestamp,
     /// When it last sent or received something.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub last_activity: Timestamp,
     #[serde(skip_serializing_if = "String::is_empty")]
     pub rtt: String,

@@ -5,11 +5,11 @@
 use std::time::Duration;
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::time::time_or_epoch;
+use go_json::{duration, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
 use crate::accstatz::AccountStat;
-use crate::go_time::{nanos, time};
 use crate::jsz::JetStreamVarz;
 use crate::server_info::{ClientInfo, ServerInfo};
 use crate::traffic::{ConnectionKindCounts, DataStats};
@@ -41,7 +41,7 @@ pub struct EventHeader {
     pub event_type: String,
     /// Unique to this event: 22 letters and digits.
     pub id: String,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub timestamp: Timestamp,
 }
 
@@ -141,7 +141,7 @@ pub struct ServerStats {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerUsage {
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub start: Timestamp,
     #[serde(rename = "mem")]
     pub memory_bytes: u64,
@@ -213,37 +213,30 @@ impl From<&VarzTraffic> for ServerTraffic {
 }
 
 /// Routes, gateways, JetStream, and what runs.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerTopology {
     /// Traffic of each route.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub routes: Vec<RouteStat>,
     /// Traffic of each gateway.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub gateways: Vec<GatewayStat>,
     /// Servers that are known to run, this one included.
-    #[serde(skip_serializing_if = "is_empty")]
     pub active_servers: u64,
     /// JetStream, when it is on.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub jetstream: Option<JetStreamVarz>,
     /// The soft limit of memory in bytes.
-    #[serde(rename = "gomemlimit", skip_serializing_if = "is_empty")]
+    #[serde(rename = "gomemlimit")]
     pub memory_limit_bytes: u64,
     /// Threads that run server code.
-    #[serde(rename = "gomaxprocs", skip_serializing_if = "is_empty")]
+    #[serde(rename = "gomaxprocs")]
     pub thread_count: u32,
     /// The program, `nats-rs`; empty from other servers.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation_version: String,
     /// Whether an operator has drained it.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub drained: bool,
     /// The commit it was built from.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub git_commit: String,
 }
 
@@ -302,42 +295,39 @@ pub struct OcspPeerEvent {
 }
 
 /// A certificate in an [`OcspPeerEvent`].
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CertificateInfo {
     /// Distinguished name of the subject.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub subject: String,
     /// Distinguished name of the issuer.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub issuer: String,
     /// SHA-256 of the certificate, in base 64.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub fingerprint: String,
     /// The certificate (DER), in base 64.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub raw: String,
 }
 
 /// The data of the answer to `$SYS.REQ.USER.INFO`.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UserInfo {
     /// The user, by name or key.
+    #[always]
     pub user: String,
     /// The account, by name or key.
+    #[always]
     pub account: String,
     /// The account's readable name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub account_name: String,
     /// The user's readable name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub user_name: String,
     /// What the user may do; absent when nothing is restricted.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub permissions: Option<UserPermissions>,
     /// How long the credentials remain valid; zero when they do not expire.
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration")]
     pub expires: Duration,
 }
 
@@ -355,14 +345,13 @@ pub struct UserPermissions {
 }
 
 /// Subjects that are allowed and denied.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SubjectPermission {
     /// Only these, unless empty.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub allow: Vec<String>,
     /// Never these.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub deny: Vec<String>,
 }
 
@@ -374,7 +363,7 @@ pub struct ResponsePermission {
     #[serde(rename = "max")]
     pub messages_max: i64,
     /// How long a request may be answered.
-    #[serde(with = "nanos", rename = "ttl")]
+    #[serde(with = "duration", rename = "ttl")]
     pub expires: Duration,
 }
 

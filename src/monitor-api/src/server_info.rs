@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::time::{time_or_epoch, time_or_zero};
+use go_json::{duration, omit_empty};
 use serde::{Deserialize, Serialize};
-
-use crate::go_time::{nanos, time, time_or_zero};
 
 /// The `server` block of every `$SYS` message.
 ///
@@ -44,7 +43,7 @@ pub struct ServerInfo {
     #[serde(rename = "seq")]
     pub sequence: u64,
     /// When the message was sent.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub time: Timestamp,
 }
 
@@ -82,74 +81,61 @@ pub struct ClientInfo {
 }
 
 /// The first half of a [`ClientInfo`]: where a client is and what it said of itself.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClientConnection {
-    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "time_or_zero")]
     pub start: Option<Timestamp>,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub host: String,
     /// Its number on its server.
-    #[serde(skip_serializing_if = "is_empty")]
     pub id: u64,
-    #[serde(rename = "acc", skip_serializing_if = "String::is_empty")]
+    #[serde(rename = "acc")]
     pub account: String,
     /// The account of the service it asks, when that is another one.
-    #[serde(rename = "svc", skip_serializing_if = "String::is_empty")]
+    #[serde(rename = "svc")]
     pub service: String,
     /// The user it authenticated as.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub user: String,
     /// The name it gave itself.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The language of its library.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub lang: String,
     /// The version of its library.
-    #[serde(rename = "ver", skip_serializing_if = "String::is_empty")]
+    #[serde(rename = "ver")]
     pub version: String,
     /// The last measured round-trip time.
-    #[serde(with = "nanos", skip_serializing_if = "is_empty")]
+    #[serde(with = "duration")]
     pub rtt: Duration,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub server: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub cluster: String,
     /// Other clusters that could serve it, nearest first.
-    #[serde(rename = "alts", skip_serializing_if = "Vec::is_empty")]
+    #[serde(rename = "alts")]
     pub alternates: Vec<String>,
-    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "time_or_zero")]
     pub stop: Option<Timestamp>,
 }
 
 /// The second half of a [`ClientInfo`]: credentials, tags and kind.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ClientCredentials {
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub jwt: String,
     /// The key that signed it.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub issuer_key: String,
     /// The account's readable name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub name_tag: String,
     /// Tags of the user.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
     /// `Client`, `Leafnode`, `Router`, `Gateway`, ...
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub kind: String,
     /// `nats`, `mqtt` or `websocket`.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub client_type: String,
-    #[serde(rename = "client_id", skip_serializing_if = "String::is_empty")]
+    #[serde(rename = "client_id")]
     pub mqtt_client: String,
     /// The nonce that was signed.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub nonce: String,
     /// The reply subject from before a service import.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub reply: String,
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::Timestamp;
+use go_json::duration;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 
-use crate::go_time::{nanos, time};
 use crate::server_event::EventHeader;
 use crate::server_info::ClientInfo;
 
@@ -32,15 +33,15 @@ pub struct ServiceLatency {
     #[serde(rename = "header", skip_serializing_if = "BTreeMap::is_empty")]
     pub request_header: BTreeMap<String, Vec<String>>,
     /// When the requestor sent it: its arrival less half a round trip.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub start: Timestamp,
     /// Time that the responder took.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub service: Duration,
     /// Time spent between the two servers.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub system: Duration,
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub total: Duration,
 }
 

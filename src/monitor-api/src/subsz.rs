@@ -2,12 +2,12 @@
 
 use clock::Timestamp;
 use go_json::is_empty;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 use subject::overlap::matches_filter;
 use subject::subject::{tokens, wildcard_of};
 
 use crate::error::Error;
-use crate::go_time::time;
 use crate::page;
 use crate::query::Query;
 
@@ -17,7 +17,7 @@ use crate::query::Query;
 pub struct Subsz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     /// Figures of all accounts, or of the one asked for.
     #[serde(flatten)]

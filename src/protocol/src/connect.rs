@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use serde::de::{DeserializeSeed, Deserializer, IgnoredAny, MapAccess, Unexpected, Visitor};
+use go_json::Target::{Flag, Number, Text};
 
-use crate::error::{Error, JsonFault};
+use crate::error::Error;
 
 /// What a client says of itself in CONNECT.
 ///
@@ -86,204 +86,34 @@ impl ConnectOptions {
     /// Takes over what `json` names; keys match in any case, the last of equal keys wins, null changes nothing.
     ///
     /// # Errors
-    /// Text that is no JSON object, or a value of the wrong type.
+    /// Text that is no JSON object, or a value of the wrong type. The error does not repeat the text, which contains secrets.
     pub fn update(&mut self, json: &[u8]) -> Result<(), Error> {
-        let fault = |text: String| Error::BadJson { operation: "CONNECT", source: JsonFault(text) };
-        let text = String::from_utf8_lossy(json);
-        let mut reader = serde_json::Deserializer::from_str(&text);
-        // A text that turns out to be no JSON, or of the wrong types, changes nothing.
+        // A text with a value of the wrong type changes nothing.
         let mut updated = self.clone();
-        let read = Update(&mut updated).deserialize(&mut reader).and_then(|()| reader.end());
-        read.map_err(|error| fault(error.to_string()))?;
+        let fields = &mut [
+            ("echo", Flag(&mut updated.echo)),
+            ("verbose", Flag(&mut updated.verbose)),
+            ("pedantic", Flag(&mut updated.pedantic)),
+            ("tls_required", Flag(&mut updated.tls_required)),
+            ("new_account", Flag(&mut updated.new_account)),
+            ("headers", Flag(&mut updated.headers)),
+            ("no_responders", Flag(&mut updated.no_responders)),
+            ("nkey", Text(&mut updated.nkey)),
+            ("jwt", Text(&mut updated.jwt)),
+            ("sig", Text(&mut updated.sig)),
+            ("auth_token", Text(&mut updated.auth_token)),
+            ("user", Text(&mut updated.user)),
+            ("pass", Text(&mut updated.pass)),
+            ("name", Text(&mut updated.name)),
+            ("lang", Text(&mut updated.lang)),
+            ("version", Text(&mut updated.version)),
+            ("account", Text(&mut updated.account)),
+            ("proxy_sig", Text(&mut updated.proxy_sig)),
+            ("protocol", Number(&mut updated.protocol)),
+        ];
+        go_json::update_fields(json, fields).map_err(|source| Error::BadJson { operation: "CONNECT", source })?;
         *self = updated;
         Ok(())
-    }
-
-    /// Where the value of a key goes; `None` for a key that means nothing here.
-    fn place(&mut self, key: &str) -> Option<Place<'_>> {
-        let mut lower = [0; KEY_BYTES_MAX];
-        let lower = lower.get_mut(..key.len())?;
-        lower.copy_from_slice(key.as_bytes());
-        lower.make_ascii_lowercase();
-        Some(match &*lower {
-            b"echo" => Place::Flag(&mut self.echo),
-            b"verbose" => Place::Flag(&mut self.verbose),
-            b"pedantic" => Place::Flag(&mut self.pedantic),
-            b"tls_required" => Place::Flag(&mut self.tls_required),
-            b"new_account" => Place::Flag(&mut self.new_account),
-            b"headers" => Place::Flag(&mut self.headers),
-            b"no_responders" => Place::Flag(&mut self.no_responders),
-            b"nkey" => Place::Text(&mut self.nkey),
-            b"jwt" => Place::Text(&mut self.jwt),
-            b"sig" => Place::Text(&mut self.sig),
-            b"auth_token" => Place::Text(&mut self.auth_token),
-            b"user" => Place::Text(&mut self.user),
-            b"pass" => Place::Text(&mut self.pass),
-            b"name" => Place::Text(&mut self.name),
-            b"lang" => Place::Text(&mut self.lang),
-            b"version" => Place::Text(&mut self.version),
-            b"account" => Place::Text(&mut self.account),
-            b"proxy_sig" => Place::Text(&mut self.proxy_sig),
-            b"protocol" => Place::Number(&mut self.protocol),
-            _ => return None,
-        })
-    }
-}
-
-/// Longer keys are none of ours.
-const KEY_BYTES_MAX: usize = 16;
-
-/// Reads the object into the options, without a tree of values in between.
-struct Update<'a>(&'a mut ConnectOptions);
-
-/// Reads a key and finds the place of its value.
-struct PlaceOf<'a>(&'a mut ConnectOptions);
-
-/// Reads a value of the one type that belongs there; null changes nothing.
-enum Place<'a> {
-    Flag(&'a mut bool),
-    Text(&'a mut String),
-    Number(&'a mut i64),
-}
-
-impl<'de> DeserializeSeed<'de> for Update<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
-        from.deserialize_any(self)
-    }
-}
-
-impl<'de> Visitor<'de> for Update<'_> {
-    type Value = ();
-
-    fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("an object")
-    }
-
-    fn visit_unit<E>(self) -> Result<(), E> {
-        Ok(())
-    }
-
-    // What a client sends may be a secret and is never repeated.
-    fn visit_str<E: serde::de::Error>(self, _: &str) -> Result<(), E> {
-        Err(E::custom("an object is expected"))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut fields: A) -> Result<(), A::Error> {
-        while let Some(place) = fields.next_key_seed(PlaceOf(self.0))? {
-            match place {
-                Some(place) => fields.next_value_seed(place)?,
-                None => drop(fields.next_value::<IgnoredAny>()?),
-            }
-        }
-        Ok(())
-    }
-}
-
-impl<'de, 'a> DeserializeSeed<'de> for PlaceOf<'a> {
-    type Value = Option<Place<'a>>;
-
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<Self::Value, D::Error> {
-        from.deserialize_str(self)
-    }
-}
-
-impl<'a> Visitor<'_> for PlaceOf<'a> {
-    type Value = Option<Place<'a>>;
-
-    fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str("a key")
-    }
-
-    fn visit_str<E>(self, key: &str) -> Result<Self::Value, E> {
-        Ok(self.0.place(key))
-    }
-}
-
-impl<'de> DeserializeSeed<'de> for Place<'_> {
-    type Value = ();
-
-    fn deserialize<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
-        match self {
-            Self::Text(_) => from.deserialize_option(self),
-            Self::Flag(_) | Self::Number(_) => from.deserialize_any(self),
-        }
-    }
-}
-
-/// Half a surrogate pair, as JavaScript writes where it has cut a text within a character, becomes the sign for that.
-fn text_of(bytes: &[u8]) -> String {
-    let is_half = |bytes: &[u8]| matches!(bytes, [0xed, 0xa0..=0xbf, _, ..]);
-    let mut whole = Vec::with_capacity(bytes.len());
-    let mut rest = bytes;
-    while let Some((first, after)) = rest.split_first() {
-        if is_half(rest) {
-            whole.extend_from_slice("\u{fffd}".as_bytes());
-            rest = rest.get(3..).unwrap_or_default();
-        } else {
-            whole.push(*first);
-            rest = after;
-        }
-    }
-    String::from_utf8_lossy(&whole).into_owned()
-}
-
-impl<'de> Visitor<'de> for Place<'_> {
-    type Value = ();
-
-    fn visit_none<E>(self) -> Result<(), E> {
-        Ok(())
-    }
-
-    fn visit_some<D: Deserializer<'de>>(self, from: D) -> Result<(), D::Error> {
-        from.deserialize_bytes(self)
-    }
-
-    fn visit_bytes<E: serde::de::Error>(self, value: &[u8]) -> Result<(), E> {
-        let Self::Text(text) = self else { return Err(E::invalid_type(Unexpected::Other("a string"), &self)) };
-        *text = match std::str::from_utf8(value) {
-            Ok(whole) => whole.to_owned(),
-            Err(_) => text_of(value),
-        };
-        Ok(())
-    }
-
-    fn expecting(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        out.write_str(match self {
-            Self::Flag(_) => "true or false",
-            Self::Text(_) => "a string",
-            Self::Number(_) => "a whole number",
-        })
-    }
-
-    fn visit_unit<E>(self) -> Result<(), E> {
-        Ok(())
-    }
-
-    fn visit_bool<E: serde::de::Error>(self, value: bool) -> Result<(), E> {
-        let Self::Flag(flag) = self else { return Err(E::invalid_type(Unexpected::Bool(value), &self)) };
-        *flag = value;
-        Ok(())
-    }
-
-    fn visit_str<E: serde::de::Error>(self, value: &str) -> Result<(), E> {
-        let Self::Text(text) = self else { return Err(E::invalid_type(Unexpected::Other("a string"), &self)) };
-        value.clone_into(text);
-        Ok(())
-    }
-
-    fn visit_i64<E: serde::de::Error>(self, value: i64) -> Result<(), E> {
-        let Self::Number(number) = self else { return Err(E::invalid_type(Unexpected::Signed(value), &self)) };
-        *number = value;
-        Ok(())
-    }
-
-    fn visit_u64<E: serde::de::Error>(self, value: u64) -> Result<(), E> {
-        match i64::try_from(value) {
-            Ok(value) => self.visit_i64(value),
-            Err(_) => Err(E::invalid_value(Unexpected::Unsigned(value), &self)),
-        }
     }
 }
 
@@ -325,7 +155,12 @@ mod tests {
 
     #[test]
     fn a_wrong_type_changes_nothing_and_is_not_repeated() {
-        for (json, secret) in [(r#"{"user":"u","protocol":"sesame"}"#, "sesame"), (r#""sesame""#, "sesame")] {
+        for (json, secret) in [
+            (r#"{"user":"u","protocol":"sesame"}"#, "sesame"),
+            (r#""sesame""#, "sesame"),
+            (r#"{"user":"u","pass":4711}"#, "4711"),
+            (r#"{"user":"u","pass":#sesame}"#, "#"),
+        ] {
             let mut options = ConnectOptions::default();
             let error = options.update(json.as_bytes()).expect_err("of the wrong type");
             assert!(!format!("{error:?}").contains(secret), "{error:?}");

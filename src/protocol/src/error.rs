@@ -1,5 +1,7 @@
 //! Why a line could not be taken.
 
+use go_json::JsonProblem;
+
 use crate::closed_reason::ClosedReason;
 use crate::server_error::ServerError;
 
@@ -42,14 +44,9 @@ pub enum Error {
     BadJson {
         /// The verb.
         operation: &'static str,
-        source: JsonFault,
+        source: JsonProblem,
     },
 }
-
-/// A fault in a JSON text; comparable, unlike the library's own error.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0}")]
-pub struct JsonFault(pub(crate) String);
 
 impl Error {
     /// Why the connection is closed.

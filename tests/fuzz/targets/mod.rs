@@ -11,6 +11,7 @@ mod connect;
 mod documents;
 mod frames;
 mod headers;
+mod json;
 mod mqtt_packets;
 mod nkeys;
 mod oidc;
@@ -46,6 +47,7 @@ pub const TARGETS: &[Target] = &[
     Target { name: "websocket_upgrade", run: websocket::run_upgrade, words: websocket::WORDS },
     Target { name: "headers", run: headers::run, words: headers::WORDS },
     Target { name: "connect", run: connect::run, words: connect::WORDS },
+    Target { name: "json", run: json::run, words: connect::WORDS },
     Target { name: "config", run: config::run, words: config::WORDS },
     Target { name: "subjects", run: subjects::run, words: subjects::WORDS },
     Target { name: "transform", run: transform::run, words: transform::WORDS },

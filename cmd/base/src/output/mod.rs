@@ -2,9 +2,9 @@
 //!
 //! Data goes to standard output and nothing else does. Field names are those of the serialised types, which tests pin.
 
-mod node;
 mod official;
 mod table;
+mod yaml;
 
 use std::io::{self, BufWriter, IsTerminal, Write};
 use std::os::fd::AsFd;
@@ -12,7 +12,6 @@ use std::os::fd::AsFd;
 use clap::ValueEnum;
 use serde::Serialize;
 
-use self::node::Node;
 pub use self::table::{Block, Fields, Table};
 use crate::personality::Personality;
 
@@ -159,19 +158,20 @@ impl Output {
     ///
     /// JSON gets an array that [`Output::finish`] closes, YAML a sequence, JSON lines one line.
     pub fn record<T: Serialize>(&mut self, item: &T, text: impl FnOnce(Style) -> String) -> io::Result<()> {
+        if self.is_table() { self.text(&text(self.style)) } else { self.json_record(&serde_json::to_string(item)?) }
+    }
+
+    fn json_record(&mut self, json: &str) -> io::Result<()> {
         match self.format {
-            OutputFormat::Table => self.text(&text(self.style)),
-            OutputFormat::Jsonl => self.document(item),
+            OutputFormat::Table | OutputFormat::Jsonl => self.json_document(json),
             OutputFormat::Yaml => {
                 self.list = ListState::Filled;
-                let node = Node::of(&[item]).map_err(io::Error::other)?;
-                self.text(&node.to_yaml())
+                self.json_document(&format!("[{json}]"))
             }
             OutputFormat::Json => {
                 let opening = if self.list == ListState::Filled { ",\n" } else { "[\n" };
                 self.list = ListState::Filled;
-                let json = serde_json::to_string_pretty(item).map_err(io::Error::other)?;
-                self.text(&format!("{opening}  {}", json.replace('\n', "\n  ")))
+                self.text(&format!("{opening}  {}", go_json::indent(json, "  ").replace('\n', "\n  ")))
             }
         }
     }
@@ -222,21 +222,23 @@ impl Output {
         self.out.flush()
     }
 
+    /// All formats start from one line of JSON, so that the program contains the code that writes a type only once.
     fn document(&mut self, value: &impl Serialize) -> io::Result<()> {
+        self.json_document(&serde_json::to_string(value)?)
+    }
+
+    fn json_document(&mut self, json: &str) -> io::Result<()> {
         match self.format {
-            OutputFormat::Yaml => {
-                let node = Node::of(value).map_err(io::Error::other)?;
-                self.text(&node.to_yaml())
-            }
-            OutputFormat::Jsonl => self.text(&(serde_json::to_string(value)? + "\n")),
-            OutputFormat::Json | OutputFormat::Table => self.text(&(serde_json::to_string_pretty(value)? + "\n")),
+            OutputFormat::Yaml => self.text(&yaml::from_json(json).map_err(io::Error::other)?),
+            OutputFormat::Jsonl => self.text(&format!("{json}\n")),
+            OutputFormat::Json | OutputFormat::Table => self.text(&(go_json::indent(json, "  ") + "\n")),
         }
     }
 }
 
 /// A value as a YAML document.
 pub fn to_yaml(value: &serde_json::Value) -> String {
-    Node::of(value).map_or_else(|_| String::new(), |node| node.to_yaml())
+    yaml::from_json(&value.to_string()).unwrap_or_default()
 }
 
 /// Makes text from outside harmless where it goes to a terminal.

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use jetstream_api::json::raw_text;
 use jetstream_api::request::ConsumerAction;
 use jetstream_api::{
     AckPolicy, DeliverPolicy, DiscardPolicy, PersistMode, PriorityPolicy, ReplayPolicy, RetentionPolicy, StorageType,
@@ -275,15 +276,15 @@ impl<'de> Deserializer<'de> for Listener<'_> {
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, Refused> {
         // The names under which jetstream-api asks for what JSON has no type for.
         match name {
-            "Nanos" => {
+            raw_text::NANOS_NAME => {
                 *self.shape = Shape::Nanos;
                 visitor.visit_i64(1)
             }
-            "jetstream-api time" => {
+            raw_text::TIME_NAME => {
                 *self.shape = Shape::Time;
                 visitor.visit_str(TIME)
             }
-            "jetstream-api raw text" => {
+            raw_text::NAME => {
                 *self.shape = Shape::Word(Vec::new());
                 let place: String = self.tracer.place.iter().flat_map(|name| ["/", name.as_str()]).collect();
                 let index = *self.tracer.words.entry(place.clone()).or_insert(0);

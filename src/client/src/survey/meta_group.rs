@@ -90,7 +90,7 @@ impl MetaGroup {
             };
             let mut row = MetaPeer { name: name.to_owned(), peer: peer.peer.clone(), state, ..MetaPeer::default() };
             if leader.is_some() {
-                (row.lag, row.active_ns) = (peer.lag, (!peer.active.is_zero()).then(|| nanos(peer.active)));
+                (row.lag, row.active_ns) = (peer.lag, peer.active.positive().map(nanos));
             }
             peers.insert(name, row);
         }

@@ -8,7 +8,7 @@ use jetstream_meta::{ClusterMetadata, MemberState, MetaStatus};
 use jetstream_node::Availability;
 use monitor_api::metrics::{Exposition, Labels, MetricKind};
 use monitor_api::{
-    FormatLevels, META_GROUP, MetaClusterInfo, MetaSnapshotStats, Orphan, PeerInfo, RaftGroupInfo, RaftPeerInfo, Raftz,
+    FormatLevels, META_GROUP, MetaClusterInfo, MetaSnapshotStats, Orphan, RaftGroupInfo, RaftPeerInfo, Raftz,
     RaftzOptions, StreamAssignment,
 };
 use raft_group::{GroupStatus, HealthProblem, Role, ServerId};
@@ -26,22 +26,12 @@ impl JetStream {
         let (status, metadata) = (cluster.meta_status().unwrap_or_default(), cluster.metadata());
         let leader = cluster.meta_leader().and_then(|leader| metadata.server(leader));
         let group = status.group.as_ref();
-        let peers = group.map(|group| meta_peer_infos(cluster, group)).unwrap_or_default();
-        let peer = |peer: jetstream_api::PeerInfo| PeerInfo {
-            name: peer.name,
-            current: peer.current,
-            offline: peer.offline,
-            active: peer.active.to_duration(),
-            lag: peer.lag,
-            peer: peer.peer,
-            pending: peer.pending,
-        };
         let pending = self.requests_pending();
         Some(MetaClusterInfo {
             name: cluster.node().server(cluster.node().id()).map(|own| own.cluster.clone()).unwrap_or_default(),
             leader: leader.map(|leader| leader.info.name.clone()).unwrap_or_default(),
             peer: leader.map(|leader| leader.peer_id()).unwrap_or_default(),
-            replicas: peers.into_iter().map(peer).collect(),
+            replicas: group.map(|group| meta_peer_infos(cluster, group)).unwrap_or_default(),
             cluster_size: group.map_or(0, size),
             quorum_needed: group.map_or(0, quorum),
             pending,

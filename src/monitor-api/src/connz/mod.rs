@@ -12,10 +12,10 @@ pub use record::{ClientDescription, ClosedRecord, ConnectionCounters, Connection
 pub use report::{ConnzSource, connz};
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::time::{time_or_epoch, time_or_zero};
+use go_json::{is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::go_time::{time, time_or_zero};
 use crate::subsz::SubscriptionInfo;
 
 /// The answer.
@@ -25,7 +25,7 @@ pub struct Connz {
     /// The server's id; empty when the account asked for is unknown.
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     pub num_connections: u64,
     /// Connections that the state and account options select; other filters do not count here.
@@ -69,10 +69,10 @@ pub struct ConnectionIdentity {
     pub client_type: String,
     pub ip: String,
     pub port: u16,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub start: Timestamp,
     /// When it last sent or received something.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub last_activity: Timestamp,
     #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
     pub stop: Option<Timestamp>,
@@ -110,76 +110,59 @@ pub struct ConnectionActivity {
 }
 
 /// What the peer said of itself, and how it is encrypted.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectionClient {
     /// The name it gave itself.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The language of its library.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub lang: String,
     /// The version of its library.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub version: String,
     /// The TLS version, such as `1.3`.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub tls_version: String,
     /// The cipher suite, such as `TLS_AES_128_GCM_SHA256`.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub tls_cipher_suite: String,
     /// The certificates that the peer presented.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tls_peer_certs: Vec<TlsPeerCertificate>,
     /// Whether TLS came before the INFO line.
-    #[serde(skip_serializing_if = "is_empty")]
     pub tls_first: bool,
 }
 
 /// What the connection may do and has subscribed to.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ConnectionAccess {
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub authorized_user: String,
     /// The account, unless it is the global one.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list: Vec<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subscriptions_list_detail: Vec<SubscriptionInfo>,
     /// The user's JWT; never a bearer token.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub jwt: String,
     /// The key that signed it.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub issuer_key: String,
     /// The account's readable name.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub name_tag: String,
     /// Tags of the user.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub mqtt_client: String,
     /// The trusted proxy in between.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub proxy: Option<ProxyInfo>,
 }
 
 /// A certificate of a peer.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TlsPeerCertificate {
     /// Distinguished name of the subject.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub subject: String,
     /// SHA-256 of the public key (SubjectPublicKeyInfo), in hex.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub spki_sha256: String,
     /// SHA-256 of the certificate, in hex.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub cert_sha256: String,
 }
 

@@ -8,8 +8,8 @@ use super::{
     ConnectionAccess, ConnectionActivity, ConnectionClient, ConnectionIdentity, ConnectionInfo, ProxyInfo,
     TlsPeerCertificate,
 };
-use crate::go_time::{rtt_text, uptime_text};
 use crate::subsz::SubscriptionInfo;
+use crate::uptime::{rtt_text, uptime_text};
 use protocol::ClosedReason;
 
 /// One connection as the server gives it.

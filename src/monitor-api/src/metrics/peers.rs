@@ -9,8 +9,8 @@ use super::float;
 use super::server::milliseconds;
 use crate::connz::{ConnectionActivity, ConnectionInfo, Connz};
 use crate::gatewayz::{Gatewayz, RemoteGateway};
-use crate::go_time::parse_uptime;
 use crate::leafz::{LeafInfo, Leafz};
+use crate::uptime::parse_uptime;
 
 /// Sums over the listed connections and, if wanted, the same figures of each connection.
 pub(super) fn add_connections(metrics: &mut Exposition, server_id: &str, connz: &Connz, has_series: bool) {

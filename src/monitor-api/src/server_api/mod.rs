@@ -4,7 +4,7 @@ mod report_options;
 
 pub use report_options::ReportOptions;
 
-use go_json::decode_whole;
+use go_json::{decode_whole, omit_empty};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -12,26 +12,21 @@ use crate::error::Error;
 use crate::server_info::ServerInfo;
 
 /// Which servers should answer; others stay silent. Part of every request body.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerFilter {
     /// The server's name, or part of it.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub server_name: String,
     /// The cluster's name, or part of it.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub cluster: String,
     /// The host, or part of it.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub host: String,
     /// Whether the three above must be equal rather than contained.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub exact_match: bool,
     /// Tags that the server must all have; case does not matter.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
     /// The JetStream domain, always exact.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub domain: String,
 }
 
@@ -118,18 +113,18 @@ pub struct SubscriptionCountRequest {
 }
 
 /// Why a request failed.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ServerApiError {
     /// The account whose claims were refused.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<String>,
     /// 400: the request is wrong; 500: it cannot be done.
+    #[always]
     pub code: u16,
     /// The error of the catalogue, where there is one.
-    #[serde(rename = "err_code", skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "err_code")]
     pub error_code: Option<u16>,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub description: String,
 }
 

@@ -11,7 +11,8 @@ mod tests;
 use std::time::Duration;
 
 use clock::Timestamp;
-use go_json::is_empty;
+use go_json::time::time_or_epoch;
+use go_json::{duration, is_empty};
 use serde::{Deserialize, Serialize};
 
 pub use catalogue::Symptom;
@@ -19,7 +20,6 @@ pub use history::SymptomHistory;
 pub use of_errors::{shown_subject, without_quoted};
 
 use crate::error::Error;
-use crate::go_time::{nanos, time};
 use crate::query::Query;
 
 /// The body of `VARZ`. nats-server has no such options, and ignores them.
@@ -71,7 +71,7 @@ pub struct SymptomCount {
     pub total: u64,
     #[serde(flatten)]
     pub recent: RecentCount,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub last: Timestamp,
     /// The latest occurrence. Only the system account receives it.
     #[serde(skip_serializing_if = "is_empty")]
@@ -104,7 +104,7 @@ pub struct Threshold {
     pub seconds: u64,
     pub peak: u64,
     /// The finding ends this long after the last occurrence.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub age_max: Duration,
     /// A restart causes it too, so it is no finding if it has ended with one.
     pub follows_restarts: bool,

@@ -14,14 +14,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clock::Timestamp;
-use go_json::{OrderedJson, is_empty};
+use go_json::time::{time_or_epoch, time_or_zero};
+use go_json::{OrderedJson, duration, is_empty, omit_empty};
 use serde::{Deserialize, Serialize};
 
-use crate::go_time::{nanos, time, time_or_zero};
 use crate::jsz::JetStreamVarz;
 use crate::symptom::SymptomReport;
 use crate::traffic::ConnectionKindCounts;
-use go_json::OrderedJson;
 
 /// The answer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -95,32 +94,28 @@ pub struct VarzIdentity {
 }
 
 /// Where and how clients are accepted.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VarzListener {
     /// The address, or the one that is told to clients instead.
+    #[always]
     pub host: String,
     /// The port, or the one that is told to clients instead.
+    #[always]
     pub port: i32,
-    #[serde(skip_serializing_if = "is_empty")]
     pub auth_required: bool,
     /// Whether clients must use TLS.
-    #[serde(skip_serializing_if = "is_empty")]
     pub tls_required: bool,
     /// Whether clients must present a certificate.
-    #[serde(skip_serializing_if = "is_empty")]
     pub tls_verify: bool,
     /// Whether that certificate is checked by OCSP.
-    #[serde(skip_serializing_if = "is_empty")]
     pub tls_ocsp_peer_verify: bool,
     /// The address that is told to other servers.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub ip: String,
     /// Addresses that are told to clients.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub connect_urls: Vec<String>,
     /// Addresses that are told to WebSocket clients.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ws_connect_urls: Vec<String>,
 }
 
@@ -134,7 +129,7 @@ pub struct VarzLimits {
     #[serde(skip_serializing_if = "is_empty")]
     pub max_subscriptions: i64,
     /// How often clients are pinged.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub ping_interval: Duration,
     /// Pings that may be unanswered.
     pub ping_max: i64,
@@ -167,15 +162,15 @@ pub struct VarzProcess {
     #[serde(rename = "tls_timeout")]
     pub tls_timeout_seconds: f64,
     /// How long a write may take.
-    #[serde(with = "nanos")]
+    #[serde(with = "duration")]
     pub write_deadline: Duration,
     /// What happens when it takes longer, unless that is the default.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub write_timeout: String,
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub start: Timestamp,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     pub uptime: String,
     #[serde(rename = "mem")]
@@ -242,56 +237,51 @@ pub struct VarzMessages {
 }
 
 /// Requests, the configuration's origin, and what it tells others.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VarzConfiguration {
     /// Requests to the monitoring port by path, without the base path.
     #[serde(deserialize_with = "go_json::null_is_empty")]
+    #[always]
     pub http_req_stats: BTreeMap<String, u64>,
     /// When the configuration was last read.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
+    #[always]
     pub config_load_time: Timestamp,
     /// A hash of the configuration.
+    #[always]
     pub config_digest: String,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub metadata: BTreeMap<String, String>,
     /// Optional features and whether they are on.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub feature_flags: BTreeMap<String, bool>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trusted_operators_jwt: Vec<String>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trusted_operators_claim: Vec<OrderedJson>,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub system_account: String,
     /// Logins refused because the account is not a pinned one.
-    #[serde(skip_serializing_if = "is_empty")]
     pub pinned_account_fails: u64,
 }
 
 /// Statistics by kind, proxies, and the certificate.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VarzStatistics {
     /// The cache of OCSP answers.
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub ocsp_peer_cache: Option<OcspCacheVarz>,
+    #[always]
     pub slow_consumer_stats: Option<ConnectionKindCounts>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub stale_connection_stats: Option<ConnectionKindCounts>,
     /// Waiting for the disk.
+    #[always]
     pub disk_io_wait_stats: Option<DiskIoWaitStats>,
-    #[serde(skip_serializing_if = "Option::is_none")]
     pub proxies: Option<ProxiesVarz>,
     /// When the certificate for clients expires.
-    #[serde(with = "time_or_zero", skip_serializing_if = "Option::is_none")]
+    #[serde(with = "time_or_zero")]
     pub tls_cert_not_after: Option<Timestamp>,
     /// The certificates in all chains and files of authorities that expire within 60 days. Not in nats-server's responses.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub expiring_certificates: Vec<crate::CertificateEnd>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub oidc_issuers: Vec<IssuerVarz>,
 }
 
@@ -311,26 +301,20 @@ pub struct IssuerVarz {
 }
 
 /// The cache of OCSP answers.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct OcspCacheVarz {
     /// `local` or `none`.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub cache_type: String,
     /// Answers found.
-    #[serde(skip_serializing_if = "is_empty")]
     pub cache_hits: u64,
     /// Answers not found.
-    #[serde(skip_serializing_if = "is_empty")]
     pub cache_misses: u64,
     /// Answers held.
-    #[serde(skip_serializing_if = "is_empty")]
     pub cached_responses: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub cached_revoked_responses: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub cached_good_responses: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub cached_unknown_responses: u64,
 }
 
@@ -351,13 +335,12 @@ pub struct DiskIoWaitStats {
 }
 
 /// What program it is; empty from other servers.
+#[omit_empty]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct VarzImplementation {
     /// The program: `nats-rs`.
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation: String,
-    #[serde(skip_serializing_if = "String::is_empty")]
     pub implementation_version: String,
 }
 
