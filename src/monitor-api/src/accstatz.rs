@@ -1,10 +1,10 @@
 //! `/accstatz` and `STATZ`: the figures of accounts.
 
 use clock::Timestamp;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 
 use crate::error::Error;
-use crate::go_time::time;
 use crate::query::Query;
 use crate::traffic::DataStats;
 
@@ -14,9 +14,9 @@ use crate::traffic::DataStats;
 pub struct Accstatz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub account_statz: Vec<AccountStat>,
 }
 
@@ -55,7 +55,7 @@ impl AccountStat {
 #[serde(default)]
 pub struct AccstatzOptions {
     /// Only these accounts, in this order; all if empty.
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub accounts: Vec<String>,
     /// Whether accounts without connections are told.
     pub include_unused: bool,
