@@ -1,4 +1,4 @@
-//! The list of differences that are meant: `docs/differences.md`.
+//! The list of differences that are meant: `docs/internals/differences.md`.
 
 use std::collections::BTreeSet;
 use std::path::Path;

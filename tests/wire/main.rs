@@ -3,7 +3,8 @@
 //! The cases are scripts in `corpus/*.txt` (their language is described in `script.rs`). Each is played on both
 //! servers; what every connection received and whether it was closed is compared after ids, addresses and nonces are
 //! removed. Cases marked `split` are played again with every send cut in two at every byte. There are no expected
-//! answers in the corpus: Go's nats-server is the judge. Differences that are meant stand in `docs/differences.md`.
+//! answers in the corpus: Go's nats-server is the judge. Differences that are meant stand in
+//! `docs/internals/differences.md`.
 //!
 //! ```text
 //! cargo run -p tests --bin wire                          ours against Go
@@ -84,9 +85,12 @@ fn run(arguments: &Arguments) -> Result<usize, Box<dyn std::error::Error>> {
         side.program()?;
     }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let allowed =
-        if left == right { Allowed::default() } else { Allowed::read(&folder.join("../docs/differences.md"))? }
-            .and(&arguments.allow);
+    let allowed = if left == right {
+        Allowed::default()
+    } else {
+        Allowed::read(&folder.join("../docs/internals/differences.md"))?
+    }
+    .and(&arguments.allow);
     let cases: Vec<Case> = read_corpus(&folder.join("wire/corpus"))?
         .into_iter()
         .filter(|case| arguments.names.is_empty() || arguments.names.iter().any(|name| case.name.contains(name)))
