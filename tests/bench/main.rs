@@ -20,6 +20,7 @@ mod error;
 mod js;
 mod jwt;
 mod linked;
+mod manual;
 mod measure;
 mod memory;
 mod mqtt;
@@ -68,6 +69,12 @@ struct Arguments {
     /// Also write the table of ratios as Markdown (`-` for the standard output, in place of the table).
     #[arg(long, value_name = "FILE")]
     markdown: Option<PathBuf>,
+    /// Run the scenarios of docs/performance.md, and write its tables and the chart of the README.
+    #[arg(long, conflicts_with_all = ["only", "sides"])]
+    manual: bool,
+    /// With --manual: run nothing, and take the figures from this output of --json.
+    #[arg(long, value_name = "FILE", requires = "manual")]
+    from: Option<PathBuf>,
     /// End with exit code 1 if a goal is missed.
     #[arg(long)]
     strict: bool,
@@ -108,8 +115,12 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &Arguments) -> Result<ExitCode, Box<dyn std::error::Error>> {
-    let chosen: Vec<Scenario> =
-        scenario::all().into_iter().filter(|scenario| is_chosen(scenario.name, &arguments.only)).collect();
+    if let Some(path) = &arguments.from {
+        manual::write(&fs::read_to_string(path)?)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    let mut chosen = if arguments.manual { manual::scenarios() } else { scenario::all() };
+    chosen.retain(|scenario| is_chosen(scenario.name, &arguments.only));
     if chosen.is_empty() {
         return Err("no scenario has such a name; see --list".into());
     }
@@ -126,9 +137,13 @@ fn run(arguments: &Arguments) -> Result<ExitCode, Box<dyn std::error::Error>> {
         eprintln!("{implementation}: {}", implementation.program()?.display());
     }
     raise_open_files_limit()?;
+    let setting = if arguments.manual { manual::setting()? } else { String::new() };
     let rows = chosen.into_iter().map(|scenario| measure_scenario(scenario, arguments)).collect();
-    let report = Report::new(rows, arguments.rounds, arguments.scale);
+    let report = Report { setting, ..Report::new(rows, arguments.rounds, arguments.scale) };
     write_report(&report, arguments)?;
+    if arguments.manual {
+        manual::write(&serde_json::to_string(&report)?)?;
+    }
     let has_failed = !report.is_complete() || (arguments.strict && !report.is_passed());
     Ok(if has_failed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }

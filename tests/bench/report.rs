@@ -1,4 +1,4 @@
-//! The report: a text table, a Markdown table for the documentation, JSON.
+//! The report: a text table, a Markdown table, JSON.
 
 use std::fmt::Write;
 
@@ -12,6 +12,8 @@ const MEAN_GOAL: f64 = 0.34;
 /// All rows, and what they come to.
 #[derive(Serialize)]
 pub struct Report {
+    /// The programs and the machine; only a run for the manual describes them.
+    pub setting: String,
     /// How many rounds were asked for.
     pub rounds: u64,
     /// Fraction of the defined message counts; 1 for figures that may be published.
@@ -25,7 +27,7 @@ impl Report {
     /// Puts rows together.
     pub fn new(rows: Vec<Row>, rounds: u64, scale: f64) -> Self {
         let ratios: Vec<f64> = rows.iter().filter_map(Row::cpu_ratio_that_counts).collect();
-        Self { rounds, scale, cpu_geometric_mean: geometric_mean(&ratios), rows }
+        Self { setting: String::new(), rounds, scale, cpu_geometric_mean: geometric_mean(&ratios), rows }
     }
 
     /// Says whether every goal that could be compared is reached.
@@ -96,7 +98,7 @@ impl Report {
         text
     }
 
-    /// Returns the table of `docs/performance.md`: ratios only, ours / Go.
+    /// Returns a Markdown table: ratios only, ours / Go.
     pub fn markdown(&self) -> String {
         let mut text = String::from(
             "| scenario | CPU per message | goal | throughput | peak memory | p50 / p99 | bytes per item (Go) |\n\

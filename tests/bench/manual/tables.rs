@@ -1,0 +1,84 @@
+//! The generated parts of `docs/performance.md`.
+
+use super::{Comparison, FAILOVER, GROUPS, MEMORY, ONE_PUBLISHER, Results, rounded};
+
+/// Returns the setting and all tables. A ratio at which nats-rs loses is bold.
+pub(super) fn results(results: &Results) -> Result<String, String> {
+    let Results { setting, rounds, scale, .. } = results;
+    let syncs = results.of(ONE_PUBLISHER)?.ours.plain_rate.ok_or("the results lack the rate of the disk")?;
+    let mut lines = vec![
+        format!("This is one run of {setting}, with `--rounds {rounds} --scale {scale}`."),
+        format!("The disk alone makes {} synced writes a second.", rounded(syncs)),
+    ];
+    for group in GROUPS {
+        lines.push(format!("\n### {}\n", group.title));
+        lines.push("| Load | nats-rs, msgs/s | nats-server | Ratio | nats-rs, CPU µs | nats-server | Ratio |".into());
+        lines.push("|---|--:|--:|--:|--:|--:|--:|".into());
+        for load in group.loads {
+            let Comparison { ours, go } = results.of(load.scenario)?;
+            let rates = cells(ours.rate, go.rate, rounded, ours.rate < go.rate);
+            let cpu = cells(ours.cpu_micros, go.cpu_micros, rounded, ours.cpu_micros > go.cpu_micros);
+            lines.push(format!("| {} | {rates} | {cpu} |", load.text));
+        }
+    }
+    lines.push("\n### Memory and failover\n\n| | nats-rs | nats-server | Ratio |\n|---|--:|--:|--:|".into());
+    for load in MEMORY {
+        let (ours, go) = memory(results, load.scenario)?;
+        lines.push(format!("| {} | {} |", load.text, cells(ours, go, bytes, ours > go)));
+    }
+    let Comparison { ours, go } = results.of(FAILOVER)?;
+    let pause = cells(1.0 / ours.rate, 1.0 / go.rate, |seconds| format!("{seconds:.2} s"), ours.rate < go.rate);
+    lines.push(format!("| mean time from the kill of a leader to the next acknowledgement | {pause} |"));
+    Ok(lines.join("\n") + "\n")
+}
+
+/// Returns a list of the rows in which nats-server is ahead.
+pub(super) fn losses(results: &Results) -> Result<String, String> {
+    let mut lines = Vec::new();
+    for group in GROUPS {
+        for load in group.loads {
+            let Comparison { ours, go } = results.of(load.scenario)?;
+            let loss = match (ours.rate < go.rate, ours.cpu_micros > go.cpu_micros) {
+                (true, true) => "lower throughput and more CPU time",
+                (true, false) => "lower throughput",
+                (false, true) => "more CPU time",
+                (false, false) => continue,
+            };
+            lines.push(format!("- {}, {}: {loss}.", group.title, load.text));
+        }
+    }
+    for load in MEMORY {
+        let (ours, go) = memory(results, load.scenario)?;
+        if ours > go {
+            lines.push(format!("- More memory for {}.", load.text));
+        }
+    }
+    let failover = results.of(FAILOVER)?;
+    if failover.ours.rate < failover.go.rate {
+        lines.push("- A slower failover.".into());
+    }
+    if lines.is_empty() {
+        lines.push("In this run, nats-rs lost no row.".into());
+    }
+    Ok(lines.join("\n") + "\n")
+}
+
+fn memory(results: &Results, scenario: &str) -> Result<(f64, f64), String> {
+    let Comparison { ours, go } = results.of(scenario)?;
+    ours.item_bytes.zip(go.item_bytes).ok_or_else(|| format!("{scenario} has measured no memory"))
+}
+
+fn cells(ours: f64, go: f64, show: fn(f64) -> String, is_loss: bool) -> String {
+    let emphasis = if is_loss { "**" } else { "" };
+    let ratio = ours / go;
+    let decimals = if ratio < 0.1 { 3 } else { 2 };
+    format!("{} | {} | {emphasis}{ratio:.decimals$}{emphasis}", show(ours), show(go))
+}
+
+fn bytes(count: f64) -> String {
+    match count {
+        1e6.. => format!("{} MB", rounded(count / 1e6)),
+        1e3.. => format!("{} KB", rounded(count / 1e3)),
+        _ => format!("{count:.0} bytes"),
+    }
+}
