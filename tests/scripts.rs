@@ -86,6 +86,20 @@ fn the_package_can_be_installed_used_and_removed() {
     succeed(Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/package/run")).arg(support::nats_rs()));
 }
 
+#[test]
+fn the_links_of_the_manual_lead_somewhere() {
+    succeed(&mut script("manual/pages.py"));
+}
+
+#[test]
+fn the_commands_of_the_manual_work_as_written() {
+    let probe = "command -v ip && command -v openssl && unshare --mount --net true";
+    if !Command::new("sh").args(["-c", probe]).output().is_ok_and(|output| output.status.success()) {
+        return support::skip("it needs root, iproute2 and openssl");
+    }
+    succeed(&mut script("manual/run.py"));
+}
+
 /// Whole suites once more, with other servers. `.config/nextest.toml` leaves them to a long run.
 mod repeated {
     use super::{rerun, script, succeed};
