@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::json::{JsonProblem, decode_fields, only_value};
-use crate::nanos::Nanos;
+use go_json::{JsonProblem, Nanos, decode_fields, only_value};
+
 use crate::request::NextRequest;
 
 /// Reads a pull request: nothing is one message, a number is that many, and an object says everything.
