@@ -173,6 +173,9 @@ fn subscribers_get_what_a_stream_holds() {
     assert_eq!(told("sub s.> --new -T"), Vec::<String>::new());
     assert_eq!(told("sub s.a --direct -T"), ["a1", "a2", "a3"]);
     assert_eq!(told("sub s.> --direct --last-per-subject -T"), ["a3", "b2"]);
+    assert_eq!(told("sub s.a --direct --last -T"), ["a3"]);
+    assert_eq!(told("sub s.> --direct --new -T"), Vec::<String>::new());
+    assert_eq!(told("stream cat S --subject s.b --subject s.a --from 3 --to 4"), ["a3", "b1"]);
     assert_eq!(told("sub --stream S --durable C --count 2"), ["a1", "a2"]);
     assert_eq!(told("sub --stream S --durable C -T"), ["a3", "b1", "b2"]);
     assert_eq!(js.json(&["consumer", "info", "S", "C"])["ack_floor"]["stream_seq"], 5);
