@@ -7,11 +7,10 @@ use std::io::Write;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use client::{JetStream, MESSAGE_BACKUP, SnapshotOptions};
+use client::{JetStream, MESSAGE_BACKUP, SnapshotOptions, next_from};
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::progress::Progress;
-use jetstream_api::request::MsgGetRequest;
 use store_backup::{BackupItem, BackupVersion, read_backup};
 use store_inspect::digest::{MessageParts, RangeDigest, RangeHasher};
 
@@ -73,9 +72,7 @@ impl MessageHash {
             let read = read_backup(reader, &mut |item| {
                 match item {
                     BackupItem::Message(it) => {
-                        let subject = &it.subject[..];
-                        let headers = &it.headers[..];
-                        let payload = &it.payload[..];
+                        let (subject, headers, payload) = (&it.subject[..], &it.headers[..], &it.payload[..]);
                         self.add(
                             &mut hasher,
                             &MessageParts { seq: it.seq, timestamp: it.timestamp, subject, headers, payload },
@@ -110,15 +107,12 @@ impl MessageHash {
         stream: &str,
         progress: &Progress,
     ) -> Result<Vec<RangeDigest>, CommandError> {
-        let mut hasher = RangeHasher::new(self.range_len);
-        let bar = progress.bar("hash", self.last_seq);
-        let mut request = MsgGetRequest { seq: 1, next_by_subj: ">".to_owned(), ..MsgGetRequest::default() };
+        let (mut hasher, bar) = (RangeHasher::new(self.range_len), progress.bar("hash", self.last_seq));
+        let mut request = next_from(1, ">");
         while request.seq <= self.last_seq
             && let Some(it) = jetstream.message(stream, &request).await?
         {
-            let subject = it.subject.as_bytes();
-            let headers = &it.headers[..];
-            let payload = &it.data[..];
+            let (subject, headers, payload) = (it.subject.as_bytes(), &it.headers[..], &it.data[..]);
             self.add(&mut hasher, &MessageParts { seq: it.seq, timestamp: it.time, subject, headers, payload });
             bar.set_position(it.seq);
             request.seq = it.seq.saturating_add(1);

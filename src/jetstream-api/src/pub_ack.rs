@@ -1,33 +1,33 @@
 //! The acknowledgement that a publisher receives.
 
+use go_json::omit_empty;
 use serde::{Deserialize, Serialize};
 
 use crate::api_error::ApiError;
-use crate::json;
-use crate::omit::is_empty;
 
 /// The answer to a message that was stored.
 ///
 /// Source: NATS documentation, "JetStream wire API reference", publishing.
+#[omit_empty]
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct PubAck {
+    #[always]
     pub stream: String,
     /// The message's sequence; of a batch the last one's.
+    #[always]
     pub seq: u64,
-    #[serde(skip_serializing_if = "is_empty")]
     pub domain: String,
     /// Whether the message was there already.
-    #[serde(skip_serializing_if = "is_empty")]
     pub duplicate: bool,
     /// The new value of a counter, in decimal digits.
-    #[serde(rename = "val", skip_serializing_if = "is_empty")]
+    #[serde(rename = "val")]
     pub value: String,
     /// The id of the batch that was committed.
-    #[serde(rename = "batch", skip_serializing_if = "is_empty")]
+    #[serde(rename = "batch")]
     pub batch_id: String,
     /// How many messages it had.
-    #[serde(rename = "count", skip_serializing_if = "is_empty")]
+    #[serde(rename = "count")]
     pub batch_size: u64,
 }
 
@@ -55,14 +55,14 @@ impl PubAckResponse {
     ///
     /// # Errors
     /// The text is not JSON or not of this shape.
-    pub fn decode(text: &[u8]) -> Result<Self, json::JsonProblem> {
+    pub fn decode(text: &[u8]) -> Result<Self, go_json::JsonProblem> {
         #[derive(Default, Deserialize)]
         #[serde(default)]
         struct Envelope {
             error: Option<ApiError>,
         }
-        let Envelope { error } = json::decode_fields(text, "JSPubAckResponse")?;
-        let ack: PubAck = json::decode_fields(text, "JSPubAckResponse")?;
+        let Envelope { error } = go_json::decode_fields(text, "JSPubAckResponse")?;
+        let ack: PubAck = go_json::decode_fields(text, "JSPubAckResponse")?;
         Ok(Self { error, ack: Some(ack).filter(|ack| !ack.stream.is_empty()) })
     }
 }
@@ -105,7 +105,7 @@ pub struct CounterValue {
 mod tests {
     use super::{BatchFlow, PubAck, PubAckResponse};
     use crate::error_code::ErrorCode;
-    use crate::json::encode;
+    use go_json::encode;
 
     fn text<T: serde::Serialize>(value: &T) -> String {
         String::from_utf8(encode(value)).expect("JSON is UTF-8")

@@ -1,12 +1,12 @@
 //! `/leafz` and `LEAFZ`: leafnode connections.
 
 use clock::Timestamp;
+use go_json::is_empty;
+use go_json::time::time_or_epoch;
 use serde::{Deserialize, Serialize};
 
 use crate::connz::ProxyInfo;
 use crate::error::Error;
-use crate::go_time::time;
-use crate::omit::is_empty;
 use crate::query::Query;
 
 /// The answer.
@@ -15,10 +15,10 @@ use crate::query::Query;
 pub struct Leafz {
     pub server_id: String,
     /// When the answer was made.
-    #[serde(with = "time")]
+    #[serde(with = "time_or_epoch")]
     pub now: Timestamp,
     pub leafnodes: u64,
-    #[serde(deserialize_with = "crate::omit::null_is_empty")]
+    #[serde(deserialize_with = "go_json::null_is_empty")]
     pub leafs: Vec<LeafInfo>,
 }
 

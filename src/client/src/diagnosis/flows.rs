@@ -10,7 +10,6 @@ use subject::{MatchResult, SubjectTransform, Sublist};
 
 use super::{Finding, Observation, Rule, Severity};
 use crate::quantity::{counted, listed};
-use crate::shell::Command;
 use crate::survey::LedStream;
 
 /// A message that comes back to its stream so often will always do so.
@@ -60,7 +59,8 @@ fn unmatched(now: &Observation, streams: &[LedStream], stream: &LedStream, upstr
         return None;
     }
     let kind = if stream.info.config.mirror.is_some() { "origin" } else { "source" };
-    let (title, name) = (stream.title(), &origin.name);
+    let title = stream.title();
+    let name = &origin.name;
     let summary =
         format!("stream {title} has a filter that matches no subject of its {kind} {name}: {}", listed(filters));
     let finding = Finding::new(Severity::Warning, Rule::Upstream, summary)
@@ -68,9 +68,7 @@ fn unmatched(now: &Observation, streams: &[LedStream], stream: &LedStream, upstr
         .because(origin.subject_transform.as_ref().map(|it| format!("it stores them as {}", it.dest)));
     let advice =
         "No new message passes it. Correct a source with 'nats-rs stream edit --source'; create a mirror again.";
-    let next = Command::new(["stream", "info"]).name(&stream.info.config.name);
-    let next = next.option("--account", now.account_to_name(stream));
-    Some(finding.advise(advice).run(next).in_domain(now, now.domain_of(stream)))
+    Some(finding.advise(advice).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)))
 }
 
 /// Where the streams of an account pass their messages. Streams are named by their index.
@@ -102,7 +100,8 @@ impl<'a> Flows<'a> {
     fn next(&self, (index, subject): &Arrival) -> Vec<Arrival> {
         let config = &self.streams[*index].info.config;
         let stored = config.subject_transform.as_ref().and_then(|it| transformed(&it.src, &it.dest, subject));
-        let (stored, mut next) = (stored.as_ref().unwrap_or(subject), Vec::new());
+        let stored = stored.as_ref().unwrap_or(subject);
+        let mut next = Vec::new();
         let republish = config.republish.as_ref().filter(|it| !it.dest.is_empty());
         if let Some(subject) = republish.and_then(|it| transformed(&it.src, &it.dest, stored)) {
             let mut matches = MatchResult::new();
@@ -156,7 +155,8 @@ fn example(filter: &str) -> String {
 
 /// A server rejects a stream that republishes to itself, but not a loop through several.
 fn loops(now: &Observation, earlier: Option<&Observation>, streams: &[LedStream], found: &mut Vec<Finding>) {
-    let (flows, mut reported) = (Flows::new(streams), BTreeSet::new());
+    let flows = Flows::new(streams);
+    let mut reported = BTreeSet::new();
     for (index, stream) in streams.iter().enumerate() {
         let config = &stream.info.config;
         let Some(republish) = config.republish.as_ref().filter(|_| !reported.contains(&index)) else { continue };
@@ -174,7 +174,6 @@ fn loops(now: &Observation, earlier: Option<&Observation>, streams: &[LedStream]
             .because((added > 0).then(|| format!("it has stored {} during this check", counted(added, "message"))));
         let advice =
             "Change the destination, or end the loop with 'nats-rs stream edit --no-republish'. Then purge the copies.";
-        let next = Command::new(["stream", "info"]).name(&config.name).option("--account", now.account_to_name(stream));
-        found.push(finding.advise(advice).run(next).in_domain(now, now.domain_of(stream)));
+        found.push(finding.advise(advice).run(now.stream_info(stream)).in_domain(now, now.domain_of(stream)));
     }
 }
