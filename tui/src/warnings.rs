@@ -5,6 +5,7 @@ use std::time::Duration;
 use client::diagnosis::Finding;
 pub use client::diagnosis::Severity;
 use client::health;
+use client::sort;
 use clock::Moment;
 
 use crate::format::{bytes, clean, span};
@@ -90,7 +91,7 @@ pub(crate) fn find_for_servers(board: &Board, link: &Link, interval: Duration, n
 }
 
 fn worst_first(mut found: Vec<Warning>) -> Vec<Warning> {
-    found.sort_by_key(|warning| warning.severity);
+    sort::by_key(&mut found, |warning| warning.severity);
     found
 }
 

@@ -72,7 +72,9 @@ impl MessageHash {
             let read = read_backup(reader, &mut |item| {
                 match item {
                     BackupItem::Message(it) => {
-                        let (subject, headers, payload) = (&it.subject[..], &it.headers[..], &it.payload[..]);
+                        let subject = &it.subject[..];
+                        let headers = &it.headers[..];
+                        let payload = &it.payload[..];
                         self.add(
                             &mut hasher,
                             &MessageParts { seq: it.seq, timestamp: it.timestamp, subject, headers, payload },
@@ -107,12 +109,15 @@ impl MessageHash {
         stream: &str,
         progress: &Progress,
     ) -> Result<Vec<RangeDigest>, CommandError> {
-        let (mut hasher, bar) = (RangeHasher::new(self.range_len), progress.bar("hash", self.last_seq));
+        let mut hasher = RangeHasher::new(self.range_len);
+        let bar = progress.bar("hash", self.last_seq);
         let mut request = next_from(1, ">");
         while request.seq <= self.last_seq
             && let Some(it) = jetstream.message(stream, &request).await?
         {
-            let (subject, headers, payload) = (it.subject.as_bytes(), &it.headers[..], &it.data[..]);
+            let subject = it.subject.as_bytes();
+            let headers = &it.headers[..];
+            let payload = &it.data[..];
             self.add(&mut hasher, &MessageParts { seq: it.seq, timestamp: it.time, subject, headers, payload });
             bar.set_position(it.seq);
             request.seq = it.seq.saturating_add(1);

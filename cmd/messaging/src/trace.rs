@@ -152,7 +152,9 @@ async fn send(
         let left = deadline.saturating_duration_since(Instant::now());
         let reporting = tokio::time::timeout(left, inbox.reports.next());
         let Ok(Some(report)) = connection.unless_denied(subject, reporting).await? else { break };
-        collector.add(&report.payload).map_err(|source| client::Error::Answer { subject: inbox.subject.clone(), source })?;
+        collector
+            .add(&report.payload)
+            .map_err(|source| client::Error::Answer { subject: inbox.subject.clone(), source })?;
     }
     connection.denied(subject)?;
     if !collector.is_complete() {

@@ -3,8 +3,8 @@
 use client::redact_servers;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
-use cmd_base::quantity::{bytes, count, counted};
+use cmd_base::output::{Block, Columns, Fields, View};
+use cmd_base::quantity::counted;
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 
@@ -27,19 +27,15 @@ impl View for Plan {
                 text.push_str(&format!("    {}{rest}\n", shown.join(", ")));
             }
         }
-        let mut table =
-            Table::new().text("Stream").text("Method").number("Messages").number("Size").number("Consumers");
-        for row in &self.streams {
-            table.push([
-                row.name.clone(),
-                row.method.text().to_owned(),
-                count(row.messages),
-                bytes(row.bytes),
-                count(row.consumers),
-            ]);
-        }
+        let table = Columns::of(&self.streams)
+            .text("Stream", |row| &row.name)
+            .text("Method", |row| row.method.text())
+            .count("Messages", |row| row.messages)
+            .bytes("Size", |row| row.bytes)
+            .count("Consumers", |row| row.consumers)
+            .untitled();
         let pause = format!("Estimated pause for publishers: {}", seconds(self.estimated_pause_ms));
-        vec![Block::Text(text), Block::Table(table), Block::sentence(pause)]
+        vec![Block::Text(text), table, Block::sentence(pause)]
     }
 }
 
@@ -174,14 +170,17 @@ impl View for Status {
             .row("Target", &self.to)
             .row("State", phase_text(self.phase))
             .row("Command", if self.is_running { "running" } else { "none is running" });
-        let table = Table::new().text("Stream").text("Method").number("Source").minor().number("Target").minor();
-        let mut table = table.number("Lag").number("Surplus").text("Note");
-        for row in &self.streams {
-            let numbers = [row.source_seq, row.target_seq, row.lag, row.surplus].map(count);
-            table.push(
-                [row.name.clone(), row.method.text().to_owned()].into_iter().chain(numbers).chain([row.note.clone()]),
-            );
-        }
-        [Block::Fields(fields)].into_iter().chain((!self.streams.is_empty()).then_some(Block::Table(table))).collect()
+        let table = Columns::of(&self.streams)
+            .text("Stream", |row| &row.name)
+            .text("Method", |row| row.method.text())
+            .count("Source", |row| row.source_seq)
+            .minor()
+            .count("Target", |row| row.target_seq)
+            .minor()
+            .count("Lag", |row| row.lag)
+            .count("Surplus", |row| row.surplus)
+            .text("Note", |row| &row.note)
+            .untitled();
+        [Block::Fields(fields)].into_iter().chain((!self.streams.is_empty()).then_some(table)).collect()
     }
 }

@@ -25,6 +25,7 @@ use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
 use crate::reading::{ReadMessage, ReadOptions, ReadStart, StreamReader};
+use crate::sort;
 
 /// Chunks that are on their way at once.
 const CHUNKS_IN_FLIGHT: usize = 16;
@@ -330,7 +331,7 @@ impl ObjectStore {
         }
         watch.close().await;
         objects.retain(|info| !info.deleted);
-        objects.sort_by(|a, b| a.name.cmp(&b.name));
+        sort::by(&mut objects, |a, b| a.name.cmp(&b.name));
         Ok(objects)
     }
 }

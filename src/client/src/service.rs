@@ -13,6 +13,7 @@ use serde_json::value::RawValue;
 use crate::connection::Connection;
 use crate::error::Error;
 use crate::gather::{Patience, gather};
+use crate::sort;
 
 /// What services are asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -187,7 +188,7 @@ pub async fn ping_services(
 pub async fn service_infos(connection: &Connection, services: ServiceSelection<'_>) -> Result<Vec<ServiceInfo>, Error> {
     let answers: Vec<(ServiceInfo, Duration)> = ask(connection, services, ServiceVerb::Info).await?;
     let mut infos: Vec<ServiceInfo> = answers.into_iter().map(|(info, _)| info).collect();
-    infos.sort_by(|a, b| a.identity.cmp(&b.identity));
+    sort::by(&mut infos, |a, b| a.identity.cmp(&b.identity));
     Ok(infos)
 }
 
@@ -198,7 +199,7 @@ pub async fn service_stats(
 ) -> Result<Vec<ServiceStats>, Error> {
     let answers: Vec<(ServiceStats, Duration)> = ask(connection, services, ServiceVerb::Stats).await?;
     let mut stats: Vec<ServiceStats> = answers.into_iter().map(|(stat, _)| stat).collect();
-    stats.sort_by(|a, b| a.identity.cmp(&b.identity));
+    sort::by(&mut stats, |a, b| a.identity.cmp(&b.identity));
     Ok(stats)
 }
 

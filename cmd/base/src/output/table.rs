@@ -43,8 +43,8 @@ pub struct Fields {
     rows: Vec<(String, String)>,
 }
 
-/// Rows and columns with a heading.
-#[derive(Clone, Debug, Default)]
+/// Rows and columns with a heading, as [`Columns`](super::Columns) makes them.
+#[derive(Clone, Debug)]
 pub struct Table {
     pub(super) title: Option<String>,
     pub(super) columns: Vec<Heading>,
@@ -103,48 +103,6 @@ impl Fields {
 }
 
 impl Table {
-    /// No columns and rows yet.
-    pub fn new() -> Self {
-        Self::default()
-    }
-
-    /// No columns and rows yet, under a title.
-    pub fn titled(title: impl Into<String>) -> Self {
-        Self { title: Some(title.into()), ..Self::default() }
-    }
-
-    /// Adds a column of texts.
-    #[must_use]
-    pub fn text(mut self, heading: &str) -> Self {
-        self.columns.push(Heading::text(heading));
-        self
-    }
-
-    /// Adds a column of numbers, which are aligned to the right.
-    #[must_use]
-    pub fn number(mut self, heading: &str) -> Self {
-        self.columns.push(Heading::number(heading));
-        self
-    }
-
-    /// Lets the last column be left out where there is no room for all of them; the rightmost one goes first.
-    #[must_use]
-    pub fn minor(mut self) -> Self {
-        self.columns.last_mut().expect("it follows a column").is_minor = true;
-        self
-    }
-
-    /// Adds a row; it has as many cells as there are columns.
-    pub fn push(&mut self, cells: impl IntoIterator<Item = String>) {
-        self.rows.push(cells.into_iter().map(|cell| escaped_line(&cell)).collect());
-    }
-
-    /// Adds a row whose last cell has several lines.
-    pub fn push_with_lines(&mut self, cells: impl IntoIterator<Item = String>, lines: &[String]) {
-        let last = lines.iter().map(|line| escaped_line(line)).collect::<Vec<_>>().join("\n");
-        self.rows.push(cells.into_iter().map(|cell| escaped_line(&cell)).chain([last]).collect());
-    }
-
     fn render(&self, style: Style) -> String {
         let spans: Vec<Span> = (0..self.columns.len()).map(|index| self.span(index)).collect();
         let Some(room) = style.width.map(usize::from).filter(|width| width_of(&spans) > *width) else {
@@ -327,13 +285,13 @@ pub(super) fn bold(text: &str, style: Style) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::output::Columns;
 
     #[test]
     fn a_table_for_a_pipe_is_not_cut_and_has_no_colours() {
-        let mut table = Table::titled("Things").text("Name").number("Size");
-        table.push(["a".repeat(100), "1".to_owned()]);
-        table.push(["b".to_owned(), "1000".to_owned()]);
-        let text = Block::Table(table).render(Style::default());
+        let rows = [("a".repeat(100), 1), ("b".to_owned(), 1000)];
+        let table = Columns::of(&rows).text("Name", |row| &row.0).number("Size", |row| row.1).titled("Things");
+        let text = table.render(Style::default());
         assert!(text.starts_with("Things\n\n╭"), "{text}");
         assert!(text.contains(&"a".repeat(100)));
         assert!(text.contains("│    1 │"), "{text}");
@@ -343,9 +301,8 @@ mod tests {
     #[test]
     fn what_clients_call_themselves_steers_no_terminal() {
         let name = "ev\u{1b}]0;pwn\u{7}";
-        let mut table = Table::titled(name).text("Name");
-        table.push([name.to_owned()]);
-        for block in [Block::Table(table), Block::Fields(Fields::titled(name).row(name, name))] {
+        let table = Columns::of(&[name]).text("Name", |name| name).titled(name);
+        for block in [table, Block::Fields(Fields::titled(name).row(name, name))] {
             let text = block.render(Style::default());
             assert!(text.contains("ev\\u001b]0;pwn\\u0007") && !text.contains(['\u{1b}', '\u{7}']), "{text}");
         }
@@ -358,25 +315,34 @@ mod tests {
 
     #[test]
     fn a_table_is_made_narrower_and_then_a_list() {
-        let mut table = Table::new().text("Name").text("Description").number("Unprocessed");
-        table.push(["orders".to_owned(), "what was ordered today".to_owned(), "12".to_owned()]);
-        let render = |width| Block::Table(table.clone()).render(Style { width: Some(width), ..Style::default() });
+        let columns = || {
+            Columns::of(&[()])
+                .text("Name", |_| "orders")
+                .text("Description", |_| "what was ordered today")
+                .count("Unprocessed", |_| 12)
+        };
+        let render = |width| columns().untitled().render(Style { width: Some(width), ..Style::default() });
         let widest = |text: &str| text.lines().map(|line| line.chars().count()).max().unwrap_or(0);
         assert!(render(80).contains("what was ordered today") && render(80).contains("Unprocessed"), "{}", render(80));
         let narrow = render(40);
         assert!(widest(&narrow) <= 40 && narrow.contains("│ orders") && narrow.contains("Unprocessed"), "{narrow}");
-        let mut sparse = table.clone().text("Nothing here");
-        sparse.rows[0].push(String::new());
-        let sparse = |width| Block::Table(sparse.clone()).render(Style { width: Some(width), ..Style::default() });
+        let sparse = columns().text("Nothing here", |_| "").untitled();
+        let sparse = |width| sparse.render(Style { width: Some(width), ..Style::default() });
         assert!(sparse(80).contains("Nothing here") && sparse(60) == render(60), "{}", sparse(60));
         assert_eq!(render(36), "         Name: orders\n  Description: what was ordered today\n  Unprocessed: 12\n");
     }
 
     #[test]
     fn minor_columns_are_left_out_before_anything_is_broken() {
-        let mut table = Table::new().text("Name").text("Created").minor().number("Size").text("Cluster").minor();
-        table.push(["orders".to_owned(), "2024-05-06 07:08:09Z".to_owned(), "12".to_owned(), "east".to_owned()]);
-        let render = |width| Block::Table(table.clone()).render(Style { width: Some(width), ..Style::default() });
+        let table = Columns::of(&[()])
+            .text("Name", |_| "orders")
+            .text("Created", |_| "2024-05-06 07:08:09Z")
+            .minor()
+            .count("Size", |_| 12)
+            .text("Cluster", |_| "east")
+            .minor()
+            .untitled();
+        let render = |width| table.render(Style { width: Some(width), ..Style::default() });
         assert!(render(60).contains("east") && !render(60).contains("Not shown"), "{}", render(60));
         let one = render(45);
         assert!(
@@ -389,9 +355,8 @@ mod tests {
     #[test]
     fn server_ids_are_shortened_where_room_is_short() {
         let id = "NBECXU5ZFXTCTMNPNDWDMVVOUG6S7IVDN5Q2HD4Q7RN7S6NLWKY6NBUI";
-        let mut table = Table::new().text("Server").text("Peer");
-        table.push([id.to_owned(), id.to_owned()]);
-        let render = |width| Block::Table(table.clone()).render(Style { width, ..Style::default() });
+        let table = Columns::of(&[id]).text("Server", |id| id).text("Peer", |id| id).untitled();
+        let render = |width| table.render(Style { width, ..Style::default() });
         assert!(render(Some(80)).contains("│ NBECXU5Z… │ NBECXU5Z… │"), "{}", render(Some(80)));
         assert!(render(Some(120)).contains(id) && render(None).contains(id));
     }

@@ -3,6 +3,7 @@
 use cmd_base::error::{CommandError, CommandErrorKind};
 use cmd_base::invocation::Invocation;
 use cmd_base::output::{Block, View};
+use cmd_base::sort;
 use serde_json::{Map, Value, json};
 
 use super::plan::kind_of;
@@ -56,7 +57,7 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
             streams.push(jetstream.stream(name).await?);
         }
     }
-    streams.sort_by(|a, b| a.config.name.cmp(&b.config.name));
+    sort::by(&mut streams, |a, b| a.config.name.cmp(&b.config.name));
     let mut described = Vec::new();
     for mut info in streams {
         let name = info.config.name.clone();

@@ -10,7 +10,7 @@ use client::{DryRun, JetStream};
 use cmd_base::edit::{Change, DIFFERENT};
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use jetstream_api::StreamConfig;
 use serde::Serialize;
 
@@ -171,17 +171,20 @@ impl<'a> Row<'a> {
 }
 
 fn blocks<'a>(rows: impl Iterator<Item = Row<'a>>, title: &str) -> Vec<Block> {
-    let mut rows = rows.peekable();
-    if rows.peek().is_none() {
+    let rows: Vec<Row> = rows.collect();
+    if rows.is_empty() {
         return vec![Block::sentence("The file is empty, and so is the account")];
     }
-    let mut table = Table::titled(title).text("Kind").text("Name").text("Action").text("Settings");
-    for Row { step, error } in rows {
-        let failed = error.map(|error| format!("failed: {error}"));
-        let settings: Vec<String> = step.changes.iter().map(Change::to_text).chain(failed).collect();
-        table.push_with_lines([step.kind.to_owned(), step.name.clone(), step.action.word().to_owned()], &settings);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(&rows)
+        .text("Kind", |row| row.step.kind)
+        .text("Name", |row| &row.step.name)
+        .text("Action", |row| row.step.action.word())
+        .lines("Settings", |row| {
+            let failed = row.error.map(|error| format!("failed: {error}"));
+            row.step.changes.iter().map(Change::to_text).chain(failed).collect()
+        })
+        .titled(title);
+    vec![table]
 }
 
 /// A file could not be used.

@@ -2,7 +2,7 @@
 
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use regex::RegexBuilder;
 use serde::Serialize;
 
@@ -37,9 +37,10 @@ fn view(found: &[Listed]) -> Vec<Block> {
     if found.is_empty() {
         return vec![Block::sentence("No matches.")];
     }
-    let mut table = Table::new().text("Schema").text("Shape of").minor();
-    for listed in found {
-        table.push([listed.schema.clone(), listed.about.to_owned()]);
-    }
-    vec![Block::Table(table)]
+    let table = Columns::of(found)
+        .text("Schema", |listed| &listed.schema)
+        .text("Shape of", |listed| listed.about)
+        .minor()
+        .untitled();
+    vec![table]
 }

@@ -5,8 +5,7 @@ use client::survey::PeerState;
 use cmd_base::edit::DIFFERENT;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, Table, View};
-use cmd_base::quantity;
+use cmd_base::output::{Block, Columns, Fields, View};
 use jetstream_api::StreamInfo;
 use serde::Serialize;
 use store_inspect::digest::RangeDigest;
@@ -127,12 +126,12 @@ impl View for Checked {
         }
         let mut blocks = vec![Block::Fields(fields)];
         if !self.hashes.is_empty() {
-            let mut table = Table::new().number("First").number("Last").number("Messages").text("SHA-256");
-            for row in &self.hashes {
-                let [first, last, messages] = [row.first_seq, row.last_seq, row.messages].map(quantity::count);
-                table.push([first, last, messages, row.sha256.clone()]);
-            }
-            blocks.push(Block::Table(table));
+            let columns = Columns::of(&self.hashes)
+                .count("First", |row| row.first_seq)
+                .count("Last", |row| row.last_seq)
+                .count("Messages", |row| row.messages)
+                .text("SHA-256", |row| &row.sha256);
+            blocks.push(columns.untitled());
         }
         blocks.extend((!self.replicas.is_empty()).then(|| replica_hashes::table(&self.replicas)));
         blocks

@@ -39,6 +39,7 @@ pub use self::observation::{Observation, Scope, ServerReports};
 pub use self::stopping::{Obstacle, ObstacleKind, obstacles_to_stopping};
 pub use self::storage::{AccountStorage, ServerStorage, Storage, StreamStorage, growth_text};
 use crate::shell;
+use crate::sort;
 
 /// How bad a finding is; the worst is the least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -204,7 +205,7 @@ impl Diagnosis {
             let summary = "not checked: the other servers of the cluster".to_owned();
             let finding = Finding::new(Severity::Warning, Rule::Unread, summary);
             self.findings.push(finding.advise("Log in as a user of the system account, without --http."));
-            self.findings.sort_by_key(|finding| (finding.severity, finding.rule));
+            sort::by_key(&mut self.findings, |finding| (finding.severity, finding.rule));
         }
     }
 
@@ -228,7 +229,7 @@ pub fn diagnose(now: &Observation, earlier: Option<&Observation>) -> Diagnosis {
         rules(now, earlier, &mut findings);
     }
     symptoms::find(now, earlier, &mut findings);
-    findings.sort_by_key(|finding| (finding.severity, finding.rule));
+    sort::by_key(&mut findings, |finding| (finding.severity, finding.rule));
     let leaders = now.metas.iter().map(|meta| meta.leader.clone());
     Diagnosis {
         servers: now.servers.iter().map(|server| server.info.name.clone()).collect(),

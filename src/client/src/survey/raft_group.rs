@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::sort;
 use monitor_api::{META_GROUP, RaftGroupInfo, Raftz, ServerInfo};
 use serde::Serialize;
 
@@ -105,7 +106,7 @@ impl Survey {
             }
         };
         let mut groups: Vec<RaftGroup> = found.into_iter().map(group).collect();
-        groups.sort_by_cached_key(|it| {
+        sort::by_cached_key(&mut groups, |it| {
             (!it.is_meta(), it.domain.clone(), it.account.clone(), it.stream.clone(), it.consumer.clone())
         });
         groups
@@ -161,7 +162,7 @@ impl RaftGroup {
             }
         };
         let mut members: Vec<RaftMember> = names.into_iter().map(member).collect();
-        members.sort_by(|a, b| a.server.cmp(&b.server));
+        sort::by(&mut members, |a, b| a.server.cmp(&b.server));
         let leader = members.iter().find(|member| member.state == PeerState::Leader);
         Self {
             leader: leader.map(|member| member.server.clone()).unwrap_or_default(),

@@ -8,7 +8,7 @@ mod server;
 use std::collections::BTreeMap;
 
 use client::diagnosis::{Rule, Severity};
-use cmd_base::output::{Block, Table};
+use cmd_base::output::{Block, Columns};
 use serde::{Deserialize, Serialize};
 
 use crate::audit::AssetChecks;
@@ -389,16 +389,17 @@ impl Serialize for AuditCheck {
 
 /// The checks with their thresholds.
 pub(crate) fn view(checks: &[AuditCheck]) -> Vec<Block> {
-    let mut table = Table::titled("Audit Checks").text("Code").text("Description").text("Thresholds").minor();
-    for check in checks {
-        let threshold = |threshold: &Threshold| {
-            let unit = if threshold.unit == "%" { "%" } else { "" };
-            format!("{}: {}{unit}", threshold.key, threshold.value)
-        };
-        let thresholds: Vec<String> = check.thresholds.iter().map(threshold).collect();
-        table.push([check.code.to_owned(), check.description.to_owned(), thresholds.join(", ")]);
-    }
-    vec![Block::Table(table)]
+    let threshold = |threshold: &Threshold| {
+        let unit = if threshold.unit == "%" { "%" } else { "" };
+        format!("{}: {}{unit}", threshold.key, threshold.value)
+    };
+    let table = Columns::of(checks)
+        .text("Code", |check| check.code)
+        .text("Description", |check| check.description)
+        .text("Thresholds", |check| check.thresholds.iter().map(threshold).collect::<Vec<_>>().join(", "))
+        .minor()
+        .titled("Audit Checks");
+    vec![table]
 }
 
 #[cfg(test)]

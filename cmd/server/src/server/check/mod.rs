@@ -26,7 +26,7 @@ use clap::{Subcommand, ValueEnum};
 use client::Check;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
-use cmd_base::output::{Block, Fields, OutputFormat, Table};
+use cmd_base::output::{Block, Columns, Fields, OutputFormat};
 
 use crate::audit::AssetChecks;
 
@@ -183,30 +183,23 @@ impl cmd_base::output::View for Told<'_> {
 }
 
 fn blocks(result: &Check) -> Vec<Block> {
-    let mut findings = Table::titled("Status Detail").text("Status").text("Message");
-    for (status, text) in result.findings() {
-        findings.push([status.name().to_owned(), text.to_owned()]);
-    }
-    let mut metrics = Table::titled("Check Metrics")
-        .text("Metric")
-        .number("Value")
-        .text("Unit")
-        .number("Critical Threshold")
-        .number("Warning Threshold")
-        .text("Description");
-    for metric in result.metrics() {
-        metrics.push([
-            metric.name.to_owned(),
-            number(metric.value),
-            metric.unit.to_owned(),
-            number(metric.critical),
-            number(metric.warning),
-            metric.help.to_owned(),
-        ]);
-    }
     let mut blocks = vec![Block::Fields(Fields::default().row(result.name(), result.status().name()))];
-    blocks.extend(result.findings().next().map(|_| Block::Table(findings)));
-    blocks.extend(result.metrics().first().map(|_| Block::Table(metrics)));
+    let findings: Vec<_> = result.findings().collect();
+    if !findings.is_empty() {
+        let columns =
+            Columns::of(&findings).text("Status", |(status, _)| status.name()).text("Message", |(_, text)| text);
+        blocks.push(columns.titled("Status Detail"));
+    }
+    if !result.metrics().is_empty() {
+        let columns = Columns::of(result.metrics())
+            .text("Metric", |metric| metric.name)
+            .number("Value", |metric| number(metric.value))
+            .text("Unit", |metric| metric.unit)
+            .number("Critical Threshold", |metric| number(metric.critical))
+            .number("Warning Threshold", |metric| number(metric.warning))
+            .text("Description", |metric| metric.help);
+        blocks.push(columns.titled("Check Metrics"));
+    }
     blocks
 }
 
