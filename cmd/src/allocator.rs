@@ -19,11 +19,8 @@ const LARGE_BLOCKS_AND_THREAD: &CStr = c"oversize_threshold:0,background_thread:
 /// Where jemalloc finds its settings. Where it has no thread of its own, it does not start when it is asked for one.
 // SAFETY: jemalloc declares this name as a `const char *`, which may be null, and no other library uses it.
 #[unsafe(export_name = "_rjem_malloc_conf")]
-pub(crate) static SETTINGS: Text = Text(if cfg!(all(target_os = "linux", target_env = "gnu")) {
-    LARGE_BLOCKS_AND_THREAD.as_ptr()
-} else {
-    LARGE_BLOCKS.as_ptr()
-});
+pub(crate) static SETTINGS: Text =
+    Text(if platform::IS_LINUX_WITH_GLIBC { LARGE_BLOCKS_AND_THREAD.as_ptr() } else { LARGE_BLOCKS.as_ptr() });
 
 /// A pointer to constant text that ends in a zero byte.
 #[repr(transparent)]

@@ -1,20 +1,10 @@
 //! Secrets among the arguments, out of sight of `ps`.
 //!
-//! Everybody on a machine may read the arguments of every process, and a process can't change its own. So it runs itself
-//! anew in its place: the same process, with [`MARK`] in the place of secrets. What was really given lies in a file in
-//! memory that only this process has open.
+//! Everybody on a machine may read the arguments of every process. So on Linux the program restarts itself with [`MARK`] in
+//! the place of secrets.
 
-use std::ffi::{OsStr, OsString};
-use std::fs::{self, File};
-use std::io::{self, Read, Write};
-use std::os::fd::AsRawFd;
+use std::ffi::OsString;
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
-use std::os::unix::fs::MetadataExt;
-use std::os::unix::process::CommandExt;
-use std::path::{Path, PathBuf};
-use std::process::Command;
-
-use rustix::fs::{MemfdFlags, memfd_create};
 
 /// What stands where a secret was.
 const MARK: &[u8] = b"****";
@@ -27,24 +17,17 @@ const SECRET_FLAGS: [&str; 12] =
 /// The command of which every argument is taken for a secret: it has short flags, which mean something else in others.
 const SECRET_COMMAND: &[u8] = b"passwd";
 
-/// Where the system shows the files that the process has open.
-const OPEN_FILES: &str = "/proc/self/fd";
-
-/// The name of the file in memory, and how the system shows it.
-const FILE_NAME: &str = "nats-rs-arguments";
-const FILE_SHOWN_AS: &str = "/memfd:nats-rs-arguments";
-
 /// The arguments of this process, as they were given.
 pub(crate) fn arguments() -> Vec<OsString> {
     let given: Vec<OsString> = std::env::args_os().collect();
     let is_marked = given.iter().any(|word| word.as_bytes().windows(MARK.len()).any(|part| part == MARK));
-    if is_marked && let Ok(Some(handed_over)) = take_over() {
+    if is_marked && let Ok(Some(handed_over)) = platform::take_hidden_arguments() {
         return handed_over;
     }
     let shown = hide(&given);
     if shown != given {
         // Where this fails, the command can still be done; most likely there is no `/proc` to read arguments from.
-        let _error = run_anew(&given, &shown);
+        let _error = platform::restart_with_arguments(&given, &shown);
     }
     given
 }
@@ -102,68 +85,6 @@ fn hide_login(word: &[u8]) -> Vec<u8> {
 /// Whether this is a name and a password, and no sentence.
 fn is_login(text: &[u8]) -> bool {
     text.contains(&b':') && !text.iter().any(u8::is_ascii_whitespace)
-}
-
-/// Puts this program in its own place, with the arguments that may be seen. Comes back only with a failure.
-fn run_anew(given: &[OsString], shown: &[OsString]) -> io::Error {
-    let handed_over = match hand_over(given) {
-        Ok(file) => file,
-        Err(error) => return error,
-    };
-    let Some((name, rest)) = shown.split_first() else { return io::ErrorKind::InvalidInput.into() };
-    let error = match program() {
-        Ok(program) => Command::new(program).arg0(name).args(rest).exec(),
-        Err(error) => error,
-    };
-    drop(handed_over);
-    error
-}
-
-/// The path under which this program was started, since the system names the process by it; if that has gone, its file.
-fn program() -> io::Result<PathBuf> {
-    let own = fs::metadata("/proc/self/exe")?;
-    let called = PathBuf::from(OsStr::from_bytes(rustix::param::linux_execfn().to_bytes()));
-    let is_own = fs::metadata(&called).is_ok_and(|called| (called.dev(), called.ino()) == (own.dev(), own.ino()));
-    if is_own { Ok(called) } else { std::env::current_exe() }
-}
-
-/// A file in memory with the arguments, which stays open when the program is started anew.
-fn hand_over(given: &[OsString]) -> io::Result<File> {
-    // Older systems don't know that such a file may be no program; newer ones want to hear it.
-    let file =
-        memfd_create(FILE_NAME, MemfdFlags::NOEXEC_SEAL).or_else(|_| memfd_create(FILE_NAME, MemfdFlags::empty()))?;
-    let mut file = File::from(file);
-    for word in given {
-        file.write_all(word.as_bytes())?;
-        file.write_all(b"\0")?;
-    }
-    // Without a way to find the file again the arguments would be lost.
-    let found = fs::read_link(Path::new(OPEN_FILES).join(file.as_raw_fd().to_string()))?;
-    if is_hand_over(&found) { Ok(file) } else { Err(io::ErrorKind::NotFound.into()) }
-}
-
-fn is_hand_over(target: &Path) -> bool {
-    target.as_os_str().as_bytes().starts_with(FILE_SHOWN_AS.as_bytes())
-}
-
-/// Takes the arguments out of the file that was left open, and leaves it empty.
-fn take_over() -> io::Result<Option<Vec<OsString>>> {
-    for entry in fs::read_dir(OPEN_FILES)? {
-        let path = entry?.path();
-        if !fs::read_link(&path).is_ok_and(|target| is_hand_over(&target)) {
-            continue;
-        }
-        let mut file = File::options().read(true).write(true).open(path)?;
-        let mut content = Vec::new();
-        file.read_to_end(&mut content)?;
-        file.set_len(0)?;
-        // An empty one is that of a program that has started this one.
-        if let Some(content) = content.strip_suffix(b"\0") {
-            let words = content.split(|byte| *byte == 0);
-            return Ok(Some(words.map(|word| OsString::from_vec(word.to_vec())).collect()));
-        }
-    }
-    Ok(None)
 }
 
 #[cfg(test)]

@@ -15,10 +15,7 @@ mod examples;
 mod explanation;
 mod generate;
 mod help;
-#[cfg(target_os = "linux")]
 mod hidden_arguments;
-#[cfg(all(target_os = "linux", target_env = "gnu"))]
-mod host_names;
 mod mistakes;
 mod names;
 mod nats_top;
@@ -40,12 +37,11 @@ use cmd_base::personality::Personality;
 use crate::cli::Cli;
 
 fn main() -> ExitCode {
-    #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    host_names::configure();
-    #[cfg(target_os = "linux")]
+    // Only this crate is compiled with the flag for static linking.
+    if cfg!(target_feature = "crt-static") {
+        platform::resolve_host_names_without_libraries();
+    }
     let arguments = hidden_arguments::arguments();
-    #[cfg(not(target_os = "linux"))]
-    let arguments: Vec<OsString> = std::env::args_os().collect();
     // Before the server is looked for, since `help serve` is about its own flags.
     let arguments = if serve_arguments(&arguments).is_none() { spelling::named_flag(arguments) } else { arguments };
     match serve_arguments(&arguments) {

@@ -68,6 +68,7 @@ const LAYERS: &[(&str, u8)] = &[
 /// Edges inside a layer, each with its reason.
 const SIDEWAYS: &[(&str, &str, &str)] = &[
     ("disk", "clock", "the simulated disk stamps files with a simulated clock"),
+    ("disk", "platform", "the real disk gives hints to the page cache"),
     ("human-input", "clock", "durations and times are its types"),
     ("store-format", "clock", "records and states contain timestamps"),
     ("store", "store-scan", "the engine opens a store with the scan that the tools use"),
@@ -137,24 +138,13 @@ fn files_are_short_enough_to_be_read() {
     assert!(long.is_empty(), "{}", long.join("\n"));
 }
 
-/// Files outside the crate `platform` that use what only Linux has. Each leaves that out on other systems.
-const LINUX_FILES: [&str; 7] = [
-    "cmd/src/allocator.rs",
-    "cmd/src/commands/signal.rs",
-    "cmd/src/hidden_arguments.rs",
-    "cmd/src/main.rs",
-    "src/disk/src/error.rs",
-    "src/disk/src/real.rs",
-    "src/store-lock/src/process.rs",
-];
-
 #[test]
 fn what_only_linux_has_is_in_one_crate() {
-    let is_exempt = |name: &str| name.starts_with("src/platform/") || LINUX_FILES.contains(&name);
-    for path in all_sources().iter().filter(|path| !is_test(path) && !is_exempt(&relative(path))) {
+    // On macOS, only the syncs of the standard library flush the drive's cache.
+    let signs = ["\"/proc", "\"/sys/", "target_os", "sysinfo", "fadvise", "memfd", "::fsync", "::fdatasync"];
+    for path in all_sources().iter().filter(|path| !is_test(path) && !relative(path).starts_with("src/platform/")) {
         let text = fs::read_to_string(path).expect("sources are UTF-8");
-        let found =
-            ["\"/proc", "\"/sys/", "target_os", "sysinfo", "fadvise", "memfd"].into_iter().find(|it| text.contains(it));
+        let found = signs.into_iter().find(|sign| text.contains(sign));
         assert_eq!(found, None, "{} should use the crate platform", relative(path));
     }
 }

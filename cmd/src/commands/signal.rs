@@ -94,7 +94,7 @@ fn read_pid_file(path: &str) -> Result<String, CommandError> {
 }
 
 fn only_server() -> Result<Vec<Pid>, CommandError> {
-    let servers = running_servers();
+    let servers = running_servers()?;
     match servers.as_slice() {
         [] => Err(CommandError::message(CommandErrorKind::NotFound, "no nats-server processes running")),
         [_] => Ok(servers),
@@ -107,7 +107,7 @@ fn only_server() -> Result<Vec<Pid>, CommandError> {
 }
 
 fn servers_starting_with(prefix: &str) -> Result<Vec<Pid>, CommandError> {
-    let mut servers = running_servers();
+    let mut servers = running_servers()?;
     servers.retain(|pid| pid.as_raw_nonzero().to_string().starts_with(prefix));
     if servers.is_empty() {
         return Err(CommandError::message(CommandErrorKind::NotFound, "no nats-server processes running"));
@@ -116,23 +116,18 @@ fn servers_starting_with(prefix: &str) -> Result<Vec<Pid>, CommandError> {
 }
 
 /// Every process but this one that runs as a server, by its name and arguments.
-fn running_servers() -> Vec<Pid> {
-    let own = rustix::process::getpid();
-    let processes = std::fs::read_dir("/proc").into_iter().flatten().flatten();
-    let mut found: Vec<Pid> = processes
-        .filter_map(|entry| entry.file_name().to_str()?.parse::<i32>().ok().and_then(Pid::from_raw))
-        .filter(|pid| *pid != own && is_server(*pid))
-        .collect();
-    found.sort_by_key(|pid| pid.as_raw_nonzero());
-    found
+fn running_servers() -> Result<Vec<Pid>, CommandError> {
+    let processes = platform::other_command_lines().map_err(|error| {
+        CommandError::message(CommandErrorKind::Failed, format!("can't list the processes: {error}"))
+            .hint("give a process ID, or the file that pid_file names in the configuration")
+    })?;
+    let servers = processes.into_iter().filter(|(_, arguments)| is_server(arguments));
+    Ok(servers.filter_map(|(id, _)| Pid::from_raw(i32::try_from(id).ok()?)).collect())
 }
 
-fn is_server(pid: Pid) -> bool {
-    let command = std::fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap_or_default();
-    let mut words = command.split(|byte| *byte == 0).map(|word| String::from_utf8_lossy(word).into_owned());
-    let program = words.next().unwrap_or_default();
-    let name = Path::new(&program).file_name().and_then(OsStr::to_str).unwrap_or_default();
-    name == "nats-server" || (name == "nats-rs" && words.next().as_deref() == Some("serve"))
+fn is_server(arguments: &[String]) -> bool {
+    let name = arguments.first().and_then(|program| Path::new(program).file_name()).and_then(OsStr::to_str);
+    name == Some("nats-server") || (name == Some("nats-rs") && arguments.get(1).is_some_and(|word| word == "serve"))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clock::Timestamp;
+pub use platform::Advice;
 
 use crate::error::{Error, Operation, Result};
 use crate::open_files::OpenFiles;
@@ -297,15 +298,6 @@ fn limited_len(file: &dyn File, len_max: u64) -> Result<usize> {
     let too_large = || Error::new(Operation::Read, file.path(), io::Error::from(io::ErrorKind::FileTooLarge));
     let len = file.len()?;
     usize::try_from(len).ok().filter(|_| len <= len_max).ok_or_else(too_large)
-}
-
-/// How a file is going to be used.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Advice {
-    /// Reads through this handle fetch no more than they ask for.
-    NoReadAhead,
-    /// Its synced bytes are not read soon, and need not take the place of others in the system's cache.
-    NotCached,
 }
 
 /// An open file. Every operation names its position, so that readers and a writer may share a handle.

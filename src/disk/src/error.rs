@@ -111,11 +111,8 @@ impl Error {
     /// Whether the device cannot return or take the bytes, or the file system has found a wrong checksum or a damaged
     /// structure.
     pub fn is_device_fault(&self) -> bool {
-        #[cfg(target_os = "linux")]
-        if Errno::from_io_error(&self.source) == Some(Errno::UCLEAN) {
-            return true;
-        }
         matches!(Errno::from_io_error(&self.source), Some(Errno::IO | Errno::BADMSG))
+            || platform::is_damaged_file_system(&self.source)
     }
 
     /// Whether somebody else holds the lock.

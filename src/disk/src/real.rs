@@ -8,7 +8,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use clock::Timestamp;
 
-use crate::access::{DirEntry, Disk, File, Metadata, OpenMode};
+use crate::access::{Advice, DirEntry, Disk, File, Metadata, OpenMode};
 use crate::error::{Error, Operation, Result, is_out_of_files};
 use crate::open_files::{Counted, OpenFiles};
 use crate::waits::wait_for;
@@ -101,12 +101,9 @@ impl Disk for RealDisk {
     }
 
     fn read_ahead(&self, path: &Path) {
-        let Ok(file) = wait_for(|| fs::File::open(path)) else { return };
-        // Only a hint, and missing on some systems.
-        #[cfg(target_os = "linux")]
-        let _ = rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::WillNeed);
-        #[cfg(not(target_os = "linux"))]
-        drop(file);
+        if let Ok(file) = wait_for(|| fs::File::open(path)) {
+            platform::advise(&file, Advice::ReadSoon);
+        }
     }
 
     fn workers(&self) -> usize {
@@ -146,7 +143,7 @@ impl RealFile {
     /// device lacks, sync the file without an error, and acknowledge their repetitions as duplicates. A power failure would then lose
     /// them. Without those pages, it finds what a power failure leaves.
     fn sync(&self, sync: fn(&fs::File) -> io::Result<()>) -> Result<()> {
-        wait_for(|| sync(&self.file).inspect_err(|_| self.advise(crate::Advice::NotCached)))
+        wait_for(|| sync(&self.file).inspect_err(|_| self.advise(Advice::NotCached)))
             .map_err(self.error(Operation::Sync))
     }
 
@@ -193,14 +190,8 @@ impl File for RealFile {
         })
     }
 
-    #[cfg(target_os = "linux")]
-    fn advise(&self, advice: crate::Advice) {
-        let advice = match advice {
-            crate::Advice::NoReadAhead => rustix::fs::Advice::Random,
-            crate::Advice::NotCached => rustix::fs::Advice::DontNeed,
-        };
-        // Only a hint.
-        let _ = rustix::fs::fadvise(&self.file, 0, None, advice);
+    fn advise(&self, advice: Advice) {
+        platform::advise(&self.file, advice);
     }
 
     fn path(&self) -> &Path {

@@ -1,13 +1,22 @@
-//! What the server needs of the operating system and only Linux offers in this form.
+//! What the program needs of the operating system and only Linux offers in this form.
 //!
 //! Each function also compiles on other Unix systems, and documents what it returns there.
 
+mod arguments;
 mod file;
+mod host_names;
 mod machine;
 mod memory;
+mod process;
 mod thread;
 
-pub use file::reserve_space;
+pub use arguments::{restart_with_arguments, take_hidden_arguments};
+pub use file::{Advice, advise, is_damaged_file_system, raise_open_file_limit, reserve_space};
+pub use host_names::resolve_host_names_without_libraries;
 pub use machine::{boot_id, interface_addresses};
 pub use memory::{cgroup_memory_bytes_max, machine_memory_bytes, resident_bytes};
+pub use process::{Process, is_same_file, other_command_lines};
 pub use thread::{describe_threads, lower_thread_priority};
+
+/// Whether the program is built for Linux with the GNU C library.
+pub const IS_LINUX_WITH_GLIBC: bool = cfg!(all(target_os = "linux", target_env = "gnu"));

@@ -11,7 +11,7 @@ pub fn machine_memory_bytes() -> Option<u64> {
         u64::try_from(u128::from(info.totalram) * u128::from(info.mem_unit.max(1))).ok()
     };
     #[cfg(not(target_os = "linux"))]
-    let bytes = number_from("sysctl", &["-n", "hw.memsize"]);
+    let bytes = number_from("/usr/sbin/sysctl", &["-n", "hw.memsize"]);
     bytes.filter(|bytes| *bytes > 0)
 }
 
@@ -58,7 +58,7 @@ fn kilobytes_as_bytes(text: &str, label: &str) -> Option<u64> {
     Some(value.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()?.saturating_mul(1024))
 }
 
-fn number_from(program: &str, arguments: &[&str]) -> Option<u64> {
+pub(crate) fn number_from(program: &str, arguments: &[&str]) -> Option<u64> {
     let output = std::process::Command::new(program).args(arguments).output().ok()?;
     String::from_utf8_lossy(&output.stdout).trim().parse().ok()
 }

@@ -164,8 +164,10 @@ impl Server {
 
     fn begin(start: Start) -> Result<Self, StartError> {
         let early = crate::signal::EarlySignals::catch();
-        #[cfg(unix)]
-        raise_file_limit();
+        // Connections and streams need a file each.
+        if let Err(error) = platform::raise_open_file_limit() {
+            tracing::debug!("Cannot raise the limit of open files: {error}");
+        }
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         let mut hub = Hub::new(start, commands.clone())?;
         let address = hub.client_ports.standard();
@@ -523,18 +525,6 @@ impl Hub {
             }
         }
         self.stop().await
-    }
-}
-
-/// Lets the server have as many open files as the system allows it: connections and streams need one each.
-#[cfg(unix)]
-fn raise_file_limit() {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limit = getrlimit(Resource::Nofile);
-    if limit.current != limit.maximum
-        && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum })
-    {
-        tracing::debug!("Cannot raise the limit of open files: {error}");
     }
 }
 

@@ -9,12 +9,12 @@ mod process;
 
 use std::fmt;
 use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use disk::{DirLock, Disk, OpenMode, RealDisk};
+use platform::Process;
 
-use process::Process;
+use process::is_server_of;
 
 /// The lock beside the store.
 const LOCK: &str = "lock";
@@ -56,12 +56,12 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
     let mut survey = Survey::default();
     survey.holders.extend(lock_holder(own));
     let dir = fs::canonicalize(jetstream).unwrap_or_else(|_| jetstream.to_owned());
-    let Some(processes) = Process::others() else {
+    let Ok(processes) = Process::others() else {
         survey.doubt = Some("the processes of this system cannot be listed".to_owned());
         return survey;
     };
     for process in processes {
-        let pid = process.pid;
+        let pid = process.id;
         let program = process.program();
         match process.has_open(&dir) {
             Some(true) => {
@@ -74,7 +74,7 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
             }
             Some(false) | None => {}
         }
-        match process.is_server_of(&dir) {
+        match is_server_of(&process, &dir) {
             Ok(true) => survey.holders.push(Holder::Configured { pid, program }),
             Ok(false) => {}
             Err(reason) => survey.doubt = Some(format!("process {pid} ({program}): {reason}")),
@@ -88,8 +88,8 @@ pub fn survey(own: &Path, jetstream: &Path) -> Survey {
 pub fn other_server(own: &Path, jetstream: &Path) -> Option<Holder> {
     let configured = || {
         let dir = fs::canonicalize(jetstream).ok()?;
-        let mut servers = Process::others()?.filter(|process| process.is_server_of(&dir) == Ok(true));
-        servers.next().map(|process| Holder::Configured { pid: process.pid, program: process.program() })
+        let mut servers = Process::others().ok()?.filter(|process| is_server_of(process, &dir) == Ok(true));
+        servers.next().map(|process| Holder::Configured { pid: process.id, program: process.program() })
     };
     lock_holder(own).or_else(configured)
 }
@@ -108,12 +108,6 @@ fn lock_holder(own: &Path) -> Option<Holder> {
     let is_held = file.try_lock().is_err_and(|error| error.is_locked());
     let who = || RealDisk.read(&path, HOLDER_LEN_MAX).unwrap_or_default();
     is_held.then(|| Holder::Lock(String::from_utf8_lossy(&who()).into_owned()))
-}
-
-/// Whether two paths lead to the same directory; `None` if one of them can't be looked at.
-fn is_same(one: &Path, other: &Path) -> Option<bool> {
-    let identity = |path: &Path| fs::metadata(path).ok().map(|found| (found.dev(), found.ino()));
-    Some(identity(one)? == identity(other)?)
 }
 
 #[cfg(test)]

@@ -1,89 +1,43 @@
-//! [`Process`]: what `/proc` shows of a process, and where it keeps its store if it is a NATS server.
+//! Where a process keeps its store, if it is a NATS server.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use super::is_same;
+use platform::{Process, is_same_file};
 
 /// The default store directory of servers, below the directory for temporary files.
 const DEFAULT_DIR: &str = "nats/jetstream";
 
-/// A running process.
-pub(crate) struct Process {
-    pub(crate) pid: u32,
-    /// Its folder in `/proc`.
-    folder: PathBuf,
+/// Whether a process is a NATS server that keeps its store in this `jetstream` directory.
+///
+/// # Errors
+/// It is a server, and its store cannot be determined for this reason.
+pub(crate) fn is_server_of(process: &Process, jetstream: &Path) -> Result<bool, String> {
+    let Some(started) = server(process) else { return Ok(false) };
+    let dirs = match started.store_dirs() {
+        // It has ended meanwhile, and its files may be gone with it.
+        Err(_) if server(process).is_none() => return Ok(false),
+        dirs => dirs?,
+    };
+    Ok(dirs.iter().any(|dir| is_same_file(&started.seen(dir), jetstream)))
 }
 
-impl Process {
-    /// All but this one; `None` where processes can't be listed.
-    pub(crate) fn others() -> Option<impl Iterator<Item = Self>> {
-        let processes = fs::read_dir("/proc").ok()?;
-        // In a process namespace that kept the /proc of its parent, this process has another number there.
-        let listed = fs::read_link("/proc/self").ok().and_then(|link| link.to_str()?.parse().ok());
-        let own = listed.unwrap_or_else(std::process::id);
-        Some(processes.flatten().filter_map(move |entry| {
-            let pid = entry.file_name().to_str()?.parse::<u32>().ok().filter(|pid| *pid != own)?;
-            Some(Self { pid, folder: entry.path() })
-        }))
+/// How a process was started, if it is a NATS server.
+fn server(process: &Process) -> Option<Started> {
+    let arguments = process.arguments();
+    let program = Path::new(arguments.first()?).file_name()?.to_string_lossy().into_owned();
+    let is_own = program.contains("nats-rs") && arguments.get(1).is_some_and(|word| word == "serve");
+    if !program.contains("nats-server") && !is_own {
+        return None;
     }
-
-    /// What it is called.
-    pub(crate) fn program(&self) -> String {
-        fs::read_to_string(self.folder.join("comm")).unwrap_or_default().trim().to_owned()
-    }
-
-    /// Whether it has a file below a directory open; `None` if that can't be seen.
-    ///
-    /// In a container, the paths of its files are not ours: the same path may be another directory, and the same directory may
-    /// have another path. So directories are compared by device and inode.
-    pub(crate) fn has_open(&self, dir: &Path) -> Option<bool> {
-        let files = fs::read_dir(self.folder.join("fd")).ok()?;
-        let root = self.folder.join("root");
-        let device = fs::metadata(dir).ok()?.dev();
-        let is_below = |file: &Path| {
-            // Sockets, pipes and most files of other programs end here.
-            let is_near = fs::metadata(file).is_ok_and(|open| open.dev() == device);
-            let target = fs::read_link(file).unwrap_or_default();
-            let mut folders = target.ancestors().filter_map(|folder| folder.strip_prefix("/").ok());
-            is_near && folders.any(|folder| is_same(&root.join(folder), dir) == Some(true))
-        };
-        Some(files.flatten().any(|file| is_below(&file.path())))
-    }
-
-    /// Whether it is a NATS server that keeps its store in this `jetstream` directory.
-    ///
-    /// # Errors
-    /// It is a server, and its store cannot be determined for this reason.
-    pub(crate) fn is_server_of(&self, jetstream: &Path) -> Result<bool, String> {
-        let Some(started) = self.server() else { return Ok(false) };
-        let dirs = match started.store_dirs() {
-            // It has ended meanwhile, and its files may be gone with it.
-            Err(_) if self.server().is_none() => return Ok(false),
-            dirs => dirs?,
-        };
-        Ok(dirs.iter().any(|dir| is_same(&started.seen(dir), jetstream) == Some(true)))
-    }
-
-    /// How it was started, if it is a NATS server.
-    fn server(&self) -> Option<Started> {
-        let line = fs::read(self.folder.join("cmdline")).ok()?;
-        let words = line.split(|byte| *byte == 0).map(|word| String::from_utf8_lossy(word).into_owned());
-        let arguments: Vec<String> = words.filter(|word| !word.is_empty()).collect();
-        let program = Path::new(arguments.first()?).file_name()?.to_string_lossy().into_owned();
-        let is_own = program.contains("nats-rs") && arguments.get(1).is_some_and(|word| word == "serve");
-        if !program.contains("nats-server") && !is_own {
-            return None;
-        }
-        let folder = fs::read_link(self.folder.join("cwd")).unwrap_or_default();
+    Some(Started {
+        arguments,
+        folder: process.working_directory().unwrap_or_default(),
         // It may live in a container. Where that can't be looked into, its paths are taken for ours.
-        let root = Some(self.folder.join("root")).filter(|root| fs::metadata(root).is_ok());
+        root: process.root(),
         // Without it a configuration that names a variable can't be read, and that is a doubt.
-        let environment = fs::read(self.folder.join("environ")).unwrap_or_default();
-        let environment = environment.split(|byte| *byte == 0).map(|entry| String::from_utf8_lossy(entry).into_owned());
-        Some(Started { arguments, folder, root, environment: environment.collect() })
-    }
+        environment: process.environment(),
+    })
 }
 
 /// How a server was started.
@@ -161,7 +115,7 @@ mod tests {
     use std::fs;
     use std::path::PathBuf;
 
-    use super::{Process, Started};
+    use super::Started;
 
     fn started(line: &str) -> Started {
         let arguments = line.split(' ').map(str::to_owned).collect();
@@ -191,37 +145,8 @@ mod tests {
     }
 
     #[test]
-    fn open_files_of_a_container_are_told_from_ours() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let here = folder.path().canonicalize().expect("it exists");
-        let make = |name: &str| {
-            let path = here.join(name);
-            fs::create_dir_all(&path).expect("made");
-            path
-        };
-        let (ours, other, process) = (make("ours"), make("other"), make("process/fd"));
-        let inside = make("container").join(ours.strip_prefix("/").expect("absolute"));
-        fs::create_dir_all(&inside).expect("made");
-        fs::write(ours.join("1.blk"), "").expect("written");
-        std::os::unix::fs::symlink(ours.join("1.blk"), process.join("3")).expect("a link");
-        let process = Process { pid: 0, folder: here.join("process") };
-        let root = |path: &std::path::Path| {
-            let _ = fs::remove_file(here.join("process/root"));
-            std::os::unix::fs::symlink(path, here.join("process/root")).expect("a link");
-        };
-        root("/".as_ref());
-        assert_eq!((process.has_open(&ours), process.has_open(&other)), (Some(true), Some(false)));
-        // The same path, but another directory; and another directory of ours under that path.
-        root(&here.join("container"));
-        assert_eq!(process.has_open(&ours), Some(false));
-        fs::remove_dir(&inside).expect("it is empty");
-        std::os::unix::fs::symlink(&other, &inside).expect("a link");
-        assert_eq!(process.has_open(&other), Some(true));
-    }
-
-    #[test]
     fn the_paths_of_a_container_are_its_own() {
-        let started = Started { root: Some("/proc/5/root".into()), ..started("nats-server -sd data") };
-        assert_eq!(started.seen("/data/jetstream".as_ref()), PathBuf::from("/proc/5/root/data/jetstream"));
+        let started = Started { root: Some("/container".into()), ..started("nats-server -sd data") };
+        assert_eq!(started.seen("/data/jetstream".as_ref()), PathBuf::from("/container/data/jetstream"));
     }
 }
