@@ -15,6 +15,7 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from itertools import takewhile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -30,6 +31,8 @@ SESSIONS = [
     ["docs/jetstream-cluster.md", "docs/cluster-changes.md"],
     *([f"docs/{name}.md"] for name in "apply clustering dead-letters disks encryption order-by-key rate-limits roles store".split()),
 ]
+# A sample ends here. The remaining runbooks wait for a lost quorum and for a new cluster.
+END_OF_SAMPLE = "scene runbooks no-leader"
 PATIENCE_SECONDS = 120
 BUILDS = ("cargo ", "./tests/run")
 FULL_SCREEN = "\x1b[?1049h"
@@ -133,6 +136,8 @@ class Terminal:
 
 def run(pages: list[str]) -> bool:
     steps = [step for page in pages for step in steps_of(page)]
+    if not is_long():
+        steps = list(takewhile(lambda step: step.command != END_OF_SAMPLE, steps))
     with tempfile.TemporaryDirectory() as directory:
         home = Path(directory)
         (home / "bin").mkdir()
