@@ -59,10 +59,14 @@ impl<V> AccountMap<V> {
             let differing = page.iter().filter(|(name, value)| map.get(name).is_none_or(|own| !is_same(own, value)));
             names.extend(differing.map(|(name, _)| name.clone()));
         };
-        let (mut ours, mut theirs) = (self.pages.as_slice(), other.pages.as_slice());
+        let mut ours = self.pages.as_slice();
+        let mut theirs = other.pages.as_slice();
         loop {
             match (ours, theirs) {
-                ([one, rest @ ..], [two, others @ ..]) if Arc::ptr_eq(one, two) => (ours, theirs) = (rest, others),
+                ([one, rest @ ..], [two, others @ ..]) if Arc::ptr_eq(one, two) => {
+                    ours = rest;
+                    theirs = others;
+                }
                 ([one, rest @ ..], _) if theirs.first().is_none_or(|two| one[0].0 <= two[0].0) => {
                     compare(one, other);
                     ours = rest;
@@ -140,7 +144,9 @@ impl<V> Default for AccountMap<V> {
 impl<V: Clone> FromIterator<(AccountName, V)> for AccountMap<V> {
     fn from_iter<I: IntoIterator<Item = (AccountName, V)>>(entries: I) -> Self {
         let mut map = Self::default();
-        entries.into_iter().for_each(|(name, value)| map.insert(name, value));
+        for (name, value) in entries {
+            map.insert(name, value);
+        }
         map
     }
 }

@@ -4,7 +4,8 @@ use subject::subject::tokens;
 
 /// The pattern of all subjects that both match; `None` if there are none.
 pub(crate) fn intersection(one: &[u8], other: &[u8]) -> Option<Box<[u8]>> {
-    let (mut left, mut right) = (tokens(one), tokens(other));
+    let mut left = tokens(one);
+    let mut right = tokens(other);
     let mut common: Vec<&[u8]> = Vec::new();
     loop {
         match (left.next(), right.next()) {

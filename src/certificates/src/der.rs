@@ -87,9 +87,14 @@ pub fn time(contents: &[u8]) -> Option<Timestamp> {
     if text.len() != 14 || !text.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;
     }
-    let (date, clock) = (&text[..8], &text[8..]);
-    let (year, month, day) = (&date[..4], &date[4..6], &date[6..]);
-    let (hour, minute, second) = (&clock[..2], &clock[2..4], &clock[4..]);
+    let date = &text[..8];
+    let clock = &text[8..];
+    let year = &date[..4];
+    let month = &date[4..6];
+    let day = &date[6..];
+    let hour = &clock[..2];
+    let minute = &clock[2..4];
+    let second = &clock[4..];
     Timestamp::parse(&format!("{year}-{month}-{day}T{hour}:{minute}:{second}Z"))
 }
 

@@ -31,7 +31,8 @@ struct Hybrid;
 
 impl SupportedKxGroup for Hybrid {
     fn start(&self) -> Result<Box<dyn ActiveKeyExchange>, Error> {
-        let (curve, (key, public)) = (X25519.start()?, mlkem768::generate_key_pair(random()?).into_parts());
+        let curve = X25519.start()?;
+        let (key, public) = mlkem768::generate_key_pair(random()?).into_parts();
         Ok(Box::new(Offered { share: [public.as_slice(), curve.pub_key()].concat(), curve, key }))
     }
 

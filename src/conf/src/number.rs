@@ -74,7 +74,9 @@ fn is_time(word: &str) -> bool {
             .all(|(byte, pattern)| if *pattern == b'0' { byte.is_ascii_digit() } else { byte == pattern });
     let field = |from: usize, to: usize| word.get(from..to).and_then(|part| part.parse::<u32>().ok()).unwrap_or(99);
     fits && {
-        let (year, month, day) = (field(0, 4), field(5, 7), field(8, 10));
+        let year = field(0, 4);
+        let month = field(5, 7);
+        let day = field(8, 10);
         (1..=12).contains(&month)
             && (1..=days_of_month(year, month)).contains(&day)
             && field(11, 13) < 24

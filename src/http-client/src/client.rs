@@ -86,7 +86,8 @@ impl Client {
         is_protected: fn(&str) -> bool,
         timeout: Duration,
     ) -> Result<Response, Error> {
-        let (start, mut url) = (Instant::now(), url.to_owned());
+        let start = Instant::now();
+        let mut url = url.to_owned();
         // `ureq` would keep the first proxy for all redirects, and does not repeat a POST request.
         for _ in 0..=REDIRECTS_MAX {
             // `Uri` ignores a port that is not a number, and `Url` repairs too much.

@@ -155,7 +155,8 @@ impl Decimal {
     /// The product and what is left of it behind the point.
     fn scaled(self, factor: u64) -> Option<(u128, u128)> {
         let one = 10_u128.checked_pow(self.places)?;
-        let (whole, part) = (self.digits / one, self.digits % one);
+        let whole = self.digits / one;
+        let part = self.digits % one;
         // Both parts apart, so that a long fraction does not overflow; of such a one, digits that do not count are left out.
         let (part, one) = if self.places > 18 {
             let cut = 10_u128.checked_pow(self.places - 18)?;

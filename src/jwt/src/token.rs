@@ -137,7 +137,9 @@ fn read_object(part: &str) -> Result<Value, TokenError> {
 /// The JSON parser limits the depth.
 fn normalize(value: &mut Value, has_field_names: bool) {
     if let Value::Array(items) = value {
-        items.iter_mut().for_each(|item| normalize(item, true));
+        for item in items {
+            normalize(item, true);
+        }
     } else if let Value::Object(fields) = value {
         for (mut name, mut inner) in std::mem::take(fields).into_iter().filter(|(_, inner)| !inner.is_null()) {
             if has_field_names {

@@ -21,7 +21,12 @@ pub(crate) fn warn(map: &Map, reader: &mut Reader<'_>) {
 fn warn_of_value(value: &Value, reader: &mut Reader<'_>) {
     let message = match &value.kind {
         ValueKind::Map(map) => return warn(map, reader),
-        ValueKind::Array(values) => return values.iter().for_each(|value| warn_of_value(value, reader)),
+        ValueKind::Array(values) => {
+            for value in values {
+                warn_of_value(value, reader);
+            }
+            return;
+        }
         // The messages do not quote the text, since it may be a password.
         ValueKind::Text(text) if value.source == Source::Place => match text.as_str() {
             text if is_variable(text) => "a variable in quotes is plain text; remove the quotes to use its value",

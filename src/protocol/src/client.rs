@@ -16,7 +16,8 @@ pub fn write_no_responders(out: &mut Vec<u8>, reply: &Word, sid: &[u8], subject:
     let header_length = STATUS.len() + subject.len() + b"\r\n\r\n".len();
     let mut digits = itoa::Buffer::new();
     let length = digits.format(header_length).as_bytes();
-    let (reply, subject): (&[u8], &[u8]) = (reply, subject);
+    let reply: &[u8] = reply;
+    let subject: &[u8] = subject;
     for part in [b"HMSG ", reply, b" ", sid, b" ", length, b" ", length, b"\r\n", STATUS, subject, b"\r\n\r\n\r\n"] {
         out.extend_from_slice(part);
     }
@@ -52,7 +53,8 @@ impl MessageHeads {
         let verb: &[u8] = if header_length.is_some() { b"HMSG " } else { b"MSG " };
         let prefix_end = self.push_prefix(verb, subject);
         let suffix_end = self.push_suffix(reply, header_length, size);
-        let (mut stripped_prefix_end, mut stripped_suffix_end) = (0, 0);
+        let mut stripped_prefix_end = 0;
+        let mut stripped_suffix_end = 0;
         if let Some(header_length) = header_length {
             // Receivers that don't support headers get the message as MSG without them.
             stripped_prefix_end = self.push_prefix(b"MSG ", subject);

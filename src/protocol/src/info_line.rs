@@ -27,8 +27,15 @@ pub struct ClientPart<'a> {
     pub ip: Option<IpAddr>,
     /// What nkey users sign; empty for none.
     pub nonce: &'a str,
-    /// In the answer to the first PING: the account, and whether it is the system account.
-    pub account: Option<(&'a str, bool)>,
+    /// Only in the answer to the first PING.
+    pub account: Option<ClientAccount<'a>>,
+}
+
+/// The account that a client has logged in to.
+#[derive(Debug, Clone, Copy)]
+pub struct ClientAccount<'a> {
+    pub name: &'a str,
+    pub is_system: bool,
 }
 
 impl InfoLine {
@@ -36,7 +43,9 @@ impl InfoLine {
     pub fn new(info: &Info) -> Self {
         let client_id = ANY_CLIENT;
         let mut whole = Vec::with_capacity(512);
-        let (client_ip, nonce, remote_account) = (String::new(), String::new(), String::new());
+        let client_ip = String::new();
+        let nonce = String::new();
+        let remote_account = String::new();
         Info { client_id, client_ip, nonce, connect_info: true, remote_account, acc_is_sys: false, ..info.clone() }
             .write(&mut whole);
         // Quotes inside of a text are escaped, so that these can't be part of one.
@@ -58,9 +67,9 @@ impl InfoLine {
             serde_json::to_writer(&mut *out, client.nonce).expect(FAILURE);
         }
         out.extend_from_slice(&self.between);
-        if let Some((account, is_system)) = client.account {
+        if let Some(ClientAccount { name, is_system }) = client.account {
             out.extend_from_slice(b",\"connect_info\":true,\"remote_account\":");
-            serde_json::to_writer(&mut *out, account).expect(FAILURE);
+            serde_json::to_writer(&mut *out, name).expect(FAILURE);
             if is_system {
                 out.extend_from_slice(b",\"acc_is_sys\":true");
             }
@@ -84,9 +93,9 @@ mod tests {
         info.client_id = client.id;
         info.client_ip = client.ip.map(|ip| ip.to_string()).unwrap_or_default();
         client.nonce.clone_into(&mut info.nonce);
-        if let Some((account, is_system)) = client.account {
+        if let Some(ClientAccount { name, is_system }) = client.account {
             info.connect_info = true;
-            account.clone_into(&mut info.remote_account);
+            name.clone_into(&mut info.remote_account);
             info.acc_is_sys = is_system;
         }
         let mut out = Vec::new();
@@ -111,8 +120,18 @@ mod tests {
         };
         let clients = [
             ClientPart { id: 1, ip: None, nonce: "", account: None },
-            ClientPart { id: 7, ip: Some([127, 0, 0, 1].into()), nonce: "AbC-_", account: Some(("$G", false)) },
-            ClientPart { id: u64::MAX - 1, ip: "::1".parse().ok(), nonce: "", account: Some(("$\"SYS", true)) },
+            ClientPart {
+                id: 7,
+                ip: Some([127, 0, 0, 1].into()),
+                nonce: "AbC-_",
+                account: Some(ClientAccount { name: "$G", is_system: false }),
+            },
+            ClientPart {
+                id: u64::MAX - 1,
+                ip: "::1".parse().ok(),
+                nonce: "",
+                account: Some(ClientAccount { name: "$\"SYS", is_system: true }),
+            },
         ];
         for (info, client) in [&plain, &full].into_iter().flat_map(|info| clients.iter().map(move |it| (info, it))) {
             let mut line = Vec::new();

@@ -26,7 +26,7 @@ pub use decoder::{ClientOp, Decoded, DecoderLimits, Front, Publish, decode_clien
 pub use error::Error;
 pub use headers::{HeaderBlock, HeaderError, has_header, one_line, remove_header, set_header};
 pub use info::{EMULATED_VERSION, Info};
-pub use info_line::{ClientPart, InfoLine};
+pub use info_line::{ClientAccount, ClientPart, InfoLine};
 pub use peer_info::{PeerConnect, PeerInfo, PeerPermission};
 pub use proxy::{ProxyDecoded, ProxyError, ProxySource, decode_proxy};
 pub use server_error::ServerError;

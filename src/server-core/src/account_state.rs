@@ -198,10 +198,13 @@ impl AccountState {
     /// Replaces the subjects that the configuration announces to leafnodes.
     pub(crate) fn announce_to_leafnodes(&self, subjects: Vec<String>) {
         let mut announced = self.for_leafnodes.lock();
-        subjects.iter().for_each(|subject| self.interest.announce(subject, Scope::Leafnodes));
-        std::mem::replace(&mut *announced, subjects)
-            .iter()
-            .for_each(|subject| self.interest.withdraw(subject, Scope::Leafnodes));
+        for subject in &subjects {
+            self.interest.announce(subject, Scope::Leafnodes);
+        }
+        let old = std::mem::replace(&mut *announced, subjects);
+        for subject in &old {
+            self.interest.withdraw(subject, Scope::Leafnodes);
+        }
     }
 
     /// Gives a connection's place back.

@@ -31,7 +31,9 @@ impl DeliveryBarrier {
         handle(batch);
         drop(reading);
         if std::mem::take(&mut batch.awaits_other_threads) {
-            self.0.iter().for_each(|other| drop(other.0.write()));
+            for other in self.0.iter() {
+                drop(other.0.write());
+            }
         }
     }
 

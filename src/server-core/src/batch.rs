@@ -248,15 +248,11 @@ impl Batch {
 
     /// Appends the two parts of what a [`crate::Translator`] has written: so many messages, with so many bytes of headers
     /// and payloads.
-    pub fn append_translated(
-        &mut self,
-        connection: &Arc<Connection>,
-        parts: [&[u8]; 2],
-        (messages, bytes): (u64, u64),
-    ) {
-        let (count, marks) = (MessageCount { messages, bytes }, (self.number, self.flush_at()));
+    pub fn append_translated(&mut self, connection: &Arc<Connection>, parts: [&[u8]; 2], messages: u64, bytes: u64) {
+        let count = MessageCount { messages, bytes };
+        let flush_at = self.flush_at();
         if let Appended::Queued { first, full } =
-            connection.outbound.append_translated(parts, count, marks, &mut self.pool)
+            connection.outbound.append_translated(parts, count, self.number, flush_at, &mut self.pool)
         {
             self.out.add(messages, bytes);
             self.record_delivered(connection, first, full);

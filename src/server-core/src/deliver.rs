@@ -77,7 +77,8 @@ impl<'a> Publisher<'a> {
         batch: &mut Batch,
         subscription: &Subscription,
         connection: &Arc<Connection>,
-        (subject, shown): (&[u8], &[u8]),
+        subject: &[u8],
+        shown: &[u8],
     ) -> bool {
         !self.is_own(connection) && subscription.permits(subject, shown) && !self.stalled(batch, connection)
     }
@@ -227,10 +228,11 @@ impl Delivery<'_> {
         let translated =
             members.filter(|member| member.is_exempt() && !member.is_closed() && self.from.trace.is_none());
         [Offer::Second, Offer::Last].into_iter().any(|offer| {
-            translated
-                .clone()
-                .filter_map(|member| Some((&**member, member.connection()?)))
-                .any(|to| translate(batch, self.from, to, std::iter::once(*self.message), offer))
+            translated.clone().filter_map(|member| Some((&**member, member.connection()?))).any(
+                |(member, connection)| {
+                    translate(batch, self.from, member, connection, std::iter::once(*self.message), offer)
+                },
+            )
         })
     }
 
@@ -239,7 +241,7 @@ impl Delivery<'_> {
         match &subscription.receiver {
             Receiver::Connection(connection) => match &subscription.importing {
                 None => self.to_connection(batch, subscription, connection),
-                Some(importing) => self.to_importer(batch, (subscription, importing), connection),
+                Some(importing) => self.to_importer(batch, subscription, importing, connection),
             },
             Receiver::Service(_) if self.from.ingress.is_some_and(|ingress| !ingress.crosses_accounts()) => false,
             Receiver::Service(route) => {
@@ -257,7 +259,7 @@ impl Delivery<'_> {
         }
         match self.from.trace {
             None => self.to_untraced_connection(batch, subscription, connection),
-            Some(trace) => self.to_traced_connection(batch, (subscription, subscription), connection, trace),
+            Some(trace) => self.to_traced_connection(batch, subscription, subscription, connection, trace),
         }
     }
 
@@ -278,17 +280,11 @@ impl Delivery<'_> {
         subscription: &SubscriptionRef,
         connection: &Arc<Connection>,
     ) -> bool {
-        if !self.from.admits(batch, subscription, connection, (self.message.subject, self.message.shown)) {
+        if !self.from.admits(batch, subscription, connection, self.message.subject, self.message.shown) {
             return false;
         }
         if connection.translator().is_some() {
-            return translate(
-                batch,
-                self.from,
-                (subscription, connection),
-                std::iter::once(*self.message),
-                Offer::First,
-            );
+            return translate(batch, self.from, subscription, connection, std::iter::once(*self.message), Offer::First);
         }
         if !self.message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
             grant_reply(connection, self.message.reply, batch.now.mono);
@@ -303,7 +299,8 @@ impl Delivery<'_> {
     #[inline]
     fn append(&self, batch: &mut Batch, subscription: &SubscriptionRef, connection: &Arc<Connection>) -> bool {
         let line = self.line(subscription, connection);
-        let (number, flush_at) = (batch.number(), batch.flush_at());
+        let number = batch.number();
+        let flush_at = batch.flush_at();
         match connection.outbound.append_message(&line, number, flush_at, &mut batch.pool) {
             Appended::Queued { first, full } => {
                 if connection.traced.load(Ordering::Relaxed) {
@@ -347,7 +344,8 @@ impl Delivery<'_> {
     fn to_importer(
         &self,
         batch: &mut Batch,
-        (matched, importing): (&SubscriptionRef, &ImportingSubscription),
+        matched: &SubscriptionRef,
+        importing: &ImportingSubscription,
         connection: &Arc<Connection>,
     ) -> bool {
         // What one account asks a service, or is answered, is not for the importers of a stream.
@@ -378,14 +376,16 @@ impl Delivery<'_> {
         let delivery = Delivery { from: &from, message: &message, matches, heads: &heads, head, shared: self.shared };
         match from.trace.filter(|_| !message.is_claimed) {
             None => delivery.to_connection(batch, &importing.original, connection),
-            Some(trace) => delivery.to_traced_connection(batch, (&importing.original, matched), connection, trace),
+            Some(trace) => delivery.to_traced_connection(batch, &importing.original, matched, connection, trace),
         }
     }
 
     /// Who gets the message besides `receiver`.
     #[inline]
     fn others(&self, receiver: &SubscriptionRef) -> OtherReceivers {
-        let (plain, queues, remote) = (&self.matches.plain, &self.matches.queues, &self.matches.remote);
+        let plain = &self.matches.plain;
+        let queues = &self.matches.queues;
+        let remote = &self.matches.remote;
         if remote.iter().any(|found| found.is_permitted && !found.is_in_server_queue()) {
             return OtherReceivers::Services;
         }

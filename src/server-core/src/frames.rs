@@ -72,7 +72,9 @@ impl HubStateCell {
         }
         let watchers: Vec<_> = cell.1.iter().filter_map(Weak::upgrade).collect();
         drop(cell);
-        watchers.iter().for_each(|connection| connection.send(ConnectionCommand::Reauthorize));
+        for connection in &watchers {
+            connection.send(ConnectionCommand::Reauthorize);
+        }
         true
     }
 }

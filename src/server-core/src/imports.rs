@@ -316,7 +316,9 @@ impl ReplyRoutes {
         for shard in &self.shards {
             let mut shard = shard.lock();
             let removed: Vec<_> = shard.routes.extract_if(|_, route| route.until <= now).collect();
-            removed.iter().for_each(|(_, route)| shard.release(route));
+            for (_, route) in &removed {
+                shard.release(route);
+            }
             drop(shard);
             self.count.fetch_sub(removed.len(), Ordering::Relaxed);
             for (subject, route) in removed {
@@ -718,7 +720,9 @@ pub(crate) fn deliver_matching(batch: &mut Batch, publisher: &Publisher<'_>, mes
 
 /// Brings the service imports of every account in line with `view`.
 pub fn install_services(view: &ServerView) {
-    view.accounts.values().for_each(|entry| install_services_of(view, entry));
+    for entry in view.accounts.values() {
+        install_services_of(view, entry);
+    }
 }
 
 /// Brings the service imports of one account in line with `view`.

@@ -102,7 +102,8 @@ pub(crate) fn report_response(batch: &mut Batch, from: &Publisher<'_>, reply: &[
     if from.ingress.is_some() {
         return;
     }
-    let (account, request) = (from.account.name.to_string(), String::from_utf8_lossy(reply).into_owned());
+    let account = from.account.name.to_string();
+    let request = String::from_utf8_lossy(reply).into_owned();
     let responder = Box::new(responder.client_info(&account, Some(&from.view.info)));
     let total = batch.now.mono.since(started.mono);
     let service = total.saturating_sub(responder.connection.rtt);
@@ -136,8 +137,8 @@ pub(crate) fn join_own_half(
 /// Takes the half of the responder's server. What was touched is still to be flushed.
 pub fn join_remote_latency(batch: &mut Batch, counters: &ServerCounters, view: &ServerView, remote: RemoteLatency) {
     let Some(entry) = view.accounts.get(remote.account.as_str()) else { return };
-    let (reply, waiting) =
-        (crate::peer::without_prefix(remote.request.as_bytes()), Waiting::OtherHalf(Box::new(remote.half)));
+    let reply = crate::peer::without_prefix(remote.request.as_bytes());
+    let waiting = Waiting::OtherHalf(Box::new(remote.half));
     if let Some((measurement, subject)) = entry.state.remote_latencies.meet(reply, batch.now.mono + HALF_WAIT, waiting)
     {
         count_at_once(batch, counters, |batch| publish(batch, view, &entry.state, &subject, &measurement));

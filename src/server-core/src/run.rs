@@ -233,7 +233,9 @@ fn run_to_sole(batch: &mut Batch, run: &Run, input: &[u8], connection: &Arc<Conn
     });
     if append_lines(batch, connection, lines) {
         for segment in &run.segments {
-            segment.matches.plain.iter().for_each(|subscription| end_if_over(batch, subscription, connection));
+            for subscription in &segment.matches.plain {
+                end_if_over(batch, subscription, connection);
+            }
         }
     }
 }
@@ -247,14 +249,14 @@ fn run_to_subscription(
 ) {
     match &subscription.receiver {
         Receiver::Connection(connection) if subscription.importing.is_none() && takes_runs(connection) => {
-            if from.admits(batch, subscription, connection, (&run.subjects, &run.subjects)) {
+            if from.admits(batch, subscription, connection, &run.subjects, &run.subjects) {
                 run_to_connection(batch, run, input, subscription, connection);
             }
         }
         Receiver::Connection(connection) if subscription.importing.is_none() && connection.translator().is_some() => {
-            if from.admits(batch, subscription, connection, (&run.subjects, &run.subjects)) {
+            if from.admits(batch, subscription, connection, &run.subjects, &run.subjects) {
                 let messages = run.messages(input).map(|(_, message, _)| message);
-                translate(batch, from, (subscription, connection), messages, Offer::First);
+                translate(batch, from, subscription, connection, messages, Offer::First);
             }
         }
         Receiver::Connection(_) | Receiver::Service(_) | Receiver::Internal(_) => {
@@ -317,7 +319,8 @@ fn run_to_peer(batch: &mut Batch, from: &Publisher<'_>, run: &Run, input: &[u8],
 
 /// Appends lines to a connection's queue, and writes it if it holds enough; `false` if it takes nothing any more.
 fn append_lines<'a>(batch: &mut Batch, connection: &Arc<Connection>, lines: impl Iterator<Item = Line<'a>>) -> bool {
-    let (number, flush_at) = (batch.number(), batch.flush_at().min(WRITE_AT_ONCE_MIN));
+    let number = batch.number();
+    let flush_at = batch.flush_at().min(WRITE_AT_ONCE_MIN);
     let (appended, count) = connection.outbound.append_run(lines, number, flush_at, &mut batch.pool);
     let Appended::Queued { first, full } = appended else { return false };
     batch.out.add(count.messages, count.bytes);

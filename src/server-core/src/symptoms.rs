@@ -71,7 +71,8 @@ impl Symptoms {
         now: Moment,
         example: impl FnOnce() -> String,
     ) {
-        let (tally, second) = (self.tally(symptom, account), second_of(now));
+        let tally = self.tally(symptom, account);
+        let second = second_of(now);
         if second > tally.second.load(Ordering::Acquire) {
             tally.begin_second(second);
         }
@@ -150,7 +151,8 @@ impl Tally {
 
     fn count(&self, account: &str, now: Now) -> SymptomCount {
         let details = self.details.lock();
-        let (total, mut history) = (self.total.load(Ordering::Relaxed), details.history.clone());
+        let total = self.total.load(Ordering::Relaxed);
+        let mut history = details.history.clone();
         history.add(self.second.load(Ordering::Relaxed), total - self.total_before.load(Ordering::Relaxed));
         let age = i64::try_from(now.mono.since(details.last).as_nanos()).unwrap_or(i64::MAX);
         SymptomCount {

@@ -62,9 +62,11 @@ impl TraceHeaders {
     pub(crate) fn read(block: &[u8]) -> Option<Self> {
         let mut rest = block.strip_prefix(VERSION_LINE)?;
         let mut fields: BTreeMap<String, Vec<String>> = BTreeMap::new();
-        let (mut has_destination, mut is_sampled) = (false, false);
+        let mut has_destination = false;
+        let mut is_sampled = false;
         while let Some(colon) = memchr::memchr(b':', rest) {
-            let (name, after) = (&rest[..colon], &rest[colon + 1..]);
+            let name = &rest[..colon];
+            let after = &rest[colon + 1..];
             let blanks = after.iter().take_while(|byte| is_blank(**byte)).count();
             let after = &after[blanks..];
             let Some(end) = memmem::find(after, b"\r\n") else { break };
@@ -165,7 +167,8 @@ impl Trace {
         let request = TracedRequest { header: headers.fields, size_bytes: size as u64 };
         let events = vec![TraceEvent::Ingress(ingress)];
         let event = Mutex::new(MessageTraceEvent { request, events, ..MessageTraceEvent::default() });
-        let (account, open) = (Arc::clone(account), AtomicUsize::new(1));
+        let account = Arc::clone(account);
+        let open = AtomicUsize::new(1);
         Self { hop, is_only, report: Arc::new(Report { destination, encoding, account, event, open }) }
     }
 
@@ -255,7 +258,9 @@ impl Trace {
 
     /// The message went to another server, or would have.
     pub(crate) fn peer_egress(&self, timestamp: Timestamp, to: &Peer, hop: String, error: &str) {
-        let (kind, cid, name) = (connection_kind(to.kind), to.connection.id.0, to.traits.name.clone());
+        let kind = connection_kind(to.kind);
+        let cid = to.connection.id.0;
+        let name = to.traits.name.clone();
         let account = Some(account_of(&to.connection))
             .filter(|account| account != self.report.account.name.as_str())
             .unwrap_or_default();
@@ -324,7 +329,8 @@ impl Delivery<'_> {
     pub(crate) fn to_traced_connection(
         &self,
         batch: &mut Batch,
-        (subscription, matched): (&SubscriptionRef, &Subscription),
+        subscription: &SubscriptionRef,
+        matched: &Subscription,
         connection: &Arc<Connection>,
         trace: &Trace,
     ) -> bool {

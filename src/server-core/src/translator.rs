@@ -44,7 +44,8 @@ pub enum Offer {
 pub(crate) fn translate<'a>(
     batch: &mut Batch,
     from: &Publisher<'_>,
-    (subscription, connection): (&Subscription, &Arc<Connection>),
+    subscription: &Subscription,
+    connection: &Arc<Connection>,
     messages: impl Iterator<Item = Message<'a>>,
     offer: Offer,
 ) -> bool {

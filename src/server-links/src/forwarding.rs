@@ -49,7 +49,8 @@ struct FromServer {
 impl Forwarding {
     /// Solicits a server for the leafnode on `wire`, and returns what reads the leafnode's frames.
     pub(crate) fn begin(wire: &Wire, leafnode: &Arc<PeerInfo>) -> Box<dyn FrameReceiver> {
-        let (connection, info) = (Arc::clone(&wire.connection), Arc::clone(leafnode));
+        let connection = Arc::clone(&wire.connection);
+        let info = Arc::clone(leafnode);
         let forwarding = Arc::new(Self { leafnode: connection, info, server: Mutex::default() });
         wire.peering.change(|topology| topology.add_forwarding(Arc::clone(&forwarding)));
         Box::new(FromLeafnode { forwarding, last_sent: Moment::default() })

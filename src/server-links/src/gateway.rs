@@ -114,7 +114,9 @@ impl Gateway {
         send_connect(wire, batch, &own);
         wire.send(batch, &own.line());
         wire.send_ping(batch);
-        wire.view.gateways.iter().for_each(|gateways| gateways.add(&peer));
+        if let Some(gateways) = &wire.view.gateways {
+            gateways.add(&peer);
+        }
         Ok(())
     }
 
@@ -140,7 +142,8 @@ impl Gateway {
     /// account may have another name, except in operator mode, and it has no other way to show its JetStream.
     pub(crate) fn shows_nats_jetstream(
         &self,
-        (settings, view): (&PeerSettings, &ServerView),
+        settings: &PeerSettings,
+        view: &ServerView,
         account: &str,
         key: InterestKey<'_>,
     ) -> bool {
@@ -183,7 +186,9 @@ impl Gateway {
 
 /// Logs in on a gateway port.
 pub(crate) fn send_connect(wire: &Wire, batch: &mut Batch, own: &PeerInfo) {
-    let ((user, pass), name, gateway) = (wire.url_login(), own.server_id.clone(), own.gateway.clone());
+    let (user, pass) = wire.url_login();
+    let name = own.server_id.clone();
+    let gateway = own.gateway.clone();
     wire.send(
         batch,
         &PeerConnect { user, pass, tls_required: own.tls_required, name, gateway, ..PeerConnect::default() }.line(),

@@ -26,7 +26,7 @@ mod wire;
 pub use credentials::{Credentials, CredentialsError};
 pub use forwarding::Forwarding;
 pub use s2::{Chunk, Compressor, S2Error, decode_chunk};
-pub use session::{PeerSession, PeerSetup};
+pub use session::{PeerSession, PeerSetup, WritePolicy};
 pub use settings::{Listener, OwnAddresses, PeerSettings, PortKind, SettingsError, configured_cluster_name};
 pub use shared::{PeerRecord, Peering};
 pub use topology::{ClusterFacts, Dial, Purpose};

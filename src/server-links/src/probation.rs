@@ -25,7 +25,8 @@ pub(crate) struct Probation {
 impl Probation {
     /// Returns the line that reports a connection to `server`, unless an earlier one has failed in its first seconds.
     pub(crate) fn begin(&mut self, peering: &Peering, server: &str, line: String, now: Moment) -> Option<LogLine> {
-        (self.problem, self.until) = (format!("short-lived {server}"), Some(now + PERIOD));
+        self.problem = format!("short-lived {server}");
+        self.until = Some(now + PERIOD);
         self.held = Some(line);
         self.held.take_if(|_| !peering.has_problem(&self.problem, now)).map(LogLine::Info)
     }

@@ -50,7 +50,8 @@ impl Probe {
         let (Some(exchange), None) = (exchange, &self.running) else { return };
         let rtt = Duration::from_nanos(wire.connection.counters.rtt.load(Ordering::Relaxed));
         // A round trip that was measured across an outage says nothing.
-        let (ping, period) = (exchange.peer.ping(), PERIOD + rtt.min(PERIOD));
+        let ping = exchange.peer.ping();
+        let period = PERIOD + rtt.min(PERIOD);
         let written_bytes = wire.connection.outbound.written_bytes();
         self.running = Some(Running { ping, period, period_end: now + period, silent_periods: 0, written_bytes });
     }

@@ -87,7 +87,9 @@ impl ReplicationLink {
             return Err(Failure::violation("The other server has sent an unexpected INFO"));
         }
         if let Some(receiver) = forwarding::open(wire, batch, info)? {
-            (self.load, self.name, self.receiver) = (Load::Forwarded, info.server_name.clone(), Some(receiver));
+            self.load = Load::Forwarded;
+            self.name = info.server_name.clone();
+            self.receiver = Some(receiver);
             return Ok(());
         }
         let is_bulk = match wire.dial.as_ref().map(|dial| (dial.target, &dial.purpose)) {
@@ -115,7 +117,8 @@ impl ReplicationLink {
         };
         let host =
             published.replication_host.lock().clone().ok_or_else(|| quietly(ClosedReason::ServerShutdown, STOPPED))?;
-        let (id, is_solicited) = (wire.connection.id, wire.dial.is_some());
+        let id = wire.connection.id;
+        let is_solicited = wire.dial.is_some();
         let serial = wire.peering.change(|topology| topology.add_replication(id, info, is_bulk, is_solicited));
         let serial = serial.ok_or_else(|| quietly(ClosedReason::DuplicateRoute, DUPLICATE))?;
         if is_solicited {
@@ -133,7 +136,8 @@ impl ReplicationLink {
             name: info.server_name.clone(),
             cluster: if wire.kind == PortKind::Gateway { &info.gateway } else { &info.cluster }.clone(),
         };
-        (self.name, self.server_id) = (info.server_name.clone(), info.server_id.clone());
+        self.name = info.server_name.clone();
+        self.server_id = info.server_id.clone();
         self.load = if is_bulk { Load::Bulk } else { Load::Log };
         self.record_reached(wire, batch.now.mono);
         self.receiver = Some(host.open(link, batch));
@@ -147,7 +151,9 @@ impl ReplicationLink {
         if self.receiver.as_ref().is_some_and(|receiver| !receiver.is_foreign()) {
             self.record_reached(wire, batch.now.mono);
         }
-        self.receiver.iter_mut().for_each(|receiver| receiver.handle_traffic(batch));
+        if let Some(receiver) = &mut self.receiver {
+            receiver.handle_traffic(batch);
+        }
     }
 
     /// Probes the routes to a server that is reached for the first time or after an outage, before JetStream counts it as live.
@@ -165,9 +171,12 @@ impl ReplicationLink {
         })?;
         if !std::mem::replace(&mut wire.is_confirmed, true) {
             let now = batch.now.mono;
-            (wire.timers.handshake_until, self.period_end) = (None, Some(now + SILENCE_MAX / PERIODS));
+            wire.timers.handshake_until = None;
+            self.period_end = Some(now + SILENCE_MAX / PERIODS);
             wire.peering.change(|topology| {
-                wire.dial.iter().for_each(|dial| topology.dial_succeeded(dial.target));
+                if let Some(dial) = &wire.dial {
+                    topology.dial_succeeded(dial.target);
+                }
                 topology.confirm_replication(wire.connection.id, now);
             });
         }
@@ -222,7 +231,9 @@ impl ReplicationLink {
     }
 
     pub(crate) fn handle_closed(&mut self) {
-        self.receiver.take().iter_mut().for_each(|receiver| receiver.handle_closed());
+        if let Some(mut receiver) = self.receiver.take() {
+            receiver.handle_closed();
+        }
     }
 }
 

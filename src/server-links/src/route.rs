@@ -117,7 +117,8 @@ impl Route {
             }
             Slot::Pool(_) | Slot::Only => None,
         };
-        (wire.grammar.has_account, wire.grammar.has_origin_in_removals) = (account.is_none(), info.lnocu);
+        wire.grammar.has_account = account.is_none();
+        wire.grammar.has_origin_in_removals = info.lnocu;
         let origins = match (info.lnoc, info.lnocu && info.ln) {
             (false, _) => OriginSupport::None,
             (true, false) => OriginSupport::Clusters,
@@ -133,7 +134,8 @@ impl Route {
         wire.connection.update_details(|details| details.account.clone_from(&account));
         wire.exchange = Some(Exchange::new(peer, account, PeerRules::default()));
         self.pinned = wire.peering.read(|topology| topology.pinned_accounts(&info.server_id));
-        (self.slot, self.info) = (Some(slot), Arc::new(info));
+        self.slot = Some(slot);
+        self.info = Arc::new(info);
         self.refresh(wire, batch)?;
         // The peer may still reject a solicited route. Its PONG shows that it has not.
         if wire.dial.is_some() {
@@ -196,7 +198,8 @@ impl Route {
     /// Applies the permissions of both servers, and announces the accounts that this route carries.
     pub(crate) fn refresh(&mut self, wire: &mut Wire, batch: &mut Batch) -> Handled {
         let (Some(slot), Some(exchange)) = (&self.slot, &mut wire.exchange) else { return Ok(()) };
-        let (settings, directory) = (&wire.settings, &wire.peering.accounts);
+        let settings = &wire.settings;
+        let directory = &wire.peering.accounts;
         if settings.pool_size() != self.pool_size && exchange.account.is_none() {
             return Err(Failure::quiet(ClosedReason::RouteRemoved));
         }
@@ -299,7 +302,8 @@ fn check_peer(wire: &mut Wire, info: &PeerInfo, now: Moment) -> Handled {
 
 /// Checks that two servers with JetStream can share it. Otherwise both would respond to its requests.
 fn check_jetstream(wire: &Wire, info: &PeerInfo, now: Moment) -> Handled {
-    let (own, name) = (&wire.port().info, &info.server_name);
+    let own = &wire.port().info;
+    let name = &info.server_name;
     let refused = format!("{REFUSED}{}", info.server_id);
     let text = if own.frames == 0 || !info.jetstream {
         wire.peering.forget_problem(&refused);

@@ -213,8 +213,10 @@ fn port_settings(
     view: &ServerView,
     addresses: &OwnAddresses,
 ) -> Result<PortSettings, AuthError> {
-    let (cluster, gateway, leafnodes, clients) =
-        (&options.cluster, &options.gateway, &options.leafnodes, &options.limits.liveness);
+    let cluster = &options.cluster;
+    let gateway = &options.gateway;
+    let leafnodes = &options.leafnodes;
+    let clients = &options.limits.liveness;
     let (users, auth_timeout, write_deadline, write_timeout) = match kind {
         PortKind::Route => (
             single_user(&cluster.auth),
@@ -306,7 +308,9 @@ fn leafnode_users(options: &Options) -> Vec<User> {
 
 fn port_info(kind: PortKind, options: &Options, view: &ServerView, addresses: &OwnAddresses) -> PeerInfo {
     let listener = |kind: PortKind| addresses.listeners[kind as usize].clone();
-    let (server, cluster, tls) = (&view.info, &options.cluster, kind.tls(options));
+    let server = &view.info;
+    let cluster = &options.cluster;
+    let tls = kind.tls(options);
     let Listener { host, port, url, .. } = listener(kind).unwrap_or_default();
     let info = PeerInfo {
         server_id: server.server_id.clone(),

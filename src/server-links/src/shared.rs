@@ -75,7 +75,9 @@ impl Peering {
     pub fn configure(&self, settings: PeerSettings) {
         self.problems.lock().clear();
         self.change(|topology| topology.configure(Arc::new(settings)));
-        self.connections().iter().for_each(|connection| connection.send(ConnectionCommand::Reauthorize));
+        for connection in self.connections() {
+            connection.send(ConnectionCommand::Reauthorize);
+        }
     }
 
     /// The current settings.
@@ -96,7 +98,9 @@ impl Peering {
     /// Tells replicated JetStream which servers are gone and which have yet to respond; after [`Self::poll_dials`].
     pub fn inform(&self, host: &dyn ReplicationHost) {
         let (refused, neighbours) = self.state.lock().topology.take_replication_events();
-        refused.iter().for_each(|server_id| host.handle_refused(server_id));
+        for server_id in &refused {
+            host.handle_refused(server_id);
+        }
         host.handle_neighbours(neighbours);
     }
 
@@ -118,9 +122,9 @@ impl Peering {
     /// Closes all connections and opens no more.
     pub fn stop(&self) {
         self.change(Topology::stop);
-        self.connections()
-            .iter()
-            .for_each(|connection| connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown)));
+        for connection in self.connections() {
+            connection.send(ConnectionCommand::Close(ClosedReason::ServerShutdown));
+        }
     }
 
     /// All connections, also those in their handshake.

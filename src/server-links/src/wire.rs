@@ -232,11 +232,14 @@ impl Wire {
 
     /// Checks that the first INFO on a solicited connection comes from the right kind of port.
     pub(crate) fn check_port(&self, info: &PeerInfo) -> Handled {
-        let (Some(dial), found) = (&self.dial, PortKind::of(info)) else { return Ok(()) };
+        let Some(dial) = &self.dial else { return Ok(()) };
+        let found = PortKind::of(info);
         if found == Some(self.kind) {
             return Ok(());
         }
-        let (url, found, wanted) = (dial.url.authority(), found.map_or("client", PortKind::name), self.kind.name());
+        let url = dial.url.authority();
+        let found = found.map_or("client", PortKind::name);
+        let wanted = self.kind.name();
         Err(Failure::logged(
             ClosedReason::WrongPort,
             format!(

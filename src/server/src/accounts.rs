@@ -46,7 +46,8 @@ impl Accounts {
 
 /// Whether an account has too many clients or leafnodes, counting those on other servers.
 pub(crate) fn is_over_limit(entry: &server_core::AccountEntry) -> bool {
-    let (limits, counters) = (entry.limits, &entry.state.counters);
+    let limits = entry.limits;
+    let counters = &entry.state.counters;
     let kinds = [
         (limits.connections_max, &counters.connections, &counters.remote_connections),
         (limits.leafnodes_max, &counters.leafnodes, &counters.remote_leafnodes),
@@ -66,7 +67,8 @@ pub(crate) fn keep_limits(shared: &Shared) {
     let mut taken = BTreeMap::new();
     for connection in shared.account_connections() {
         let Some(entry) = connection.account().and_then(|account| view.accounts.get(&account.name)) else { continue };
-        let (is_client, counters) = (connection.kind == ConnectionKind::Client, &entry.state.counters);
+        let is_client = connection.kind == ConnectionKind::Client;
+        let counters = &entry.state.counters;
         let (max, elsewhere) = if is_client {
             (entry.limits.connections_max, &counters.remote_connections)
         } else {

@@ -150,7 +150,8 @@ impl ClientPorts {
     /// Opens the other ports with one socket each.
     pub(crate) fn open_others(&mut self, options: &Options) -> Result<Vec<(ConnectionSetup, TcpListener)>, StartError> {
         let open = |(port, socket): (ClientPort, ClosedPort)| {
-            let ((name, scheme), address) = (port.names(options), socket.address());
+            let (name, scheme) = port.names(options);
+            let address = socket.address();
             let listener = socket.open_alone().map_err(|source| port.listen_error(options, source))?;
             tracing::info!("Listening for {name} clients on {scheme}://{address}");
             if scheme == "ws" {

@@ -14,7 +14,8 @@ use protocol::{ClosedReason, ServerError};
 use server_core::{
     Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, QueueEnd, SessionOutput, Stall, SubscriptionRef,
 };
-use server_links::PeerSession;
+use server_links::WritePolicy;
+use threads::fault::{self, Fault};
 use tokio::io::{AsyncRead, Interest, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
@@ -27,7 +28,6 @@ use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
 use crate::tls::Progress;
 use crate::websocket::FrameInput;
-use threads::fault::{self, Fault};
 
 /// A read of this size is worth writing what it caused at once.
 const FLUSH_NOW_MIN: usize = 4 * 1024;
@@ -62,7 +62,7 @@ pub(crate) fn begin_handed_over(context: &Rc<ThreadContext>, accepted: Accepted)
         Err(error) => {
             tracing::debug!("Can't register an accepted socket: {error}");
             crate::peers::record_unused(&context.shared, &accepted.setup, &error);
-            context.release();
+            context.door.release();
         }
     }
 }
@@ -75,7 +75,7 @@ pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: Sock
     let context = Rc::clone(context);
     threads::tasks::spawn_local("connection", async move {
         Driver::new(&context, socket, remote, setup).run().await;
-        context.release();
+        context.door.release();
     });
 }
 
@@ -518,10 +518,10 @@ impl Driver {
     /// Looks whether what waited was written in time. `true` if the connection is to be closed: where slow peers are
     /// spared, only for one that has taken nothing at all.
     fn write_deadline_passed(&mut self) -> bool {
-        let (deadline, spares_slow) = self.write_policy();
+        let WritePolicy { deadline, retries_slow_writes } = self.write_policy();
         let Some(blocked) = self.blocked else { return false };
         let is_over = self.context.shared.clock.mono().since(blocked.since) >= deadline;
-        if is_over && spares_slow && self.writes_once_more() {
+        if is_over && retries_slow_writes && self.writes_once_more() {
             return false;
         }
         let written = self.connection.outbound.written_bytes();
@@ -560,15 +560,17 @@ impl Driver {
         }
     }
 
-    /// How long a write may take, and whether a peer that takes some bytes gets that time again.
-    fn write_policy(&self) -> (Duration, bool) {
+    fn write_policy(&self) -> WritePolicy {
+        if let Some(peer) = self.session.peer() {
+            return peer.write_policy();
+        }
         let settings = &self.context.shared.published.view().settings;
-        self.session.peer().map_or((settings.write_deadline, settings.retries_slow_writes), PeerSession::write_policy)
+        WritePolicy { deadline: settings.write_deadline, retries_slow_writes: settings.retries_slow_writes }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
         let session = self.session.next_deadline();
-        let write = self.blocked.map(|blocked| blocked.since + self.write_policy().0);
+        let write = self.blocked.map(|blocked| blocked.since + self.write_policy().deadline);
         session.into_iter().chain(write).min()
     }
 
@@ -641,7 +643,8 @@ impl Driver {
 
     /// Whether the same problem with the same server has been logged recently.
     fn is_repeated(&self, text: &str) -> bool {
-        let (Some(peer), shared) = (self.session.peer(), &self.context.shared) else { return false };
+        let Some(peer) = self.session.peer() else { return false };
+        let shared = &self.context.shared;
         let server = peer.dial().map_or_else(|| self.connection.remote.ip().to_string(), |dial| dial.url.authority());
         // Numbers, such as the time at which a certificate was checked, may differ each time.
         let cause: String =
@@ -700,7 +703,7 @@ impl Driver {
         if close.is_none() && (is_lost || self.has_written_all()) {
             return;
         }
-        let deadline = self.write_policy().0;
+        let deadline = self.write_policy().deadline;
         let write = async {
             self.write_rest().await;
             if let Some(close) = &close {

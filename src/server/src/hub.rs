@@ -268,14 +268,16 @@ impl Hub {
         let client_ports = ClientPorts::take(&options)?;
         let mut accounts = Accounts::default();
         let told = client_ports.advertised(&options);
-        let (store, now) = (AccountStore::open(&options, &clock)?, clock.wall());
+        let store = AccountStore::open(&options, &clock)?;
+        let now = clock.wall();
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
         let logins =
             Logins { identity: identity.clone(), resolver: account_requests.clone(), issuers: Default::default() };
         logins.issuers.configure(&options, &clock);
-        let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
+        let peer_ports = PeerPorts::take(&options)?;
+        let topology_changed = Arc::new(Notify::new());
         let settings = PeerSettings::new(&options, &view, peer_ports.addresses(&options, &client_ports))
             .map_err(ViewError::from)?;
         let changed = Arc::clone(&topology_changed);
@@ -356,7 +358,8 @@ impl Hub {
         let commands = self.commands.clone();
         // A hub that is gone needs to know no more.
         let ended = move || drop(commands.blocking_send(HubCommand::Recovered));
-        let (published, clock) = (&self.shared.published, &self.shared.clock);
+        let published = &self.shared.published;
+        let clock = &self.shared.clock;
         let Some(recovery) = self.jetstream.start_aside(&self.jetstream_options(), published, clock, ended)? else {
             return Ok(());
         };
@@ -403,16 +406,19 @@ impl Hub {
         let (doors, receivers): (Vec<_>, Vec<_>) = listeners.iter().map(|_| NetworkThread::new()).unzip();
         let doors: Arc<[NetworkThread]> = doors.into();
         for (index, (receiver, listener)) in receivers.into_iter().zip(listeners).enumerate() {
-            let (shared, doors) = (Arc::clone(&self.shared), Arc::clone(&doors));
-            let (mut running, readiness) = (self.running.subscribe(), self.readiness.subscribe());
+            let shared = Arc::clone(&self.shared);
+            let doors = Arc::clone(&doors);
+            let mut running = self.running.subscribe();
+            let readiness = self.readiness.subscribe();
             let ports: Vec<_> = others.drain(..).chain([(ConnectionSetup::Client, listener)]).collect();
             self.start_part(format!("network-{index}"), move || async move {
                 let _diskless = disk::Diskless::begin();
                 let number = u16::try_from(index + 1).unwrap_or(u16::MAX);
                 let context = ThreadContext::new(number, shared, doors[index].clone());
                 for (setup, listener) in ports {
-                    let (acceptor, doors, mut readiness) =
-                        (std::rc::Rc::clone(&context), Arc::clone(&doors), readiness.clone());
+                    let acceptor = std::rc::Rc::clone(&context);
+                    let doors = Arc::clone(&doors);
+                    let mut readiness = readiness.clone();
                     // The clients that are still here in lame duck mode need routes and gateways.
                     let stays = matches!(&setup, ConnectionSetup::Peer(peer) if peer.kind() != PortKind::Leafnode);
                     let closed = async move {
@@ -446,15 +452,17 @@ impl Hub {
 
     fn start_monitor(&mut self) -> Result<(), StartError> {
         let Some(monitor) = self.monitor.take() else { return Ok(()) };
-        let (reports, running) = (Arc::clone(&self.reports), self.running.subscribe());
+        let reports = Arc::clone(&self.reports);
+        let running = self.running.subscribe();
         self.start_part("monitor".to_owned(), move || monitor.serve(reports, running))
     }
 
     fn start_resolver(&mut self) -> Result<(), StartError> {
         let Some((store, inbox)) = self.resolver.take() else { return Ok(()) };
         let resolver = Resolver::new(store, Arc::clone(&self.shared));
-        let (reloads, commands, mut running) =
-            (self.operator.reloads.subscribe(), self.commands.clone(), self.running.subscribe());
+        let reloads = self.operator.reloads.subscribe();
+        let commands = self.commands.clone();
+        let mut running = self.running.subscribe();
         let reloaded = self.operator.reloaded.clone();
         self.start_part("resolver".to_owned(), move || async move {
             tokio::select! {
@@ -466,8 +474,10 @@ impl Hub {
 
     fn start_system(&mut self) -> Result<(), StartError> {
         let Some(requests) = self.requests.take() else { return Ok(()) };
-        let (shared, reports) = (Arc::clone(&self.shared), Arc::clone(&self.reports));
-        let (commands, running) = (self.commands.clone(), self.running.subscribe());
+        let shared = Arc::clone(&self.shared);
+        let reports = Arc::clone(&self.reports);
+        let commands = self.commands.clone();
+        let running = self.running.subscribe();
         let serve = move || async move { SystemTask::new(shared, reports, commands).run(requests, running).await };
         self.start_part("system".to_owned(), serve)
     }
@@ -614,7 +624,9 @@ impl Hub {
         let settings = &self.options.limits.lame_duck;
         tracing::info!("Entering lame duck mode, stop accepting new clients");
         self.readiness.send_replace(Readiness::Leaving);
-        self.jetstream.get().into_iter().for_each(|jetstream| jetstream.begin_drain());
+        if let Some(jetstream) = self.jetstream.get() {
+            jetstream.begin_drain();
+        }
         self.shared.peering.enter_lame_duck_mode();
         peers::publish_facts(&self.shared);
         self.shared.events.lame_duck(&self.shared.published, &self.shared.clock);

@@ -34,7 +34,8 @@ impl Issuers {
     /// Takes over the issuers of a configuration, and loads their keys: files at once, URLs in the background.
     /// An issuer whose keys have the same source as before keeps them meanwhile.
     pub(crate) fn configure(&self, options: &Options, clock: &Clock) {
-        let (old, mut new) = (self.0.load(), Vec::new());
+        let old = self.0.load();
+        let mut new = Vec::new();
         for config in &options.auth.config.oidc {
             let kept = old.iter().find(|old| old.is_for(config)).cloned();
             let issuer = kept.unwrap_or_else(|| Arc::new(Issuer::new(config, clock)));
@@ -129,7 +130,8 @@ impl Issuer {
         if !self.cache.send_if_modified(begin) {
             return;
         }
-        let (issuer, failing) = (Arc::clone(self), Arc::clone(self));
+        let issuer = Arc::clone(self);
+        let failing = Arc::clone(self);
         let failed = move || failing.record(Err("an internal fault".to_owned()));
         let load = move || issuer.record(issuer.load());
         if let Err(error) = threads::tasks::start_plain_thread("oidc-keys".to_owned(), failed, load) {
@@ -154,7 +156,8 @@ impl Issuer {
     }
 
     fn get(&self, url: &str) -> Result<Vec<u8>, String> {
-        let (mut block, clock) = (TlsOptions::default(), self.clock.clone());
+        let mut block = TlsOptions::default();
+        let clock = self.clock.clone();
         block.verification.ca_file.clone_from(&self.ca_file);
         let read_files = move || {
             let tls = SolicitingTls::build(&block, &Arc::default(), &clock).map_err(io::Error::other)?;

@@ -31,8 +31,10 @@ pub(crate) struct Logins {
 
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
 pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision {
-    let (context, connection) = (&driver.context, &*driver.connection);
-    let (shared, mut service) = (&context.shared, None);
+    let context = &driver.context;
+    let connection = &*driver.connection;
+    let shared = &context.shared;
+    let mut service = None;
     let error = loop {
         decision = match decision {
             Decision::NeedsAccount(login) => {
@@ -118,8 +120,10 @@ async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
 }
 
 async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, CalloutError> {
-    let (context, shared) = (&driver.context, &driver.context.shared);
-    let (identity, view) = (&shared.logins.identity, shared.published.view());
+    let context = &driver.context;
+    let shared = &driver.context.shared;
+    let identity = &shared.logins.identity;
+    let view = shared.published.view();
     let Some(account) = view.accounts.get(&callout.account).map(|entry| Arc::clone(&entry.state)) else {
         return Ok(Decision::Denied(DenyReason::AccountUnknown));
     };
@@ -134,13 +138,15 @@ async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, Callou
         "exp": now.saturating_add_unsigned(timeout.as_secs().max(1)),
         "nats": request(driver, callout, &user_key),
     });
-    let (mut payload, mut headers) = (jwt::encode_token(&claims, &identity.key, now).into_bytes(), String::new());
+    let mut payload = jwt::encode_token(&claims, &identity.key, now).into_bytes();
+    let mut headers = String::new();
     if let Some(xkey) = &callout.xkey {
         payload = identity.curve_pair.seal(&payload, xkey, secret()).ok_or(CalloutError::Encryption)?;
         headers = format!("NATS/1.0\r\nNats-Server-Xkey: {}\r\n\r\n", identity.curve_key);
     }
     // The first response decides; others are dropped.
-    let ((sender, mut responses), reply) = (mpsc::channel(1), new_inbox());
+    let (sender, mut responses) = mpsc::channel(1);
+    let reply = new_inbox();
     let _subscription = OwnSubscription::new(&account, &reply, None, move |message| {
         if message.payload.len() <= TOKEN_BYTES_MAX {
             drop(sender.try_send(message.payload.to_vec()));
@@ -165,8 +171,11 @@ async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, Callou
 }
 
 fn request(driver: &Driver, callout: &Callout, user_key: &str) -> Value {
-    let (shared, connection) = (&driver.context.shared, &driver.connection);
-    let (server, details, user) = (shared.published.event_source.server(), connection.details(), callout.user.as_ref());
+    let shared = &driver.context.shared;
+    let connection = &driver.connection;
+    let server = shared.published.event_source.server();
+    let details = connection.details();
+    let user = callout.user.as_ref();
     let mut options: Value = callout.connect.options.iter().cloned().collect();
     options["protocol"] = json!(callout.connect.protocol);
     let chains = driver.authorities.as_ref().and_then(|authorities| {
@@ -197,7 +206,9 @@ fn request(driver: &Driver, callout: &Callout, user_key: &str) -> Value {
 
 fn remove_empty(value: &mut Value) {
     if let Value::Object(fields) = value {
-        fields.values_mut().for_each(remove_empty);
+        for field in fields.values_mut() {
+            remove_empty(field);
+        }
         fields.retain(|_, value| ![Value::Null, json!(""), json!([]), json!({})].contains(value));
     }
 }

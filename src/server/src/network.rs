@@ -76,7 +76,8 @@ impl NetworkThread {
         self.connections.fetch_add(1, Ordering::Relaxed);
     }
 
-    fn release(&self) {
+    /// Gives a connection's place on the thread back.
+    pub(crate) fn release(&self) {
         self.connections.fetch_sub(1, Ordering::Relaxed);
     }
 
@@ -151,11 +152,6 @@ impl ThreadContext {
         if let Err(fault) = fault::catch(|| self.batch.borrow_mut().recover()) {
             fault.report("what had been read is lost");
         }
-    }
-
-    /// Gives a connection's place on this thread back.
-    pub(crate) fn release(&self) {
-        self.door.release();
     }
 }
 

@@ -75,7 +75,9 @@ impl Newcomers {
             closed.push(oldest.connection);
         }
         drop(waiting);
-        closed.iter().for_each(|connection| self.close(connection));
+        for connection in &closed {
+            self.close(connection);
+        }
     }
 
     /// The connection has logged in, or is closed.

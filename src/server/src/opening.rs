@@ -33,7 +33,8 @@ impl Driver {
     /// # Errors
     /// Why it is closed instead.
     pub(crate) async fn open(&mut self) -> Result<(), ClosedReason> {
-        let (shared, port) = (&self.context.shared, ClientPort::of(&self.connection));
+        let shared = &self.context.shared;
+        let port = ClientPort::of(&self.connection);
         let (tls, hides_address) = match self.session.peer() {
             None if port == ClientPort::Websocket => return Box::pin(self.accept_upgrade()).await,
             None => (shared.tls.of_clients(port), shared.proxy_protocol && port == ClientPort::Standard),
@@ -110,9 +111,10 @@ impl Driver {
     }
 
     pub(crate) async fn secure_solicited(&mut self) -> Result<Vec<u8>, ClosedReason> {
-        let (Some(dial), shared) = (self.session.peer().and_then(PeerSession::dial), &self.context.shared) else {
+        let Some(dial) = self.session.peer().and_then(PeerSession::dial) else {
             return Err(ClosedReason::InternalClient);
         };
+        let shared = &self.context.shared;
         let tls = shared
             .tls
             .soliciting(dial.tls.as_ref(), &shared.clock)
@@ -268,7 +270,9 @@ impl Driver {
         self.link.begin_tls(stream).map_err(|error| self.handshake_failed(&error.to_string()))?;
         let early = self.shake_hands(greeting, ahead, start + tls.timeout).await?;
         if let Err(reason) = self.check_peer(tls, start + tls.timeout).await {
-            new_stream().into_iter().for_each(|unused| self.link.refuse_certificate(unused));
+            if let Ok(unused) = new_stream() {
+                self.link.refuse_certificate(unused);
+            }
             return Err(reason);
         }
         self.record_peer(greeting)?;
@@ -353,7 +357,8 @@ impl Driver {
                 let is_server = self.session.peer().is_some_and(|peer| peer.dial().is_some());
                 let verdict = if is_server { "server not OCSP valid" } else { "client not OCSP valid" };
                 let reason = self.handshake_failed(&format!("{verdict}: {}", rejected.reason));
-                let (shared, kind) = (&self.context.shared, self.connection.kind.name());
+                let shared = &self.context.shared;
+                let kind = self.connection.kind.name();
                 shared.events.ocsp_rejected(&mut self.context.batch.borrow_mut(), shared, kind, verdict, *rejected);
                 Err(reason)
             }
@@ -367,7 +372,8 @@ impl Driver {
         let found = self.link.agreement(|stream| describe_peer(stream.peer_certificates()));
         let Some((agreement, peer)) = found else { return Err(self.handshake_failed("nothing was agreed on")) };
         self.log(&LogLine::Debug("TLS handshake complete".to_owned()));
-        let (version, suite) = (agreement.version, &agreement.cipher_suite);
+        let version = agreement.version;
+        let suite = &agreement.cipher_suite;
         self.log(&LogLine::Debug(format!("TLS version {version}, cipher suite {suite}")));
         self.connection.update_details(|details| {
             details.tls_version = version.to_owned();

@@ -76,7 +76,9 @@ impl Hub {
         let affected = self.operator.dependencies.replace(&old, &accounts, now);
         let added: Vec<_> = affected.iter().filter(|key| !old.contains_key(*key)).collect();
         let mut accepted = TrustedAccounts::clone(&accounts);
-        added.iter().for_each(|key| accepted.remove(key));
+        for key in &added {
+            accepted.remove(key);
+        }
         self.resolve_accounts(affected.clone(), &Arc::new(accepted), now)?;
         if !added.is_empty() {
             if self.options.has_peers() {
@@ -85,8 +87,8 @@ impl Hub {
                 crate::events::Events::request_connections(&self.shared, &added, is_remote);
                 self.wait_for_announcements().await;
             }
-            let (published, authenticator) =
-                (&self.shared.published, Arc::new(authenticator(&self.options, &accounts)?));
+            let published = &self.shared.published;
+            let authenticator = Arc::new(authenticator(&self.options, &accounts)?);
             published.publish(ServerView { authenticator, ..ServerView::clone(&published.view()) });
         }
         Ok(())
@@ -94,7 +96,8 @@ impl Hub {
 
     /// Applies the activations and exporters that have expired or become valid.
     pub(crate) fn sweep_operator_accounts(&mut self) {
-        let (accounts, now) = (Arc::clone(&self.operator.accounts), self.shared.clock.wall());
+        let accounts = Arc::clone(&self.operator.accounts);
+        let now = self.shared.clock.wall();
         let affected = self.operator.dependencies.take_due(&accounts, now);
         if !affected.is_empty()
             && let Err(error) = self.resolve_accounts(affected, &accounts, now)
@@ -110,7 +113,8 @@ impl Hub {
         accepted: &Arc<TrustedAccounts>,
         now: Timestamp,
     ) -> Result<(), ViewError> {
-        let (old, loaded) = (self.shared.published.view(), &self.operator.accounts);
+        let old = self.shared.published.view();
+        let loaded = &self.operator.accounts;
         // Every account imports services of the system account.
         if let Some(system) = old.system_account.as_ref().filter(|system| affected.contains(&system.name)) {
             let exports = loaded.get(&system.name).map(|account| account.resolve(loaded, now).exports);
@@ -121,13 +125,14 @@ impl Hub {
         }
         let view = ServerView {
             authenticator: Arc::new(authenticator(&self.options, accepted)?),
-            accounts: replace_accounts(&self.options, &old.accounts, &mut self.accounts, (loaded, &affected), now),
+            accounts: replace_accounts(&self.options, &old.accounts, &mut self.accounts, loaded, &affected, now),
             ..ServerView::clone(&old)
         };
         for key in &affected {
             match (view.accounts.get(key), old.accounts.get(key)) {
                 (Some(entry), _) => install_services_of(&view, entry),
-                (None, removed) => removed.into_iter().for_each(|entry| remove_services(&entry.state)),
+                (None, Some(removed)) => remove_services(&removed.state),
+                (None, None) => {}
             }
         }
         self.shared.published.publish(view);
@@ -166,7 +171,9 @@ impl Hub {
         let mut peers: Vec<_> =
             self.shared.peering.records().iter().map(|record| Arc::clone(&record.peer.connection)).collect();
         peers.retain(|peer| peer.kind != ConnectionKind::Leafnode);
-        peers.iter().for_each(|peer| peer.send(ConnectionCommand::Reauthorize));
+        for peer in &peers {
+            peer.send(ConnectionCommand::Reauthorize);
+        }
         let until = self.shared.clock.mono() + ANNOUNCE_WAIT;
         while peers.iter().any(|peer| peer.counters.announced_view.load(Ordering::Acquire) < generation)
             && self.shared.clock.mono() < until

@@ -66,7 +66,9 @@ pub(crate) fn build_view(
         let configs: Vec<_> = loaded.values().map(|account| account.resolve(loaded, now)).collect();
         let (graph, errors) =
             AccountGraph::build_usable(&account_configs(options, &configs, system.as_ref()), system.as_ref());
-        errors.iter().for_each(|error| tracing::debug!("Account {}: {error}", error.account));
+        for error in &errors {
+            tracing::debug!("Account {}: {error}", error.account);
+        }
         graph
     } else {
         AccountGraph::build(&account_configs(options, &options.accounts.accounts, system.as_ref()), system.as_ref())
@@ -105,10 +107,13 @@ pub(crate) fn replace_accounts(
     options: &Options,
     current: &AccountMap<AccountEntry>,
     accounts: &mut Accounts,
-    (loaded, affected): (&TrustedAccounts, &BTreeSet<AccountName>),
+    loaded: &TrustedAccounts,
+    affected: &BTreeSet<AccountName>,
     now: clock::Timestamp,
 ) -> AccountMap<AccountEntry> {
-    let (system, mut entries, mut configs) = (options.system_account(), current.clone(), Vec::new());
+    let system = options.system_account();
+    let mut entries = current.clone();
+    let mut configs = Vec::new();
     for key in affected {
         match loaded.get(key) {
             Some(account) => configs.push(account.resolve(loaded, now)),
@@ -122,7 +127,9 @@ pub(crate) fn replace_accounts(
     configs.retain(|config| affected.contains(&config.name));
     let view_of = |name: &AccountName| current.get(name).map(|entry| &*entry.view);
     let (graph, errors) = AccountGraph::replace(&configs, system.as_ref(), &view_of);
-    errors.iter().for_each(|error| tracing::debug!("Account {}: {error}", error.account));
+    for error in &errors {
+        tracing::debug!("Account {}: {error}", error.account);
+    }
     for view in graph.accounts() {
         let state = accounts.get_or_create(view.name());
         entries

@@ -38,7 +38,8 @@ impl Hub {
             return report();
         }
         // The hub cannot wait for the resolver itself, because that needs the hub to publish the accounts.
-        let (latest, mut reloaded) = (self.operator.reloads.subscribe(), self.operator.reloaded.subscribe());
+        let latest = self.operator.reloads.subscribe();
+        let mut reloaded = self.operator.reloaded.subscribe();
         threads::tasks::spawn_local("reload", async move {
             if reloaded.wait_for(|options| Arc::ptr_eq(options, &latest.borrow())).await.is_ok() {
                 report();
@@ -110,7 +111,9 @@ impl Hub {
                 *new = old;
             }
         };
-        let (old, clients, peers) = (&self.options, &self.client_ports, &self.peer_ports);
+        let old = &self.options;
+        let clients = &self.client_ports;
+        let peers = &self.peer_ports;
         let mut standard = Some(new.server.port);
         keep(&mut standard, Some(old.server.port), clients.address(ClientPort::Standard));
         new.server.port = standard.unwrap_or(new.server.port);
@@ -133,7 +136,8 @@ impl Hub {
         }
         let max = usize::try_from(self.options.limits.connections_max).unwrap_or(usize::MAX);
         for connection in connections.iter().skip(max) {
-            let (told, reason) = (ServerError::MaximumConnectionsExceeded, ClosedReason::MaxConnectionsExceeded);
+            let told = ServerError::MaximumConnectionsExceeded;
+            let reason = ClosedReason::MaxConnectionsExceeded;
             connection.send(ConnectionCommand::Refuse(told, reason));
         }
         crate::accounts::keep_limits(&self.shared);

@@ -72,7 +72,9 @@ impl Session {
         setup: ConnectionSetup,
         arrival: Arrival,
     ) -> (Self, Arc<Connection>) {
-        let (now, view, (kind, types)) = (shared.clock.now(), shared.published.view(), setup.kind());
+        let now = shared.clock.now();
+        let view = shared.published.view();
+        let (kind, types) = setup.kind();
         let connect = |link: Box<dyn Link>, pending_max| {
             let mut connection =
                 Connection::new(arrival.id, kind, arrival.remote, now.wall, Outbound::new(link, pending_max));
@@ -82,7 +84,8 @@ impl Session {
             connection.set_trace_log(log_trace);
             Arc::new(connection)
         };
-        let (published, socket_side) = (Arc::clone(&shared.published), ConnectionLink(Arc::clone(link)));
+        let published = Arc::clone(&shared.published);
+        let socket_side = ConnectionLink(Arc::clone(link));
         match setup {
             ConnectionSetup::Client => {
                 let connection = connect(Box::new(socket_side), view.settings.pending_max);
@@ -98,7 +101,8 @@ impl Session {
                 (Self::Mqtt(session), connection)
             }
             ConnectionSetup::Peer(setup) => {
-                let (compressor, peering) = (Compressor::default(), Arc::clone(&shared.peering));
+                let compressor = Compressor::default();
+                let peering = Arc::clone(&shared.peering);
                 let link = if arrival.is_websocket {
                     compressor.wrap_framing(socket_side)
                 } else {

@@ -9,7 +9,8 @@ use crate::subject::{SEPARATOR, Wildcard, tokens, wildcard_of};
 /// named, [`is_subset`] is the safe question to ask.
 #[inline]
 pub fn matches_filter(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bool {
-    let (mut subject, mut filter) = (subject.as_ref(), filter.as_ref());
+    let mut subject = subject.as_ref();
+    let mut filter = filter.as_ref();
     // Both begin with a token in every round.
     loop {
         match filter {
@@ -26,7 +27,8 @@ pub fn matches_filter(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bo
                 let Some(dot) = filter.iter().position(|byte| *byte == SEPARATOR) else { return subject == filter };
                 let (token, rest) = filter.split_at(dot + 1);
                 let Some(subject_rest) = subject.strip_prefix(token) else { return false };
-                (subject, filter) = (subject_rest, rest);
+                subject = subject_rest;
+                filter = rest;
             }
         }
     }
@@ -56,7 +58,8 @@ pub fn is_subset(subject: impl AsRef<[u8]>, filter: impl AsRef<[u8]>) -> bool {
 
 /// Whether at least one literal subject matches both filters.
 pub fn filters_overlap(one: impl AsRef<[u8]>, other: impl AsRef<[u8]>) -> bool {
-    let (mut ones, mut others) = (tokens(&one), tokens(&other));
+    let mut ones = tokens(&one);
+    let mut others = tokens(&other);
     loop {
         match (ones.next(), others.next()) {
             (None, None) => return true,

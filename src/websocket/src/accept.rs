@@ -173,7 +173,8 @@ impl Acceptor {
             Err(httparse::Error::TooManyHeaders) => return Err(Rejection::TooLarge),
             Err(_) => return Err(NOT_HTTP),
         };
-        let (endpoint, headers) = (Endpoint::of(request.path.unwrap_or_default()), Headers(request.headers));
+        let endpoint = Endpoint::of(request.path.unwrap_or_default());
+        let headers = Headers(request.headers);
         if !self.endpoints.contains(&endpoint) {
             return Err(Rejection::Endpoint(endpoint));
         }

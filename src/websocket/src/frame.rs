@@ -190,7 +190,9 @@ impl Mask {
         for word in words {
             *word = (u32::from_ne_bytes(*word) ^ key).to_ne_bytes();
         }
-        rest.iter_mut().zip(self.0).for_each(|(byte, key)| *byte ^= key);
+        for (byte, key) in rest.iter_mut().zip(self.0) {
+            *byte ^= key;
+        }
         self.0.rotate_left(rest.len());
     }
 }
@@ -213,11 +215,14 @@ impl Header {
     pub(crate) fn decode(input: &[u8], framing: &Framing, is_in_message: bool) -> Result<Option<Self>, FrameError> {
         let fail_if = |has_failed: bool, error| if has_failed { Err(error) } else { Ok(()) };
         let Some((&first, rest)) = input.split_first() else { return Ok(None) };
-        let (opcode, is_last, is_compressed) = (first & OPCODE, first & LAST != 0, first & COMPRESSED != 0);
+        let opcode = first & OPCODE;
+        let is_last = first & LAST != 0;
+        let is_compressed = first & COMPRESSED != 0;
         fail_if(first & RESERVED != 0, FrameError::ReservedBits)?;
         fail_if(is_compressed && !framing.has_deflate, FrameError::UnexpectedCompression)?;
         let Some((&second, rest)) = rest.split_first() else { return Ok(None) };
-        let (is_masked, short) = (second & MASKED != 0, second & !MASKED);
+        let is_masked = second & MASKED != 0;
+        let short = second & !MASKED;
         fail_if(!is_masked && framing.has_masks && matches!(framing.role, Role::Accepting), FrameError::MaskMissing)?;
         match opcode {
             CLOSE | PING | PONG => {

@@ -117,7 +117,8 @@ impl FrameReader {
     /// Reads a header, and the payload too if it is a control frame.
     #[inline]
     fn read_header(&mut self, work: &mut Work<'_>) -> Result<Option<Event>, FrameError> {
-        let (rest, kept) = (&work.input[work.taken..], self.kept.len());
+        let rest = &work.input[work.taken..];
+        let kept = self.kept.len();
         let bytes = if kept == 0 {
             rest
         } else {
@@ -145,10 +146,14 @@ impl FrameReader {
                 _ => None,
             });
         }
-        let (is_last_frame, frame_left, mask) = (header.is_last, header.payload_bytes, header.mask);
+        let is_last_frame = header.is_last;
+        let frame_left = header.payload_bytes;
+        let mask = header.mask;
         match &mut self.message {
             Some(message) if header.opcode == CONTINUATION => {
-                (message.is_last_frame, message.frame_left, message.mask) = (is_last_frame, frame_left, mask);
+                message.is_last_frame = is_last_frame;
+                message.frame_left = frame_left;
+                message.mask = mask;
             }
             message => {
                 let inflater = header.is_compressed.then(Inflater::new);
@@ -188,7 +193,8 @@ impl Message {
                 return Ok(Some(Event::Continues));
             }
             let allowed = at_most(room.len(), (limit - self.inflated).saturating_add(1));
-            let (piece, room) = (&mut rest[..available], &mut room[..allowed]);
+            let piece = &mut rest[..available];
+            let room = &mut room[..allowed];
             self.mask.apply(piece.get_mut(self.unmasked..).unwrap_or_default());
             let (taken, written) =
                 if piece.is_empty() { (0, inflater.finish(room)?) } else { inflater.inflate(piece, room)? };

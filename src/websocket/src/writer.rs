@@ -68,12 +68,15 @@ impl FrameWriter {
         }
         self.flush(&send)?;
         // The first place is for the header.
-        let (mut slices, mut count, mut bytes) = ([IoSlice::new(&[]); PARTS_MAX + 1], 1, 0);
+        let mut slices = [IoSlice::new(&[]); PARTS_MAX + 1];
+        let mut count = 1;
+        let mut bytes = 0;
         for part in parts.iter().take(PARTS_MAX) {
             let part = &part[..part.len().min(self.message_max - bytes)];
             if !part.is_empty() {
                 slices[count] = IoSlice::new(part);
-                (count, bytes) = (count + 1, bytes + part.len());
+                count = count + 1;
+                bytes = bytes + part.len();
             }
         }
         BUFFERS.with_borrow_mut(|(frames, payload)| {
@@ -121,7 +124,8 @@ impl FrameWriter {
         while self.has_waiting() {
             self.sent += progress(send(&[IoSlice::new(&self.waiting[self.sent..])]))?;
             if self.sent == self.waiting.len() {
-                (self.waiting, self.sent) = (Vec::new(), 0);
+                self.waiting = Vec::new();
+                self.sent = 0;
                 self.pong.take().inspect(|payload| self.keep_control(PONG, payload));
             }
         }
@@ -185,7 +189,9 @@ impl FrameWriter {
                 Ok(sent) => IoSlice::advance_slices(&mut parts, sent),
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                     self.waiting.reserve_exact(parts.iter().map(|part| part.len()).sum());
-                    parts.iter().for_each(|part| self.waiting.extend_from_slice(part));
+                    for part in parts {
+                        self.waiting.extend_from_slice(part);
+                    }
                     break;
                 }
                 Err(error) => return Err(error),

@@ -115,7 +115,7 @@ impl<'a> Builder<'a> {
             let streams = self.streams.remove(&name).unwrap_or_default();
             let services = self.services.remove(&name).unwrap_or_default();
             let mappings = self.mappings.remove(&name).unwrap_or_default();
-            views.insert(name, Arc::new(AccountView::new(config, exports, (streams, services), mappings)));
+            views.insert(name, Arc::new(AccountView::new(config, exports, streams, services, mappings)));
         }
         (AccountGraph::new(views), self.errors)
     }

@@ -95,7 +95,8 @@ impl AccountView {
     fn new(
         config: AccountConfig,
         exports: Exports,
-        (streams, services): (Vec<Arc<ImportedStream>>, Vec<Arc<ImportedService>>),
+        streams: Vec<Arc<ImportedStream>>,
+        services: Vec<Arc<ImportedService>>,
         mappings: Mappings,
     ) -> Self {
         let mut services_by_subject: Trie<SmallVec<[usize; 2]>> = Trie::default();

@@ -21,7 +21,8 @@ const INFO_BYTES_MAX: usize = 8 * 1024;
 
 /// The account without its imports, which depend on other accounts and on the time. Its mappings are not checked.
 pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, ClaimsError> {
-    let (account, limits) = (&claims.nats, &claims.nats.limits);
+    let account = &claims.nats;
+    let limits = &claims.nats.limits;
     check_keys(account)?;
     check_info(&account.description, &account.info_url)?;
     let traffic = account.cluster_traffic.as_str();
@@ -34,7 +35,8 @@ pub(super) fn account_config(claims: &Claims<Account>) -> Result<AccountConfig, 
         let is_allowed = limits.exports < 0 || limits.wildcards || is_literal(one.subject.as_bytes());
         require(is_allowed, "the limits do not allow exports with wildcards", &one.subject)?;
         let is_nested = account.exports[..index].iter().filter(|other| other.kind == one.kind).any(|other| {
-            let (one, other) = (one.subject.as_bytes(), other.subject.as_bytes());
+            let one = one.subject.as_bytes();
+            let other = other.subject.as_bytes();
             is_subset(one, other) || is_subset(other, one)
         });
         require(!is_nested, "one export contains another", &one.subject)?;
@@ -115,7 +117,8 @@ fn check_info(description: &str, url: &str) -> Result<(), ClaimsError> {
 
 /// Private exports are public in the result: imports without a valid activation never reach the graph.
 fn export(claimed: &claims::Export) -> Result<Export, ClaimsError> {
-    let (subject, account_token_position) = (claimed.subject.clone(), claimed.account_token_position);
+    let subject = claimed.subject.clone();
+    let account_token_position = claimed.account_token_position;
     require(is_valid_subject(subject.as_bytes()), "invalid subject of an export", &subject)?;
     check_info(&claimed.description, &claimed.info_url)?;
     let has_star =

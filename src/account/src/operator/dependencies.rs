@@ -21,7 +21,9 @@ impl Dependencies {
     /// The index of accounts that were resolved at `now`.
     pub fn new(accounts: &TrustedAccounts, now: Timestamp) -> Self {
         let mut index = Self::default();
-        accounts.iter().for_each(|(key, account)| index.note(key, None, Some(account), now));
+        for (key, account) in accounts.iter() {
+            index.note(key, None, Some(account), now);
+        }
         index
     }
 
@@ -29,7 +31,8 @@ impl Dependencies {
     pub fn replace(&mut self, old: &TrustedAccounts, new: &TrustedAccounts, now: Timestamp) -> BTreeSet<AccountName> {
         let mut affected = new.differences(old, std::sync::Arc::ptr_eq);
         for key in affected.clone() {
-            let (old, new) = (old.get(&key).map(AsRef::as_ref), new.get(&key).map(AsRef::as_ref));
+            let old = old.get(&key).map(AsRef::as_ref);
+            let new = new.get(&key).map(AsRef::as_ref);
             let was_due = self.due_at.get(&key).is_some_and(|at| *at <= now);
             self.note(&key, old, new, now);
             if was_due || old.zip(new).is_none_or(|(old, new)| !old.offers_the_same(new, now)) {

@@ -37,7 +37,8 @@ pub(crate) fn is_empty(rights: &UserRights) -> bool {
 
 /// `None` if the claims have no permissions at all.
 pub(crate) fn permissions(claimed: &claims::Permissions) -> Result<Option<PermissionsConfig>, ClaimsError> {
-    let (publish, subscribe) = (&claimed.publish, &claimed.subscribe);
+    let publish = &claimed.publish;
+    let subscribe = &claimed.subscribe;
     publish.allow.iter().try_for_each(|text| Role::parse(text).map(drop))?;
     publish.deny.iter().chain(&subscribe.allow).chain(&subscribe.deny).try_for_each(|text| Role::forbid(text))?;
     let config = PermissionsConfig {
@@ -61,7 +62,8 @@ fn direction(claimed: &claims::Permission, has_queues: bool) -> Result<Option<Su
         Ok(SubjectRule { subject: subject.to_owned(), queue: queue.map(str::to_owned) })
     };
     let rules = |texts: &[String]| texts.iter().map(rule).collect::<Result<Vec<_>, ClaimsError>>();
-    let (allow, deny) = (Some(rules(&claimed.allow)?).filter(|allow| !allow.is_empty()), rules(&claimed.deny)?);
+    let allow = Some(rules(&claimed.allow)?).filter(|allow| !allow.is_empty());
+    let deny = rules(&claimed.deny)?;
     Ok((allow.is_some() || !deny.is_empty()).then_some(SubjectPermission { allow, deny }))
 }
 
@@ -83,7 +85,8 @@ pub(crate) fn allows_address(rights: &UserRights, address: IpAddr) -> Result<boo
 
 fn contains(network: &str, address: IpAddr) -> Option<bool> {
     let (base, length) = network.split_once('/')?;
-    let (base, length): (IpAddr, u32) = (base.parse().ok()?, length.parse().ok()?);
+    let base: IpAddr = base.parse().ok()?;
+    let length: u32 = length.parse().ok()?;
     let common_bits = match (base, address.to_canonical()) {
         (IpAddr::V4(base), IpAddr::V4(address)) => Some((base.to_bits() ^ address.to_bits()).leading_zeros()),
         (IpAddr::V6(base), IpAddr::V6(address)) => Some((base.to_bits() ^ address.to_bits()).leading_zeros()),
@@ -104,8 +107,10 @@ pub(crate) fn end_of_times(rights: &UserRights, now: Timestamp) -> Result<Option
     let read = |text: &str| Time::strptime("%H:%M:%S", text).map_err(|_| invalid("invalid time of day", text));
     let mut latest = None;
     for range in &rights.times {
-        let (start, end) = (read(&range.start)?, read(&range.end)?);
-        let (has_started, ends_today) = (start <= local.time(), local.time() < end);
+        let start = read(&range.start)?;
+        let end = read(&range.end)?;
+        let has_started = start <= local.time();
+        let ends_today = local.time() < end;
         let is_inside = if start <= end { has_started && ends_today } else { has_started || ends_today };
         let day = if ends_today { Some(local.date()) } else { local.date().tomorrow().ok() };
         let end = day.filter(|_| is_inside).and_then(|day| zone.to_timestamp(day.to_datetime(end)).ok());

@@ -39,7 +39,8 @@ pub fn check_template(template: &UserRights) -> Result<(), ClaimsError> {
 /// A role stays in its list even if a value has made it malformed, so that the login fails. Values alone never make a role.
 pub(crate) fn expand(template: &UserRights, user: &Claims<User>, account: &Claims<Account>) -> Option<UserRights> {
     let expand_list = |patterns: &[String], needs_all: bool| {
-        let (mut rules, mut subjects) = (Vec::new(), 0);
+        let mut rules = Vec::new();
+        let mut subjects = 0;
         for pattern in patterns {
             let expanded = expand_pattern(pattern, |call| values(&call.to_lowercase(), user, account))?;
             let is_kept = |rule: &String| Role::is_meant(pattern) || (is_rule(rule) && !Role::is_meant(rule));
@@ -72,7 +73,8 @@ pub(crate) fn expand_pattern<'a>(
     pattern: &str,
     mut values_of: impl FnMut(&str) -> Option<Vec<&'a str>>,
 ) -> Option<Vec<String>> {
-    let (mut starts, mut rest) = (vec![String::new()], pattern);
+    let mut starts = vec![String::new()];
+    let mut rest = pattern;
     let mut bytes = pattern.len();
     while let Some((literal, after)) = rest.split_once("{{") {
         let (call, after) = after.split_once("}}")?;

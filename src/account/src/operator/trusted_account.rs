@@ -96,10 +96,12 @@ impl TrustedAccount {
             let Some(exporter) = exporter.filter(|exporter| exporter.allows(import, activation.as_ref(), now)) else {
                 continue;
             };
-            let (account, subject) = (exporter.key().clone(), remote_subject(import).to_owned());
+            let account = exporter.key().clone();
+            let subject = remote_subject(import).to_owned();
             let to = text(&import.local_subject);
             if import.kind == Some(ExportType::Stream) {
-                let (prefix, allow_trace) = (text(&import.to), import.allow_trace);
+                let prefix = text(&import.to);
+                let allow_trace = import.allow_trace;
                 config.stream_imports.push(StreamImport { account, subject, to, prefix, allow_trace });
             } else {
                 let to = to.or_else(|| text(&import.subject));
@@ -131,7 +133,8 @@ impl TrustedAccount {
 
     /// Whether importers get the same from another JWT of this account.
     pub(super) fn offers_the_same(&self, other: &Self, now: Timestamp) -> bool {
-        let (one, two) = (&self.claims.nats, &other.claims.nats);
+        let one = &self.claims.nats;
+        let two = &other.claims.nats;
         (&one.exports, &one.signing_keys, self.is_strict, self.is_valid_at(now))
             == (&two.exports, &two.signing_keys, other.is_strict, other.is_valid_at(now))
     }
@@ -180,7 +183,8 @@ fn reference(token: &str) -> Option<usize> {
 
 /// Whether the local subject has a `*` or a reference for each `*` of the subject, and both or neither end with `>`.
 fn has_same_wildcards(import: &Import) -> bool {
-    let (remote, local) = (import.subject.split('.'), import.local_subject.split('.'));
+    let remote = import.subject.split('.');
+    let local = import.local_subject.split('.');
     let stars = remote.clone().filter(|token| *token == "*").count();
     (remote.clone().next_back() == Some(">")) == (local.clone().next_back() == Some(">"))
         && local.clone().all(|token| !token.is_empty() && reference(token).is_none_or(|number| number <= stars))

@@ -184,7 +184,8 @@ impl PermissionsConfig {
 
     /// The same permissions with the subjects of the roles, each once, after the plain subjects.
     pub(super) fn with_roles_expanded(&self) -> Result<Self, RoleError> {
-        let (roles, mut expanded) = (self.roles()?, self.clone());
+        let roles = self.roles()?;
+        let mut expanded = self.clone();
         if let Some(allow) = expanded.publish.as_mut().and_then(|permission| permission.allow.as_mut()) {
             allow.retain(|rule| !Role::is_meant(&rule.subject));
             let mut seen = BTreeSet::new();

@@ -32,8 +32,9 @@ impl<'a> Packets<'a> {
     /// Appends the packets, and `payload` as the end of the last one.
     #[inline]
     fn append(&mut self, batch: &mut Batch, payload: &[u8]) {
-        let counts = (std::mem::take(&mut self.count), std::mem::take(&mut self.payload_bytes));
-        batch.append_translated(self.connection, [&self.bytes, payload], counts);
+        let count = std::mem::take(&mut self.count);
+        let payload_bytes = std::mem::take(&mut self.payload_bytes);
+        batch.append_translated(self.connection, [&self.bytes, payload], count, payload_bytes);
         self.bytes.clear();
     }
 

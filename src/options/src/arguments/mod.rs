@@ -218,13 +218,17 @@ impl Draft {
         }
         let logging = &mut self.serve.overrides.logging;
         if let Some(is_on) = self.debug_and_trace {
-            (logging.debug, logging.trace) = (Some(is_on), Some(is_on));
+            logging.debug = Some(is_on);
+            logging.trace = Some(is_on);
         }
         if let Some(is_on) = self.debug_and_verbose {
-            (logging.debug, logging.trace, logging.trace_verbose) = (Some(is_on), Some(is_on), Some(is_on));
+            logging.debug = Some(is_on);
+            logging.trace = Some(is_on);
+            logging.trace_verbose = Some(is_on);
         }
         if let Some(is_on) = self.verbose {
-            (logging.trace, logging.trace_verbose) = (Some(is_on), Some(is_on));
+            logging.trace = Some(is_on);
+            logging.trace_verbose = Some(is_on);
         }
         self.serve.config_file = self.serve.config_file.filter(|file| !file.is_empty());
         match (self.is_check, &self.serve.config_file) {

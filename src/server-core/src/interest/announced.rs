@@ -86,7 +86,8 @@ impl Audience {
     /// it does, which is empty for none.
     fn should_announce<'a>(&self, source: &'a Source, subject: &str) -> Option<&'a str> {
         use PeerKind::{Gateway, Hub, Route, Spoke};
-        let (to, traits) = (self.peer.kind, &self.peer.traits);
+        let to = self.peer.kind;
+        let traits = &self.peer.traits;
         let from = match source {
             Source::Local => return Some(""),
             Source::ForLeafnodes => return to.is_leafnode().then_some(""),
@@ -127,7 +128,8 @@ impl Audience {
     }
 
     fn allows(&self, rules: &PeerRules, key: InterestKey<'_>) -> bool {
-        let (subject, queue) = (key.subject.as_bytes(), key.queue.map(str::as_bytes));
+        let subject = key.subject.as_bytes();
+        let queue = key.queue.map(str::as_bytes);
         if !self.peer.kind.sends_copies() && key.queue.is_some_and(|queue| queue.starts_with(HAND_OVER_PREFIX)) {
             false
         } else if self.peer.kind.is_leafnode() {
@@ -147,7 +149,8 @@ impl Audience {
 
     /// The weight that `sources` have for the peer under one leafnode cluster.
     fn weight(&self, key: InterestKey<'_>, origin: &str, sources: &[(Source, u32)]) -> u64 {
-        let (max, mut sum) = (self.weight_max(key), 0);
+        let max = self.weight_max(key);
+        let mut sum = 0;
         for (source, weight) in sources {
             if self.should_announce(source, key.subject) == Some(origin) {
                 sum += u64::from(*weight);
@@ -196,9 +199,9 @@ impl Audience {
     fn send(&self, batch: Option<&mut Batch>, text: &[u8]) {
         let connection = &self.peer.connection;
         if connection.traced.load(Ordering::Relaxed) {
-            String::from_utf8_lossy(text)
-                .lines()
-                .for_each(|line| connection.log_trace(&wire_trace::operation("->>", line, b"")));
+            for line in String::from_utf8_lossy(text).lines() {
+                connection.log_trace(&wire_trace::operation("->>", line, b""));
+            }
         }
         match batch {
             _ if text.is_empty() => {}
@@ -319,7 +322,8 @@ impl AnnouncedInterest {
         {
             self.entries.retain(|entry| !entry.sources.is_empty());
             self.entries.shrink_to_fit();
-            (self.free, self.slots) = (Vec::new(), HashTable::with_capacity(self.entries.len()));
+            self.free = Vec::new();
+            self.slots = HashTable::with_capacity(self.entries.len());
             let hash_of = |slot: &usize| self.hasher.hash_one(self.entries[*slot].key());
             for slot in 0..self.entries.len() {
                 self.slots.insert_unique(hash_of(&slot), slot, hash_of);

@@ -91,7 +91,8 @@ impl Interest {
 
     /// Changes the weight of this server in a queue group in which it does not subscribe.
     pub(crate) fn announce_member(&self, subject: &str, queue: &str, difference: i64) {
-        let (mut announcer, key) = (self.announcer.lock(), (subject.into(), queue.into()));
+        let mut announcer = self.announcer.lock();
+        let key = (subject.into(), queue.into());
         let weight = announcer.members.remove(&key).unwrap_or(0) + difference;
         announcer.members.extend((weight > 0).then_some((key, weight)));
         announcer.change(None, InterestKey { subject, queue: Some(queue) }, &Source::Local, difference);

@@ -137,7 +137,9 @@ impl Interest {
     /// The lock is taken for a page at a time, some tens of microseconds, so that nobody waits for all of it. What is
     /// subscribed all the time is found once; what comes or goes meanwhile may be.
     pub fn collect(&self, is_wanted: impl Fn(&SubscriptionRef) -> bool) -> Vec<SubscriptionRef> {
-        let (mut found, mut pages, mut page_count) = (Vec::new(), Pages::default(), 1);
+        let mut found = Vec::new();
+        let mut pages = Pages::default();
+        let mut page_count = 1;
         let mut keep = |subscription: &SubscriptionRef| {
             if is_wanted(subscription) {
                 found.push(Arc::clone(subscription));

@@ -145,7 +145,8 @@ impl Interest {
 
     /// All remote entries that are wanted, in no particular order.
     pub fn collect_remote(&self, is_wanted: impl Fn(&Destination) -> bool) -> Vec<RemoteEntry> {
-        let (mut pages, mut found) = (Pages::default(), Vec::new());
+        let mut pages = Pages::default();
+        let mut found = Vec::new();
         while self.remote_page(&mut pages, &is_wanted, &mut found) {}
         found
     }

@@ -345,7 +345,8 @@ impl Outbound {
         pool: &mut BufferPool,
     ) -> (Appended, MessageCount) {
         let mut state = self.state.lock();
-        let (mut size, mut count) = (0, MessageCount::default());
+        let mut size = 0;
+        let mut count = MessageCount::default();
         for parts in messages {
             size += parts.iter().map(|part| part.len()).sum::<usize>();
             if let Some(refused) = self.check(&mut state, size) {
@@ -367,10 +368,12 @@ impl Outbound {
         &self,
         parts: [&[u8]; 2],
         count: MessageCount,
-        (batch, flush_at): (u64, usize),
+        batch: u64,
+        flush_at: usize,
         pool: &mut BufferPool,
     ) -> Appended {
-        let (mut state, size) = (self.state.lock(), parts[0].len() + parts[1].len());
+        let mut state = self.state.lock();
+        let size = parts[0].len() + parts[1].len();
         if let Some(refused) = self.check(&mut state, size) {
             return refused;
         }
@@ -388,7 +391,8 @@ impl Outbound {
     /// The same for one operation in several parts.
     #[inline]
     pub fn append_protocol_parts(&self, parts: &[&[u8]], batch: u64, pool: &mut BufferPool) -> Appended {
-        let (mut state, size) = (self.state.lock(), parts.iter().map(|part| part.len()).sum());
+        let mut state = self.state.lock();
+        let size = parts.iter().map(|part| part.len()).sum();
         if let Some(refused) = self.check(&mut state, size) {
             return refused;
         }

@@ -30,7 +30,8 @@ enum Member<'a> {
 impl<'a> Delivery<'a> {
     /// Delivers a message that comes from another server or may go to one. Each peer gets one line.
     pub(crate) fn among_peers(&self, batch: &mut Batch) -> bool {
-        let (from, matches) = (self.from, self.matches);
+        let from = self.from;
+        let matches = self.matches;
         if let Some(redirect) =
             matches.redirect.filter(|redirect| from.follows_redirects && batch.now.mono < redirect.until)
         {
@@ -206,7 +207,8 @@ fn draw<'a>(
     if total == 0 {
         return None;
     }
-    let (lot, mut passed) = (batch.rng.below(total + others as u64), 0);
+    let lot = batch.rng.below(total + others as u64);
+    let mut passed = 0;
     members.find(|member| {
         passed += u64::from(member.weight);
         lot < passed
@@ -241,7 +243,8 @@ pub(crate) fn to_peer(
     if let Some(trace) = from.trace {
         let Some(hop) = trace.next_hop(batch.now.wall, peer, &message) else { return false };
         traced = hop;
-        (message.body, message.header_length) = (&traced.0, traced.1);
+        message.body = &traced.0;
+        message.header_length = traced.1;
     }
     if !message.reply.is_empty() && connection.has_reply_permits.load(Ordering::Relaxed) {
         grant_reply(connection, message.reply, batch.now.mono);
@@ -279,7 +282,8 @@ pub(crate) fn wire_message<'a>(from: &Publisher<'a>, message: &Message<'a>, peer
         Some(length) if !traits.has_headers => (None, &message.body[length..]),
         kept => (kept, message.body),
     };
-    let (subject, reply) = (message.subject, message.reply);
+    let subject = message.subject;
+    let reply = message.reply;
     Some(PeerMessage { origin, account, subject, reply, queues: Queues::NONE, header_length, body })
 }
 
@@ -290,7 +294,8 @@ pub(crate) fn append_to_peer<'a>(
     peer: &Peer,
     messages: impl Iterator<Item = [&'a [u8]; 3]>,
 ) -> bool {
-    let (number, flush_at) = (batch.number(), batch.flush_at());
+    let number = batch.number();
+    let flush_at = batch.flush_at();
     let (appended, count) = peer.connection.outbound.append_parts(messages, number, flush_at, &mut batch.pool);
     let Appended::Queued { first, full } = appended else { return false };
     batch.out.add(count.messages, count.bytes);

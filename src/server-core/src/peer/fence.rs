@@ -44,7 +44,8 @@ impl Ping {
 impl Peer {
     /// Writes a PING. Every PING to a peer must be sent this way.
     pub fn ping(&self) -> Ping {
-        let (connection, mut pool) = (&self.connection, BufferPool::default());
+        let connection = &self.connection;
+        let mut pool = BufferPool::default();
         if connection.traced.load(Ordering::Relaxed) {
             connection.log_trace(&wire_trace::operation("->>", "PING", b""));
         }

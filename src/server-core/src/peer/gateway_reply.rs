@@ -55,7 +55,8 @@ pub struct Gateways {
 impl Gateways {
     /// A server that has no connection to another cluster yet.
     pub fn new(cluster: &str, server_id: &str) -> Self {
-        let (cluster, server) = (name_hash(cluster), name_hash(server_id));
+        let cluster = name_hash(cluster);
+        let server = name_hash(server_id);
         let prefix = Word::escaped(&[GATEWAY_REPLIES, &cluster, b".", &server, b"."].concat()).into_owned();
         Self { cluster, server, prefix, outbound: ArcSwap::default() }
     }
@@ -119,7 +120,8 @@ impl GatewayReplies {
     /// Remembers the prefix of a reply subject.
     pub(crate) fn insert(&self, prefixed: &[u8], now: Moment) {
         let Some((prefix, reply)) = prefixed.split_first_chunk() else { return };
-        let (reply, until): (Arc<[u8]>, _) = (reply.into(), now + PROPAGATION);
+        let reply: Arc<[u8]> = reply.into();
+        let until = now + PROPAGATION;
         let mut redirects = self.redirects.lock();
         redirects.by_reply.insert(Arc::clone(&reply), Redirect { prefix: *prefix, until });
         redirects.oldest_first.push_back((until, reply));
@@ -200,7 +202,8 @@ pub(crate) fn forward(batch: &mut Batch, from: &Publisher<'_>, message: &Message
     // A leafnode leaves it to its hub, which has announced the prefix.
     let Some(own) = &from.view.gateways else { return deliver_matching(batch, from, message) };
     let hashes: &[u8] = &message.subject[GATEWAY_REPLIES.len()..PREFIX_LENGTH];
-    let (cluster, server) = (&hashes[..HASH_LENGTH], &hashes[HASH_LENGTH + 1..][..HASH_LENGTH]);
+    let cluster = &hashes[..HASH_LENGTH];
+    let server = &hashes[HASH_LENGTH + 1..][..HASH_LENGTH];
     let came_by = from.ingress.map(|ingress| ingress.peer.kind);
     let next = if cluster != own.cluster {
         let gateway = own.outbound.load().iter().find(|peer| peer.traits.hash == cluster).cloned();

@@ -36,8 +36,15 @@ pub struct HandOverMember {
     queue: HandOverQueue,
     subjects: Vec<(Arc<AccountState>, String)>,
     weight: u32,
-    /// The peers that have not confirmed the last change, each with its PING, and whether that is the second one.
-    pings: Vec<(Arc<Peer>, Ping, bool)>,
+    /// To the peers that have not confirmed the last change.
+    pings: Vec<OpenPing>,
+}
+
+#[derive(Debug)]
+struct OpenPing {
+    peer: Arc<Peer>,
+    ping: Ping,
+    is_second: bool,
 }
 
 impl HandOverQueue {
@@ -81,7 +88,7 @@ impl HandOverMember {
     /// That takes two PINGs. When a server responds to the first one, another of its threads may still hold a message that it has
     /// matched before the change. It waits for those threads before it reads the second one.
     pub fn is_known(&mut self, is_offline: impl Fn(&str) -> bool) -> bool {
-        self.pings.retain_mut(|(peer, ping, is_second)| {
+        self.pings.retain_mut(|OpenPing { peer, ping, is_second }| {
             if ping.is_answered() {
                 if std::mem::replace(is_second, true) {
                     return false;
@@ -102,7 +109,8 @@ impl HandOverMember {
 
     fn ping(&mut self) {
         let peers = super::fence::senders_of_copies(self.subjects.iter().map(|(account, _)| account));
-        self.pings = peers.iter().map(|peer| (Arc::clone(peer), peer.ping(), false)).collect();
+        self.pings =
+            peers.iter().map(|peer| OpenPing { peer: Arc::clone(peer), ping: peer.ping(), is_second: false }).collect();
     }
 }
 
@@ -116,7 +124,8 @@ impl Drop for HandOverMember {
 /// copy that counts before those apply, so it must know the queue group under these subjects, too.
 fn sources_at_hubs(subjects: &[(Arc<AccountState>, String)], view: &ServerView) -> Vec<(Arc<AccountState>, String)> {
     let mut open: Vec<_> = subjects.iter().map(|(account, subject)| (&account.name, subject)).collect();
-    let (mut known, mut found): (BTreeSet<_>, _) = (open.iter().copied().collect(), Vec::new());
+    let mut known: BTreeSet<_> = open.iter().copied().collect();
+    let mut found = Vec::new();
     while let Some((account, subject)) = open.pop() {
         let Some(entry) = view.accounts.get(account) else { continue };
         let config = entry.view.config();

@@ -101,7 +101,8 @@ impl PeerPublisher {
             return;
         }
         finish_run(batch, context, &self.account);
-        let (connection, server) = (&context.peer.connection, &context.published.counters);
+        let connection = &context.peer.connection;
+        let server = &context.published.counters;
         connection.record_activity(batch.now.wall);
         batch.count_read(received, connection, server, Some(&self.account.counters));
         for traffic in [&server.peers, &self.account.counters.peers] {
@@ -228,7 +229,8 @@ fn deliver_cached(
     message: &Message<'_>,
     is_mapped: impl FnOnce() -> bool,
 ) {
-    let (subject, interest) = (message.subject, &from.account.interest);
+    let subject = message.subject;
+    let interest = &from.account.interest;
     if gateway_reply::has_prefix(subject) {
         gateway_reply::forward(batch, from, message);
         return;

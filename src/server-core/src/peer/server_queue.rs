@@ -59,7 +59,8 @@ pub fn relay(
     batch: &mut Batch,
     view: &ServerView,
     message: &InternalDelivery<'_>,
-    (server, cluster): (&str, &str),
+    server: &str,
+    cluster: &str,
 ) -> bool {
     let interest = &message.account.interest;
     let mut matches = Matches::default();
@@ -81,7 +82,9 @@ pub fn relay(
     let prefixed = interest.gateway_replies.get(relayed.reply).map(|redirect| redirect.prefixed(relayed.reply));
     let relayed = Message { reply: prefixed.as_deref().unwrap_or(relayed.reply), ..relayed };
     let mut queues = QueuesBuf::default();
-    [const { Word::constant(SERVER_QUEUE.as_bytes()) }; 2].into_iter().for_each(|name| queues.push(name));
+    let name = const { Word::constant(SERVER_QUEUE.as_bytes()) };
+    queues.push(name);
+    queues.push(name);
     let from = Publisher { may_command: message.may_command, ..Publisher::server(message.account, view) };
     to_peer(batch, &from, &relayed, peer, &queues)
 }

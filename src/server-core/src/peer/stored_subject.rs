@@ -40,7 +40,8 @@ pub(super) fn split<'a>(message: Message<'a>, unmarked: &'a mut Option<WordBuf>)
     let from = memchr::memchr_iter(b'.', whole).nth(ACK_TOKENS_MIN - 1);
     let at = from.and_then(|from| Some(from + memchr::memchr(b'@', &whole[from..])?));
     let Some(at) = at.filter(|at| at + 1 < whole.len()) else { return message };
-    let (reply, shown) = (&whole[..at], &whole[at + 1..]);
+    let reply = &whole[..at];
+    let shown = &whole[at + 1..];
     let last = last_token(reply);
     if !reply[last..].starts_with(CLAIM_MARK) {
         return Message { reply, shown, ..message };

@@ -132,7 +132,8 @@ impl ClientSession {
             let is_outdated = matches!(&decision, Decision::Allowed(grant) if grant.has_claims())
                 && self.published.generation() != self.view_generation;
             if is_outdated {
-                (self.view_generation, self.view) = (self.published.generation(), self.published.view());
+                self.view_generation = self.published.generation();
+                self.view = self.published.view();
             }
             self.decided(batch, decision);
             if is_outdated && self.phase == Phase::Active {

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::atomic::Ordering;
 
 use clock::Moment;
-use protocol::{ClientPart, ClosedReason, Info, InfoLine, ServerError};
+use protocol::{ClientAccount, ClientPart, ClosedReason, Info, InfoLine, ServerError};
 
 use super::timers::Timers;
 use super::{ClientSession, LogLine, Phase, Secrets};
@@ -58,7 +58,8 @@ impl ClientSession {
 
     /// The connection is ready for the client's first operation: from now on it has to come in time.
     pub fn handle_opened(&mut self, now: Moment) {
-        let (settings, connection_type) = (&self.view.settings, self.connection.connection_type);
+        let settings = &self.view.settings;
+        let connection_type = self.connection.connection_type;
         // No PING finds out whether a translated client is gone that never logs in.
         let is_open = self.is_translated && !self.view.authenticator.of_type(connection_type).is_required();
         let auth_timeout = settings.auth_timeout_of(connection_type);
@@ -72,7 +73,8 @@ impl ClientSession {
     }
 
     fn use_cookies(&mut self) {
-        let (Some(cookies), options) = (self.identity.cookies.take(), &mut self.options) else { return };
+        let Some(cookies) = self.identity.cookies.take() else { return };
+        let options = &mut self.options;
         let CookieCredentials { jwt, user, password, token } = *cookies;
         let fields = [&mut options.jwt, &mut options.user, &mut options.pass, &mut options.auth_token];
         for (field, value) in fields.into_iter().zip([jwt, user, password, token]).filter(|(field, _)| field.is_empty())
@@ -87,12 +89,21 @@ impl ClientSession {
 
     pub(super) fn send_info(&mut self, batch: &mut Batch, answers_ping: bool, is_lame_duck: bool) {
         let account = self.identity.account.as_ref().filter(|_| answers_ping);
-        let account = account.map(|account| (account.name.as_str(), self.view.is_system_account(account)));
+        let account = account.map(|account| ClientAccount {
+            name: account.name.as_str(),
+            is_system: self.view.is_system_account(account),
+        });
         let change = InfoChange { requires_tls: false, is_lame_duck };
         self.write_info(batch, Some(self.connection.remote.ip()), account, change);
     }
 
-    fn write_info(&self, batch: &mut Batch, ip: Option<IpAddr>, account: Option<(&str, bool)>, change: InfoChange) {
+    fn write_info(
+        &self,
+        batch: &mut Batch,
+        ip: Option<IpAddr>,
+        account: Option<ClientAccount<'_>>,
+        change: InfoChange,
+    ) {
         let client = ClientPart { id: self.connection.id.0, ip, nonce: &self.identity.nonce, account };
         let mut line = Vec::with_capacity(INFO_BYTES);
         match self.changed_info(change) {

@@ -50,7 +50,8 @@ impl ClientSession {
         if let Some(max) = self.view.settings.subscription_tokens_max
             && subject::subject::tokens(subject).count() > max
         {
-            let (subject, sid) = (String::from_utf8_lossy(subject).into_owned(), String::from_utf8_lossy(sid));
+            let subject = String::from_utf8_lossy(subject).into_owned();
+            let sid = String::from_utf8_lossy(sid);
             self.log(LogLine::Error(format!(
                 "Subscription Violation Too Many Tokens - Subject {subject:?}, SID {sid}"
             )));
@@ -173,7 +174,9 @@ impl ClientSession {
     /// Brings the subscriptions in exporting accounts in line with changed imports.
     pub(super) fn renew_shadows(&mut self, batch: &mut Batch) {
         let subscriptions: Vec<_> = self.subscriptions.iter().cloned().collect();
-        subscriptions.iter().for_each(|subscription| self.renew_shadows_of(batch, subscription));
+        for subscription in &subscriptions {
+            self.renew_shadows_of(batch, subscription);
+        }
     }
 
     pub(super) fn handle_unsubscribe(&mut self, batch: &mut Batch, sid: &[u8], max: Option<u64>) {

@@ -33,8 +33,10 @@ impl ClientSession {
     /// A session for a connection that has just been accepted. It has no account before [`Self::log_in`].
     pub fn translated(published: Arc<Published>, connection: Arc<Connection>, now: Now) -> Self {
         let mut session = Self::new(published, connection, String::new(), now);
-        (session.is_translated, session.identity.account) = (true, None);
-        (session.options.verbose, session.options.pedantic) = (false, false);
+        session.is_translated = true;
+        session.identity.account = None;
+        session.options.verbose = false;
+        session.options.pedantic = false;
         session
     }
 
@@ -43,7 +45,9 @@ impl ClientSession {
         self.connect_received(batch);
         let is_jwt = self.view.authenticator.takes_jwts() && Claims::<User>::decode(password).is_ok();
         let options = &mut self.options;
-        (options.user, options.pass, options.auth_token) = (user.to_owned(), password.to_owned(), password.to_owned());
+        options.user = user.to_owned();
+        options.pass = password.to_owned();
+        options.auth_token = password.to_owned();
         options.jwt = if is_jwt { password.to_owned() } else { String::new() };
         self.record_description();
         self.authenticate(batch);

@@ -157,7 +157,9 @@ impl Throttle {
         if let Some(wait) = &mut limited.wait {
             wait.until = now;
             // The debts of the other connections were computed from the old rates.
-            limited.shares().for_each(|(_, buckets, _)| buckets.cancel_debts(now));
+            for (_, buckets, _) in limited.shares() {
+                buckets.cancel_debts(now);
+            }
         }
         limited.account_rates = allowance.account_rates;
         limited.change_user(allowance.user, now);
@@ -191,7 +193,8 @@ impl Throttle {
         let Some(wait) = &mut limited.wait else { return false };
         // A connection with an earlier turn may have been closed, and its message refunded.
         wait.until = wait.until.min(paid_at);
-        let (counters, nanos) = (&limited.connection.counters, now.nanos().saturating_sub(wait.since.nanos()));
+        let counters = &limited.connection.counters;
+        let nanos = now.nanos().saturating_sub(wait.since.nanos());
         counters.rate_wait.fetch_add(nanos, Ordering::Relaxed);
         limited.account.throttle.waited_nanos.fetch_add(nanos, Ordering::Relaxed);
         wait.since = now;
@@ -253,7 +256,9 @@ impl Limited {
 
     fn refund(&mut self) {
         if let Some(size) = self.reserved.take() {
-            self.shares().for_each(|(_, buckets, rates)| buckets.refund(rates, size));
+            for (_, buckets, rates) in self.shares() {
+                buckets.refund(rates, size);
+            }
         }
     }
 

@@ -87,7 +87,9 @@ impl Announcing {
 
     pub(crate) fn set_rules(&mut self, batch: &mut Batch, rules: PeerRules) {
         if rules != self.rules {
-            self.joined.values().for_each(|account| account.interest.set_audience_rules(batch, &self.peer, &rules));
+            for account in self.joined.values() {
+                account.interest.set_audience_rules(batch, &self.peer, &rules);
+            }
             self.rules = rules;
         }
     }

@@ -88,18 +88,24 @@ impl LeafInterest {
                 let destination =
                     Arc::new(Destination { peer: Arc::clone(&own.peer), origin, import: Some(Arc::clone(import)) });
                 let place = Place { account: Arc::clone(&exporter.state), destination };
-                keys().for_each(|(key, weight)| place.change(batch, key, 0, weight));
+                for (key, weight) in keys() {
+                    place.change(batch, key, 0, weight);
+                }
                 self.imports.push(place);
             }
         }
         for place in old {
-            keys().for_each(|(key, weight)| place.change(batch, key, weight, 0));
+            for (key, weight) in keys() {
+                place.change(batch, key, weight, 0);
+            }
         }
     }
 
     /// Makes publishers match again, after the permissions of the connection have changed.
     pub(crate) fn invalidate_matches(&self) {
-        self.imports.iter().chain([&self.own]).for_each(|place| place.account.interest.invalidate_matches());
+        for place in self.imports.iter().chain([&self.own]) {
+            place.account.interest.invalidate_matches();
+        }
     }
 
     /// Removes up to a thousand keys of a closed connection; `false` if none were left.

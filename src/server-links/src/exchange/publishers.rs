@@ -25,7 +25,8 @@ impl Publishers {
         &mut self,
         batch: &mut Batch,
         context: &PeerContext<'_>,
-        (bound, directory): (Option<&Arc<AccountState>>, &AccountDirectory),
+        bound: Option<&Arc<AccountState>>,
+        directory: &AccountDirectory,
         message: &PeerMessage<'_>,
         end: usize,
     ) -> Result<(), PublishDenied> {
@@ -34,7 +35,7 @@ impl Publishers {
             .as_ref()
             .is_some_and(|current| bound.is_some() || current.account().name.as_str().as_bytes() == &**message.account)
         {
-            self.switch(batch, context, (bound, directory), message.account);
+            self.switch(batch, context, bound, directory, message.account);
         }
         self.current.as_mut().map_or(Ok(()), |current| current.publish(batch, context, message, end))
     }
@@ -55,7 +56,8 @@ impl Publishers {
         &mut self,
         batch: &mut Batch,
         context: &PeerContext<'_>,
-        (bound, directory): (Option<&Arc<AccountState>>, &AccountDirectory),
+        bound: Option<&Arc<AccountState>>,
+        directory: &AccountDirectory,
         name: &[u8],
     ) {
         self.finish(batch, context);

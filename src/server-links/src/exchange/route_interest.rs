@@ -33,7 +33,8 @@ impl RouteInterest {
         &mut self,
         batch: &mut Batch,
         directory: &AccountDirectory,
-        (account, origin): (&str, &str),
+        account: &str,
+        origin: &str,
         key: InterestKey<'_>,
         weight: u32,
     ) {
@@ -70,7 +71,9 @@ impl RouteInterest {
 
     /// Makes publishers match again, after the permissions of the connection have changed.
     pub(crate) fn invalidate_matches(&self) {
-        self.accounts.values().for_each(|known| known.state.interest.invalidate_matches());
+        for known in self.accounts.values() {
+            known.state.interest.invalidate_matches();
+        }
     }
 
     /// Removes some keys of some accounts.
@@ -94,7 +97,7 @@ impl RouteInterest {
                 .iter()
                 .filter(|entry| is_key(entry.key()))
             {
-                self.set(batch, directory, (account.name.as_str(), origin_word(entry)), entry.key(), 0);
+                self.set(batch, directory, account.name.as_str(), origin_word(entry), entry.key(), 0);
             }
             account.interest.invalidate_matches();
         }
@@ -103,7 +106,8 @@ impl RouteInterest {
     /// Removes up to a thousand keys of a closed connection; `false` if none were left.
     pub(crate) fn remove_page(&mut self, batch: &mut Batch) -> bool {
         let Some(first) = self.accounts.first_entry() else { return false };
-        let (interest, mut found) = (&first.get().state.interest, Vec::new());
+        let interest = &first.get().state.interest;
+        let mut found = Vec::new();
         let has_more = interest.remote_page(&mut self.pages, |to| Arc::ptr_eq(&to.peer, &self.peer), &mut found);
         for entry in &found {
             interest.change_remote(batch, &entry.destination, entry.key(), |_| 0);

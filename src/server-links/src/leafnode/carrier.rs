@@ -37,7 +37,9 @@ impl Carrier {
     /// Notes that bytes have arrived.
     pub(crate) fn handle_traffic(&mut self, batch: &mut Batch) {
         self.silent_periods = 0;
-        self.receiver.iter_mut().for_each(|receiver| receiver.handle_traffic(batch));
+        if let Some(receiver) = &mut self.receiver {
+            receiver.handle_traffic(batch);
+        }
     }
 
     pub(crate) fn handle_frame(&mut self, frame: Frame<'_>, batch: &mut Batch) -> Handled {
@@ -60,7 +62,8 @@ impl Carrier {
         if now < self.period_end {
             return Ok(());
         }
-        (self.period_end, self.silent_periods) = (now + PERIOD, self.silent_periods + 1);
+        self.period_end = now + PERIOD;
+        self.silent_periods = self.silent_periods + 1;
         self.open(wire);
         if PERIOD * self.silent_periods > SILENCE_MAX {
             let name = &self.peer.server_name;
@@ -70,13 +73,17 @@ impl Carrier {
             return Err(Failure::logged(ClosedReason::StaleConnection, text));
         }
         if self.silent_periods.is_multiple_of(QUIET_PERIODS) {
-            wire.exchange.iter().for_each(|exchange| drop(exchange.peer.ping()));
+            if let Some(exchange) = &wire.exchange {
+                drop(exchange.peer.ping());
+            }
         }
         Ok(())
     }
 
     pub(crate) fn handle_closed(&mut self) {
-        self.receiver.take().iter_mut().for_each(|receiver| receiver.handle_closed());
+        if let Some(mut receiver) = self.receiver.take() {
+            receiver.handle_closed();
+        }
     }
 
     fn open(&mut self, wire: &Wire) {

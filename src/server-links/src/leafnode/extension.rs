@@ -112,7 +112,8 @@ pub(super) fn is_system_remote(options: &Options, remote: &RemoteLeafOptions) ->
 /// # Errors
 /// This server is a member, and another server of the hub may relay for it although this one does not.
 pub(super) fn review(wire: &Wire, remote: &RemoteLeafOptions, hub: &PeerInfo) -> Handled {
-    let (Some(dial), options) = (&wire.dial, &*wire.settings.options) else { return Ok(()) };
+    let Some(dial) = &wire.dial else { return Ok(()) };
+    let options = &*wire.settings.options;
     let is_extended = Sharing::with_hub(options, hub) == Sharing::Extended;
     // Only the response to the login shows what the hub grants.
     if !is_system_remote(options, remote) || is_extended && !hub.connect_info {

@@ -167,7 +167,8 @@ impl Leafnode {
 
     /// Begins to replicate on the connection of the system account, or logs why this server does not get what it has `wanted`.
     fn share_with_hub(&mut self, wire: &mut Wire, batch: &mut Batch, wanted: Sharing) {
-        let (name, domain) = (&self.info.server_name, &self.info.domain);
+        let name = &self.info.server_name;
+        let domain = &self.info.domain;
         match (wanted, self.sharing) {
             (_, Sharing::Extended) => {
                 if !self.has_conflict {
@@ -298,14 +299,16 @@ impl Leafnode {
             ))),
         }
         let account = self.bind(wire, &grant.account)?;
-        let (connection, permissions) = (&wire.connection, grant.permissions.config());
+        let connection = &wire.connection;
+        let permissions = grant.permissions.config();
         connection.permissions.store(Some(Arc::clone(&grant.permissions)));
         *connection.reply_permits.lock() =
             permissions.responses.map(|responses| Box::new(ReplyPermits::new(responses)));
         connection.has_reply_permits.store(permissions.responses.is_some(), Ordering::Relaxed);
         connection
             .update_details(|details| grant.login.authorized_user().unwrap_or_default().clone_into(&mut details.user));
-        let (options, is_system) = (Arc::clone(&wire.settings.options), wire.view.is_system_account(&account));
+        let options = Arc::clone(&wire.settings.options);
+        let is_system = wire.view.is_system_account(&account);
         self.sharing = Sharing::with_leafnode(&options, connect);
         // Only a remote of the leafnode's system account names its implementation.
         let wants_frames = self.sharing == Sharing::Extended && !connect.implementation.is_empty();
@@ -381,8 +384,9 @@ impl Leafnode {
         let traits = PeerTraits { cluster: self.info.cluster.clone(), is_isolated, ..wire.traits(&self.info) };
         let logged = format!("Leafnode connection created for account: {} - Remote: {}", account.name, traits.name);
         wire.connection.update_details(|details| {
-            (details.account, details.name, details.version) =
-                (Some(Arc::clone(&account)), traits.name.clone(), self.info.version.clone());
+            details.account = Some(Arc::clone(&account));
+            details.name = traits.name.clone();
+            details.version = self.info.version.clone();
         });
         let peer = Peer::new(Arc::clone(&wire.connection), kind, traits, Default::default());
         self.interest = Some(LeafInterest::new(&peer, Arc::clone(&account)));
@@ -454,7 +458,9 @@ impl Leafnode {
         let is_early = self.sharing == Sharing::Extended
             && self.remote.is_some()
             && wire.published.hub_state.get() != HubState::Member;
-        let (options, view, domain) = (&wire.settings.options, &wire.view, &self.info.domain);
+        let options = &wire.settings.options;
+        let view = &wire.view;
+        let domain = &self.info.domain;
         let shared = LeafRules::of_shared_jetstream(
             self.sharing,
             domain,
@@ -500,7 +506,8 @@ impl Leafnode {
         // The subject returns on every connection of a loop, also on those that were healthy before another one closed it. Each
         // connection waits for as long as it has existed, so the newest one ends first, and the subject is withdrawn on the others.
         if key.subject == account.loop_subject() {
-            let (name, now) = (account.name.as_str(), batch.now.mono);
+            let name = account.name.as_str();
+            let now = batch.now.mono;
             let text = format!("{LOOP_ERROR} for leafnode account={name:?}. Delaying attempt to reconnect for 30s");
             let failure = Failure::sent(ClosedReason::ProtocolViolation, text).retry_after(MISCONFIGURED_DELAY);
             let at = now + now.since(self.established_at).min(LOOP_GRACE_MAX);

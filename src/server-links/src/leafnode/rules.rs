@@ -74,8 +74,10 @@ impl LeafRules {
                 both.extend((!domain.is_empty()).then(|| format!("$JS.{domain}.API.>")));
             }
         }
-        let (both, to_leafnode) = (denying(&both), denying(&to_leafnode));
-        let (to_peer, from_peer) = (is_hub.then_some(&to_leafnode), (!is_hub).then_some(&to_leafnode));
+        let both = denying(&both);
+        let to_leafnode = denying(&to_leafnode);
+        let to_peer = is_hub.then_some(&to_leafnode);
+        let from_peer = (!is_hub).then_some(&to_leafnode);
         Some(Self::default().and(Some(&both), Some(&both)).and_then(|rules| rules.and(to_peer, from_peer)))
     }
 

@@ -67,7 +67,8 @@ impl PeerSession {
 
     /// Handles what has arrived during a pause.
     pub(super) fn take_held_input(&mut self, batch: &mut Batch) {
-        let (content, held) = (std::mem::take(&mut self.input.held_content), std::mem::take(&mut self.input.held));
+        let content = std::mem::take(&mut self.input.held_content);
+        let held = std::mem::take(&mut self.input.held);
         self.input.held_content = self.take_content(batch, &content).to_vec();
         self.take_input(batch, &held);
     }
@@ -114,7 +115,8 @@ impl PeerSession {
     }
 
     fn decode_operations(&mut self, batch: &mut Batch, input: &[u8]) -> Result<Progress, Failure> {
-        let (mut taken, was_compressed) = (0, self.wire.reads_chunks());
+        let mut taken = 0;
+        let was_compressed = self.wire.reads_chunks();
         while !self.wire.is_paused && self.wire.reads_chunks() == was_compressed {
             self.check_order(input.get(taken))?;
             if let Role::ReplicationLink(replication) = &mut self.role
@@ -185,8 +187,9 @@ impl PeerSession {
         let decode = |at: usize| {
             let decoded = decode_peer(&input[at..], wire.grammar, &limits);
             if is_traced && let Ok(PeerDecoded::Op(operation, _)) = &decoded {
-                trace(operation, &input[at..], &wire.view.settings.wire_trace)
-                    .for_each(|line| wire.connection.log_trace(&line));
+                for line in trace(operation, &input[at..], &wire.view.settings.wire_trace) {
+                    wire.connection.log_trace(&line);
+                }
             }
             decoded
         };
@@ -203,7 +206,8 @@ impl PeerSession {
             view: &wire.view,
             input,
         };
-        let accounts = (exchange.account.as_ref(), &*wire.peering.accounts);
+        let bound = exchange.account.as_ref();
+        let directory = &*wire.peering.accounts;
         let mut denied_trace = None;
         let next = loop {
             if has_frames && input.get(*taken) == Some(&b'N') {
@@ -219,7 +223,9 @@ impl PeerSession {
                 break Ok(None);
             }
             *taken += length;
-            let Err(denied) = exchange.publishers.publish(batch, &context, accounts, message, *taken) else { continue };
+            let Err(denied) = exchange.publishers.publish(batch, &context, bound, directory, message, *taken) else {
+                continue;
+            };
             if wire.kind == PortKind::Route {
                 denied_trace = Some(denied.0);
             } else if let Err(failure) = leafnode::publish_denied(&exchange.peer, denied) {
@@ -311,8 +317,8 @@ impl PeerSession {
         else {
             return Ok(());
         };
-        let (key, weight) =
-            (InterestKey { subject, queue: Some(queue).filter(|queue| !queue.is_empty()) }, interest.weight);
+        let key = InterestKey { subject, queue: Some(queue).filter(|queue| !queue.is_empty()) };
+        let weight = interest.weight;
         wire.connection.record_activity(batch.now.wall);
         match &mut self.role {
             Role::Leafnode(leafnode) => return leafnode.handle_interest(wire, batch, key, weight),
@@ -322,7 +328,7 @@ impl PeerSession {
             }
             Role::Route(route) if route.has_moved(account) => return Ok(()),
             Role::Gateway(gateway)
-                if weight > 0 && gateway.shows_nats_jetstream((&wire.settings, &wire.view), account, key) =>
+                if weight > 0 && gateway.shows_nats_jetstream(&wire.settings, &wire.view, account, key) =>
             {
                 if wire.peering.change(|topology| topology.record_nats_jetstream(wire.connection.id))
                     && !wire.view.accounts.contains_key(account)
@@ -337,10 +343,10 @@ impl PeerSession {
         if is_of_leafnode && weight == 0 && origin.is_empty() {
             // A server without `lnocu` keeps one count for all clusters.
             for origin in exchange.interest.origins(account) {
-                exchange.interest.set(batch, &wire.peering.accounts, (account, &origin), key, 0);
+                exchange.interest.set(batch, &wire.peering.accounts, account, &origin, key, 0);
             }
         } else {
-            exchange.interest.set(batch, &wire.peering.accounts, (account, origin), key, weight);
+            exchange.interest.set(batch, &wire.peering.accounts, account, origin, key, weight);
         }
         Ok(())
     }

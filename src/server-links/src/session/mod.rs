@@ -68,6 +68,15 @@ impl Role {
     }
 }
 
+/// When a connection that does not read is closed.
+#[derive(Clone, Copy, Debug)]
+pub struct WritePolicy {
+    /// How long a write may take.
+    pub deadline: Duration,
+    /// A peer that takes some bytes gets that time again.
+    pub retries_slow_writes: bool,
+}
+
 /// The session of a route, a gateway connection, a leafnode connection, or a connection for the frames of JetStream.
 #[derive(Debug)]
 pub struct PeerSession {
@@ -119,7 +128,8 @@ impl PeerSession {
         {
             connection.send(ConnectionCommand::Close(ClosedReason::RouteRemoved));
         }
-        let (view_generation, view) = (published.generation(), published.view());
+        let view_generation = published.generation();
+        let view = published.view();
         connection.traced.store(view.settings.wire_trace.is_on, Ordering::Relaxed);
         let is_route = kind == PortKind::Route;
         let wire = Wire {
@@ -186,12 +196,12 @@ impl PeerSession {
         self.input.len()
     }
 
-    /// How long a write may take, and whether a peer that takes some bytes gets that time again.
-    pub fn write_policy(&self) -> (Duration, bool) {
+    pub fn write_policy(&self) -> WritePolicy {
         if matches!(self.role, Role::ReplicationLink(_)) {
-            return (replication::SILENCE_MAX, true);
+            return WritePolicy { deadline: replication::SILENCE_MAX, retries_slow_writes: true };
         }
-        (self.wire.port().write_deadline, self.wire.port().retries_slow_writes)
+        let port = self.wire.port();
+        WritePolicy { deadline: port.write_deadline, retries_slow_writes: port.retries_slow_writes }
     }
 
     /// The next effect, in the order they must happen.
@@ -248,7 +258,8 @@ impl PeerSession {
     /// Continues after [`SessionOutput::StartTls`]. Bytes that have come before the TLS handshake are dropped.
     pub fn handle_secured(&mut self, batch: &mut Batch) {
         if let (Role::Leafnode(leafnode), None) = (&mut self.role, &self.failure) {
-            (self.input, self.wire.is_paused) = (Input::default(), false);
+            self.input = Input::default();
+            self.wire.is_paused = false;
             let handled = leafnode.log_in(&mut self.wire, batch);
             self.settle(batch, handled);
         }
@@ -263,7 +274,9 @@ impl PeerSession {
             replication.handle_traffic(&self.wire, batch);
         }
         self.probe.handle_traffic(batch.now.mono);
-        self.role.carrier().into_iter().for_each(|carrier| carrier.handle_traffic(batch));
+        if let Some(carrier) = self.role.carrier() {
+            carrier.handle_traffic(batch);
+        }
         if self.is_held_by_rate && self.failure.is_none() {
             self.is_held_by_rate = false;
             self.wire.is_paused = false;
@@ -342,7 +355,8 @@ impl PeerSession {
         }
         self.login.expires_at = grant.expires_at(batch.now);
         wire.connection.update_details(|details| details.jwt_user.clone_from(&grant.jwt_user));
-        let (grant, Some(connect)) = (self.login.grant.insert(grant), &self.login.connect) else { return Ok(()) };
+        let grant = self.login.grant.insert(grant);
+        let Some(connect) = &self.login.connect else { return Ok(()) };
         match &mut self.role {
             Role::Route(route) => route.handle_connect(wire, batch, connect),
             Role::Gateway(gateway) => gateway.handle_connect(wire, connect),
@@ -372,7 +386,9 @@ impl PeerSession {
 
     fn handle_pong(&mut self, batch: &mut Batch) -> Handled {
         let wire = &mut self.wire;
-        wire.exchange.iter().for_each(|exchange| exchange.peer.handle_pong());
+        if let Some(exchange) = &wire.exchange {
+            exchange.peer.handle_pong();
+        }
         self.probe.handle_pong(wire);
         wire.timers.pings_out = 0;
         if wire.timers.last_ping.take_if(|ping| ping.is_answered()).is_none() {
@@ -435,13 +451,17 @@ impl PeerSession {
     fn try_refresh(&mut self, batch: &mut Batch) -> Handled {
         let old_mode = self.compression_mode().cloned();
         let wire = &mut self.wire;
-        (self.view_generation, wire.view) = (self.published.generation(), self.published.view());
+        // In this order, a view that is published between the two lines causes another refresh.
+        self.view_generation = self.published.generation();
+        wire.view = self.published.view();
         let old = std::mem::replace(&mut wire.settings, wire.peering.settings());
         wire.connection.traced.store(wire.view.settings.wire_trace.is_on, Ordering::Relaxed);
         self.login.renew_jwt(wire, batch.now)?;
         login::check_own(wire)?;
         self.probe.begin_if_in_doubt(wire, batch.now.mono);
-        wire.exchange.iter_mut().for_each(|exchange| exchange.publishers.clear());
+        if let Some(exchange) = &mut wire.exchange {
+            exchange.publishers.clear();
+        }
         match &mut self.role {
             Role::Route(route) => route.refresh(wire, batch)?,
             Role::Gateway(gateway) => gateway.refresh(wire, batch),
@@ -574,7 +594,9 @@ impl PeerSession {
         if let Role::ReplicationLink(replication) = &mut self.role {
             replication.handle_closed();
         }
-        self.role.carrier().into_iter().for_each(Carrier::handle_closed);
+        if let Some(carrier) = self.role.carrier() {
+            carrier.handle_closed();
+        }
         let delay = self.failure.as_ref().and_then(|failure| failure.retry_delay);
         wire.peering.change(|topology| topology.closed(wire.connection.id, delay, batch.now.mono));
         match self.role {
@@ -583,7 +605,9 @@ impl PeerSession {
             Role::Gateway(_) => Gateway::handle_closed(wire),
             Role::Leafnode(_) => Leafnode::handle_closed(wire),
         }
-        wire.exchange.iter_mut().for_each(|exchange| exchange.close(batch));
+        if let Some(exchange) = &mut wire.exchange {
+            exchange.close(batch);
+        }
         let text = format!("{} connection closed: {reason}", wire.connection.kind.name());
         let has_failed = self.failure.as_ref().is_some_and(|failure| {
             !failure.logged.is_empty() || failure.reason == ClosedReason::DuplicateRemoteLeafnodeConnection

@@ -54,7 +54,8 @@ impl Topology {
     /// Takes the first INFO of a gateway connection, or a later one about the same server.
     pub(crate) fn record_gateway(&mut self, connection: ConnectionId, info: &PeerInfo) {
         let server = self.domains.gateways.entry(connection).or_default();
-        (server.cluster, server.is_nats_server) = (info.gateway.clone(), info.implementation.is_empty());
+        server.cluster = info.gateway.clone();
+        server.is_nats_server = info.implementation.is_empty();
         if server.jetstream != Some(JetStream::NatsServer) {
             server.jetstream = JetStream::of(info);
         }
@@ -87,7 +88,8 @@ impl Topology {
     pub(super) fn compare_domains(&mut self) {
         let mut cluster =
             std::iter::once(self.settings.info(PortKind::Route)).chain(self.servers.values().map(|it| &it.info));
-        let (own, gateways) = (cluster.find_map(JetStream::of), &self.domains.gateways);
+        let own = cluster.find_map(JetStream::of);
+        let gateways = &self.domains.gateways;
         let is_other = |name: &&String| {
             let servers = || gateways.values().filter(|server| server.cluster == **name);
             let mut known = servers().filter_map(|server| server.jetstream.as_ref()).peekable();

@@ -60,7 +60,7 @@ impl Topology {
         if let Some(target) = self.gateway_target(&info.gateway).filter(|_| !info.gateway_urls.is_empty()) {
             target.discover(&info.gateway_urls);
         }
-        self.send_to_servers(&self.gateway_gossip("GW", (info.gateway.clone(), info.gateway_urls.clone())));
+        self.send_to_servers(&self.gateway_gossip("GW", info.gateway.clone(), info.gateway_urls.clone()));
     }
 
     /// Connects back to a cluster that has connected here, and sends it the other clusters.
@@ -74,14 +74,14 @@ impl Topology {
             target.due = Moment::default();
         }
         let others: Vec<_> = self.known_gateways().filter(|(name, _)| *name != info.gateway).collect();
-        for other in others {
-            self.send([connection], &self.gateway_gossip("", other));
+        for (name, urls) in others {
+            self.send([connection], &self.gateway_gossip("", name, urls));
         }
     }
 
     pub(super) fn send_gateways_to_route(&mut self, route: ConnectionId) {
-        for known in self.known_gateways().collect::<Vec<_>>() {
-            self.send([route], &self.gateway_gossip("GW", known));
+        for (name, urls) in self.known_gateways().collect::<Vec<_>>() {
+            self.send([route], &self.gateway_gossip("GW", name, urls));
         }
     }
 
@@ -92,7 +92,7 @@ impl Topology {
         })
     }
 
-    fn gateway_gossip(&self, id_prefix: &str, (gateway, gateway_urls): (String, Vec<String>)) -> PeerInfo {
+    fn gateway_gossip(&self, id_prefix: &str, gateway: String, gateway_urls: Vec<String>) -> PeerInfo {
         let server_id = [id_prefix, self.settings.server_id()].concat();
         PeerInfo { server_id, gateway, gateway_urls, gateway_cmd: COMMAND_GOSSIP, ..PeerInfo::default() }
     }

@@ -155,7 +155,8 @@ impl Topology {
         else {
             return Replaced::Nothing;
         };
-        let (reason, mut line) = (ClosedReason::DuplicateRemoteLeafnodeConnection, Vec::new());
+        let reason = ClosedReason::DuplicateRemoteLeafnodeConnection;
+        let mut line = Vec::new();
         protocol::write_error(&mut line, reason.text());
         self.effects.extend([(id, Effect::Send(line)), (id, Effect::Close(reason))]);
         if old.replaced_at.is_some_and(|at| now.since(at) < RIVALRY_PERIOD) { Replaced::Rival } else { Replaced::Stale }

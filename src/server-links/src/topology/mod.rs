@@ -142,8 +142,9 @@ impl Topology {
         let others = self.servers.values().map(|server| &server.info);
         match kind {
             PortKind::Route => {
-                (info.cluster, info.cluster_dynamic, info.ldm) =
-                    (self.cluster.clone(), self.is_name_dynamic, self.is_lame_duck)
+                info.cluster = self.cluster.clone();
+                info.cluster_dynamic = self.is_name_dynamic;
+                info.ldm = self.is_lame_duck;
             }
             PortKind::Gateway => {
                 info.gateway_urls.extend(others.map(|other| other.gateway_url.clone()).filter(|url| !url.is_empty()))
@@ -227,17 +228,21 @@ impl Topology {
     /// Notes that the other server has accepted a solicited connection.
     pub(crate) fn dial_succeeded(&mut self, id: TargetId) {
         let Some(target) = self.targets.get_mut(&id) else { return };
-        (target.failures, target.was_connected, target.lost_at) = (0, true, None);
+        target.failures = 0;
+        target.was_connected = true;
+        target.lost_at = None;
         target.logged.clear();
         // A server needs further routes; a cluster or hub stays busy with its one connection.
         if matches!(target.goal, Goal::Route(_) | Goal::ReplicationLink(_)) {
-            (target.is_busy, target.connection) = (false, None);
+            target.is_busy = false;
+            target.connection = None;
         }
     }
 
     /// Returns the number of the attempt if it should be logged: each cause once, and then as often as configured.
     pub(crate) fn dial_failed(&mut self, id: TargetId, cause: &str, now: Moment) -> Option<u64> {
-        let (target, limits) = (self.targets.get_mut(&id)?, &self.settings.options.limits);
+        let target = self.targets.get_mut(&id)?;
+        let limits = &self.settings.options.limits;
         let attempt = target.failures + 1;
         let every = if target.was_connected { limits.reconnect_error_reports } else { limits.connect_error_reports };
         let is_own = matches!(&target.goal, Goal::Route(route) if !route.own_addresses.is_empty());
@@ -308,7 +313,8 @@ impl Topology {
         target.due = now
             + delay.unwrap_or(if has_backoff { backoff } else { usual })
             + Duration::from_millis(self.rng.below(JITTER_MILLIS));
-        (target.is_busy, target.connection) = (false, None);
+        target.is_busy = false;
+        target.connection = None;
         target.failures += 1;
         target.lost_at.get_or_insert(now);
         if !target.is_configured() && !is_alive && target.failures > retries.saturating_add(spare_retries) {

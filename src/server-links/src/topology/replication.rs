@@ -133,11 +133,13 @@ impl Topology {
                     continue;
                 }
                 let (gateway, server_id, url) = wanted.clone();
-                let (due, was_connected) = (self.turn_for(&server_id, now), self.replication.is_confirmed(&server_id));
+                let due = self.turn_for(&server_id, now);
+                let was_connected = self.replication.is_confirmed(&server_id);
                 let goal = ReplicationLinkGoal { is_bulk, gateway, server_id, is_unrelated: false };
                 let mut target = Target::new(Goal::ReplicationLink(goal), Vec::new(), 0);
                 target.discover(&[url]);
-                (target.due, target.was_connected) = (due, was_connected);
+                target.due = due;
+                target.was_connected = was_connected;
                 if target.urls().next().is_some() {
                     self.add_target(target);
                 }
@@ -223,7 +225,8 @@ impl Topology {
     fn name_gateway_server(&mut self, url: &str, server_id: &str, is_related: bool) {
         for target in self.targets.values_mut().filter(|target| has_url(target, url)) {
             if let Goal::ReplicationLink(goal @ ReplicationLinkGoal { gateway: Some(_), .. }) = &mut target.goal {
-                (goal.server_id, goal.is_unrelated) = (server_id.to_owned(), !is_related);
+                goal.server_id = server_id.to_owned();
+                goal.is_unrelated = !is_related;
             }
         }
     }
@@ -262,12 +265,15 @@ impl Topology {
         let found = self.replication.links.iter_mut().find(|(_, link)| link.connection == connection);
         let Some(((server_id, is_bulk), link)) = found else { return };
         link.is_confirmed = true;
-        let (server_id, is_bulk) = (server_id.clone(), *is_bulk);
+        let server_id = server_id.clone();
+        let is_bulk = *is_bulk;
         let due = self.turn_for(&server_id, now);
         for target in self.targets.values_mut() {
             match &target.goal {
                 Goal::ReplicationLink(goal) if goal.server_id == server_id && goal.is_bulk == is_bulk => {
-                    (target.failures, target.was_connected, target.due) = (0, true, now);
+                    target.failures = 0;
+                    target.was_connected = true;
+                    target.due = now;
                 }
                 Goal::ReplicationLink(goal) if goal.server_id == server_id && !is_bulk => target.due = due,
                 // It may be the URL of this server, and the first start waits until that is known.
@@ -299,7 +305,9 @@ impl Topology {
         for target in self.targets.values_mut() {
             if matches!(&target.goal, Goal::ReplicationLink(goal) if goal.server_id == server_id && goal.is_bulk == is_bulk)
             {
-                (target.failures, target.was_connected, target.due) = (0, true, now + delay.unwrap_or_default());
+                target.failures = 0;
+                target.was_connected = true;
+                target.due = now + delay.unwrap_or_default();
             }
         }
     }

@@ -87,9 +87,12 @@ impl Topology {
             }
             Slot::Pool(_) | Slot::Only => old.pool_size() != new.pool_size(),
         });
-        self.servers.values_mut().for_each(|server| server.pinned.retain(|account| !new.pinned.contains(account)));
+        for server in self.servers.values_mut() {
+            server.pinned.retain(|account| !new.pinned.contains(account));
+        }
         for account in new.pinned.iter().filter(|account| new.pool_size() > 0 && !old.pinned.contains(account)) {
-            let (route_account, route_acc_add_reqid) = (account.clone(), self.rng.alphanumeric(22));
+            let route_account = account.clone();
+            let route_acc_add_reqid = self.rng.alphanumeric(22);
             let pooled = self.servers.values().filter(|server| server.info.route_pool_size > 0);
             let routes: Vec<_> = pooled.filter_map(|server| server.routes.values().next().copied()).collect();
             self.send(
@@ -187,7 +190,8 @@ impl Topology {
         if !self.is_name_dynamic || name.is_empty() || is_dynamic && name < self.cluster.as_str() {
             return if is_dynamic { NameVerdict::Prevails } else { NameVerdict::Conflict };
         }
-        (self.cluster, self.is_name_dynamic) = (name.to_owned(), is_dynamic);
+        self.cluster = name.to_owned();
+        self.is_name_dynamic = is_dynamic;
         // All of these know the old name.
         self.close_routes(ClosedReason::ClusterNameConflict, |_, _| true);
         self.reconnect_remotes();
@@ -368,7 +372,8 @@ impl Topology {
             if route.server_id == info.server_id
                 || has_url && !self.servers.contains_key(&route.server_id) && route.own_addresses.is_empty()
             {
-                (target.due, target.failures) = (Moment::default(), 0);
+                target.due = Moment::default();
+                target.failures = 0;
                 return;
             }
         }

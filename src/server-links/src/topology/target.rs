@@ -84,7 +84,8 @@ impl Dial {
     /// Logs in with this server's own credentials, unless the URL has some.
     pub(super) fn or_login(mut self, auth: &PeerAuthOptions) -> Self {
         if self.url.user.is_none() {
-            (self.url.user, self.url.password) = (auth.user.clone(), auth.password.clone());
+            self.url.user = auth.user.clone();
+            self.url.password = auth.password.clone();
         }
         self
     }
@@ -197,7 +198,8 @@ impl Target {
         if let Some(login) =
             configured.iter().find(|other| other.user.is_some()).filter(|_| is_inherited && url.user.is_none())
         {
-            (url.user, url.password) = (login.user.clone(), login.password.clone());
+            url.user = login.user.clone();
+            url.password = login.password.clone();
         }
         let schemes = if matches!(purpose, Purpose::Leafnode(_)) { &["wss", "ws", "tls"][..] } else { &["tls"] };
         if let Some(scheme) = schemes.iter().find(|scheme| configured.iter().any(|other| other.scheme == **scheme)) {

@@ -34,11 +34,15 @@ impl Events {
             published.counters.pinned_account_failures.fetch_add(1, Ordering::Relaxed);
         }
         let view = published.view();
-        if view.system_account.is_none() {
-            return;
-        }
+        let Some(system) = &view.system_account else { return };
         let known = connection.account();
         let account = known.as_ref().unwrap_or(&view.global_account);
+        let report_end = |batch: &mut Batch, to: &Arc<AccountState>, subject: &str, reason| {
+            if self.is_wanted(to, subject) {
+                let event = self.end_event(batch, connection, account, reason);
+                publish_event(batch, published, &view, to, subject, &event);
+            }
+        };
         match event {
             ClientEvent::Connected => {
                 self.report_account_connections(batch, published, &view, account);
@@ -46,21 +50,17 @@ impl Events {
             }
             ClientEvent::Disconnected(reason) => {
                 let subject = server_subject::disconnect_event(account.name.as_str());
-                self.report_end(batch, published, &view, (connection, account), &subject, reason);
+                report_end(batch, system, &subject, reason);
                 if known.is_some() {
                     self.report_account_connections(batch, published, &view, account);
                 }
             }
             ClientEvent::Refused(reason, denied) => {
                 let subject = server_subject::auth_error_event(&view.info.server_id);
-                self.report_end(batch, published, &view, (connection, account), &subject, reason);
-                let subject = server_subject::ACCOUNT_AUTH_ERROR;
+                report_end(batch, system, &subject, reason);
                 // Who names an account of its own choice is no business of the one that it would have been in.
-                if !matches!(denied, DenyReason::AccountDesignated | DenyReason::CalloutFailed)
-                    && self.is_wanted(account, subject)
-                {
-                    let event = self.end_event(batch, connection, account, reason);
-                    publish_event(batch, published, &view, account, subject, &event);
+                if !matches!(denied, DenyReason::AccountDesignated | DenyReason::CalloutFailed) {
+                    report_end(batch, account, server_subject::ACCOUNT_AUTH_ERROR, reason);
                 }
             }
         }
@@ -75,7 +75,8 @@ impl Events {
         account: &AccountName,
         error: &CalloutError,
     ) {
-        let (view, subject) = (shared.published.view(), server_subject::ACCOUNT_AUTH_ERROR);
+        let view = shared.published.view();
+        let subject = server_subject::ACCOUNT_AUTH_ERROR;
         let Some(entry) = view.accounts.get(account).filter(|entry| self.is_wanted(&entry.state, subject)) else {
             return;
         };
@@ -95,10 +96,12 @@ impl Events {
         verdict: &str,
         rejected: PeerRejected,
     ) {
-        let (view, PeerRejected { peer, link, reason }) = (shared.published.view(), rejected);
+        let view = shared.published.view();
+        let PeerRejected { peer, link, reason } = rejected;
         let Some(system) = &view.system_account else { return };
         batch.begin(shared.clock.now());
-        let (now, server_id) = (batch.now.wall, &view.info.server_id);
+        let now = batch.now.wall;
+        let server_id = &view.info.server_id;
         let mut publish = |subject: String, name, event| {
             let header = EventHeader::new(name, event_id(batch), now);
             let event = OcspPeerEvent { header, peer: peer.clone(), server: self.server_info(now), ..event };
@@ -150,23 +153,6 @@ impl Events {
         publish_event(batch, published, view, system, &subject, &event);
     }
 
-    /// Tells the system account of an end.
-    fn report_end(
-        &self,
-        batch: &mut Batch,
-        published: &Published,
-        view: &ServerView,
-        (connection, account): (&Connection, &Arc<AccountState>),
-        subject: &str,
-        reason: ClosedReason,
-    ) {
-        let Some(system) = &view.system_account else { return };
-        if self.is_wanted(system, subject) {
-            let event = self.end_event(batch, connection, account, reason);
-            publish_event(batch, published, view, system, subject, &event);
-        }
-    }
-
     fn end_event(
         &self,
         batch: &mut Batch,
@@ -177,7 +163,8 @@ impl Events {
         let now = batch.now.wall;
         let header = EventHeader::new(event_type::CLIENT_DISCONNECT, event_id(batch), now);
         let mut event = DisconnectEvent::new(header, client_info(connection, account, Some(now)), reason);
-        let (counters, out) = (&connection.counters, connection.outbound.totals());
+        let counters = &connection.counters;
+        let out = connection.outbound.totals();
         event.server = self.server_info(now);
         event.sent =
             DataStats::of(counters.in_messages.load(Ordering::Relaxed), counters.in_bytes.load(Ordering::Relaxed));

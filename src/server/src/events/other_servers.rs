@@ -84,10 +84,8 @@ impl OtherServers {
         server.clock_samples =
             if difference > CLOCK_DIFFERENCE_MAX { server.clock_samples.saturating_add(1) } else { 0 };
         if server.clock_samples == CLOCK_SAMPLES {
-            let (span, side) = (
-                clock::format_duration(Duration::from_secs(difference.as_secs())),
-                if info.time > now.wall { "ahead of" } else { "behind" },
-            );
+            let span = clock::format_duration(Duration::from_secs(difference.as_secs()));
+            let side = if info.time > now.wall { "ahead of" } else { "behind" };
             tracing::warn!(
                 "The clock of server {:?} is {span} {side} this one; synchronize the clocks, for example with NTP",
                 info.name
@@ -112,7 +110,8 @@ impl OtherServers {
             seen: now,
         });
         if event.server.sequence >= counted.sequence {
-            (counted.sequence, counted.seen) = (event.server.sequence, now);
+            counted.sequence = event.server.sequence;
+            counted.seen = now;
             counted.set(event.stat.connections, event.stat.leafnodes);
         }
     }
@@ -144,11 +143,14 @@ impl OtherServers {
                 earlier.is_replaced = true;
                 earlier.accounts.clear();
             }
-            let (name, cluster) = (info.name.clone(), info.cluster.clone());
+            let name = info.name.clone();
+            let cluster = info.cluster.clone();
             self.0.insert(info.id.clone(), OtherServer { name, cluster, ..OtherServer::default() });
         }
         let server = self.0.get_mut(&info.id).filter(|server| !server.has_stopped)?;
-        (server.seen, server.is_replaced, server.has_jetstream) = (now, false, info.jetstream);
+        server.seen = now;
+        server.is_replaced = false;
+        server.has_jetstream = info.jetstream;
         Some(server)
     }
 }

@@ -44,7 +44,8 @@ impl super::Events {
         uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
     ) {
         let view = shared.published.view();
-        let (Some(system), reply) = (&view.system_account, inbox_of(&view.info)) else { return };
+        let Some(system) = &view.system_account else { return };
+        let reply = inbox_of(&view.info);
         let mut batch = server_core::Batch::new(super::HUB_BATCH, clock::Rng::from_system());
         let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
         let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
@@ -63,7 +64,8 @@ fn inbox_of(info: &protocol::Info) -> String {
 impl SystemTask {
     /// Handles an event; one that can't be read is ignored.
     pub(super) fn handle_peer_event(&mut self, event: PeerEvent, message: &InternalMessage) -> serde_json::Result<()> {
-        let (shared, view) = (&self.shared, self.shared.published.view());
+        let shared = &self.shared;
+        let view = self.shared.published.view();
         let servers = &shared.events.other_servers;
         match event {
             PeerEvent::Heartbeat => {
@@ -107,7 +109,8 @@ impl SystemTask {
         question: &SubscriptionCountRequest,
         local: u64,
     ) -> bool {
-        let (published, view) = (&self.shared.published, self.shared.published.view());
+        let published = &self.shared.published;
+        let view = self.shared.published.view();
         let servers = self.shared.events.other_servers.lock().with_clients_of(&question.account);
         let inbox = format!("{}.{}", inbox_of(&view.info), self.batch.rng.alphanumeric(8));
         let (Some(system), Ok(json)) = (&view.system_account, serde_json::to_string(question)) else { return false };
@@ -128,8 +131,10 @@ impl SystemTask {
     /// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
     fn greet_server(&mut self) {
         self.statsz.hurry(self.batch.now.mono);
-        let (published, view) = (&self.shared.published, self.shared.published.view());
-        let (Some(system), inbox) = (&view.system_account, inbox_of(&view.info)) else { return };
+        let published = &self.shared.published;
+        let view = self.shared.published.view();
+        let Some(system) = &view.system_account else { return };
+        let inbox = inbox_of(&view.info);
         for entry in
             view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
         {

@@ -66,7 +66,8 @@ impl OpenCounts {
 
     pub(super) fn add(&mut self, inbox: &str, count: u64, now: Moment) {
         let Some(open) = self.0.get_mut(inbox) else { return };
-        (open.sum, open.missing) = (open.sum.saturating_add(count), open.missing.saturating_sub(1));
+        open.sum = open.sum.saturating_add(count);
+        open.missing = open.missing.saturating_sub(1);
         if open.missing == 0 {
             open.due = now;
         }

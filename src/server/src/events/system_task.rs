@@ -108,7 +108,9 @@ impl SystemTask {
             }
             Some(finished) = self.unfinished.join_next() => {
                 self.batch.begin(self.shared.clock.now());
-                finished.into_iter().for_each(|complete| complete(self));
+                for complete in finished {
+                    complete(self);
+                }
             }
             () = tokio::time::sleep_until(due) => {
                 self.batch.begin(self.shared.clock.now());
@@ -155,7 +157,9 @@ impl SystemTask {
         match report {
             ServerRequest::Idz => {
                 let server = self.shared.events.source.server();
-                let (name, host, id) = (server.name.clone(), server.host.clone(), server.id.clone());
+                let name = server.name.clone();
+                let host = server.host.clone();
+                let id = server.id.clone();
                 self.send(message, &ServerId { name, host, id });
             }
             ServerRequest::Statsz => self.answer_statsz(message),
@@ -285,7 +289,8 @@ impl SystemTask {
             Ok(body) => body.options,
             Err(error) => return self.send_report::<T>(message, Err(error)),
         };
-        let (reports, message) = (Arc::clone(&self.reports), message.clone());
+        let reports = Arc::clone(&self.reports);
+        let message = message.clone();
         self.unfinished.spawn_local(async move {
             let made = reports.make_aside(kind, |reports| make(reports, options)).await;
             Box::new(move |task: &mut Self| task.send_report(&message, made.unwrap_or(Ok(None)))) as Completion

@@ -98,7 +98,10 @@ impl LineStyle {
     /// The line as a JSON object, with its time as in RFC 3339.
     fn object(&self, severity: Severity, text: String) -> String {
         let time = self.now().map(|now| format!(r#""time":"{}","#, now.strftime("%Y-%m-%dT%H:%M:%S%.6f%:z")));
-        let (time, level, pid, text) = (time.unwrap_or_default(), severity.level(), self.pid, Value::String(text));
+        let time = time.unwrap_or_default();
+        let level = severity.level();
+        let pid = self.pid;
+        let text = Value::String(text);
         let end = if self.is_bare { "" } else { "\n" };
         format!(r#"{{{time}"level":"{level}","pid":{pid},"msg":{text}}}{end}"#)
     }

@@ -128,12 +128,16 @@ impl Levels {
 
 /// Opens the log file again, after it was moved away.
 pub(crate) fn reopen() {
-    LOG.get().into_iter().for_each(|log| log.writer.push(Entry::Reopen));
+    if let Some(log) = LOG.get() {
+        log.writer.push(Entry::Reopen);
+    }
 }
 
 /// Waits until the lines so far are written, unless the output hangs.
 pub(crate) fn flush() {
-    LOG.get().into_iter().for_each(|log| log.writer.flush(FLUSH_WAIT_MAX));
+    if let Some(log) = LOG.get() {
+        log.writer.flush(FLUSH_WAIT_MAX);
+    }
 }
 
 /// Says who is starting.

@@ -70,7 +70,9 @@ impl Syslog {
     pub(super) fn write(&mut self, severity: Severity, text: &str) -> io::Result<()> {
         let priority = DAEMON * 8 + level(severity);
         let now = ZonedDateTime::now();
-        let (tag, pid, host) = (&self.tag, std::process::id(), &self.host);
+        let tag = &self.tag;
+        let pid = std::process::id();
+        let host = &self.host;
         let local = format!("<{priority}>{} {tag}[{pid}]: {text}\n", now.strftime("%b %e %H:%M:%S"));
         let remote = format!("<{priority}>{} {host} {tag}[{pid}]: {text}\n", now.strftime("%Y-%m-%dT%H:%M:%S%:z"));
         if let Some(socket) = &mut self.socket

@@ -56,10 +56,13 @@ impl Writer {
             loop {
                 queue.is_behind &= !queue.entries.is_empty();
                 writer.arrived.wait_while(&mut queue, |queue| queue.entries.is_empty());
-                let (entries, pushed) = (std::mem::take(&mut queue.entries), queue.pushed);
+                let entries = std::mem::take(&mut queue.entries);
+                let pushed = queue.pushed;
                 queue.bytes = 0;
                 drop(queue);
-                entries.into_iter().for_each(&mut write);
+                for entry in entries {
+                    write(entry);
+                }
                 queue = writer.queue.lock();
                 queue.written = pushed;
                 writer.written.notify_all();

@@ -52,7 +52,8 @@ pub(super) async fn answer(reports: &Arc<Reports>, base_path: &str, path: &str, 
     if endpoint.is_counted() {
         reports.count_request(endpoint.path());
     }
-    let (base_path, query) = (base_path.to_owned(), Query::parse(query));
+    let base_path = base_path.to_owned();
+    let query = Query::parse(query);
     let is_quick = is_quick(endpoint, &query);
     let make = move |reports: &Reports| {
         answer_endpoint(reports, &base_path, endpoint, &query)

@@ -172,7 +172,8 @@ async fn accept(listener: TcpListener, pages: Rc<Pages>, tls: Option<MonitorTls>
         let Ok(place) = Arc::clone(&places).acquire_owned().await else { return };
         match listener.accept().await {
             Ok((socket, _)) => {
-                let (pages, tls) = (Rc::clone(&pages), tls.clone());
+                let pages = Rc::clone(&pages);
+                let tls = tls.clone();
                 threads::tasks::spawn_local("monitoring", async move { serve_socket(socket, pages, tls, place).await });
             }
             Err(error) => {

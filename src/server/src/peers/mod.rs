@@ -22,11 +22,15 @@ pub(crate) use solicit::record_unused;
 pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkThread]>, changed: Arc<Notify>) {
     loop {
         if publish_facts(&shared) {
-            shared.registry.open().iter().for_each(|connection| connection.send(ConnectionCommand::SendInfo));
+            for connection in shared.registry.open() {
+                connection.send(ConnectionCommand::SendInfo);
+            }
         }
         let (dials, next) = shared.peering.poll_dials(shared.clock.mono());
         let replication_host = shared.published.replication_host.lock().clone();
-        replication_host.into_iter().for_each(|host| shared.peering.inform(&*host));
+        if let Some(host) = replication_host {
+            shared.peering.inform(&*host);
+        }
         for dial in dials {
             threads::tasks::spawn_local("solicit", solicit::solicit(Arc::clone(&shared), Arc::clone(&threads), dial));
         }
@@ -39,7 +43,8 @@ pub(crate) async fn follow_topology(shared: Arc<Shared>, threads: Arc<[NetworkTh
 
 /// Publishes a view with the current name and client ports of the cluster; `false` if they are unchanged.
 pub(crate) fn publish_facts(shared: &Shared) -> bool {
-    let (view, facts) = (shared.published.view(), shared.peering.facts());
+    let view = shared.published.view();
+    let facts = shared.peering.facts();
     if view.info.cluster == facts.name
         && view.info.connect_urls == facts.connect_urls
         && view.settings.websocket.connect_urls == facts.ws_connect_urls
@@ -57,7 +62,8 @@ pub(crate) fn publish_facts(shared: &Shared) -> bool {
 
 /// A view whose INFO describes the cluster.
 pub(crate) fn with_facts(mut view: ServerView, facts: ClusterFacts) -> ServerView {
-    (view.info.cluster, view.info.connect_urls) = (facts.name, facts.connect_urls);
+    view.info.cluster = facts.name;
+    view.info.connect_urls = facts.connect_urls;
     view.settings.websocket.connect_urls = facts.ws_connect_urls;
     view.info_line = InfoLine::new(&view.info);
     view

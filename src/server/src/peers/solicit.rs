@@ -73,8 +73,8 @@ async fn connect(dial: &Dial) -> Result<Accepted, String> {
             Err(error) => cause = error.to_string(),
         }
     }
-    let (server, port) =
-        (dial.url.authority(), if dial.websocket_remote().is_some() { "WebSocket" } else { dial.kind().name() });
+    let server = dial.url.authority();
+    let port = if dial.websocket_remote().is_some() { "WebSocket" } else { dial.kind().name() };
     Err(match proxy {
         Some((_, url)) => {
             format!("{server} through the proxy {}: {cause}; check the proxy block of the remote", url.authority())

@@ -11,7 +11,8 @@ pub(super) async fn open(socket: &mut TcpStream, proxy: &LeafProxyOptions, hub: 
     let login = proxy.user.as_deref().zip(proxy.password.as_deref());
     socket.write_all(&websocket::tunnel_request(&hub.authority(), login)).await?;
     // The hub waits for the first bytes, so nothing follows the response.
-    let (mut response, mut piece) = (Vec::new(), vec![0; 1024]);
+    let mut response = Vec::new();
+    let mut piece = vec![0; 1024];
     while !websocket::tunnel_response(&response).map_err(io::Error::other)? {
         match socket.read(&mut piece).await? {
             0 => return Err(io::Error::other("the proxy has closed the connection")),

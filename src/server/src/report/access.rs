@@ -9,7 +9,8 @@ use options::Options;
 
 /// Describes each user, the ways to log in without a user, and the imports and exports of each account.
 pub(super) fn access(options: &Options) -> BTreeMap<String, String> {
-    let (auth, mut access) = (&options.auth.config, BTreeMap::new());
+    let auth = &options.auth.config;
+    let mut access = BTreeMap::new();
     let accounts: BTreeMap<&AccountName, _> = options.accounts.accounts.iter().map(|it| (&it.name, it)).collect();
     for user in &auth.users {
         let (Credential::Password { user: name, .. } | Credential::Nkey(name)) = &user.credential;

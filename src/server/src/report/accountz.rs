@@ -94,7 +94,8 @@ pub(super) fn system_account(view: &ServerView) -> String {
 
 /// The figures of one account.
 pub(crate) fn account_stat(view: &ServerView, entry: &AccountEntry) -> AccountStat {
-    let (name, counters) = (entry.state.name.as_str().to_owned(), &entry.state.counters);
+    let name = entry.state.name.as_str().to_owned();
+    let counters = &entry.state.counters;
     let connections = counters.connections.load(Ordering::Relaxed);
     let leafnodes = counters.leafnodes.load(Ordering::Relaxed);
     let (received, sent) = super::peers::traffic(&counters.peers);

@@ -29,7 +29,8 @@ impl Reports {
             ConnectionState::Open => (self.shared.account_connections(), Vec::new()),
             ConnectionState::Closed => (Vec::new(), self.shared.registry.closed()),
             ConnectionState::All => {
-                let (open, mut closed) = (self.shared.account_connections(), self.shared.registry.closed());
+                let open = self.shared.account_connections();
+                let mut closed = self.shared.registry.closed();
                 // What closes while this looks is in both.
                 closed.retain(|closed| place_of(closed.record.cid, &open).is_none());
                 (open, closed)
@@ -65,9 +66,13 @@ impl Filter {
                 let mut found = Matches::default();
                 entry.state.interest.with_sublist(|list| list.reverse_match(filter, &mut found));
                 let members = found.queues.iter().flat_map(|group| &group.members);
-                found.plain.iter().chain(members).for_each(|subscription| add(&mut meeting, subscription));
+                for subscription in found.plain.iter().chain(members) {
+                    add(&mut meeting, subscription);
+                }
             } else if is_valid_shape(filter) {
-                entry.state.interest.collect(is_met).iter().for_each(|subscription| add(&mut meeting, subscription));
+                for subscription in entry.state.interest.collect(is_met) {
+                    add(&mut meeting, subscription);
+                }
             }
         }
         Self(meeting)
@@ -142,7 +147,9 @@ fn lists_of(listed: &[ConnectionInfo], open: &[Arc<Connection>]) -> ByConnection
             subscription.connection().is_some_and(|connection| lists.contains_key(&connection.id.0))
         };
         let found = account.interest.collect(is_listed);
-        found.iter().for_each(|subscription| add(&mut lists, subscription));
+        for subscription in &found {
+            add(&mut lists, subscription);
+        }
     }
     lists
 }

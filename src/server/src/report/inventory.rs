@@ -19,7 +19,8 @@ const ROUTINE_LIFETIME: Duration = Duration::from_hours(24);
 impl Reports {
     /// It visits all connections, and reads the credentials files of remotes.
     pub(super) fn inventory(&self) -> Inventory {
-        let (view, options) = (self.shared.published.view(), self.options());
+        let view = self.shared.published.view();
+        let options = self.options();
         let mut limits = BTreeMap::new();
         let mut note = |account: &str, setting: &'static str, used: u64, limit: Option<u64>| {
             let Some(limit) = limit.filter(|limit| used > 0 && used >= limit / 2) else { return };
@@ -42,7 +43,8 @@ impl Reports {
         for connection in self.shared.account_connections() {
             let details = connection.details();
             let Some(entry) = details.account.as_ref().and_then(|it| view.accounts.get(&it.name)) else { continue };
-            let (account, user) = (entry.state.name.as_str(), details.jwt_user.as_deref());
+            let account = entry.state.name.as_str();
+            let user = details.jwt_user.as_deref();
             let limit =
                 ConnectionLimits::resolve(of_server, &entry.limits, user.map(|it| it.limits).unwrap_or_default());
             let subscriptions = connection.counters.subscriptions.load(Ordering::Relaxed);

@@ -34,7 +34,9 @@ impl Reports {
         let attempt = async |is_diskless: bool| {
             let new = || Arc::new(Semaphore::new(THREADS_MAX));
             let lane = Arc::clone(self.lanes.0.lock().entry((kind, is_diskless)).or_insert_with(new));
-            let (place, reports, make) = (lane.acquire_owned().await.ok()?, Arc::clone(self), make.clone());
+            let place = lane.acquire_owned().await.ok()?;
+            let reports = Arc::clone(self);
+            let make = make.clone();
             let work = move || {
                 // The thread keeps its place even if the requester has left, which bounds the threads that hang.
                 let _held = (place, is_diskless.then(Diskless::begin));

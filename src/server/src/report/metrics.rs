@@ -43,8 +43,9 @@ impl Reports {
                 ..JszOptions::default()
             })
             .ok();
-        let (routez, gatewayz, leafz) =
-            (self.routez(Default::default()), self.gatewayz(&Default::default()), self.leafz(&Default::default()));
+        let routez = self.routez(Default::default());
+        let gatewayz = self.gatewayz(&Default::default());
+        let leafz = self.leafz(&Default::default());
         let healthz = self.healthz(&HealthzOptions::default());
         let accstatz = self.accstatz(&AccstatzOptions { include_unused: true, ..AccstatzOptions::default() });
         let accounts = self.account_infos();
@@ -85,10 +86,11 @@ impl Reports {
     #[expect(clippy::cast_precision_loss, reason = "the format knows only floating point numbers")]
     fn add_newcomers(&self, metrics: &mut Exposition, labels: &[(&str, &str)]) {
         let newcomers = &self.shared.newcomers;
-        let (name, help) = ("natsrs_unauthenticated_connections", "Connections that are not authenticated yet");
+        let name = "natsrs_unauthenticated_connections";
+        let help = "Connections that are not authenticated yet";
         metrics.add(name, help, MetricKind::Gauge, labels, newcomers.count() as f64);
-        let (name, help) =
-            ("natsrs_unauthenticated_closed", "Connections closed before authentication, to make room for others");
+        let name = "natsrs_unauthenticated_closed";
+        let help = "Connections closed before authentication, to make room for others";
         metrics.add(name, help, MetricKind::Counter, labels, newcomers.closed_total() as f64);
     }
 }

@@ -115,7 +115,8 @@ impl Reports {
     ) -> Self {
         let process = ProcessStats::new(shared.clock.mono());
         let configured = ArcSwap::from_pointee(Configured::new(file, options, identity.start, &shared.tls));
-        let (requests, drops_series) = (Mutex::default(), AtomicBool::new(false));
+        let requests = Mutex::default();
+        let drops_series = AtomicBool::new(false);
         Self {
             shared,
             identity,

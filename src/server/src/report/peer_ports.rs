@@ -43,7 +43,8 @@ impl Reports {
     }
 
     pub(super) fn gateway_varz(&self) -> GatewayVarz {
-        let (gateway, known) = (&self.configured.load().options.gateway, self.shared.peering.gateway_urls());
+        let gateway = &self.configured.load().options.gateway;
+        let known = self.shared.peering.gateway_urls();
         let remotes = gateway.gateways.iter().map(|remote| RemoteGatewayVarz {
             name: remote.name.clone(),
             tls_timeout_seconds: remote.tls.as_ref().map_or(0.0, |tls| tls_timeout(Some(tls))),
@@ -74,8 +75,10 @@ impl Reports {
     }
 
     fn port_varz(&self, kind: PortKind, auth_timeout: Option<Duration>) -> PeerPortVarz {
-        let (options, settings) = (&self.configured.load().options, self.shared.peering.settings());
-        let (listen, info) = (kind.listen(options), settings.info(kind));
+        let options = &self.configured.load().options;
+        let settings = self.shared.peering.settings();
+        let listen = kind.listen(options);
+        let info = settings.info(kind);
         if listen.port.is_none() {
             return PeerPortVarz {
                 auth_timeout_seconds: auth_timeout.unwrap_or_default().as_secs_f64(),
@@ -103,7 +106,8 @@ impl Reports {
 }
 
 fn remote_varz(remote: &RemoteLeafOptions) -> RemoteLeafVarz {
-    let (exports, imports) = (remote.denials.exports.clone(), remote.denials.imports.clone());
+    let exports = remote.denials.exports.clone();
+    let imports = remote.denials.imports.clone();
     RemoteLeafVarz {
         local_account: remote.account.as_ref().map_or(AccountName::GLOBAL, AccountName::as_str).to_owned(),
         tls_timeout_seconds: remote.tls.as_ref().map_or(0.0, |tls| tls_timeout(Some(tls))),

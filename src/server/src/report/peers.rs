@@ -20,7 +20,8 @@ const INTEREST_ONLY_THRESHOLD: u64 = 1000;
 
 impl Reports {
     pub(crate) fn routez(&self, options: RoutezOptions) -> Routez {
-        let (now, settings) = (self.now(), self.shared.peering.settings());
+        let now = self.now();
+        let settings = self.shared.peering.settings();
         let mut interest = self.remote_interest(PortKind::Route, options.subscriptions || options.subscriptions_detail);
         let describe = |route: PeerRecord| {
             let record = connection_record(&route.peer.connection, None);
@@ -57,8 +58,8 @@ impl Reports {
             };
             RouteInfo { identity, activity }
         };
-        let (routes, own): (Vec<_>, _) =
-            (self.peers(PortKind::Route).map(describe).collect(), settings.info(PortKind::Route));
+        let routes: Vec<_> = self.peers(PortKind::Route).map(describe).collect();
+        let own = settings.info(PortKind::Route);
         Routez {
             import: own.import.as_ref().map(permission),
             export: own.export.as_ref().map(permission),
@@ -69,14 +70,17 @@ impl Reports {
     }
 
     pub(crate) fn gatewayz(&self, options: &GatewayzOptions) -> Gatewayz {
-        let (mut report, settings) = (Gatewayz::disabled(self.server_id(), self.now()), self.shared.peering.settings());
+        let mut report = Gatewayz::disabled(self.server_id(), self.now());
+        let settings = self.shared.peering.settings();
         let own = settings.info(PortKind::Gateway);
         if own.gateway.is_empty() {
             return report;
         }
-        (report.name, report.host, report.port) = (own.gateway.clone(), own.host.clone(), own.port);
-        let (mut interest, mut outbound) =
-            (self.remote_interest(PortKind::Gateway, options.has_accounts()), BTreeMap::new());
+        report.name = own.gateway.clone();
+        report.host = own.host.clone();
+        report.port = own.port;
+        let mut interest = self.remote_interest(PortKind::Gateway, options.has_accounts());
+        let mut outbound = BTreeMap::new();
         for gateway in self
             .peers(PortKind::Gateway)
             .filter(|gateway| options.name.is_empty() || gateway.info.gateway == options.name)
@@ -108,8 +112,8 @@ impl Reports {
         let mut interest = interest.into_iter().peekable();
         let accounts = names.into_iter().map(|name| {
             let mut own: Vec<_> = std::iter::from_fn(|| interest.next_if(|next| next.account == name)).collect();
-            let (num_subs, num_queue_subs) =
-                (own.len() as u64, own.iter().filter(|one| !one.queue_group.is_empty()).count() as u64);
+            let num_subs = own.len() as u64;
+            let num_queue_subs = own.iter().filter(|one| !one.queue_group.is_empty()).count() as u64;
             own.retain(|_| options.subscriptions || options.subscriptions_detail);
             let (subscriptions_list, subscriptions_list_detail) = lists(own, options.subscriptions_detail);
             AccountGateway {
@@ -129,8 +133,10 @@ impl Reports {
     pub(crate) fn leafz(&self, options: &LeafzOptions) -> Leafz {
         let mut interest = self.remote_interest(PortKind::Leafnode, options.subscriptions);
         let describe = |leaf: PeerRecord| {
-            let (record, traits) = (connection_record(&leaf.peer.connection, None), &leaf.peer.traits);
-            let (counters, key) = (record.counters, record.owner.proxy_key);
+            let record = connection_record(&leaf.peer.connection, None);
+            let traits = &leaf.peer.traits;
+            let counters = record.counters;
+            let key = record.owner.proxy_key;
             let is_spoke = leaf.peer.kind == server_core::PeerKind::Hub;
             let identity = LeafIdentity {
                 id: record.cid,
@@ -164,7 +170,8 @@ impl Reports {
 
     pub(super) fn peer_counts(&self) -> VarzConnections {
         let ids: Vec<_> = self.peers(PortKind::Route).map(|route| route.info.server_id.clone()).collect();
-        let (routes, remotes) = (ids.len() as u64, BTreeSet::from_iter(ids).len() as u64);
+        let routes = ids.len() as u64;
+        let remotes = BTreeSet::from_iter(ids).len() as u64;
         VarzConnections {
             routes,
             remotes,
@@ -188,7 +195,8 @@ impl Reports {
         let (outbound, inbound): (Vec<_>, Vec<_>) =
             self.peers(PortKind::Gateway).partition(|gateway| gateway.is_solicited);
         let stat = |gateway: &PeerRecord| {
-            let (connection, name) = (&gateway.peer.connection, gateway.info.gateway.clone());
+            let connection = &gateway.peer.connection;
+            let name = gateway.info.gateway.clone();
             let sent = connection.outbound.totals();
             let mut stat = GatewayStat {
                 id: connection.id.0,
@@ -227,7 +235,8 @@ impl Reports {
                 .interest
                 .collect_remote(|to| to.peer.connection.kind == kind.connection_kind() && to.import.is_none())
             {
-                let (cid, queue_group) = (remote.destination.peer.connection.id.0, remote.queue.unwrap_or_default());
+                let cid = remote.destination.peer.connection.id.0;
+                let queue_group = remote.queue.unwrap_or_default();
                 let sid = format!("{name} {} {queue_group}", remote.subject).trim_end().to_owned();
                 found.entry(cid).or_default().push(SubscriptionInfo {
                     account: name.to_string(),
@@ -268,7 +277,9 @@ pub(super) fn by_kind(all: &AtomicU64, peers: &[AtomicU64; 3]) -> ConnectionKind
 
 /// Either the subjects, or all details.
 fn lists(mut interest: Vec<SubscriptionInfo>, is_detailed: bool) -> (Vec<String>, Vec<SubscriptionInfo>) {
-    interest.iter_mut().for_each(|one| one.account.clear());
+    for one in &mut interest {
+        one.account.clear();
+    }
     if is_detailed {
         (Vec::new(), interest)
     } else {

@@ -12,7 +12,8 @@ impl Reports {
     /// The heartbeat, under the given server block.
     pub(crate) fn statsz(&self, server: ServerInfo) -> StatszMessage {
         let general = self.varz();
-        let (process, traffic) = (general.process, general.traffic);
+        let process = general.process;
+        let traffic = general.traffic;
         let view = self.shared.published.view();
         let is_active = |connections: u64| u64::from(connections > 0);
         let active = view.accounts.values().map(|entry| is_active(entry.state.counters.local_connections()));

@@ -57,7 +57,9 @@ fn list(listed: &mut Vec<Listed>, account: &Arc<AccountState>, test: &str) {
         let mut matches = Matches::default();
         account.interest.matches(test.as_bytes(), &mut matches);
         found.append(&mut matches.plain);
-        matches.queues.iter_mut().for_each(|group| found.extend(group.members.iter().cloned()));
+        for group in &mut matches.queues {
+            found.extend(group.members.iter().cloned());
+        }
     }
     let place = listed.len();
     listed.extend(found.into_iter().map(|subscription| {

@@ -89,8 +89,10 @@ impl Reports {
     fn varz_traffic(&self, view: &ServerView) -> VarzTraffic {
         let counters = &self.shared.published.counters;
         let count = |counter: &std::sync::atomic::AtomicU64| counter.load(Ordering::Relaxed);
-        let (in_msgs, in_bytes) = (count(&counters.in_messages), count(&counters.in_bytes));
-        let (out_msgs, out_bytes) = (count(&counters.out_messages), count(&counters.out_bytes));
+        let in_msgs = count(&counters.in_messages);
+        let in_bytes = count(&counters.in_bytes);
+        let out_msgs = count(&counters.out_messages);
+        let out_bytes = count(&counters.out_bytes);
         let (received, sent) = super::peers::traffic(&counters.peers);
         let of_clients = |all: u64, peers: [u64; 3]| all.saturating_sub(peers.iter().sum());
         let open = u64::try_from(self.shared.registry.open_count()).unwrap_or(u64::MAX);
@@ -190,7 +192,8 @@ fn varz_listener(view: &ServerView, options: &Options) -> VarzListener {
 }
 
 fn varz_limits(view: &ServerView, options: &Options) -> VarzLimits {
-    let (limits, monitoring) = (&options.limits, &options.monitoring);
+    let limits = &options.limits;
+    let monitoring = &options.monitoring;
     let number = |number: u64| i64::try_from(number).unwrap_or(i64::MAX);
     let or_unlimited = |limit: Option<u64>| limit.map_or(-1, number);
     VarzLimits {
@@ -246,8 +249,10 @@ pub(crate) fn feature_flags(options: &Options) -> BTreeMap<String, bool> {
 }
 
 fn mqtt(view: &ServerView, configured: &Configured, refused_subscriptions: Vec<MqttRefusals>) -> MqttVarz {
-    let (mqtt, default) = (&configured.options.mqtt, MqttOptions::default());
-    let (port, checks) = (view.settings.mqtt_port, mqtt.tls.as_ref().map(|tls| &tls.verification));
+    let mqtt = &configured.options.mqtt;
+    let default = MqttOptions::default();
+    let port = view.settings.mqtt_port;
+    let checks = mqtt.tls.as_ref().map(|tls| &tls.verification);
     let tls_timeout = mqtt.tls.as_ref().map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default);
     MqttVarz {
         host: if port == 0 { String::new() } else { mqtt.listen.host.clone() },
@@ -267,8 +272,10 @@ fn mqtt(view: &ServerView, configured: &Configured, refused_subscriptions: Vec<M
 }
 
 fn websocket(view: &ServerView, configured: &Configured) -> WebsocketVarz {
-    let (websocket, default) = (&configured.options.websocket, WebsocketOptions::default());
-    let (port, checks) = (view.settings.websocket.port, websocket.tls.as_ref().map(|tls| &tls.verification));
+    let websocket = &configured.options.websocket;
+    let default = WebsocketOptions::default();
+    let port = view.settings.websocket.port;
+    let checks = websocket.tls.as_ref().map(|tls| &tls.verification);
     let has_own_timeout = websocket.handshake_timeout != default.handshake_timeout;
     WebsocketVarz {
         host: if port == 0 { String::new() } else { websocket.listen.host.clone() },

@@ -37,7 +37,8 @@ impl AccountServer {
         if tls.is_some_and(|tls| !tls.verification.pinned_certs.is_empty() || tls.verification.ocsp.is_some()) {
             return Err(io::Error::other("resolver_tls does not support pinned_certs and ocsp_peer"));
         }
-        let (block, tls_clock) = (tls.cloned().unwrap_or_default(), clock.clone());
+        let block = tls.cloned().unwrap_or_default();
+        let tls_clock = clock.clone();
         let read_files = move || {
             let tls = SolicitingTls::build(&block, &Arc::default(), &tls_clock).map_err(io::Error::other)?;
             tls.client_config().map_err(io::Error::other)
@@ -65,7 +66,8 @@ impl AccountServer {
 
     /// Fetches an account on another thread. It waits for its turn until the account server stops responding.
     pub(super) async fn download(self: Arc<Self>, key: AccountName) -> io::Result<String> {
-        let (mut turn, until) = (std::pin::pin!(self.turns.acquire()), self.clock.mono() + DOWNLOAD_TIME_MAX);
+        let mut turn = std::pin::pin!(self.turns.acquire());
+        let until = self.clock.mono() + DOWNLOAD_TIME_MAX;
         let _permit = loop {
             let finished = self.finished.load(Ordering::Relaxed);
             match tokio::time::timeout(FETCH_TIMEOUT, &mut turn).await {

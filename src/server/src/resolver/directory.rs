@@ -141,7 +141,9 @@ impl Directory {
         for (key, hash) in &mut self.files {
             *hash =
                 hash.or_else(|| read_file(&self.options.dir, key.as_str()).map(|token| Sha256::digest(token).into()));
-            total.iter_mut().zip(hash.unwrap_or_default()).for_each(|(total, byte)| *total ^= byte);
+            for (total, byte) in total.iter_mut().zip(hash.unwrap_or_default()) {
+                *total ^= byte;
+            }
         }
         total
     }

@@ -77,8 +77,10 @@ impl Fetches {
     /// Returns an account whose lookup is due again. Its fetch then waits for `sources` further responses.
     pub(super) fn take_repeat(&mut self, now: Moment, sources: u64) -> Option<AccountName> {
         let ((_, key), pause) = self.repeats.first_entry().filter(|first| first.key().0 <= now)?.remove_entry();
-        let (fetch, pause) = (self.running.get_mut(&key)?, pause * 2);
-        (fetch.repeat_at, fetch.sources) = (Some(now + pause), fetch.sources.saturating_add(sources));
+        let fetch = self.running.get_mut(&key)?;
+        let pause = pause * 2;
+        fetch.sources = fetch.sources.saturating_add(sources);
+        fetch.repeat_at = Some(now + pause);
         self.repeats.insert((now + pause, key.clone()), pause);
         Some(key)
     }

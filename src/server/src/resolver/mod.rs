@@ -133,7 +133,9 @@ impl Resolver {
             self.handle_time();
             // A lookup that nobody receives would make the logins to its account wait for the timeout.
             if self.store.directory().is_none() || self.services.can_look_up() {
-                std::mem::take(&mut self.store.to_fetch).into_iter().for_each(|key| self.fetch(key));
+                for key in std::mem::take(&mut self.store.to_fetch) {
+                    self.fetch(key);
+                }
             }
             let is_applied = self.publish(&hub).await;
             self.services.send_responses(is_applied);
@@ -142,7 +144,9 @@ impl Resolver {
             }
 
             let tick = if self.fetches.is_empty() && !self.services.is_packing() { IDLE_TICK } else { BUSY_TICK };
-            let (mut logins, mut requests, mut downloads) = (Vec::new(), Vec::new(), Vec::new());
+            let mut logins = Vec::new();
+            let mut requests = Vec::new();
+            let mut downloads = Vec::new();
             let mut of_peers = Vec::new();
             tokio::select! {
                 1.. = inbox.recv_many(&mut logins, BATCH_MAX) => {}
@@ -156,9 +160,15 @@ impl Resolver {
                 }
                 () = tokio::time::sleep(tick) => {}
             }
-            logins.into_iter().for_each(|login| self.handle_login(login));
-            of_peers.into_iter().for_each(|key| self.store.load_for_peers(key));
-            downloads.iter().for_each(|(key, token)| self.handle_fetched(key.as_str(), token));
+            for (key, login) in logins {
+                self.handle_login(key, login);
+            }
+            for key in of_peers {
+                self.store.load_for_peers(key);
+            }
+            for (key, token) in &downloads {
+                self.handle_fetched(key.as_str(), token);
+            }
             for request in requests {
                 if let Some((key, token)) = self.services.handle(&request, &mut self.store, |key| self.fetches.has(key))
                 {
@@ -168,7 +178,7 @@ impl Resolver {
         }
     }
 
-    fn handle_login(&mut self, (key, login): AccountRequest) {
+    fn handle_login(&mut self, key: AccountName, login: oneshot::Sender<()>) {
         if self.store.loaded.get(&key).is_none_or(|account| account.is_placeholder()) {
             self.store.load(key.as_str());
         }
@@ -224,7 +234,9 @@ impl Resolver {
                 (directory.options.fetch_timeout, self.lookup_sources())
             }
             Source::Url(server) => {
-                let (server, key, downloads) = (Arc::clone(server), key.clone(), self.downloads.0.clone());
+                let server = Arc::clone(server);
+                let key = key.clone();
+                let downloads = self.downloads.0.clone();
                 threads::tasks::spawn_local("account fetch", async move {
                     let fetched = server.download(key.clone()).await;
                     let token = log_failure(key.as_str(), fetched.map_err(ResolverError::Io));
@@ -262,7 +274,8 @@ impl Resolver {
 
     /// The fetch that an account waits for: its own, or that of an exporter if the account is new.
     fn awaited_by(&self, key: &str) -> Option<AccountName> {
-        let (mut open, mut seen) = (vec![key], BTreeSet::new());
+        let mut open = vec![key];
+        let mut seen = BTreeSet::new();
         while let Some(key) = open.pop().filter(|_| !self.fetches.is_empty()) {
             if self.fetches.has(key) {
                 return Some(AccountName::new(key));
@@ -277,7 +290,8 @@ impl Resolver {
     /// Passes the changed accounts that are complete to the hub, waits, and continues their logins. `false` if the hub has
     /// not applied them, because the server is stopping.
     async fn publish(&mut self, hub: &mpsc::Sender<HubCommand>) -> bool {
-        let (mut accounts, mut logins) = (self.published.clone(), Vec::new());
+        let mut accounts = self.published.clone();
+        let mut logins = Vec::new();
         let changed = std::mem::take(&mut self.store.changed).into_iter().map(|key| (key, None));
         for (key, login) in changed.chain(std::mem::take(&mut self.ready)) {
             let is_update = login.is_none() && self.published.contains_key(&key);

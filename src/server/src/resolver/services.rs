@@ -96,7 +96,8 @@ impl Services {
             sync_at: shared.clock.mono() + interval.unwrap_or(SYNC_INTERVAL).min(FIRST_SYNC_DELAY),
             responses: Vec::new(),
         };
-        let (has_directory, found) = (matches!(store.source, Source::Directory(_)), format!("{}.*", services.inbox));
+        let has_directory = matches!(store.source, Source::Directory(_));
+        let found = format!("{}.*", services.inbox);
         let subjects = [
             ("$SYS.REQ.ACCOUNT.*.CLAIMS.UPDATE", Service::Update, true),
             ("$SYS.ACCOUNT.*.CLAIMS.UPDATE", Service::Update, true),
@@ -117,7 +118,8 @@ impl Services {
     }
 
     fn subscribe(&self, subject: &str, service: Service) -> Option<OwnSubscription> {
-        let ((sender, room), queue) = (self.queue.clone(), matches!(service, Service::Pack).then_some("responder"));
+        let (sender, room) = self.queue.clone();
+        let queue = matches!(service, Service::Pack).then_some("responder");
         Some(OwnSubscription::new(self.system.as_ref()?, subject, queue, move |message| {
             if !message.may_command && !matches!(service, Service::Found | Service::Packed) {
                 return;
@@ -226,7 +228,8 @@ impl Services {
             && store.options.has_peers()
             && let Some(directory) = store.directory()
         {
-            let (interval, hash) = (directory.options.sync_interval.unwrap_or(SYNC_INTERVAL), directory.hash());
+            let interval = directory.options.sync_interval.unwrap_or(SYNC_INTERVAL);
+            let hash = directory.hash();
             self.sync_at = now + interval;
             // A queue group prefers local members, so this server would receive its own request.
             self.pack_subscription = None;

@@ -139,7 +139,9 @@ impl AccountStore {
             self.to_fetch.remove(&key);
         }
         self.to_fetch.extend(self.missing.iter().cloned());
-        in_use.for_each(|key| self.load_for_peers(key));
+        for key in in_use {
+            self.load_for_peers(key);
+        }
     }
 
     /// Stores a pushed JWT, even an older one; `false` if this resolver does not keep the account.

@@ -24,7 +24,8 @@ pub(super) fn certificate_ends(
         is_authority: it.is_authority,
         file: file.to_owned(),
     };
-    let (mut ends, mut issuers) = (Vec::new(), Vec::new());
+    let mut ends = Vec::new();
+    let mut issuers = Vec::new();
     for served in certificates.iter() {
         for certificate in served.chain().iter().filter_map(summary) {
             ends.push(end(&certificate, &served.cert_file));

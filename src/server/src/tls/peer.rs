@@ -74,7 +74,9 @@ pub(super) fn identity(certificate: &CertificateDer<'_>) -> Option<PeerIdentity>
 }
 
 fn identity_of(certificate: &X509Certificate<'_>) -> PeerIdentity {
-    let (mut emails, mut dns_names, mut uris) = (Vec::new(), Vec::new(), Vec::new());
+    let mut emails = Vec::new();
+    let mut dns_names = Vec::new();
+    let mut uris = Vec::new();
     if let Ok(Some(names)) = certificate.subject_alternative_name() {
         for name in &names.value.general_names {
             match name {

@@ -93,7 +93,8 @@ pub(super) fn read_soliciting(
 /// The `tls` blocks with which this server opens connections of one kind.
 fn soliciting_blocks(options: &Options, kind: PortKind) -> Vec<TlsOptions> {
     let own = kind.listen(options).port.and(kind.tls(options)).cloned().into_iter();
-    let (gateway, hubs) = (&options.gateway, options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled));
+    let gateway = &options.gateway;
+    let hubs = options.leafnodes.remotes.iter().filter(|remote| !remote.is_disabled);
     match kind {
         PortKind::Route => own.collect(),
         PortKind::Gateway => own.chain(gateway.gateways.iter().filter_map(|it| gateway.tls_for(&it.name))).collect(),
@@ -146,7 +147,8 @@ impl PreparedTls {
     ///
     /// A block with a bad file stays as it is, and does not hold back the others.
     pub(super) fn renew(&mut self, watch: &FileWatch, clock: &Clock) -> Vec<(Due, Result<(), TlsError>)> {
-        let (options, mut outcomes) = (&self.options, Vec::new());
+        let options = &self.options;
+        let mut outcomes = Vec::new();
         let listeners = self.clients.iter_mut().chain(&mut self.peers.listeners);
         let blocks = client_listeners(options).into_iter().chain(peer_listeners(options));
         for (index, (place, block)) in listeners.zip(blocks).enumerate() {
@@ -222,7 +224,9 @@ impl PublishedTls {
 
     /// Puts settings in force: new handshakes get them.
     pub(crate) fn publish(&self, prepared: PreparedTls) {
-        prepared.clients.iter().flatten().for_each(|tls| tls.warn());
+        for tls in prepared.clients.iter().flatten() {
+            tls.warn();
+        }
         for kind in PortKind::ALL {
             if soliciting_blocks(&prepared.options, kind).iter().any(|block| block.verification.is_insecure) {
                 tracing::warn!(
@@ -286,7 +290,8 @@ impl PublishedTls {
     /// certificate was revoked and the configuration wants it so.
     pub(crate) fn renew_staples(&self, commands: &mpsc::Sender<HubCommand>) {
         for staple in self.listeners().iter().flat_map(|tls| tls.staples()).filter(|staple| staple.take_due()) {
-            let (staple, commands) = (Arc::clone(staple), commands.clone());
+            let staple = Arc::clone(staple);
+            let commands = commands.clone();
             threads::tasks::spawn_local("ocsp", async move {
                 let renewed = threads::tasks::run_blocking(move || staple.renew()).await;
                 if renewed == Some(Renewed::Stop) && commands.send(HubCommand::Stop).await.is_err() {

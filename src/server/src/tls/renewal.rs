@@ -24,7 +24,8 @@ pub(crate) async fn renew_certificates(shared: Arc<Shared>, reports: Arc<Reports
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let Some(mut tls) = shared.tls.current().filter(|tls| tls.files().next().is_some()) else { continue };
-        let (mut lent, clock) = (std::mem::take(&mut watch), shared.clock.clone());
+        let mut lent = std::mem::take(&mut watch);
+        let clock = shared.clock.clone();
         let poll = move || {
             lent.poll(tls.files());
             let outcomes = tls.renew(&lent, &clock);
@@ -39,7 +40,8 @@ pub(crate) async fn renew_certificates(shared: Arc<Shared>, reports: Arc<Reports
             reports.certificates_renewed();
         }
         // Several blocks may have the same files.
-        let (mut renewed, mut errors) = (BTreeSet::new(), BTreeSet::new());
+        let mut renewed = BTreeSet::new();
+        let mut errors = BTreeSet::new();
         for (due, outcome) in outcomes {
             match outcome {
                 Ok(()) => _ = renewed.insert(due.paths),

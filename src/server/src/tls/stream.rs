@@ -150,7 +150,8 @@ impl TlsStream {
     /// Records that are not valid. The alert for the peer is put up, nothing else works any more.
     pub(crate) fn receive(&mut self, records: &mut [u8], plain: &mut Vec<u8>) -> Result<Progress, rustls::Error> {
         let mut at = 0;
-        let (was_open, was_waiting) = (self.is_open, self.has_waiting());
+        let was_open = self.is_open;
+        let was_waiting = self.has_waiting();
         let result = loop {
             match process!(&mut self.connection, &mut records[at..], step(plain, &mut self.outgoing)) {
                 Ok((taken, progress)) => {
@@ -365,7 +366,8 @@ fn encrypt_parts<D>(
 ) -> io::Result<(usize, usize)> {
     let WriteBuffers { records, gathered } = buffers;
     gathered.clear();
-    let (mut taken, mut length) = (0, start);
+    let mut taken = 0;
+    let mut length = start;
     let mut encrypt = |plain: &[u8]| -> io::Result<()> {
         let room = records.get_mut(length..).unwrap_or_default();
         length += traffic.encrypt(plain, room).map_err(|error| match error {

@@ -30,7 +30,8 @@ impl Chunks {
 
     /// Returns the content of the complete chunks, but stops once it has `enough` bytes. An error follows the content before it.
     pub(super) fn decode(&mut self, chunk_bytes_max: usize, enough: usize) -> Result<Vec<u8>, S2Error> {
-        let (mut content, mut taken) = (Vec::new(), 0);
+        let mut content = Vec::new();
+        let mut taken = 0;
         self.needed = 0;
         while content.len() < enough && self.needed == 0 {
             match decode_chunk(&self.bytes[taken..], chunk_bytes_max) {

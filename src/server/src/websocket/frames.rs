@@ -53,7 +53,9 @@ impl FrameInput {
 
     /// Ends the connection in the next turn, whatever else has come.
     fn stop(&mut self, reason: ClosedReason, close: Option<Close>) {
-        (self.end, self.close, self.chunks) = (Some(reason), close, None);
+        self.end = Some(reason);
+        self.close = close;
+        self.chunks = None;
     }
 
     fn has_chunks(&self) -> bool {
@@ -136,7 +138,9 @@ impl Driver {
         }
         let mut room = context.inflated.borrow_mut();
         room.resize(INFLATED_BYTES, 0);
-        let (mut stall, mut taken, mut work) = (Stall::None, 0, 0);
+        let mut stall = Stall::None;
+        let mut taken = 0;
+        let mut work = 0;
         while self.session.takes_bytes()
             && self.session.rate_wait().is_none()
             && stall == Stall::None
@@ -145,7 +149,8 @@ impl Driver {
             let limits = self.message_limits();
             let Some(frames) = &mut self.frames else { return (stall, None) };
             let step = frames.reader.read(&mut bytes[taken..], &mut room, limits);
-            (taken, work) = (taken + step.taken, work + step.data.len().max(STEP_BYTES_MIN));
+            taken = taken + step.taken;
+            work = work + step.data.len().max(STEP_BYTES_MIN);
             // The driver counts only the bytes of the socket.
             self.turn_bytes += step.data.len().saturating_sub(step.taken);
             if !step.data.is_empty() {

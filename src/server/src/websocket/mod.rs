@@ -26,7 +26,8 @@ pub(crate) struct WebsocketPort {
 
 impl WebsocketPort {
     pub(crate) fn new(options: &Options) -> Self {
-        let (websocket, names) = (&options.websocket, options.websocket.cookies.clone());
+        let websocket = &options.websocket;
+        let names = options.websocket.cookies.clone();
         let acceptor = Acceptor {
             endpoints: Endpoint::ALL.into_iter().filter(|endpoint| is_configured(*endpoint, options)).collect(),
             origins: OriginRules::new(websocket.same_origin, &websocket.allowed_origins),

@@ -57,7 +57,8 @@ impl Driver {
     }
 
     async fn read_request(&mut self, port: &WebsocketPort, input: &mut Vec<u8>) -> Result<Upgrade, ClosedReason> {
-        let (until, mut seen) = (self.now() + port.handshake_timeout, 0);
+        let until = self.now() + port.handshake_timeout;
+        let mut seen = 0;
         let rejection = loop {
             match port.acceptor.respond(input, seen, self.link.has_tls()) {
                 Ok(Some(upgrade)) => return Ok(upgrade),
@@ -84,7 +85,8 @@ impl Driver {
     /// The new connection has the number of the old one, and what the TLS handshake has found out.
     fn replace_session(&mut self, upgrade: &Upgrade) {
         let setup = setup_of(upgrade.endpoint);
-        let (id, remote) = (self.connection.id, self.connection.remote.address());
+        let id = self.connection.id;
+        let remote = self.connection.remote.address();
         let arrival = Arrival { id, remote, is_websocket: true, forwarded_for: upgrade.forwarded_for };
         self.set_known();
         let (session, connection) = Session::new(&self.context.shared, &self.link, setup, arrival);

@@ -49,7 +49,8 @@ impl<V> SubjectTree<V> {
     /// Sets the value of a subject and returns the one that it had. Wildcards in it are taken literally.
     pub fn insert(&mut self, subject: impl AsRef<[u8]>, value: V) -> Option<V> {
         // One of the two takes it.
-        let (value, mut old) = (Cell::new(Some(value)), None);
+        let value = Cell::new(Some(value));
+        let mut old = None;
         let taken = || value.take().expect("nobody has taken it before");
         self.change_or_insert(subject, |present| old = Some(std::mem::replace(present, taken())), taken);
         old

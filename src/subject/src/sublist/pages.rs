@@ -163,7 +163,8 @@ impl<V> Page<V> {
     where
         V: FnMut(&[u8], Option<&Arc<str>>, &T),
     {
-        let (plain, groups) = (place.plain(), place.groups());
+        let plain = place.plain();
+        let groups = place.groups();
         let members = groups.iter().map(|group| group.members().len()).sum::<usize>();
         self.spent += 1 + groups.len();
         if plain.len() + members <= CROWD {
@@ -197,7 +198,9 @@ impl<V> Page<V> {
         };
         let end = crowd.before.min(members.len());
         let start = end.saturating_sub(PAGE.saturating_sub(self.spent).max(1));
-        members.get(start..end)?.iter().for_each(|item| (self.visit)(&crowd.subject, crowd.queue.as_ref(), item));
+        for item in members.get(start..end)? {
+            (self.visit)(&crowd.subject, crowd.queue.as_ref(), item);
+        }
         self.spent += end - start;
         (start > 0).then_some(Crowd { before: start, ..crowd })
     }

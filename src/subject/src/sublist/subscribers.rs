@@ -86,9 +86,13 @@ impl<T: Item> Subscribers<T> {
 
     /// Visits every subscriber with its queue group.
     pub(super) fn for_each(&self, mut visit: impl FnMut(Option<&Arc<str>>, &T)) {
-        self.plain().iter().for_each(|item| visit(None, item));
+        for item in self.plain() {
+            visit(None, item);
+        }
         for group in self.groups() {
-            group.members().iter().for_each(|item| visit(Some(&group.name), item));
+            for item in group.members() {
+                visit(Some(&group.name), item);
+            }
         }
     }
 

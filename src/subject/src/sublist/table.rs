@@ -139,8 +139,16 @@ impl<V> TokenTable<V> {
             }
         };
         match self {
-            Self::Few(entries) => entries.iter().for_each(visit),
-            Self::Many(hashed) => hashed.candidates(from, until).for_each(&mut visit),
+            Self::Few(entries) => {
+                for entry in entries {
+                    visit(entry);
+                }
+            }
+            Self::Many(hashed) => {
+                for entry in hashed.candidates(from, until) {
+                    visit(entry);
+                }
+            }
         }
         (until < hashes).then_some(until)
     }
@@ -297,7 +305,8 @@ impl<V> Hashed<V> {
     fn remove(&mut self, key: &TokenKey<'_>) -> Option<V> {
         let position = self.position(key)?;
         let entry = self.slots.get_mut(position)?.take()?;
-        let (group, within) = (position / GROUP, (position % GROUP) as u32);
+        let group = position / GROUP;
+        let within = (position % GROUP) as u32;
         // A group with an empty slot ends every search anyway; only in a full one must the search be told to go on.
         if bytes_equal_to(self.tags[group], EMPTY) != 0 {
             self.set_tag(group, within, EMPTY);

@@ -125,7 +125,8 @@ impl Key {
         if self.algorithm.as_deref().is_some_and(|own| own != token.algorithm()) {
             return None;
         }
-        let (message, signature) = (token.signed.as_bytes(), &token.signature);
+        let message = token.signed.as_bytes();
+        let signature = &token.signature;
         match (&self.material, Algorithm::named(token.algorithm())?) {
             (Material::Rsa { modulus, exponent }, Algorithm::Rsa(parameters)) => {
                 Some(RsaPublicKeyComponents { n: modulus, e: exponent }.verify(parameters, message, signature).is_ok())

@@ -41,7 +41,8 @@ impl OidcToken {
             return None;
         }
         let mut parts = text.trim_ascii().splitn(3, '.');
-        let (header, claims) = (parts.next()?, parts.next()?);
+        let header = parts.next()?;
+        let claims = parts.next()?;
         let object = |part: &str| serde_json::from_slice(&BASE64URL_NOPAD.decode(part.as_bytes()).ok()?).ok();
         let token = Self {
             header: object(header)?,

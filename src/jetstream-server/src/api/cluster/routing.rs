@@ -95,7 +95,7 @@ pub(crate) fn route(
             if crosses_leafnode {
                 leafnodes::send_request(cluster, to.id, (message, is_system), batch)
             } else {
-                relay(batch, &context.published.view(), message, (&to.name, &to.cluster))
+                relay(batch, &context.published.view(), message, &to.name, &to.cluster)
             }
         });
         if is_sent {
@@ -136,8 +136,9 @@ fn copy_pull(context: &ApiContext, cluster: &Cluster, batch: &mut Batch, message
     let copy = envelope.around(&InternalDelivery { reply: b"", headers: b"", ..*message });
     let (metadata, view) = (cluster.metadata(), context.published.view());
     for server in metadata.servers().filter(|it| it.id != cluster.id() && it.info.cluster == view.info.cluster) {
-        let to = (server.info.name.as_str(), server.info.cluster.as_str());
-        if cluster.is_live(server.id) && relay(batch, &view, &copy.as_delivery(), to) {
+        if cluster.is_live(server.id)
+            && relay(batch, &view, &copy.as_delivery(), &server.info.name, &server.info.cluster)
+        {
             return;
         }
     }

@@ -127,7 +127,8 @@ impl PeerCheck {
         let [name, old_name] =
             [certificate.tbs_certificate.as_ref(), certificate.as_raw()].map(|bytes| fingerprint(&bytes.into()));
         let read = |bytes: &[u8], received| answer::read(bytes, certificate, issuer, &self.algorithms, received);
-        let (skew, ttl) = (self.options.clock_skew, self.options.ttl_without_next_update);
+        let skew = self.options.clock_skew;
+        let ttl = self.options.ttl_without_next_update;
         let is_current = |answer: &Answer| answer.is_current(self.clock.wall(), skew, ttl);
         let remembered = self.cache.get(&name).or_else(|| self.cache.get(&old_name));
         let remembered = remembered.and_then(|bytes| Some((read(&bytes, None).ok()?, bytes)));
@@ -139,7 +140,8 @@ impl PeerCheck {
         }
         self.cache.record_miss();
         let request = answer::request(certificate, issuer);
-        let (mut why, mut invalid) = (String::new(), None);
+        let mut why = String::new();
+        let mut invalid = None;
         let methods = [Method::Get, Method::Post];
         let asking =
             Asking { methods, roots: &self.roots, timeout: self.options.responder_timeout, clock: &self.clock };

@@ -63,7 +63,8 @@ impl Asking<'_> {
         request: &[u8],
         read: impl Fn(&[u8]) -> Result<Answer, Invalid>,
     ) -> Result<(Vec<u8>, Answer), AskError<Invalid>> {
-        let (roots, until) = (self.roots.to_vec(), self.clock.mono() + self.timeout);
+        let roots = self.roots.to_vec();
+        let until = self.clock.mono() + self.timeout;
         let client = Client {
             tls: Arc::new(move || tls_settings(&roots).map_err(io::Error::other)),
             proxies: Proxies::from_environment(),
@@ -74,7 +75,8 @@ impl Asking<'_> {
             let response = match method {
                 Method::Get => client.send(&url_with(url, request), None, time_left),
                 Method::Post => {
-                    let (content_type, accept) = ("application/ocsp-request", "application/ocsp-response");
+                    let content_type = "application/ocsp-request";
+                    let accept = "application/ocsp-response";
                     client.send(url, Some(Upload { content_type, accept, body: request }), time_left)
                 }
             };

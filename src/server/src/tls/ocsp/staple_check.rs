@@ -32,7 +32,8 @@ impl StapleCheck {
             .filter_map(parse)
             .find(|issuer| certificates::is_signed_by(&own, issuer, &self.algorithms))
             .ok_or("the issuer of the certificate is not known")?;
-        let (now, defaults) = (self.clock.wall(), OcspPeerOptions::default());
+        let now = self.clock.wall();
+        let defaults = OcspPeerOptions::default();
         let answer = answer::read(presented.staple, &own, &issuer, &self.algorithms, Some(now))
             .map_err(|error| format!("invalid OCSP staple: {error}"))?;
         if !answer.is_current(now, defaults.clock_skew, defaults.ttl_without_next_update) {
