@@ -65,22 +65,12 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             global.mappings = mappings;
         }
     }),
-    Field::new(
-        &["system_account", "system"],
-        FieldKind::Text,
-        "Account of monitoring and events ($SYS).",
-        |o, e, r| {
-            if let Some(name) = r.text(e) {
-                o.accounts.system_account = (!name.is_empty()).then(|| AccountName::new(&name));
-            }
-        },
-    ),
-    Field::new(
-        &["no_system_account", "no_system", "no_sys_acc"],
-        FieldKind::Boolean,
-        "Run without a system account (false).",
-        |o, e, r| r.boolean_to(e, &mut o.accounts.has_no_system_account),
-    ),
+    Field::from_text(&["system_account", "system"], "Account of monitoring and events ($SYS).", |o, name, _, _| {
+        o.accounts.system_account = (!name.is_empty()).then(|| AccountName::new(&name));
+    }),
+    Field::boolean(&["no_system_account", "no_system", "no_sys_acc"], "Run without a system account (false).", |o| {
+        &mut o.accounts.has_no_system_account
+    }),
     Field::new(&["default_js_domain"], FieldKind::Map, "JetStream domains by account.", |o, e, r| {
         if let Some(domains) = r.text_map(e) {
             o.accounts.default_js_domains =

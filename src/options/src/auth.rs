@@ -36,8 +36,8 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
         }
         finish(&mut o.auth.config, draft, e, r);
     }),
-    Field::new(&["no_auth_user"], FieldKind::Text, "User of clients without credentials.", |o, e, r| {
-        r.text_to(e, &mut o.auth.config.no_auth_user);
+    Field::optional_text(&["no_auth_user"], "User of clients without credentials.", |o| {
+        &mut o.auth.config.no_auth_user
     }),
 ];
 
@@ -60,9 +60,7 @@ pub(crate) struct AuthDraft {
 
 /// The keys of `authorization` of clients, routes and gateways.
 pub(crate) const AUTHORIZATION: &[Field<AuthDraft>] = &[
-    Field::new(&["user", "username"], FieldKind::Text, "User name required from clients.", |d, e, r| {
-        r.text_to(e, &mut d.user)
-    }),
+    Field::optional_text(&["user", "username"], "User name required from clients.", |d| &mut d.user),
     Field::new(
         &["password", "pass"],
         FieldKind::Text,
@@ -72,9 +70,7 @@ pub(crate) const AUTHORIZATION: &[Field<AuthDraft>] = &[
             d.is_password_for_others = e.is_used_as_variable;
         },
     ),
-    Field::new(&["token"], FieldKind::Text, "Token required from clients, plain or bcrypt.", |d, e, r| {
-        r.secret_to(e, &mut d.token);
-    }),
+    Field::secret(&["token"], "Token required from clients, plain or bcrypt.", |d| &mut d.token),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout of clients (2s).", |d, e, r| {
         d.timeout = read_timeout(e, r);
     }),
@@ -95,14 +91,7 @@ pub(crate) const AUTHORIZATION: &[Field<AuthDraft>] = &[
             d.callout = read_callout(e, r);
         },
     ),
-    Field::new(
-        &["proxy_required"],
-        FieldKind::Boolean,
-        "Require a trusted proxy for all clients (false).",
-        |d, e, r| {
-            r.boolean_to(e, &mut d.proxy_required);
-        },
-    ),
+    Field::boolean(&["proxy_required"], "Require a trusted proxy for all clients (false).", |d| &mut d.proxy_required),
 ];
 
 /// Reads the time to authenticate; warns when it is long.
@@ -159,10 +148,8 @@ pub(crate) struct UserDraft {
 }
 
 pub(crate) const USER: &[Field<UserDraft>] = &[
-    Field::new(&["user", "username"], FieldKind::Text, "The user's name.", |d, e, r| r.text_to(e, &mut d.user)),
-    Field::new(&["password", "pass"], FieldKind::Text, "The password, plain or bcrypt.", |d, e, r| {
-        r.secret_to(e, &mut d.password);
-    }),
+    Field::optional_text(&["user", "username"], "The user's name.", |d| &mut d.user),
+    Field::secret(&["password", "pass"], "The password, plain or bcrypt.", |d| &mut d.password),
     Field::new(&["nkey"], FieldKind::Text, "The user's public nkey, instead of user and password.", |d, e, r| {
         d.nkey = r.nkey(e).filter(|nkey| !nkey.is_empty());
     }),
@@ -179,9 +166,7 @@ pub(crate) const USER: &[Field<UserDraft>] = &[
         |d, e, r| read_connection_types(&mut d.connection_types, e, r),
     ),
     Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |d, e, r| d.limits = user_limits::read(e, r)),
-    Field::new(&["proxy_required"], FieldKind::Boolean, "Require a trusted proxy for this user (false).", |d, e, r| {
-        r.boolean_to(e, &mut d.proxy_required);
-    }),
+    Field::boolean(&["proxy_required"], "Require a trusted proxy for this user (false).", |d| &mut d.proxy_required),
 ];
 
 /// Reads a `users` array.
@@ -246,13 +231,11 @@ pub(crate) fn read_connection_types(types: &mut Vec<ConnectionType>, entry: &Con
 }
 
 pub(crate) const CALLOUT: &[Field<AuthCalloutConfig>] = &[
-    Field::new(&["issuer"], FieldKind::Text, "Public account nkey that signs the responses.", |c, e, r| {
-        if let Some(issuer) = r.text(e) {
-            if !nkey::is_public_account(&issuer) {
-                r.bad_value(e, "the issuer must be a public account nkey");
-            }
-            c.issuer = issuer;
+    Field::from_text(&["issuer"], "Public account nkey that signs the responses.", |c, issuer, e, r| {
+        if !nkey::is_public_account(&issuer) {
+            r.bad_value(e, "the issuer must be a public account nkey");
         }
+        c.issuer = issuer;
     }),
     Field::new(&["account", "acc"], FieldKind::Text, "Account of the service ($G).", |c, e, r| {
         if let Some(account) = r.text(e).filter(|account| !account.is_empty()) {
@@ -267,19 +250,12 @@ pub(crate) const CALLOUT: &[Field<AuthCalloutConfig>] = &[
             r.text_array_to(e, &mut c.auth_users);
         },
     ),
-    Field::new(
-        &["xkey", "key"],
-        FieldKind::Text,
-        "Public curve key of the service, to encrypt requests.",
-        |c, e, r| {
-            if let Some(xkey) = r.text(e) {
-                if !nkey::is_public_curve(&xkey) {
-                    r.bad_value(e, "the xkey must be a public curve key");
-                }
-                c.xkey = Some(xkey);
-            }
-        },
-    ),
+    Field::from_text(&["xkey", "key"], "Public curve key of the service, to encrypt requests.", |c, xkey, e, r| {
+        if !nkey::is_public_curve(&xkey) {
+            r.bad_value(e, "the xkey must be a public curve key");
+        }
+        c.xkey = Some(xkey);
+    }),
     Field::new(
         &["allowed_accounts"],
         FieldKind::TextArray,
@@ -337,13 +313,9 @@ impl std::fmt::Debug for SimpleAuthOptions {
 
 /// The keys of `authorization` of WebSocket and MQTT.
 pub(crate) const SIMPLE_AUTH: &[Field<SimpleAuthOptions>] = &[
-    Field::new(&["user", "username"], FieldKind::Text, "User name required from clients.", |o, e, r| {
-        r.text_to(e, &mut o.user)
-    }),
-    Field::new(&["password", "pass"], FieldKind::Text, "Password required from clients.", |o, e, r| {
-        r.secret_to(e, &mut o.password);
-    }),
-    Field::new(&["token"], FieldKind::Text, "Token required from clients.", |o, e, r| r.secret_to(e, &mut o.token)),
+    Field::optional_text(&["user", "username"], "User name required from clients.", |o| &mut o.user),
+    Field::secret(&["password", "pass"], "Password required from clients.", |o| &mut o.password),
+    Field::secret(&["token"], "Token required from clients.", |o| &mut o.token),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout.", |o, e, r| {
         o.timeout = r.seconds(e);
     }),

@@ -117,7 +117,7 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
     Field::new(&["host", "net"], FieldKind::Text, "Host or address for routes (0.0.0.0).", |o, e, r| {
         o.listen.read_host(e, r);
     }),
-    Field::new(&["port"], FieldKind::Port, "Port for routes.", |o, e, r| o.listen.read_port(e, r)),
+    Field::port(&["port"], "Port for routes.", |o| &mut o.listen.port),
     Field::new(
         &["authorization"],
         FieldKind::Map,
@@ -130,31 +130,17 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
     Field::new(&["tls"], FieldKind::Map, "TLS of routes; certificates are always verified.", |o, e, r| {
         o.tls = tls::read(e, r, TlsUse::Server);
     }),
-    Field::new(
-        &["advertise", "cluster_advertise"],
-        FieldKind::Text,
-        "host:port advertised to other servers.",
-        |o, e, r| {
-            r.text_to(e, &mut o.advertise);
-        },
-    ),
-    Field::new(
-        &["no_advertise"],
-        FieldKind::Boolean,
-        "Do not advertise other servers to clients (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.no_advertise);
-        },
-    ),
+    Field::optional_text(&["advertise", "cluster_advertise"], "host:port advertised to other servers.", |o| {
+        &mut o.advertise
+    }),
+    Field::boolean(&["no_advertise"], "Do not advertise other servers to clients (false).", |o| &mut o.no_advertise),
     Field::new(
         &["connect_retries"],
         FieldKind::Integer,
         "Attempts to connect to discovered servers (0).",
         |o, e, r| r.retries_to(e, &mut o.connect_retries),
     ),
-    Field::new(&["connect_backoff"], FieldKind::Boolean, "Increase the delay between attempts (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.connect_backoff);
-    }),
+    Field::boolean(&["connect_backoff"], "Increase the delay between attempts (false).", |o| &mut o.connect_backoff),
     Field::new(&["permissions"], FieldKind::Map, "Subjects that may cross routes: {import, export}.", |o, e, r| {
         if let Some(permissions) = read_permissions(e, r) {
             o.permissions = Some(permissions);
@@ -165,9 +151,7 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
             o.pool = u64::try_from(size).map_or(RoutePool::Off, RoutePool::Size);
         }
     }),
-    Field::new(&["accounts"], FieldKind::Texts, "Accounts with dedicated routes.", |o, e, r| {
-        r.texts_to(e, &mut o.accounts);
-    }),
+    Field::texts(&["accounts"], "Accounts with dedicated routes.", |o| &mut o.accounts),
     Field::new(&["compression"], FieldKind::Switch, "Compression of routes (accept).", |o, e, r| {
         if let Some(compression) = compression::read(e, r, Compression::S2Fast) {
             o.compression = compression;
@@ -193,9 +177,7 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
             o.liveness.pings_out_max = r.limit(e).flatten();
         },
     ),
-    Field::new(&["write_deadline"], FieldKind::Duration, "Write timeout of routes (10s).", |o, e, r| {
-        r.some_duration_to(e, &mut o.liveness.write_deadline);
-    }),
+    Field::optional_duration(&["write_deadline"], "Write timeout of routes (10s).", |o| &mut o.liveness.write_deadline),
     Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (retry).", |o, e, r| {
         write_timeout_to(e, r, &mut o.liveness.write_timeout);
     }),

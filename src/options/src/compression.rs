@@ -44,9 +44,7 @@ pub(crate) struct Draft {
 }
 
 pub(crate) const FIELDS: &[Field<Draft>] = &[
-    Field::new(&["mode"], FieldKind::Text, "off, accept, s2_auto, s2_fast, s2_better or s2_best.", |d, e, r| {
-        r.text_to(e, &mut d.mode)
-    }),
+    Field::optional_text(&["mode"], "off, accept, s2_auto, s2_fast, s2_better or s2_best.", |d| &mut d.mode),
     Field::new(
         &["rtt_thresholds", "thresholds", "rtts", "rtt"],
         FieldKind::TextArray,

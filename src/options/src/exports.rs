@@ -25,22 +25,12 @@ pub(crate) struct ExportDraft {
 }
 
 pub(crate) const EXPORT: &[Field<ExportDraft>] = &[
-    Field::new(
-        &["stream"],
-        FieldKind::Text,
-        "Stream export: subject that other accounts may subscribe to.",
-        |d, e, r| {
-            r.text_to(e, &mut d.stream);
-        },
-    ),
-    Field::new(
-        &["service"],
-        FieldKind::Text,
-        "Service export: subject that other accounts may send requests to.",
-        |d, e, r| {
-            r.text_to(e, &mut d.service);
-        },
-    ),
+    Field::optional_text(&["stream"], "Stream export: subject that other accounts may subscribe to.", |d| {
+        &mut d.stream
+    }),
+    Field::optional_text(&["service"], "Service export: subject that other accounts may send requests to.", |d| {
+        &mut d.service
+    }),
     Field::new(&["accounts"], FieldKind::TextArray, "Accounts that may import it (all).", |d, e, r| {
         let accounts = r.text_array(e).unwrap_or_default();
         d.accounts = accounts.iter().map(|(name, _)| AccountName::new(name)).collect();
@@ -70,10 +60,8 @@ pub(crate) const EXPORT: &[Field<ExportDraft>] = &[
             }
         },
     ),
-    Field::new(&["allow_trace"], FieldKind::Boolean, "Continue message traces in the service (false).", |d, e, r| {
-        let mut is_on = false;
-        r.boolean_to(e, &mut is_on);
-        d.allow_trace = Some(is_on);
+    Field::optional_boolean(&["allow_trace"], "Continue message traces in the service (false).", |d| {
+        &mut d.allow_trace
     }),
 ];
 
@@ -153,9 +141,7 @@ pub(crate) const LATENCY: &[Field<LatencyDraft>] = &[
         "Percentage of the requests to measure, or \"headers\" (100).",
         |d, e, r| d.sampling = read_sampling(e, r),
     ),
-    Field::new(&["subject"], FieldKind::Text, "Subject of the measurements.", |d, e, r| {
-        r.text_to(e, &mut d.subject);
-    }),
+    Field::optional_text(&["subject"], "Subject of the measurements.", |d| &mut d.subject),
 ];
 
 fn read_latency(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<LatencyConfig> {
@@ -231,12 +217,8 @@ pub(crate) struct Exporter {
 }
 
 pub(crate) const EXPORTER: &[Field<Exporter>] = &[
-    Field::new(&["account"], FieldKind::Text, "Exporting account.", |x, e, r| {
-        x.account = r.text(e).unwrap_or_default();
-    }),
-    Field::new(&["subject"], FieldKind::Text, "Subject in that account.", |x, e, r| {
-        x.subject = r.text(e).unwrap_or_default();
-    }),
+    Field::text(&["account"], "Exporting account.", |x| &mut x.account),
+    Field::text(&["subject"], "Subject in that account.", |x| &mut x.subject),
 ];
 
 /// An import as written.
@@ -257,28 +239,12 @@ pub(crate) const IMPORT: &[Field<ImportDraft>] = &[
     Field::new(&["service"], FieldKind::Map, "Service import from another account: {account, subject}.", |d, e, r| {
         d.service = read_exporter(e, r);
     }),
-    Field::new(&["prefix"], FieldKind::Text, "Prefix for the subjects of a stream.", |d, e, r| {
-        r.text_to(e, &mut d.prefix);
+    Field::optional_text(&["prefix"], "Prefix for the subjects of a stream.", |d| &mut d.prefix),
+    Field::optional_text(&["to"], "Local subject (same as exported).", |d| &mut d.to),
+    Field::boolean(&["share"], "Send the requesting client's identity to the service (false).", |d| &mut d.share),
+    Field::optional_boolean(&["allow_trace"], "Continue message traces in the importing account (false).", |d| {
+        &mut d.allow_trace
     }),
-    Field::new(&["to"], FieldKind::Text, "Local subject (same as exported).", |d, e, r| r.text_to(e, &mut d.to)),
-    Field::new(
-        &["share"],
-        FieldKind::Boolean,
-        "Send the requesting client's identity to the service (false).",
-        |d, e, r| {
-            r.boolean_to(e, &mut d.share);
-        },
-    ),
-    Field::new(
-        &["allow_trace"],
-        FieldKind::Boolean,
-        "Continue message traces in the importing account (false).",
-        |d, e, r| {
-            let mut is_on = false;
-            r.boolean_to(e, &mut is_on);
-            d.allow_trace = Some(is_on);
-        },
-    ),
 ];
 
 fn read_exporter(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<Exporter> {

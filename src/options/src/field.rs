@@ -1,7 +1,11 @@
 //! Tables of keys: each block of the configuration is a list of [`Field`]s.
 
+use std::collections::BTreeMap;
+use std::time::Duration;
+
 use conf::ConfEntry;
 
+use crate::address::Port;
 use crate::reader::Reader;
 
 /// What a key takes.
@@ -65,31 +69,184 @@ impl FieldKind {
     }
 }
 
-/// How a key is read into the options of its block.
-pub(crate) type Read<T> = fn(&mut T, &ConfEntry, &mut Reader<'_>);
+/// The largest number that is sent in 32 bits.
+pub(crate) const INT32_MAX: u64 = 2_147_483_647;
+
+/// The name of the documentation first, then aliases.
+type Names = &'static [&'static str];
+
+/// Returns a setting of the block `T`.
+type Slot<T, V> = fn(&mut T) -> &mut V;
+
+type ReadEntry<T> = fn(&mut T, &ConfEntry, &mut Reader<'_>);
+type ReadText<T> = fn(&mut T, String, &ConfEntry, &mut Reader<'_>);
+
+/// How a key is read into the options of its block. The constructors of [`Field`] describe the variants.
+enum Read<T> {
+    Entry(ReadEntry<T>),
+    FromText(ReadText<T>),
+    Boolean(Slot<T, bool>),
+    Opposite(Slot<T, bool>),
+    OptionalBoolean(Slot<T, Option<bool>>),
+    Text(Slot<T, String>),
+    OptionalText(Slot<T, Option<String>>),
+    Secret(Slot<T, Option<String>>),
+    Texts(Slot<T, Vec<String>>),
+    TextMap(Slot<T, BTreeMap<String, String>>),
+    Port(Slot<T, Option<Port>>),
+    Count(Slot<T, u64>),
+    Limit(Slot<T, Option<u64>>),
+    Quota(Slot<T, Option<u64>>),
+    Duration(Slot<T, Duration>),
+    OptionalDuration(Slot<T, Option<Duration>>),
+    StrictDuration(Slot<T, Option<Duration>>),
+    Seconds(Slot<T, Duration>),
+}
 
 /// A key of a block: its names, what it takes, what it is for, and how it is read.
+///
+/// The constructor decides both what the key takes and how it is read, so the two cannot differ.
 pub(crate) struct Field<T: 'static> {
-    /// The name of the documentation first, then aliases.
-    pub(crate) names: &'static [&'static str],
+    pub(crate) names: Names,
     pub(crate) kind: FieldKind,
     /// One sentence for `config explain`, with the default.
     pub(crate) about: &'static str,
-    pub(crate) read: Read<T>,
+    read: Read<T>,
 }
 
 impl<T> Field<T> {
-    pub(crate) const fn new(
-        names: &'static [&'static str],
-        kind: FieldKind,
-        about: &'static str,
-        read: Read<T>,
-    ) -> Self {
-        Self { names, kind, about, read }
+    /// A key that no other constructor fits. `read` must accept what `kind` says.
+    pub(crate) const fn new(names: Names, kind: FieldKind, about: &'static str, read: ReadEntry<T>) -> Self {
+        Self { names, kind, about, read: Read::Entry(read) }
+    }
+
+    /// Text that `read` checks or converts.
+    pub(crate) const fn from_text(names: Names, about: &'static str, read: ReadText<T>) -> Self {
+        Self { names, kind: FieldKind::Text, about, read: Read::FromText(read) }
+    }
+
+    pub(crate) const fn boolean(names: Names, about: &'static str, slot: Slot<T, bool>) -> Self {
+        Self { names, kind: FieldKind::Boolean, about, read: Read::Boolean(slot) }
+    }
+
+    /// A boolean whose key says the opposite of its setting.
+    pub(crate) const fn opposite(names: Names, about: &'static str, slot: Slot<T, bool>) -> Self {
+        Self { names, kind: FieldKind::Boolean, about, read: Read::Opposite(slot) }
+    }
+
+    /// A boolean for which it matters whether the key is given.
+    pub(crate) const fn optional_boolean(names: Names, about: &'static str, slot: Slot<T, Option<bool>>) -> Self {
+        Self { names, kind: FieldKind::Boolean, about, read: Read::OptionalBoolean(slot) }
+    }
+
+    pub(crate) const fn text(names: Names, about: &'static str, slot: Slot<T, String>) -> Self {
+        Self { names, kind: FieldKind::Text, about, read: Read::Text(slot) }
+    }
+
+    /// Empty text is none.
+    pub(crate) const fn optional_text(names: Names, about: &'static str, slot: Slot<T, Option<String>>) -> Self {
+        Self { names, kind: FieldKind::Text, about, read: Read::OptionalText(slot) }
+    }
+
+    /// A password or token; empty text is none.
+    pub(crate) const fn secret(names: Names, about: &'static str, slot: Slot<T, Option<String>>) -> Self {
+        Self { names, kind: FieldKind::Text, about, read: Read::Secret(slot) }
+    }
+
+    /// Text, or an array of it.
+    pub(crate) const fn texts(names: Names, about: &'static str, slot: Slot<T, Vec<String>>) -> Self {
+        Self { names, kind: FieldKind::Texts, about, read: Read::Texts(slot) }
+    }
+
+    /// A map with free keys whose values are text.
+    pub(crate) const fn text_map(names: Names, about: &'static str, slot: Slot<T, BTreeMap<String, String>>) -> Self {
+        Self { names, kind: FieldKind::Map, about, read: Read::TextMap(slot) }
+    }
+
+    /// 0 is none.
+    pub(crate) const fn port(names: Names, about: &'static str, slot: Slot<T, Option<Port>>) -> Self {
+        Self { names, kind: FieldKind::Port, about, read: Read::Port(slot) }
+    }
+
+    /// Up to [`INT32_MAX`]; 0 leaves the default.
+    pub(crate) const fn count(names: Names, about: &'static str, slot: Slot<T, u64>) -> Self {
+        Self { names, kind: FieldKind::Integer, about, read: Read::Count(slot) }
+    }
+
+    /// 0 and negative numbers mean no limit.
+    pub(crate) const fn limit(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
+        Self { names, kind: FieldKind::Integer, about, read: Read::Limit(slot) }
+    }
+
+    /// Negative numbers mean no limit, and 0 allows nothing.
+    pub(crate) const fn quota(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
+        Self { names, kind: FieldKind::Integer, about, read: Read::Quota(slot) }
+    }
+
+    /// 0 leaves the default.
+    pub(crate) const fn duration(names: Names, about: &'static str, slot: Slot<T, Duration>) -> Self {
+        Self { names, kind: FieldKind::Duration, about, read: Read::Duration(slot) }
+    }
+
+    /// 0 is none.
+    pub(crate) const fn optional_duration(names: Names, about: &'static str, slot: Slot<T, Option<Duration>>) -> Self {
+        Self { names, kind: FieldKind::Duration, about, read: Read::OptionalDuration(slot) }
+    }
+
+    /// It needs a unit; 0 is none.
+    pub(crate) const fn strict_duration(names: Names, about: &'static str, slot: Slot<T, Option<Duration>>) -> Self {
+        Self { names, kind: FieldKind::StrictDuration, about, read: Read::StrictDuration(slot) }
+    }
+
+    pub(crate) const fn seconds(names: Names, about: &'static str, slot: Slot<T, Duration>) -> Self {
+        Self { names, kind: FieldKind::Seconds, about, read: Read::Seconds(slot) }
+    }
+
+    /// Describes a number as a size. It is read in the same way.
+    pub(crate) const fn in_bytes(mut self) -> Self {
+        self.kind = FieldKind::Size;
+        self
+    }
+
+    /// Reads the value of `entry` into `target`, or reports to `reader` what is wrong with it.
+    pub(crate) fn read(&self, target: &mut T, entry: &ConfEntry, reader: &mut Reader<'_>) {
+        match self.read {
+            Read::Entry(read) => read(target, entry, reader),
+            Read::FromText(read) => {
+                if let Some(text) = reader.text(entry) {
+                    read(target, text, entry, reader);
+                }
+            }
+            Read::Boolean(slot) => reader.boolean_to(entry, slot(target)),
+            Read::Opposite(slot) => reader.opposite_to(entry, slot(target)),
+            Read::OptionalBoolean(slot) => reader.boolean_to(entry, slot(target).insert(false)),
+            Read::Text(slot) => set(slot(target), reader.text(entry)),
+            Read::OptionalText(slot) => reader.text_to(entry, slot(target)),
+            Read::Secret(slot) => reader.secret_to(entry, slot(target)),
+            Read::Texts(slot) => reader.texts_to(entry, slot(target)),
+            Read::TextMap(slot) => set(slot(target), reader.text_map(entry)),
+            Read::Port(slot) => set(slot(target), reader.port(entry)),
+            Read::Count(slot) => reader.count_to(entry, INT32_MAX, slot(target)),
+            Read::Limit(slot) => set(slot(target), reader.limit(entry)),
+            Read::Quota(slot) => set(slot(target), reader.integer(entry).map(|number| u64::try_from(number).ok())),
+            Read::Duration(slot) => set(slot(target), reader.duration(entry).filter(|duration| !duration.is_zero())),
+            Read::OptionalDuration(slot) => reader.some_duration_to(entry, slot(target)),
+            Read::StrictDuration(slot) => {
+                *slot(target) = reader.strict_duration(entry).filter(|duration| !duration.is_zero())
+            }
+            Read::Seconds(slot) => set(slot(target), reader.seconds(entry)),
+        }
     }
 
     pub(crate) fn name(&self) -> &'static str {
         self.names.first().copied().unwrap_or_default()
+    }
+}
+
+/// Leaves the setting as it is if the value could not be read.
+fn set<V>(slot: &mut V, value: Option<V>) {
+    if let Some(value) = value {
+        *slot = value;
     }
 }
 

@@ -65,7 +65,7 @@ pub(crate) const GATEWAY: &[Field<GatewayOptions>] = &[
     Field::new(&["host", "net"], FieldKind::Text, "Host or address for gateways (0.0.0.0).", |o, e, r| {
         o.listen.read_host(e, r);
     }),
-    Field::new(&["port"], FieldKind::Port, "Port for gateways.", |o, e, r| o.listen.read_port(e, r)),
+    Field::port(&["port"], "Port for gateways.", |o| &mut o.listen.port),
     Field::new(&["authorization"], FieldKind::Map, "Credentials of gateways: {user, password, timeout}.", |o, e, r| {
         let draft = read_peer_auth(e, r, "Gateway");
         o.auth = PeerAuthOptions { user: draft.user, password: draft.password, timeout: draft.timeout };
@@ -73,18 +73,14 @@ pub(crate) const GATEWAY: &[Field<GatewayOptions>] = &[
     Field::new(&["tls"], FieldKind::Map, "TLS of gateways; certificates are always verified.", |o, e, r| {
         o.tls = tls::read(e, r, TlsUse::Server);
     }),
-    Field::new(&["advertise"], FieldKind::Text, "host:port advertised to other clusters.", |o, e, r| {
-        r.text_to(e, &mut o.advertise);
-    }),
+    Field::optional_text(&["advertise"], "host:port advertised to other clusters.", |o| &mut o.advertise),
     Field::new(
         &["connect_retries"],
         FieldKind::Integer,
         "Attempts to connect to discovered clusters (0).",
         |o, e, r| r.retries_to(e, &mut o.connect_retries),
     ),
-    Field::new(&["connect_backoff"], FieldKind::Boolean, "Increase the delay between attempts (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.connect_backoff);
-    }),
+    Field::boolean(&["connect_backoff"], "Increase the delay between attempts (false).", |o| &mut o.connect_backoff),
     Field::new(&["gateways"], FieldKind::Maps, "Clusters to connect to: [{name, urls, tls}].", |o, e, r| {
         let mut gateways = Vec::new();
         r.each_map(e, |r, map, _| {
@@ -94,26 +90,19 @@ pub(crate) const GATEWAY: &[Field<GatewayOptions>] = &[
         });
         o.gateways = gateways;
     }),
-    Field::new(
+    Field::boolean(
         &["reject_unknown", "reject_unknown_cluster"],
-        FieldKind::Boolean,
         "Reject clusters that are not configured (false).",
-        |o, e, r| r.boolean_to(e, &mut o.rejects_unknown),
+        |o| &mut o.rejects_unknown,
     ),
-    Field::new(&["write_deadline"], FieldKind::Duration, "Write timeout (10s).", |o, e, r| {
-        r.some_duration_to(e, &mut o.write_deadline);
-    }),
+    Field::optional_duration(&["write_deadline"], "Write timeout (10s).", |o| &mut o.write_deadline),
     Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (retry).", |o, e, r| {
         write_timeout_to(e, r, &mut o.write_timeout);
     }),
 ];
 
 pub(crate) const REMOTE: &[Field<RemoteGatewayOptions>] = &[
-    Field::new(&["name"], FieldKind::Text, "Name of the cluster.", |o, e, r| {
-        if let Some(name) = r.text(e) {
-            o.name = name;
-        }
-    }),
+    Field::text(&["name"], "Name of the cluster.", |o| &mut o.name),
     Field::new(&["url"], FieldKind::Text, "URL of one of its servers.", |o, e, r| {
         if let Some(url) = read_url(e, r, "gateway") {
             o.urls.push(url);

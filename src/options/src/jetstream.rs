@@ -225,12 +225,8 @@ fn read_store_dir(options: &mut JetStreamOptions, entry: &ConfEntry, reader: &mu
 }
 
 pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
-    Field::new(&["enabled", "enable"], FieldKind::Boolean, "Enable JetStream (true).", |o, e, r| {
-        r.boolean_to(e, &mut o.is_enabled);
-    }),
-    Field::new(&["strict"], FieldKind::Boolean, "Reject requests with unknown fields (true).", |o, e, r| {
-        r.boolean_to(e, &mut o.is_strict);
-    }),
+    Field::boolean(&["enabled", "enable"], "Enable JetStream (true).", |o| &mut o.is_enabled),
+    Field::boolean(&["strict"], "Reject requests with unknown fields (true).", |o| &mut o.is_strict),
     Field::new(
         &["store_dir", "store", "storedir"],
         FieldKind::Text,
@@ -263,24 +259,16 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             }
         },
     ),
-    Field::new(
+    Field::duration(
         &["keep_deleted"],
-        FieldKind::Duration,
         "How long a deleted stream can be undeleted, while there is space; not in nats-server (0s).",
-        |o, e, r| r.duration_to(e, &mut o.keep_deleted),
+        |o| &mut o.keep_deleted,
     ),
-    Field::new(&["domain"], FieldKind::Text, "JetStream domain.", |o, e, r| r.text_to(e, &mut o.domain)),
-    Field::new(&["key", "ek", "encryption_key"], FieldKind::Text, "Encryption key of the stores.", |o, e, r| {
-        r.text_to(e, &mut o.encryption.key);
+    Field::optional_text(&["domain"], "JetStream domain.", |o| &mut o.domain),
+    Field::optional_text(&["key", "ek", "encryption_key"], "Encryption key of the stores.", |o| &mut o.encryption.key),
+    Field::optional_text(&["prev_key", "prev_ek", "prev_encryption_key"], "Previous encryption key.", |o| {
+        &mut o.encryption.previous_key
     }),
-    Field::new(
-        &["prev_key", "prev_ek", "prev_encryption_key"],
-        FieldKind::Text,
-        "Previous encryption key.",
-        |o, e, r| {
-            r.text_to(e, &mut o.encryption.previous_key);
-        },
-    ),
     Field::new(&["cipher"], FieldKind::Text, "chacha or aes (chacha).", |o, e, r| {
         o.encryption.cipher = read_cipher(e, r);
     }),
@@ -372,9 +360,7 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             }
         },
     ),
-    Field::new(&["meta_compact_sync"], FieldKind::Boolean, "Has no effect.", |o, e, r| {
-        r.boolean_to(e, &mut o.tuning.meta_compacts_in_sync);
-    }),
+    Field::boolean(&["meta_compact_sync"], "Has no effect.", |o| &mut o.tuning.meta_compacts_in_sync),
     Field::new(
         &["max_concurrent_io"],
         FieldKind::Integer,
@@ -388,15 +374,9 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
 ];
 
 pub(crate) const TPM: &[Field<(TpmOptions, Option<StoreCipher>)>] = &[
-    Field::new(&["keys_file"], FieldKind::Text, "File with the sealed key.", |o, e, r| {
-        r.text_to(e, &mut o.0.keys_file)
-    }),
-    Field::new(&["encryption_password"], FieldKind::Text, "Password of the sealed key.", |o, e, r| {
-        r.text_to(e, &mut o.0.key_password);
-    }),
-    Field::new(&["srk_password"], FieldKind::Text, "Password of the storage root key.", |o, e, r| {
-        r.text_to(e, &mut o.0.srk_password);
-    }),
+    Field::optional_text(&["keys_file"], "File with the sealed key.", |o| &mut o.0.keys_file),
+    Field::optional_text(&["encryption_password"], "Password of the sealed key.", |o| &mut o.0.key_password),
+    Field::optional_text(&["srk_password"], "Password of the storage root key.", |o| &mut o.0.srk_password),
     Field::new(&["pcr"], FieldKind::Integer, "Platform configuration register.", |o, e, r| {
         o.0.pcr = r.integer(e).unwrap_or_default();
     }),
@@ -472,55 +452,38 @@ pub struct AccountJetStreamOptions {
 }
 
 pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
-    Field::new(
-        &["max_mem", "max_memory", "mem", "memory"],
-        FieldKind::Size,
-        "Maximum memory storage in bytes (no limit).",
-        |o, e, r| account_limit_to(e, r, &mut o.memory_bytes_max),
-    ),
-    Field::new(
+    Field::quota(&["max_mem", "max_memory", "mem", "memory"], "Maximum memory storage in bytes (no limit).", |o| {
+        &mut o.memory_bytes_max
+    })
+    .in_bytes(),
+    Field::quota(
         &["max_store", "max_file", "max_disk", "store", "disk"],
-        FieldKind::Size,
         "Maximum file storage in bytes (no limit).",
-        |o, e, r| account_limit_to(e, r, &mut o.store_bytes_max),
-    ),
-    Field::new(&["max_streams", "streams"], FieldKind::Integer, "Maximum number of streams (no limit).", |o, e, r| {
-        account_limit_to(e, r, &mut o.streams_max);
-    }),
-    Field::new(
-        &["max_consumers", "consumers"],
-        FieldKind::Integer,
-        "Maximum number of consumers (no limit).",
-        |o, e, r| {
-            account_limit_to(e, r, &mut o.consumers_max);
-        },
-    ),
-    Field::new(
+        |o| &mut o.store_bytes_max,
+    )
+    .in_bytes(),
+    Field::quota(&["max_streams", "streams"], "Maximum number of streams (no limit).", |o| &mut o.streams_max),
+    Field::quota(&["max_consumers", "consumers"], "Maximum number of consumers (no limit).", |o| &mut o.consumers_max),
+    Field::boolean(
         &["max_bytes_required", "max_stream_bytes", "max_bytes"],
-        FieldKind::Boolean,
         "Require a maximum size for streams (false).",
-        |o, e, r| r.boolean_to(e, &mut o.requires_max_bytes),
+        |o| &mut o.requires_max_bytes,
     ),
-    Field::new(
+    Field::quota(
         &["memory_max_stream_bytes", "mem_max_stream_bytes"],
-        FieldKind::Size,
         "Maximum size of a stream in memory, in bytes (no limit).",
-        |o, e, r| account_limit_to(e, r, &mut o.memory_stream_bytes_max),
-    ),
-    Field::new(
+        |o| &mut o.memory_stream_bytes_max,
+    )
+    .in_bytes(),
+    Field::quota(
         &["disk_max_stream_bytes", "store_max_stream_bytes"],
-        FieldKind::Size,
         "Maximum size of a stream on disk, in bytes (no limit).",
-        |o, e, r| account_limit_to(e, r, &mut o.store_stream_bytes_max),
-    ),
-    Field::new(
-        &["max_ack_pending"],
-        FieldKind::Integer,
-        "Maximum number of unacknowledged messages per consumer (no limit).",
-        |o, e, r| {
-            account_limit_to(e, r, &mut o.ack_pending_max);
-        },
-    ),
+        |o| &mut o.store_stream_bytes_max,
+    )
+    .in_bytes(),
+    Field::quota(&["max_ack_pending"], "Maximum number of unacknowledged messages per consumer (no limit).", |o| {
+        &mut o.ack_pending_max
+    }),
     Field::new(
         &["cluster_traffic"],
         FieldKind::Text,
@@ -533,12 +496,6 @@ pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
         },
     ),
 ];
-
-fn account_limit_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {
-    if let Some(number) = reader.integer(entry) {
-        *slot = u64::try_from(number).ok();
-    }
-}
 
 /// Reads `jetstream` of an account; `None` when it is off.
 pub(crate) fn read_account_jetstream(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<AccountJetStreamOptions> {

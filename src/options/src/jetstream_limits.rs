@@ -99,32 +99,17 @@ impl Default for JetStreamTuning {
 }
 
 pub(crate) const LIMITS: &[Field<JetStreamLimitOptions>] = &[
-    Field::new(
-        &["max_ack_pending"],
-        FieldKind::Integer,
-        "Maximum number of unacknowledged messages per consumer (no limit).",
-        |o, e, r| {
-            limit_to(e, r, &mut o.ack_pending_max);
-        },
-    ),
-    Field::new(
-        &["max_ha_assets"],
-        FieldKind::Integer,
-        "Maximum number of replicated streams and consumers (no limit).",
-        |o, e, r| {
-            limit_to(e, r, &mut o.ha_assets_max);
-        },
-    ),
-    Field::new(
-        &["max_request_batch"],
-        FieldKind::Integer,
-        "Maximum batch size of a pull request (no limit).",
-        |o, e, r| {
-            limit_to(e, r, &mut o.request_batch_max);
-        },
-    ),
-    Field::new(&["duplicate_window"], FieldKind::StrictDuration, "Maximum duplicate window (no limit).", |o, e, r| {
-        o.duplicate_window_max = r.strict_duration(e).filter(|window| !window.is_zero());
+    Field::limit(&["max_ack_pending"], "Maximum number of unacknowledged messages per consumer (no limit).", |o| {
+        &mut o.ack_pending_max
+    }),
+    Field::limit(&["max_ha_assets"], "Maximum number of replicated streams and consumers (no limit).", |o| {
+        &mut o.ha_assets_max
+    }),
+    Field::limit(&["max_request_batch"], "Maximum batch size of a pull request (no limit).", |o| {
+        &mut o.request_batch_max
+    }),
+    Field::strict_duration(&["duplicate_window"], "Maximum duplicate window (no limit).", |o| {
+        &mut o.duplicate_window_max
     }),
     Field::new(
         &["default_max_consumers"],
@@ -143,37 +128,12 @@ pub(crate) const LIMITS: &[Field<JetStreamLimitOptions>] = &[
 ];
 
 pub(crate) const BATCH: &[Field<BatchLimitOptions>] = &[
-    Field::new(
-        &["max_inflight_per_stream"],
-        FieldKind::Integer,
-        "Maximum number of open batches per stream (50).",
-        |o, e, r| {
-            limit_to(e, r, &mut o.inflight_per_stream_max);
-        },
-    ),
-    Field::new(
-        &["max_inflight_total"],
-        FieldKind::Integer,
-        "Maximum number of open batches on the server (1000).",
-        |o, e, r| {
-            limit_to(e, r, &mut o.inflight_total_max);
-        },
-    ),
-    Field::new(&["max_msgs"], FieldKind::Integer, "Maximum number of messages per batch (1000).", |o, e, r| {
-        limit_to(e, r, &mut o.messages_max);
+    Field::limit(&["max_inflight_per_stream"], "Maximum number of open batches per stream (50).", |o| {
+        &mut o.inflight_per_stream_max
     }),
-    Field::new(
-        &["timeout"],
-        FieldKind::StrictDuration,
-        "Timeout between the first message and the commit (10s).",
-        |o, e, r| {
-            o.timeout = r.strict_duration(e).filter(|timeout| !timeout.is_zero());
-        },
-    ),
+    Field::limit(&["max_inflight_total"], "Maximum number of open batches on the server (1000).", |o| {
+        &mut o.inflight_total_max
+    }),
+    Field::limit(&["max_msgs"], "Maximum number of messages per batch (1000).", |o| &mut o.messages_max),
+    Field::strict_duration(&["timeout"], "Timeout between the first message and the commit (10s).", |o| &mut o.timeout),
 ];
-
-fn limit_to(entry: &ConfEntry, reader: &mut Reader<'_>, slot: &mut Option<u64>) {
-    if let Some(limit) = reader.limit(entry) {
-        *slot = limit;
-    }
-}

@@ -164,14 +164,9 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
             o.urls = read_urls(e, r, "leafnode");
         }
     }),
-    Field::new(
-        &["no_randomize", "dont_randomize"],
-        FieldKind::Boolean,
-        "Try servers in the given order (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.no_randomize);
-        },
-    ),
+    Field::boolean(&["no_randomize", "dont_randomize"], "Try servers in the given order (false).", |o| {
+        &mut o.no_randomize
+    }),
     Field::new(
         &["account", "local"],
         FieldKind::Text,
@@ -188,21 +183,17 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
             o.identity = Some(LeafIdentity::Credentials(expand(&path, r)));
         }
     }),
-    Field::new(&["nkey", "seed"], FieldKind::Text, "Seed of the user nkey.", |o, e, r| {
-        if let Some(seed) = r.text(e) {
-            if !nkey::is_user_seed(&seed) {
-                r.bad_value(e, "Remote leafnode nkey is not a valid seed");
-            }
-            if matches!(o.identity, Some(LeafIdentity::Credentials(_))) {
-                r.contradiction(&e.key_position, "Remote leafnode can not have both creds and nkey defined");
-            }
-            o.identity = Some(LeafIdentity::NkeySeed(seed));
+    Field::from_text(&["nkey", "seed"], "Seed of the user nkey.", |o, seed, e, r| {
+        if !nkey::is_user_seed(&seed) {
+            r.bad_value(e, "Remote leafnode nkey is not a valid seed");
         }
+        if matches!(o.identity, Some(LeafIdentity::Credentials(_))) {
+            r.contradiction(&e.key_position, "Remote leafnode can not have both creds and nkey defined");
+        }
+        o.identity = Some(LeafIdentity::NkeySeed(seed));
     }),
     Field::new(&["tls"], FieldKind::Map, "TLS of the connection.", |o, e, r| o.tls = tls::read(e, r, TlsUse::Client)),
-    Field::new(&["hub"], FieldKind::Boolean, "This server is the hub of the connection (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.is_hub)
-    }),
+    Field::boolean(&["hub"], "This server is the hub of the connection (false).", |o| &mut o.is_hub),
     Field::new(
         &["deny_imports", "deny_import"],
         FieldKind::Texts,
@@ -214,50 +205,36 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
     Field::new(&["deny_exports", "deny_export"], FieldKind::Texts, "Subjects not to send to the hub.", |o, e, r| {
         o.denials.exports = read_rules(e, r, RuleList::Plain).into_iter().map(|rule| rule.subject).collect();
     }),
-    Field::new(
+    Field::boolean(
         &["ws_compression", "ws_compress", "websocket_compress", "websocket_compression"],
-        FieldKind::Boolean,
         "Compress WebSocket frames (false).",
-        |o, e, r| r.boolean_to(e, &mut o.websocket.compression),
+        |o| &mut o.websocket.compression,
     ),
-    Field::new(
-        &["ws_no_masking", "websocket_no_masking"],
-        FieldKind::Boolean,
-        "Do not mask WebSocket frames (false).",
-        |o, e, r| r.boolean_to(e, &mut o.websocket.no_masking),
-    ),
+    Field::boolean(&["ws_no_masking", "websocket_no_masking"], "Do not mask WebSocket frames (false).", |o| {
+        &mut o.websocket.no_masking
+    }),
     Field::new(
         &["jetstream_cluster_migrate", "js_cluster_migrate"],
         FieldKind::BooleanOrMap,
         "Hand leaderships to other servers while the hub is lost, or after leader_migrate_delay (false).",
         read_migration,
     ),
-    Field::new(
+    Field::boolean(
         &["isolate_leafnode_interest", "isolate"],
-        FieldKind::Boolean,
         "Do not send interest of other leafnodes (false).",
-        |o, e, r| r.boolean_to(e, &mut o.isolation.local),
+        |o| &mut o.isolation.local,
     ),
-    Field::new(
-        &["request_isolation"],
-        FieldKind::Boolean,
-        "Ask the hub not to send interest of other leafnodes (false).",
-        |o, e, r| r.boolean_to(e, &mut o.isolation.requested),
-    ),
+    Field::boolean(&["request_isolation"], "Ask the hub not to send interest of other leafnodes (false).", |o| {
+        &mut o.isolation.requested
+    }),
     Field::new(&["compression"], FieldKind::Switch, "Compression of the connection (s2_auto).", |o, e, r| {
         if let Some(compression) = compression::read(e, r, Compression::auto()) {
             o.compression = compression;
         }
     }),
-    Field::new(&["first_info_timeout"], FieldKind::Duration, "Timeout for the hub's INFO (1s).", |o, e, r| {
-        r.duration_to(e, &mut o.timeouts.0);
-    }),
-    Field::new(&["dial_timeout"], FieldKind::Duration, "Connect timeout (same as leafnodes).", |o, e, r| {
-        r.some_duration_to(e, &mut o.timeouts.1);
-    }),
-    Field::new(&["disabled"], FieldKind::Boolean, "Disable this connection (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.is_disabled);
-    }),
+    Field::duration(&["first_info_timeout"], "Timeout for the hub's INFO (1s).", |o| &mut o.timeouts.0),
+    Field::optional_duration(&["dial_timeout"], "Connect timeout (same as leafnodes).", |o| &mut o.timeouts.1),
+    Field::boolean(&["disabled"], "Disable this connection (false).", |o| &mut o.is_disabled),
     Field::new(
         &["proxy"],
         FieldKind::Map,
@@ -266,12 +243,9 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
             r.block(&mut o.proxy, e, PROXY);
         },
     ),
-    Field::new(
-        &["ignore_discovered_servers"],
-        FieldKind::Boolean,
-        "Ignore servers that the hub advertises (false).",
-        |o, e, r| r.boolean_to(e, &mut o.ignores_discovered_servers),
-    ),
+    Field::boolean(&["ignore_discovered_servers"], "Ignore servers that the hub advertises (false).", |o| {
+        &mut o.ignores_discovered_servers
+    }),
 ];
 
 pub(crate) const PROXY: &[Field<LeafProxyOptions>] = &[
@@ -285,11 +259,9 @@ pub(crate) const PROXY: &[Field<LeafProxyOptions>] = &[
             o.url = Some(url);
         }
     }),
-    Field::new(&["username"], FieldKind::Text, "User name at the proxy.", |o, e, r| r.text_to(e, &mut o.user)),
-    Field::new(&["password"], FieldKind::Text, "Password at the proxy.", |o, e, r| r.text_to(e, &mut o.password)),
-    Field::new(&["timeout"], FieldKind::Duration, "Timeout of the proxy.", |o, e, r| {
-        r.some_duration_to(e, &mut o.timeout);
-    }),
+    Field::optional_text(&["username"], "User name at the proxy.", |o| &mut o.user),
+    Field::optional_text(&["password"], "Password at the proxy.", |o| &mut o.password),
+    Field::optional_duration(&["timeout"], "Timeout of the proxy.", |o| &mut o.timeout),
 ];
 
 /// Reads the `remotes` array.

@@ -130,7 +130,7 @@ pub(crate) const LEAFNODES: &[Field<LeafnodesOptions>] = &[
     Field::new(&["host", "net"], FieldKind::Text, "Host or address for leafnodes (0.0.0.0).", |o, e, r| {
         o.listen.read_host(e, r);
     }),
-    Field::new(&["port"], FieldKind::Port, "Port for leafnodes.", |o, e, r| o.listen.read_port(e, r)),
+    Field::port(&["port"], "Port for leafnodes.", |o| &mut o.listen.port),
     Field::new(
         &["authorization"],
         FieldKind::Map,
@@ -138,32 +138,15 @@ pub(crate) const LEAFNODES: &[Field<LeafnodesOptions>] = &[
         read_authorization,
     ),
     Field::new(&["remotes"], FieldKind::Maps, "Hubs to connect to.", |o, e, r| o.remotes = read_remotes(e, r)),
-    Field::new(
-        &["reconnect", "reconnect_delay", "reconnect_interval"],
-        FieldKind::Duration,
-        "Reconnect delay (1s).",
-        |o, e, r| r.duration_to(e, &mut o.reconnect_interval),
-    ),
-    Field::new(&["dial_timeout"], FieldKind::Duration, "Connect timeout (1s).", |o, e, r| {
-        r.duration_to(e, &mut o.dial_timeout);
+    Field::duration(&["reconnect", "reconnect_delay", "reconnect_interval"], "Reconnect delay (1s).", |o| {
+        &mut o.reconnect_interval
     }),
+    Field::duration(&["dial_timeout"], "Connect timeout (1s).", |o| &mut o.dial_timeout),
     Field::new(&["tls"], FieldKind::Map, "TLS of the listener.", |o, e, r| o.tls = tls::read(e, r, TlsUse::Client)),
-    Field::new(
-        &["advertise", "leafnode_advertise"],
-        FieldKind::Text,
-        "host:port advertised to leafnodes.",
-        |o, e, r| {
-            r.text_to(e, &mut o.advertise);
-        },
-    ),
-    Field::new(
-        &["no_advertise"],
-        FieldKind::Boolean,
-        "Do not advertise other servers to leafnodes (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.no_advertise);
-        },
-    ),
+    Field::optional_text(&["advertise", "leafnode_advertise"], "host:port advertised to leafnodes.", |o| {
+        &mut o.advertise
+    }),
+    Field::boolean(&["no_advertise"], "Do not advertise other servers to leafnodes (false).", |o| &mut o.no_advertise),
     Field::new(
         &["min_version", "minimum_version"],
         FieldKind::Text,
@@ -182,34 +165,25 @@ pub(crate) const LEAFNODES: &[Field<LeafnodesOptions>] = &[
             o.compression = compression;
         }
     }),
-    Field::new(
+    Field::boolean(
         &["isolate_leafnode_interest", "isolate"],
-        FieldKind::Boolean,
         "Do not send interest of one leafnode to others (false).",
-        |o, e, r| r.boolean_to(e, &mut o.isolates_interest),
+        |o| &mut o.isolates_interest,
     ),
-    Field::new(&["write_deadline"], FieldKind::Duration, "Write timeout (10s).", |o, e, r| {
-        r.some_duration_to(e, &mut o.write_deadline);
-    }),
+    Field::optional_duration(&["write_deadline"], "Write timeout (10s).", |o| &mut o.write_deadline),
     Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (retry).", |o, e, r| {
         write_timeout_to(e, r, &mut o.write_timeout);
     }),
 ];
 
 pub(crate) const AUTH: &[Field<LeafAuthOptions>] = &[
-    Field::new(&["user", "username"], FieldKind::Text, "User name required from clients.", |o, e, r| {
-        r.text_to(e, &mut o.user)
-    }),
-    Field::new(&["password", "pass"], FieldKind::Text, "Password required from clients.", |o, e, r| {
-        r.secret_to(e, &mut o.password);
-    }),
-    Field::new(&["nkey"], FieldKind::Text, "Public nkey required from leafnodes.", |o, e, r| {
-        if let Some(nkey) = r.text(e) {
-            if !nkey::is_public_user(&nkey) {
-                r.bad_value(e, "Not a valid public nkey for leafnode authorization");
-            }
-            o.nkey = Some(nkey);
+    Field::optional_text(&["user", "username"], "User name required from clients.", |o| &mut o.user),
+    Field::secret(&["password", "pass"], "Password required from clients.", |o| &mut o.password),
+    Field::from_text(&["nkey"], "Public nkey required from leafnodes.", |o, nkey, e, r| {
+        if !nkey::is_public_user(&nkey) {
+            r.bad_value(e, "Not a valid public nkey for leafnode authorization");
         }
+        o.nkey = Some(nkey);
     }),
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout.", |o, e, r| {
         o.timeout = read_timeout(e, r);
@@ -222,9 +196,7 @@ pub(crate) const AUTH: &[Field<LeafAuthOptions>] = &[
         r.each_map(e, |r, map, position| users.push(read_user(map, position, r)));
         o.users = users;
     }),
-    Field::new(&["proxy_required"], FieldKind::Boolean, "Require a trusted proxy (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.proxy_required);
-    }),
+    Field::boolean(&["proxy_required"], "Require a trusted proxy (false).", |o| &mut o.proxy_required),
 ];
 
 pub(crate) const USER: &[Field<LeafUser>] = &[
@@ -237,9 +209,7 @@ pub(crate) const USER: &[Field<LeafUser>] = &[
     Field::new(&["account"], FieldKind::Text, "Account of the leafnode ($G).", |u, e, r| {
         u.account = r.text(e).filter(|name| !name.is_empty()).map(|name| AccountName::new(&name));
     }),
-    Field::new(&["proxy_required"], FieldKind::Boolean, "Require a trusted proxy (false).", |u, e, r| {
-        r.boolean_to(e, &mut u.proxy_required);
-    }),
+    Field::boolean(&["proxy_required"], "Require a trusted proxy (false).", |u| &mut u.proxy_required),
     Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |u, e, r| u.limits = user_limits::read(e, r)),
 ];
 

@@ -61,7 +61,7 @@ pub use compression::Compression;
 pub use conf::{ConfigInputs, Position};
 pub use error::{Errors, Problem, ProblemKind, Warning};
 pub use field::{FieldKind, is_own_setting};
-pub use flags::{AuthFlags, ClusterFlags, FlagConflict, FlagOverrides, LoggingFlags, ServerFlags, TlsFlags};
+pub use flags::{FlagConflict, FlagOverrides};
 pub use flatten::{Setting, flatten};
 pub use gateway::{GatewayOptions, RemoteGatewayOptions};
 pub use jetstream::{

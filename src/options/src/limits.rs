@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use conf::ConfEntry;
 
-use crate::field::{Field, FieldKind};
+use crate::field::{Field, FieldKind, INT32_MAX};
 use crate::options::Options;
 use crate::reader::Reader;
 
@@ -12,8 +12,6 @@ use crate::reader::Reader;
 pub const PAYLOAD_WARN_BYTES: u64 = 8 * 1024 * 1024;
 /// The shortest lame duck duration that a file may ask for.
 const LAME_DUCK_DURATION_MIN: Duration = Duration::from_secs(30);
-/// Sizes that are sent as 32-bit numbers.
-const INT32_MAX: u64 = 2_147_483_647;
 
 /// What happens when a peer does not read in time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -124,14 +122,10 @@ impl Default for LimitOptions {
 }
 
 pub(crate) const FIELDS: &[Field<Options>] = &[
-    Field::new(
-        &["max_control_line"],
-        FieldKind::Size,
-        "Maximum length of a protocol line in bytes (4096).",
-        |o, e, r| {
-            r.count_to(e, INT32_MAX, &mut o.limits.control_line_max);
-        },
-    ),
+    Field::count(&["max_control_line"], "Maximum length of a protocol line in bytes (4096).", |o| {
+        &mut o.limits.control_line_max
+    })
+    .in_bytes(),
     Field::new(
         &["max_payload"],
         FieldKind::Size,
@@ -154,15 +148,10 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             }
         },
     ),
-    Field::new(
+    Field::limit(
         &["max_subscriptions", "max_subs"],
-        FieldKind::Integer,
         "Maximum number of subscriptions per connection; 0: no limit (0).",
-        |o, e, r| {
-            if let Some(limit) = r.limit(e) {
-                o.limits.subscriptions_max = limit;
-            }
-        },
+        |o| &mut o.limits.subscriptions_max,
     ),
     Field::new(
         &["max_sub_tokens", "max_subscription_tokens"],
@@ -174,20 +163,13 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             }
         },
     ),
-    Field::new(&["ping_interval"], FieldKind::Duration, "Interval of pings on idle connections (2m).", |o, e, r| {
-        r.duration_to(e, &mut o.limits.liveness.ping_interval);
+    Field::duration(&["ping_interval"], "Interval of pings on idle connections (2m).", |o| {
+        &mut o.limits.liveness.ping_interval
     }),
-    Field::new(
-        &["ping_max"],
-        FieldKind::Integer,
-        "Unanswered pings before a connection is closed as stale (2).",
-        |o, e, r| {
-            r.count_to(e, INT32_MAX, &mut o.limits.liveness.pings_out_max);
-        },
-    ),
-    Field::new(&["write_deadline"], FieldKind::Duration, "Write timeout (10s).", |o, e, r| {
-        r.duration_to(e, &mut o.limits.liveness.write_deadline);
+    Field::count(&["ping_max"], "Unanswered pings before a connection is closed as stale (2).", |o| {
+        &mut o.limits.liveness.pings_out_max
     }),
+    Field::duration(&["write_deadline"], "Write timeout (10s).", |o| &mut o.limits.liveness.write_deadline),
     Field::new(
         &["write_timeout"],
         FieldKind::Text,
@@ -210,24 +192,17 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             }
         },
     ),
-    Field::new(
-        &["max_closed_clients"],
-        FieldKind::Integer,
-        "Number of closed connections that monitoring remembers (10000).",
-        |o, e, r| r.count_to(e, INT32_MAX, &mut o.limits.closed_clients_max),
-    ),
-    Field::new(
+    Field::count(&["max_closed_clients"], "Number of closed connections that monitoring remembers (10000).", |o| {
+        &mut o.limits.closed_clients_max
+    }),
+    Field::count(
         &["connect_error_reports"],
-        FieldKind::Integer,
         "Log one of this many failed first connections to other servers (3600).",
-        |o, e, r| r.count_to(e, INT32_MAX, &mut o.limits.connect_error_reports),
+        |o| &mut o.limits.connect_error_reports,
     ),
-    Field::new(
-        &["reconnect_error_reports"],
-        FieldKind::Integer,
-        "Log one of this many failed reconnects to other servers (1).",
-        |o, e, r| r.count_to(e, INT32_MAX, &mut o.limits.reconnect_error_reports),
-    ),
+    Field::count(&["reconnect_error_reports"], "Log one of this many failed reconnects to other servers (1).", |o| {
+        &mut o.limits.reconnect_error_reports
+    }),
 ];
 
 /// −1 is no limit; 0 the default.

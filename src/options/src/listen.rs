@@ -37,12 +37,6 @@ impl ListenOptions {
             self.host = if host.is_empty() { ANY_HOST.to_owned() } else { host };
         }
     }
-
-    pub(crate) fn read_port(&mut self, entry: &ConfEntry, reader: &mut Reader<'_>) {
-        if let Some(port) = reader.port(entry) {
-            self.port = port;
-        }
-    }
 }
 
 /// The single user of routes or gateways.

@@ -79,12 +79,8 @@ impl Default for LoggingOptions {
 }
 
 pub(crate) const FIELDS: &[Field<Options>] = &[
-    Field::new(&["debug"], FieldKind::Boolean, "Log debugging messages (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.logging.level.debug);
-    }),
-    Field::new(&["trace"], FieldKind::Boolean, "Log client protocol messages (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.logging.level.trace);
-    }),
+    Field::boolean(&["debug"], "Log debugging messages (false).", |o| &mut o.logging.level.debug),
+    Field::boolean(&["trace"], "Log client protocol messages (false).", |o| &mut o.logging.level.trace),
     Field::new(
         &["trace_verbose"],
         FieldKind::Boolean,
@@ -97,60 +93,31 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
         "Log headers without payloads; enables trace (false).",
         |o, e, r| read_trace(o, e, r, |options| &mut options.logging.level.trace_headers),
     ),
-    Field::new(
-        &["max_traced_msg_len"],
-        FieldKind::Integer,
-        "Maximum number of bytes of a message in protocol logs; 0: all (0).",
-        |o, e, r| {
-            if let Some(limit) = r.limit(e) {
-                o.logging.level.traced_message_bytes_max = limit;
-            }
-        },
-    ),
+    Field::limit(&["max_traced_msg_len"], "Maximum number of bytes of a message in protocol logs; 0: all (0).", |o| {
+        &mut o.logging.level.traced_message_bytes_max
+    }),
     Field::new(
         &["log_format"],
         FieldKind::Text,
         "text, or json for one object per line; not in nats-server (text).",
         read_format,
     ),
-    Field::new(&["logtime"], FieldKind::Boolean, "Log with timestamps (true).", |o, e, r| {
-        r.boolean_to(e, &mut o.logging.has_time);
-    }),
-    Field::new(&["logtime_utc"], FieldKind::Boolean, "Log timestamps in UTC (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.logging.is_utc);
-    }),
-    Field::new(&["log_file", "logfile"], FieldKind::Text, "Log file.", |o, e, r| {
-        r.text_to(e, &mut o.logging.file);
-    }),
-    Field::new(
+    Field::boolean(&["logtime"], "Log with timestamps (true).", |o| &mut o.logging.has_time),
+    Field::boolean(&["logtime_utc"], "Log timestamps in UTC (false).", |o| &mut o.logging.is_utc),
+    Field::optional_text(&["log_file", "logfile"], "Log file.", |o| &mut o.logging.file),
+    Field::limit(
         &["log_size_limit", "logfile_size_limit"],
-        FieldKind::Size,
         "Size in bytes at which the log file is rotated; 0: never (0).",
-        |o, e, r| {
-            if let Some(limit) = r.limit(e) {
-                o.logging.file_bytes_max = limit;
-            }
-        },
-    ),
-    Field::new(
-        &["log_max_num", "logfile_max_num"],
-        FieldKind::Integer,
-        "Number of rotated log files to keep; 0: all (0).",
-        |o, e, r| {
-            if let Some(limit) = r.limit(e) {
-                o.logging.files_max = limit;
-            }
-        },
-    ),
-    Field::new(&["syslog"], FieldKind::Boolean, "Log to syslog (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.logging.syslog);
+        |o| &mut o.logging.file_bytes_max,
+    )
+    .in_bytes(),
+    Field::limit(&["log_max_num", "logfile_max_num"], "Number of rotated log files to keep; 0: all (0).", |o| {
+        &mut o.logging.files_max
     }),
-    Field::new(
-        &["remote_syslog"],
-        FieldKind::Text,
-        "Remote syslog server, for example udp://localhost:514.",
-        |o, e, r| r.text_to(e, &mut o.logging.remote_syslog),
-    ),
+    Field::boolean(&["syslog"], "Log to syslog (false).", |o| &mut o.logging.syslog),
+    Field::optional_text(&["remote_syslog"], "Remote syslog server, for example udp://localhost:514.", |o| {
+        &mut o.logging.remote_syslog
+    }),
 ];
 
 fn read_format(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {

@@ -49,11 +49,7 @@ pub(crate) struct DestinationDraft {
 }
 
 pub(crate) const DESTINATION: &[Field<DestinationDraft>] = &[
-    Field::new(&["destination", "dest"], FieldKind::Text, "Destination subject.", |d, e, r| {
-        if let Some(subject) = r.text(e) {
-            d.subject = subject;
-        }
-    }),
+    Field::text(&["destination", "dest"], "Destination subject.", |d| &mut d.subject),
     Field::new(&["weight"], FieldKind::TextOrInteger, "Percentage of the messages, 0 to 100.", |d, e, r| {
         let weight = match &e.value.kind {
             ValueKind::Integer { number, .. } => u8::try_from(*number).ok(),
@@ -68,9 +64,7 @@ pub(crate) const DESTINATION: &[Field<DestinationDraft>] = &[
             r.bad_value(e, "a weight must be from 0 to 100");
         }
     }),
-    Field::new(&["cluster"], FieldKind::Text, "Only in this cluster (everywhere).", |d, e, r| {
-        r.text_to(e, &mut d.cluster);
-    }),
+    Field::optional_text(&["cluster"], "Only in this cluster (everywhere).", |d| &mut d.cluster),
 ];
 
 fn read_destination(map: &Map, position: &Position, reader: &mut Reader<'_>) -> Option<MappingDestination> {

@@ -37,20 +37,10 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             o.monitoring.https_port = address.port;
         }
     }),
-    Field::new(&["http_port", "monitor_port"], FieldKind::Port, "Monitoring port (off).", |o, e, r| {
-        if let Some(port) = r.port(e) {
-            o.monitoring.http_port = port;
-        }
-    }),
-    Field::new(&["https_port"], FieldKind::Port, "Monitoring port with TLS (off).", |o, e, r| {
-        if let Some(port) = r.port(e) {
-            o.monitoring.https_port = port;
-        }
-    }),
-    Field::new(&["http_base_path"], FieldKind::Text, "Base path of the monitoring endpoints (/).", |o, e, r| {
-        if let Some(path) = r.text(e) {
-            o.monitoring.base_path = clean_path(&path);
-        }
+    Field::port(&["http_port", "monitor_port"], "Monitoring port (off).", |o| &mut o.monitoring.http_port),
+    Field::port(&["https_port"], "Monitoring port with TLS (off).", |o| &mut o.monitoring.https_port),
+    Field::from_text(&["http_base_path"], "Base path of the monitoring endpoints (/).", |o, path, _, _| {
+        o.monitoring.base_path = clean_path(&path);
     }),
 ];
 

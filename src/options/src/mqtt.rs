@@ -69,7 +69,7 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
         o.listen.read_listen(e, r);
     }),
     Field::new(&["host", "net"], FieldKind::Text, "Host or address (0.0.0.0).", |o, e, r| o.listen.read_host(e, r)),
-    Field::new(&["port"], FieldKind::Port, "Port.", |o, e, r| o.listen.read_port(e, r)),
+    Field::port(&["port"], "Port.", |o| &mut o.listen.port),
     Field::new(&["tls"], FieldKind::Map, "TLS of the listener.", |o, e, r| o.tls = tls::read(e, r, TlsUse::Client)),
     Field::new(
         &["authorization", "authentication"],
@@ -79,20 +79,9 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
             r.block(&mut o.auth, e, SIMPLE_AUTH);
         },
     ),
-    Field::new(&["no_auth_user"], FieldKind::Text, "User of clients without credentials.", |o, e, r| {
-        r.text_to(e, &mut o.no_auth_user);
-    }),
-    Field::new(&["ack_wait", "ackwait"], FieldKind::Duration, "Redelivery timeout (30s).", |o, e, r| {
-        r.duration_to(e, &mut o.ack_wait);
-    }),
-    Field::new(
-        &["js_api_timeout", "api_timeout"],
-        FieldKind::Duration,
-        "Timeout of JetStream requests (5s).",
-        |o, e, r| {
-            r.duration_to(e, &mut o.api_timeout);
-        },
-    ),
+    Field::optional_text(&["no_auth_user"], "User of clients without credentials.", |o| &mut o.no_auth_user),
+    Field::duration(&["ack_wait", "ackwait"], "Redelivery timeout (30s).", |o| &mut o.ack_wait),
+    Field::duration(&["js_api_timeout", "api_timeout"], "Timeout of JetStream requests (5s).", |o| &mut o.api_timeout),
     Field::new(
         &["max_ack_pending", "max_pending", "max_inflight"],
         FieldKind::Integer,
@@ -103,9 +92,7 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
             }
         },
     ),
-    Field::new(&["js_domain"], FieldKind::Text, "JetStream domain.", |o, e, r| {
-        r.text_to(e, &mut o.jetstream_domain);
-    }),
+    Field::optional_text(&["js_domain"], "JetStream domain.", |o| &mut o.jetstream_domain),
     Field::new(
         &["stream_replicas"],
         FieldKind::Integer,
@@ -121,30 +108,19 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
             format!("invalid use of field {:?}: consumer replicas setting ignored in this server version", e.key);
         r.warn(Some(e.key_position.clone()), message, true);
     }),
-    Field::new(&["consumer_memory_storage"], FieldKind::Boolean, "Keep consumers in memory (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.consumers_in_memory);
-    }),
-    Field::new(
+    Field::boolean(&["consumer_memory_storage"], "Keep consumers in memory (false).", |o| &mut o.consumers_in_memory),
+    Field::optional_duration(
         &["consumer_inactive_threshold", "consumer_auto_cleanup"],
-        FieldKind::Duration,
         "Remove consumers after this time without use (never).",
-        |o, e, r| r.some_duration_to(e, &mut o.consumer_inactive_threshold),
+        |o| &mut o.consumer_inactive_threshold,
     ),
-    Field::new(
+    Field::optional_duration(
         &["max_keep_alive"],
-        FieldKind::Duration,
         "Longest keep alive that clients with MQTT 5 are granted; not in nats-server (no limit).",
-        |o, e, r| r.some_duration_to(e, &mut o.keep_alive_max),
+        |o| &mut o.keep_alive_max,
     ),
-    Field::new(&["reject_qos2_publish"], FieldKind::Boolean, "Reject messages with QoS 2 (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.rejects_qos2_publish);
+    Field::boolean(&["reject_qos2_publish"], "Reject messages with QoS 2 (false).", |o| &mut o.rejects_qos2_publish),
+    Field::boolean(&["downgrade_qos2_subscribe"], "Downgrade subscriptions from QoS 2 to QoS 1 (false).", |o| {
+        &mut o.downgrades_qos2_subscribe
     }),
-    Field::new(
-        &["downgrade_qos2_subscribe"],
-        FieldKind::Boolean,
-        "Downgrade subscriptions from QoS 2 to QoS 1 (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.downgrades_qos2_subscribe);
-        },
-    ),
 ];

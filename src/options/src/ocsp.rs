@@ -101,10 +101,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
 ];
 
 pub(crate) const OCSP: &[Field<OcspOptions>] = &[
-    Field::new(&["mode"], FieldKind::Text, "auto, always, must or never (auto).", |o, e, r| {
-        let Some(text) = r.text(e) else {
-            return;
-        };
+    Field::from_text(&["mode"], "auto, always, must or never (auto).", |o, text, e, r| {
         match text.to_ascii_lowercase().as_str() {
             "auto" => o.mode = OcspMode::Auto,
             "always" => o.mode = OcspMode::Always,
@@ -113,7 +110,7 @@ pub(crate) const OCSP: &[Field<OcspOptions>] = &[
             _ => r.bad_value(e, "the mode is auto, always, must or never"),
         }
     }),
-    Field::new(&["url", "urls"], FieldKind::Texts, "URLs of OCSP responders.", |o, e, r| r.texts_to(e, &mut o.urls)),
+    Field::texts(&["url", "urls"], "URLs of OCSP responders.", |o| &mut o.urls),
 ];
 
 fn read_ocsp(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
@@ -131,29 +128,19 @@ fn read_ocsp(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) 
 }
 
 pub(crate) const CACHE: &[Field<OcspCacheOptions>] = &[
-    Field::new(&["type"], FieldKind::Text, "local or none (local).", |o, e, r| {
-        let Some(text) = r.text(e) else {
-            return;
-        };
-        match text.to_ascii_lowercase().as_str() {
-            "local" => o.is_local = true,
-            "none" => o.is_local = false,
-            _ => r.bad_value(e, "the type is local or none"),
-        }
+    Field::from_text(&["type"], "local or none (local).", |o, text, e, r| match text.to_ascii_lowercase().as_str() {
+        "local" => o.is_local = true,
+        "none" => o.is_local = false,
+        _ => r.bad_value(e, "the type is local or none"),
     }),
     Field::new(&["local_store"], FieldKind::Text, "Directory of the cache (_rc_).", |o, e, r| {
         if let Some(folder) = r.text(e).filter(|folder| !folder.is_empty()) {
             o.folder = folder;
         }
     }),
-    Field::new(
-        &["preserve_revoked"],
-        FieldKind::Boolean,
-        "Keep a certificate revoked once it was reported revoked (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.preserves_revoked);
-        },
-    ),
+    Field::boolean(&["preserve_revoked"], "Keep a certificate revoked once it was reported revoked (false).", |o| {
+        &mut o.preserves_revoked
+    }),
     Field::new(&["save_interval"], FieldKind::Seconds, "Has no effect: each response is saved at once.", |o, e, r| {
         if let Some(interval) = r.seconds(e) {
             o.save_interval = interval.max(Duration::from_secs(1));
@@ -176,48 +163,19 @@ fn read_cache(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>)
 }
 
 pub(crate) const PEER: &[Field<OcspPeerOptions>] = &[
-    Field::new(&["verify"], FieldKind::Boolean, "Check client certificates (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.verify)
-    }),
-    Field::new(&["ca_timeout"], FieldKind::Seconds, "Timeout of a responder (2s).", |o, e, r| {
-        if let Some(timeout) = r.seconds(e) {
-            o.responder_timeout = timeout;
-        }
-    }),
-    Field::new(&["allowed_clockskew"], FieldKind::Seconds, "Allowed clock difference (30s).", |o, e, r| {
-        if let Some(skew) = r.seconds(e) {
-            o.clock_skew = skew;
-        }
-    }),
-    Field::new(
-        &["warn_only"],
-        FieldKind::Boolean,
-        "Log problems without rejecting the certificate (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.warns_only);
-        },
-    ),
-    Field::new(&["unknown_is_good"], FieldKind::Boolean, "Accept the status unknown (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.unknown_is_good);
-    }),
-    Field::new(
+    Field::boolean(&["verify"], "Check client certificates (false).", |o| &mut o.verify),
+    Field::seconds(&["ca_timeout"], "Timeout of a responder (2s).", |o| &mut o.responder_timeout),
+    Field::seconds(&["allowed_clockskew"], "Allowed clock difference (30s).", |o| &mut o.clock_skew),
+    Field::boolean(&["warn_only"], "Log problems without rejecting the certificate (false).", |o| &mut o.warns_only),
+    Field::boolean(&["unknown_is_good"], "Accept the status unknown (false).", |o| &mut o.unknown_is_good),
+    Field::boolean(
         &["allow_when_ca_unreachable"],
-        FieldKind::Boolean,
         "Accept the certificate if no responder can be reached (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.allows_unreachable);
-        },
+        |o| &mut o.allows_unreachable,
     ),
-    Field::new(
-        &["cache_ttl_when_next_update_unset"],
-        FieldKind::Seconds,
-        "Lifetime of a response without next update (1h).",
-        |o, e, r| {
-            if let Some(ttl) = r.seconds(e) {
-                o.ttl_without_next_update = ttl;
-            }
-        },
-    ),
+    Field::seconds(&["cache_ttl_when_next_update_unset"], "Lifetime of a response without next update (1h).", |o| {
+        &mut o.ttl_without_next_update
+    }),
 ];
 
 /// Reads `ocsp_peer` of a `tls` block.

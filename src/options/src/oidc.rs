@@ -19,21 +19,15 @@ pub(crate) const FIELDS: &[Field<auth::AuthDraft>] = &[Field::new(
 )];
 
 pub(crate) const ISSUER: &[Field<OidcConfig>] = &[
-    Field::new(&["issuer"], FieldKind::Text, "The iss of its tokens, exactly; required.", |c, e, r| {
-        c.issuer = r.text(e).unwrap_or_default();
-    }),
-    Field::new(&["audience"], FieldKind::Texts, "The aud of a token must have one of these; required.", |c, e, r| {
-        r.texts_to(e, &mut c.audiences);
-    }),
-    Field::new(&["jwks_url"], FieldKind::Text, "URL of its keys (that in its discovery document).", |c, e, r| {
-        let Some(url) = r.text(e) else { return };
+    Field::text(&["issuer"], "The iss of its tokens, exactly; required.", |c| &mut c.issuer),
+    Field::texts(&["audience"], "The aud of a token must have one of these; required.", |c| &mut c.audiences),
+    Field::from_text(&["jwks_url"], "URL of its keys (that in its discovery document).", |c, url, e, r| {
         if !is_protected_url(&url) {
             r.contradiction(&e.value.position, format!("jwks_url {URL_RULE}"));
         }
         set_keys(c, KeySource::Url(url), e, r);
     }),
-    Field::new(&["jwks_file"], FieldKind::Text, "File with its keys, instead of a URL.", |c, e, r| {
-        let Some(path) = r.text(e) else { return };
+    Field::from_text(&["jwks_file"], "File with its keys, instead of a URL.", |c, path, e, r| {
         r.check_file(e, &path, |bytes| KeySet::decode(bytes).map(drop).map_err(|error| error.to_string()));
         set_keys(c, KeySource::File(path), e, r);
     }),
@@ -64,10 +58,8 @@ pub(crate) const RULE: &[Field<OidcRule>] = &[
         "Claims that a token must have, each with a value or an array of alternatives (any token).",
         read_claims,
     ),
-    Field::new(&["account"], FieldKind::Text, "Account of its clients ($G).", |rule, e, r| {
-        if let Some(account) = r.text(e) {
-            rule.account = AccountName::new(&account);
-        }
+    Field::from_text(&["account"], "Account of its clients ($G).", |rule, account, _, _| {
+        rule.account = AccountName::new(&account);
     }),
     Field::new(
         &["permissions"],

@@ -105,14 +105,9 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
         o.operator.resolver_tls = tls::read(e, r, TlsUse::Client);
     }),
     Field::new(&["resolver_preload"], FieldKind::Map, "Account JWTs by account key.", read_preload),
-    Field::new(
-        &["resolver_pinned_accounts"],
-        FieldKind::Texts,
-        "Accounts that may connect; all others are rejected.",
-        |o, e, r| {
-            r.texts_to(e, &mut o.operator.pinned_accounts);
-        },
-    ),
+    Field::texts(&["resolver_pinned_accounts"], "Accounts that may connect; all others are rejected.", |o| {
+        &mut o.operator.pinned_accounts
+    }),
     Field::new(&["trusted", "trusted_keys"], FieldKind::Texts, "Public operator keys.", |o, e, r| {
         for (key, position) in r.texts(e).unwrap_or_default() {
             if !nkey::is_public_operator(&key) {
@@ -121,9 +116,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             o.operator.trusted_keys.push(key);
         }
     }),
-    Field::new(&["default_sentinel"], FieldKind::Text, "JWT of clients without one.", |o, e, r| {
-        r.text_to(e, &mut o.operator.default_sentinel);
-    }),
+    Field::optional_text(&["default_sentinel"], "JWT of clients without one.", |o| &mut o.operator.default_sentinel),
 ];
 
 /// The first characters of every JWT: `{"` in base64.
@@ -239,30 +232,17 @@ pub(crate) struct ResolverDraft {
 }
 
 pub(crate) const RESOLVER: &[Field<ResolverDraft>] = &[
-    Field::new(&["dir"], FieldKind::Text, "Directory of the JWTs.", |d, e, r| r.text_to(e, &mut d.dir)),
-    Field::new(&["type"], FieldKind::Text, "full, cache or mem.", |d, e, r| r.text_to(e, &mut d.kind)),
-    Field::new(&["allow_delete"], FieldKind::Boolean, "Allow deleting accounts (false).", |d, e, r| {
-        r.boolean_to(e, &mut d.allow_delete);
+    Field::optional_text(&["dir"], "Directory of the JWTs.", |d| &mut d.dir),
+    Field::optional_text(&["type"], "full, cache or mem.", |d| &mut d.kind),
+    Field::boolean(&["allow_delete"], "Allow deleting accounts (false).", |d| &mut d.allow_delete),
+    Field::optional_boolean(&["hard_delete"], "Delete JWT files instead of renaming them (false).", |d| {
+        &mut d.hard_delete
     }),
-    Field::new(
-        &["hard_delete"],
-        FieldKind::Boolean,
-        "Delete JWT files instead of renaming them (false).",
-        |d, e, r| {
-            let mut is_on = false;
-            r.boolean_to(e, &mut is_on);
-            d.hard_delete = Some(is_on);
-        },
-    ),
     Field::new(&["limit"], FieldKind::Integer, "Maximum number of JWTs.", |d, e, r| {
         d.limit = r.limit(e).flatten();
     }),
-    Field::new(&["ttl"], FieldKind::StrictDuration, "Lifetime of a cached JWT.", |d, e, r| {
-        d.ttl = r.strict_duration(e).filter(|ttl| !ttl.is_zero());
-    }),
-    Field::new(&["interval"], FieldKind::StrictDuration, "Synchronisation interval of full resolvers.", |d, e, r| {
-        d.interval = r.strict_duration(e).filter(|interval| !interval.is_zero());
-    }),
+    Field::strict_duration(&["ttl"], "Lifetime of a cached JWT.", |d| &mut d.ttl),
+    Field::strict_duration(&["interval"], "Synchronisation interval of full resolvers.", |d| &mut d.interval),
     Field::new(&["timeout"], FieldKind::StrictDuration, "Fetch timeout (1.9s).", |d, e, r| {
         d.timeout = r.strict_duration(e);
     }),

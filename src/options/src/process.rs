@@ -18,17 +18,11 @@ pub struct ProcessOptions {
 }
 
 pub(crate) const FIELDS: &[Field<Options>] = &[
-    Field::new(&["pid_file", "pidfile"], FieldKind::Text, "File for the process ID.", |o, e, r| {
-        r.text_to(e, &mut o.process.pid_file);
+    Field::optional_text(&["pid_file", "pidfile"], "File for the process ID.", |o| &mut o.process.pid_file),
+    Field::optional_text(&["ports_file_dir"], "Directory for a file that lists all open ports.", |o| {
+        &mut o.process.ports_file_dir
     }),
-    Field::new(&["ports_file_dir"], FieldKind::Text, "Directory for a file that lists all open ports.", |o, e, r| {
-        r.text_to(e, &mut o.process.ports_file_dir);
-    }),
-    Field::new(&["prof_port"], FieldKind::Port, "Profiling port of nats-server; has no effect.", |o, e, r| {
-        if let Some(port) = r.port(e) {
-            o.process.profile_port = port;
-        }
-    }),
+    Field::port(&["prof_port"], "Profiling port of nats-server; has no effect.", |o| &mut o.process.profile_port),
     Field::new(
         &["prof_block_rate"],
         FieldKind::Integer,

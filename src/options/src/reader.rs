@@ -72,7 +72,7 @@ impl<'a> Reader<'a> {
                 let path = [self.path.as_slice(), &[field.name().to_owned()]].concat().join(".");
                 self.own_settings.push((path, entry.key_position.clone()));
             }
-            self.inside(field.name(), &entry.key_position, |reader| (field.read)(target, entry, reader));
+            self.inside(field.name(), &entry.key_position, |reader| field.read(target, entry, reader));
         }
     }
 
@@ -273,13 +273,6 @@ impl<'a> Reader<'a> {
             self.warn(Some(entry.key_position.clone()), message, true);
             self.seconds_of(entry, *number)
         })
-    }
-
-    /// Reads a duration into a slot; 0 leaves the default.
-    pub(crate) fn duration_to(&mut self, entry: &ConfEntry, slot: &mut Duration) {
-        if let Some(duration) = self.duration(entry).filter(|duration| !duration.is_zero()) {
-            *slot = duration;
-        }
     }
 
     /// Reads a duration into a slot; 0 is none.

@@ -88,21 +88,18 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
             o.server.set_port(address.port);
         }
     }),
-    Field::new(&["host", "net"], FieldKind::Text, "Host or address of the client listener (0.0.0.0).", |o, e, r| {
-        if let Some(host) = r.text(e) {
-            o.server.set_host((!host.is_empty()).then_some(host));
-        }
+    Field::from_text(&["host", "net"], "Host or address of the client listener (0.0.0.0).", |o, host, _, _| {
+        o.server.set_host((!host.is_empty()).then_some(host));
     }),
     Field::new(&["port"], FieldKind::Port, "Client port; -1: a random free one (4222).", |o, e, r| {
         if let Some(port) = r.port(e) {
             o.server.set_port(port);
         }
     }),
-    Field::new(
+    Field::optional_text(
         &["client_advertise"],
-        FieldKind::Text,
         "host:port advertised to clients and other servers, if different from the listener.",
-        |o, e, r| r.text_to(e, &mut o.server.client_advertise),
+        |o| &mut o.server.client_advertise,
     ),
     Field::new(&["server_name"], FieldKind::Text, "Server name, without spaces (its ID).", |o, e, r| {
         if let Some(name) = name_without_spaces(e, r) {
@@ -110,38 +107,23 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
         }
     }),
     Field::new(&["server_tags"], FieldKind::Texts, "Tags for stream placement and for selecting servers.", read_tags),
-    Field::new(&["server_metadata"], FieldKind::Map, "Metadata shown in monitoring.", |o, e, r| {
-        if let Some(metadata) = r.text_map(e) {
-            o.server.metadata = metadata;
-        }
-    }),
+    Field::text_map(&["server_metadata"], "Metadata shown in monitoring.", |o| &mut o.server.metadata),
     Field::new(
         &["feature_flags"],
         FieldKind::Map,
         "Optional features, by name; only js_ack_fc_v2 has an effect.",
         read_feature_flags,
     ),
-    Field::new(&["no_header_support"], FieldKind::Boolean, "Disable message headers (false).", |o, e, r| {
-        r.opposite_to(e, &mut o.server.has_header_support)
+    Field::opposite(&["no_header_support"], "Disable message headers (false).", |o| &mut o.server.has_header_support),
+    Field::opposite(&["disable_sublist_cache", "no_sublist_cache"], "Disable the subscription cache (false).", |o| {
+        &mut o.server.has_sublist_cache
     }),
-    Field::new(
-        &["disable_sublist_cache", "no_sublist_cache"],
-        FieldKind::Boolean,
-        "Disable the subscription cache (false).",
-        |o, e, r| r.opposite_to(e, &mut o.server.has_sublist_cache),
-    ),
-    Field::new(
-        &["no_fast_producer_stall"],
-        FieldKind::Boolean,
-        "Do not slow down fast producers for slow consumers (false).",
-        |o, e, r| r.opposite_to(e, &mut o.server.stalls_fast_producers),
-    ),
-    Field::new(
-        &["proxy_protocol"],
-        FieldKind::Boolean,
-        "Require a PROXY protocol header on client connections (false).",
-        |o, e, r| r.boolean_to(e, &mut o.server.proxy_protocol),
-    ),
+    Field::opposite(&["no_fast_producer_stall"], "Do not slow down fast producers for slow consumers (false).", |o| {
+        &mut o.server.stalls_fast_producers
+    }),
+    Field::boolean(&["proxy_protocol"], "Require a PROXY protocol header on client connections (false).", |o| {
+        &mut o.server.proxy_protocol
+    }),
     Field::new(&["proxies"], FieldKind::Map, "Trusted proxies.", |o, e, r| {
         let mut trusted = Vec::new();
         if r.block(&mut trusted, e, PROXIES) {
@@ -160,13 +142,11 @@ pub(crate) const PROXIES: &[Field<Vec<String>>] =
     })];
 
 pub(crate) const TRUSTED_PROXY: &[Field<String>] =
-    &[Field::new(&["key", "public_key"], FieldKind::Text, "A public nkey of any kind.", |key, e, r| {
-        if let Some(text) = r.text(e) {
-            if !nkey::is_public(&text) {
-                r.bad_value(e, "this is not a public nkey");
-            }
-            *key = text;
+    &[Field::from_text(&["key", "public_key"], "A public nkey of any kind.", |key, text, e, r| {
+        if !nkey::is_public(&text) {
+            r.bad_value(e, "this is not a public nkey");
         }
+        *key = text;
     })];
 
 /// Reads a name that stands in protocol lines and therefore has no spaces; empty text is none.

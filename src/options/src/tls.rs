@@ -126,9 +126,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(&["tls"], FieldKind::Map, "TLS of the client listener (off).", |o, e, r| {
         o.tls.block = read(e, r, TlsUse::Client);
     }),
-    Field::new(&["allow_non_tls"], FieldKind::Boolean, "Also accept connections without TLS (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.tls.allows_plain)
-    }),
+    Field::boolean(&["allow_non_tls"], "Also accept connections without TLS (false).", |o| &mut o.tls.allows_plain),
 ];
 
 /// A `tls` block as written, before it is checked as a whole.
@@ -166,9 +164,7 @@ pub(crate) const TLS: &[Field<Draft>] = &[
         "Several certificates: [{cert_file, key_file}].",
         read_certificates,
     ),
-    Field::new(&["verify"], FieldKind::Boolean, "Require client certificates (false).", |d, e, r| {
-        r.boolean_to(e, &mut d.options.verification.verify);
-    }),
+    Field::boolean(&["verify"], "Require client certificates (false).", |d| &mut d.options.verification.verify),
     Field::new(
         &["verify_and_map"],
         FieldKind::Boolean,
@@ -188,14 +184,9 @@ pub(crate) const TLS: &[Field<Draft>] = &[
             d.options.verification.verify |= d.has_known_urls;
         },
     ),
-    Field::new(
-        &["insecure"],
-        FieldKind::Boolean,
-        "Do not verify certificates on outgoing connections (false).",
-        |d, e, r| {
-            r.boolean_to(e, &mut d.options.verification.is_insecure);
-        },
-    ),
+    Field::boolean(&["insecure"], "Do not verify certificates on outgoing connections (false).", |d| {
+        &mut d.options.verification.is_insecure
+    }),
     Field::new(
         &["pinned_certs"],
         FieldKind::TextArray,
@@ -208,26 +199,16 @@ pub(crate) const TLS: &[Field<Draft>] = &[
     Field::new(&["curve_preferences"], FieldKind::TextArray, "Curves by name, in order of preference.", |d, e, r| {
         d.options.protocol.curve_preferences = read_names(e, r, |name| CURVES.contains(&name), "curve preference");
     }),
-    Field::new(
-        &["allow_insecure_cipher_suites"],
-        FieldKind::Boolean,
-        "Allow weak suites in cipher_suites (false).",
-        |d, e, r| r.boolean_to(e, &mut d.options.protocol.allows_insecure_suites),
-    ),
+    Field::boolean(&["allow_insecure_cipher_suites"], "Allow weak suites in cipher_suites (false).", |d| {
+        &mut d.options.protocol.allows_insecure_suites
+    }),
     Field::new(&["min_version"], FieldKind::Text, "Minimum version: 1.2 or 1.3 (1.2).", read_min_version),
     Field::new(&["timeout"], FieldKind::Seconds, "Handshake timeout (2s).", |d, e, r| {
         d.options.timeout = r.seconds(e).filter(|timeout| !timeout.is_zero());
     }),
-    Field::new(
-        &["connection_rate_limit"],
-        FieldKind::Integer,
-        "Maximum number of handshakes per second (no limit).",
-        |d, e, r| {
-            if let Some(limit) = r.limit(e) {
-                d.options.connection_rate_max = limit;
-            }
-        },
-    ),
+    Field::limit(&["connection_rate_limit"], "Maximum number of handshakes per second (no limit).", |d| {
+        &mut d.options.connection_rate_max
+    }),
     Field::new(
         &["handshake_first", "first", "immediate"],
         FieldKind::BooleanOrText,
@@ -323,17 +304,13 @@ fn read_certificates(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'
 }
 
 pub(crate) const PAIR: &[Field<CertificatePair>] = &[
-    Field::new(&["cert_file"], FieldKind::Text, "PEM file with the certificate and its chain.", |pair, e, r| {
-        if let Some(path) = r.text(e) {
-            r.check_file(e, &path, looks_like_certificate);
-            pair.cert_file = path;
-        }
+    Field::from_text(&["cert_file"], "PEM file with the certificate and its chain.", |pair, path, e, r| {
+        r.check_file(e, &path, looks_like_certificate);
+        pair.cert_file = path;
     }),
-    Field::new(&["key_file"], FieldKind::Text, "PEM file with the private key.", |pair, e, r| {
-        if let Some(path) = r.text(e) {
-            r.check_file(e, &path, looks_like_key);
-            pair.key_file = path;
-        }
+    Field::from_text(&["key_file"], "PEM file with the private key.", |pair, path, e, r| {
+        r.check_file(e, &path, looks_like_key);
+        pair.key_file = path;
     }),
 ];
 

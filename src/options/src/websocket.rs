@@ -81,36 +81,22 @@ pub(crate) const WEBSOCKET: &[Field<WebsocketOptions>] = &[
         o.listen.read_listen(e, r);
     }),
     Field::new(&["host", "net"], FieldKind::Text, "Host or address (0.0.0.0).", |o, e, r| o.listen.read_host(e, r)),
-    Field::new(&["port"], FieldKind::Port, "Port.", |o, e, r| o.listen.read_port(e, r)),
-    Field::new(&["advertise"], FieldKind::Text, "host:port advertised to clients.", |o, e, r| {
-        r.text_to(e, &mut o.advertise);
-    }),
-    Field::new(&["no_tls"], FieldKind::Boolean, "Disable TLS; required without a tls block (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.no_tls);
-    }),
+    Field::port(&["port"], "Port.", |o| &mut o.listen.port),
+    Field::optional_text(&["advertise"], "host:port advertised to clients.", |o| &mut o.advertise),
+    Field::boolean(&["no_tls"], "Disable TLS; required without a tls block (false).", |o| &mut o.no_tls),
     Field::new(&["tls"], FieldKind::Map, "TLS of the listener.", |o, e, r| o.tls = tls::read(e, r, TlsUse::Client)),
-    Field::new(
-        &["same_origin"],
-        FieldKind::Boolean,
-        "Require the origin to match the server's host (false).",
-        |o, e, r| {
-            r.boolean_to(e, &mut o.same_origin);
-        },
-    ),
-    Field::new(
+    Field::boolean(&["same_origin"], "Require the origin to match the server's host (false).", |o| &mut o.same_origin),
+    Field::texts(
         &["allowed_origins", "allowed_origin", "allow_origins", "allow_origin", "origins", "origin"],
-        FieldKind::Texts,
         "Allowed origins (any).",
-        |o, e, r| r.texts_to(e, &mut o.allowed_origins),
+        |o| &mut o.allowed_origins,
     ),
     Field::new(&["handshake_timeout"], FieldKind::Seconds, "Timeout of the upgrade (2s).", |o, e, r| {
         if let Some(timeout) = r.seconds(e).filter(|timeout| !timeout.is_zero()) {
             o.handshake_timeout = timeout;
         }
     }),
-    Field::new(&["compression", "compress"], FieldKind::Boolean, "Allow compressed frames (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.compression);
-    }),
+    Field::boolean(&["compression", "compress"], "Allow compressed frames (false).", |o| &mut o.compression),
     Field::new(
         &["authorization", "authentication"],
         FieldKind::Map,
@@ -119,27 +105,11 @@ pub(crate) const WEBSOCKET: &[Field<WebsocketOptions>] = &[
             r.block(&mut o.auth, e, SIMPLE_AUTH);
         },
     ),
-    Field::new(&["jwt_cookie"], FieldKind::Text, "Cookie with the user JWT.", |o, e, r| {
-        r.text_to(e, &mut o.cookies.jwt)
-    }),
-    Field::new(&["user_cookie"], FieldKind::Text, "Cookie with the user name.", |o, e, r| {
-        r.text_to(e, &mut o.cookies.user)
-    }),
-    Field::new(&["pass_cookie"], FieldKind::Text, "Cookie with the password.", |o, e, r| {
-        r.text_to(e, &mut o.cookies.password);
-    }),
-    Field::new(&["token_cookie"], FieldKind::Text, "Cookie with the token.", |o, e, r| {
-        r.text_to(e, &mut o.cookies.token);
-    }),
-    Field::new(&["no_auth_user"], FieldKind::Text, "User of clients without credentials.", |o, e, r| {
-        r.text_to(e, &mut o.no_auth_user);
-    }),
-    Field::new(&["headers"], FieldKind::Map, "Additional headers of the upgrade response.", |o, e, r| {
-        if let Some(headers) = r.text_map(e) {
-            o.headers = headers;
-        }
-    }),
-    Field::new(&["ping_interval"], FieldKind::Duration, "Ping interval (same as clients).", |o, e, r| {
-        r.some_duration_to(e, &mut o.ping_interval);
-    }),
+    Field::optional_text(&["jwt_cookie"], "Cookie with the user JWT.", |o| &mut o.cookies.jwt),
+    Field::optional_text(&["user_cookie"], "Cookie with the user name.", |o| &mut o.cookies.user),
+    Field::optional_text(&["pass_cookie"], "Cookie with the password.", |o| &mut o.cookies.password),
+    Field::optional_text(&["token_cookie"], "Cookie with the token.", |o| &mut o.cookies.token),
+    Field::optional_text(&["no_auth_user"], "User of clients without credentials.", |o| &mut o.no_auth_user),
+    Field::text_map(&["headers"], "Additional headers of the upgrade response.", |o| &mut o.headers),
+    Field::optional_duration(&["ping_interval"], "Ping interval (same as clients).", |o| &mut o.ping_interval),
 ];

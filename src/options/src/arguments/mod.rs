@@ -6,13 +6,15 @@
 //! Source: NATS documentation, "nats-server flags"; Go standard library, `flag`.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::address::{Port, port};
-use crate::flags::FlagOverrides;
+use crate::flags::{Assignment, FlagOverrides, text};
+use crate::options::Options;
 
 /// What the command line asks for.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug)]
 pub enum Invocation {
     /// Run a server.
     Serve(ServeArguments),
@@ -29,7 +31,7 @@ pub enum Invocation {
 }
 
 /// What a server needs to start.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default)]
 pub struct ServeArguments {
     /// `-c`: the configuration file.
     pub config_file: Option<String>,
@@ -165,18 +167,12 @@ pub fn parse_arguments(arguments: &[String]) -> Result<Invocation, ArgumentError
             Some((name, value)) => (name, Some(value)),
             None => (flag, None),
         };
-        let Some(known) = FLAGS.iter().find(|known| known.names.contains(&name)) else {
+        if let Some(flag) = FLAGS.iter().find(|flag| flag.names.contains(&name)) {
+            flag.read(name, inline, &mut rest)?(&mut draft);
+        } else if let Some(flag) = SETTINGS.iter().find(|flag| flag.names.contains(&name)) {
+            draft.serve.overrides.settings.push(flag.read(name, inline, &mut rest)?);
+        } else {
             return Err(ArgumentError::UnknownFlag { flag: name.to_owned() });
-        };
-        match (known.set, inline) {
-            (Set::Boolean(set), value) => set(&mut draft, boolean(name, value.unwrap_or("true"))?),
-            (set, Some(value)) => set_value(&mut draft, set, name, value)?,
-            (set, None) => {
-                let (value, after) =
-                    rest.split_first().ok_or_else(|| ArgumentError::NoValue { flag: name.to_owned() })?;
-                set_value(&mut draft, set, name, value)?;
-                rest = after;
-            }
         }
     }
     draft.finish(rest)
@@ -213,24 +209,16 @@ impl Draft {
                 _ => Err(ArgumentError::UnknownCommand { word: word.clone() }),
             };
         }
-        if let Some(signal) = self.signal.filter(|signal| !signal.is_empty()) {
+        if let Some(signal) = self.signal {
             return signal_request(&signal).map(Invocation::Signal);
         }
-        let logging = &mut self.serve.overrides.logging;
-        if let Some(is_on) = self.debug_and_trace {
-            logging.debug = Some(is_on);
-            logging.trace = Some(is_on);
-        }
-        if let Some(is_on) = self.debug_and_verbose {
-            logging.debug = Some(is_on);
-            logging.trace = Some(is_on);
-            logging.trace_verbose = Some(is_on);
-        }
-        if let Some(is_on) = self.verbose {
-            logging.trace = Some(is_on);
-            logging.trace_verbose = Some(is_on);
-        }
-        self.serve.config_file = self.serve.config_file.filter(|file| !file.is_empty());
+        // The combined flags override -D and -V, wherever they stand.
+        self.serve.overrides.settings.push(Arc::new(move |options: &mut Options| {
+            let level = &mut options.logging.level;
+            level.debug = self.debug_and_verbose.or(self.debug_and_trace).unwrap_or(level.debug);
+            level.trace = self.verbose.or(self.debug_and_verbose).or(self.debug_and_trace).unwrap_or(level.trace);
+            level.trace_verbose = self.verbose.or(self.debug_and_verbose).unwrap_or(level.trace_verbose);
+        }));
         match (self.is_check, &self.serve.config_file) {
             (true, None) => Err(ArgumentError::CheckWithoutConfig),
             (true, Some(_)) => Ok(Invocation::Check(self.serve)),
@@ -252,110 +240,121 @@ fn signal_request(text: &str) -> Result<SignalRequest, ArgumentError> {
     Ok(SignalRequest { command, target: target.filter(|target| !target.is_empty()).map(str::to_owned) })
 }
 
-/// How a flag is set.
-#[derive(Clone, Copy)]
-enum Set {
-    Boolean(fn(&mut Draft, bool)),
-    Integer(fn(&mut Draft, i64)),
-    Port(fn(&mut Draft, Option<Port>)),
-    Text(fn(&mut Draft, String)),
-    Duration(fn(&mut Draft, Duration)),
-    Percent(fn(&mut Draft, u32)),
+/// What a flag takes, and what it does with that to a `T`.
+enum Set<T> {
+    Boolean(fn(&mut T, bool)),
+    Integer(fn(&mut T, i64)),
+    /// `None` is 0: the default, or off.
+    Port(fn(&mut T, Option<Port>)),
+    Text(fn(&mut T, &str)),
+    Duration(fn(&mut T, Duration)),
+    Percent(fn(&mut T, u32)),
 }
 
-struct Flag {
+struct Flag<T> {
     names: &'static [&'static str],
-    set: Set,
+    set: Set<T>,
 }
 
-const fn boolean_flag(names: &'static [&'static str], set: fn(&mut Draft, bool)) -> Flag {
-    Flag { names, set: Set::Boolean(set) }
+const fn flag<T>(names: &'static [&'static str], set: Set<T>) -> Flag<T> {
+    Flag { names, set }
 }
 
-const fn integer_flag(names: &'static [&'static str], set: fn(&mut Draft, i64)) -> Flag {
-    Flag { names, set: Set::Integer(set) }
-}
-
-const fn port_flag(names: &'static [&'static str], set: fn(&mut Draft, Option<Port>)) -> Flag {
-    Flag { names, set: Set::Port(set) }
-}
-
-const fn text_flag(names: &'static [&'static str], set: fn(&mut Draft, String)) -> Flag {
-    Flag { names, set: Set::Text(set) }
-}
-
-const FLAGS: &[Flag] = &[
-    boolean_flag(&["h", "help"], |d, on| d.is_help = on),
-    boolean_flag(&["help_tls"], |d, on| d.is_tls_help = on),
-    boolean_flag(&["v", "version"], |d, on| d.is_version = on),
-    boolean_flag(&["t"], |d, on| d.is_check = on),
-    text_flag(&["c", "config"], |d, value| d.serve.config_file = Some(value)),
-    text_flag(&["sl", "signal"], |d, value| d.signal = Some(value)),
-    port_flag(&["p", "port"], |d, port| d.serve.overrides.server.port = Some(port)),
-    text_flag(&["n", "name", "server_name"], |d, value| d.serve.overrides.server.name = Some(value)),
-    text_flag(&["a", "addr", "net"], |d, value| d.serve.overrides.server.host = Some(value)),
-    text_flag(&["client_advertise"], |d, value| d.serve.overrides.server.client_advertise = Some(value)),
-    port_flag(&["m", "http_port"], |d, port| d.serve.overrides.server.http_port = Some(port)),
-    port_flag(&["ms", "https_port"], |d, port| d.serve.overrides.server.https_port = Some(port)),
-    text_flag(&["P", "pid"], |d, value| d.serve.overrides.server.pid_file = Some(value)),
-    text_flag(&["ports_file_dir"], |d, value| d.serve.overrides.server.ports_file_dir = Some(value)),
-    port_flag(&["profile"], |d, port| d.serve.overrides.server.profile_port = Some(port)),
-    boolean_flag(&["D", "debug"], |d, on| d.serve.overrides.logging.debug = Some(on)),
-    boolean_flag(&["V", "trace"], |d, on| d.serve.overrides.logging.trace = Some(on)),
-    boolean_flag(&["VV"], |d, on| d.verbose = Some(on)),
-    boolean_flag(&["DV"], |d, on| d.debug_and_trace = Some(on)),
-    boolean_flag(&["DVV"], |d, on| d.debug_and_verbose = Some(on)),
-    boolean_flag(&["T", "logtime"], |d, on| d.serve.overrides.logging.has_time = Some(on)),
-    boolean_flag(&["logtime_utc"], |d, on| d.serve.overrides.logging.is_utc = Some(on)),
-    text_flag(&["l", "log"], |d, value| d.serve.overrides.logging.file = Some(value)),
-    integer_flag(&["log_size_limit"], |d, bytes| d.serve.overrides.logging.file_bytes_max = Some(bytes)),
-    boolean_flag(&["s", "syslog"], |d, on| d.serve.overrides.logging.syslog = Some(on)),
-    text_flag(&["r", "remote_syslog"], |d, value| d.serve.overrides.logging.remote_syslog = Some(value)),
-    integer_flag(&["max_traced_msg_len"], |d, bytes| {
-        d.serve.overrides.logging.traced_message_bytes_max = Some(bytes);
-    }),
-    text_flag(&["user"], |d, value| d.serve.overrides.auth.user = Some(value)),
-    text_flag(&["pass"], |d, value| d.serve.overrides.auth.password = Some(value)),
-    text_flag(&["auth"], |d, value| d.serve.overrides.auth.token = Some(value)),
-    boolean_flag(&["tls"], |d, on| d.serve.overrides.tls.is_on = Some(on)),
-    boolean_flag(&["tlsverify"], |d, on| d.serve.overrides.tls.verify = Some(on)),
-    text_flag(&["tlscert"], |d, value| d.serve.overrides.tls.cert_file = Some(value)),
-    text_flag(&["tlskey"], |d, value| d.serve.overrides.tls.key_file = Some(value)),
-    text_flag(&["tlscacert"], |d, value| d.serve.overrides.tls.ca_file = Some(value)),
-    text_flag(&["routes"], |d, value| d.serve.overrides.cluster.routes = Some(value)),
-    text_flag(&["cluster", "cluster_listen"], |d, value| d.serve.overrides.cluster.listen = Some(value)),
-    text_flag(&["cluster_advertise"], |d, value| d.serve.overrides.cluster.advertise = Some(value)),
-    boolean_flag(&["no_advertise"], |d, on| d.serve.overrides.cluster.no_advertise = Some(on)),
-    integer_flag(&["connect_retries"], |d, count| d.serve.overrides.cluster.connect_retries = Some(count)),
-    text_flag(&["cluster_name"], |d, value| d.serve.overrides.cluster.name = Some(value)),
-    boolean_flag(&["js", "jetstream"], |d, on| d.serve.overrides.jetstream = Some(on)),
-    text_flag(&["sd", "store_dir"], |d, value| d.serve.overrides.store_dir = Some(value)),
-    boolean_flag(&["adopt"], |d, on| d.serve.adopts = on),
-    Flag { names: &["balance_delay"], set: Set::Duration(|d, span| d.serve.overrides.balance_delay = Some(span)) },
-    Flag { names: &["scrub_interval"], set: Set::Duration(|d, span| d.serve.overrides.scrub_interval = Some(span)) },
-    Flag { names: &["recovery_wait"], set: Set::Duration(|d, span| d.serve.overrides.recovery_wait = Some(span)) },
-    Flag { names: &["scrub_cpu"], set: Set::Percent(|d, percent| d.serve.overrides.scrub_cpu = Some(percent)) },
-    integer_flag(&["max_metrics_series"], |d, count| d.serve.overrides.metrics_series_max = Some(count)),
+/// Flags that select what to do, or whose effect depends on other flags.
+const FLAGS: &[Flag<Draft>] = &[
+    flag(&["h", "help"], Set::Boolean(|d, on| d.is_help = on)),
+    flag(&["help_tls"], Set::Boolean(|d, on| d.is_tls_help = on)),
+    flag(&["v", "version"], Set::Boolean(|d, on| d.is_version = on)),
+    flag(&["t"], Set::Boolean(|d, on| d.is_check = on)),
+    flag(&["c", "config"], Set::Text(|d, file| d.serve.config_file = text(file))),
+    flag(&["sl", "signal"], Set::Text(|d, signal| d.signal = text(signal))),
+    flag(&["adopt"], Set::Boolean(|d, on| d.serve.adopts = on)),
+    flag(&["VV"], Set::Boolean(|d, on| d.verbose = Some(on))),
+    flag(&["DV"], Set::Boolean(|d, on| d.debug_and_trace = Some(on))),
+    flag(&["DVV"], Set::Boolean(|d, on| d.debug_and_verbose = Some(on))),
+    flag(&["user"], Set::Text(|d, user| d.serve.overrides.user = Some(user.to_owned()))),
+    flag(&["pass"], Set::Text(|d, password| d.serve.overrides.password = Some(password.to_owned()))),
+    flag(&["tls"], Set::Boolean(|d, on| d.serve.overrides.tls.is_on = Some(on))),
+    flag(&["tlsverify"], Set::Boolean(|d, on| d.serve.overrides.tls.verify = Some(on))),
+    flag(&["tlscert"], Set::Text(|d, file| d.serve.overrides.tls.cert_file = Some(file.to_owned()))),
+    flag(&["tlskey"], Set::Text(|d, file| d.serve.overrides.tls.key_file = Some(file.to_owned()))),
+    flag(&["tlscacert"], Set::Text(|d, file| d.serve.overrides.tls.ca_file = Some(file.to_owned()))),
+    flag(&["routes"], Set::Text(|d, urls| d.serve.overrides.routes = Some(urls.to_owned()))),
+    flag(&["cluster", "cluster_listen"], Set::Text(|d, url| d.serve.overrides.cluster = Some(url.to_owned()))),
 ];
 
-fn set_value(draft: &mut Draft, set: Set, name: &str, value: &str) -> Result<(), ArgumentError> {
-    match set {
-        Set::Boolean(set) => set(draft, boolean(name, value)?),
-        Set::Integer(set) => set(draft, integer(name, value)?),
-        Set::Port(set) => {
-            let port = port(integer(name, value)?).map_err(|_| bad_value(name, value, "value out of range"))?;
-            set(draft, port);
-        }
-        Set::Text(set) => set(draft, value.to_owned()),
-        Set::Duration(set) => {
-            set(draft, clock::parse_duration(value).ok_or_else(|| bad_value(name, value, "parse error"))?);
-        }
-        Set::Percent(set) => {
-            let percent = u32::try_from(integer(name, value)?).ok().filter(|percent| (1..=100).contains(percent));
-            set(draft, percent.ok_or_else(|| bad_value(name, value, "value out of range"))?);
-        }
+/// Flags that override one setting each.
+const SETTINGS: &[Flag<Options>] = &[
+    flag(&["p", "port"], Set::Port(|o, port| o.server.set_port(port))),
+    flag(&["n", "name", "server_name"], Set::Text(|o, name| o.server.name = text(name))),
+    flag(&["a", "addr", "net"], Set::Text(|o, host| o.server.set_host(text(host)))),
+    flag(&["client_advertise"], Set::Text(|o, address| o.server.client_advertise = text(address))),
+    flag(&["m", "http_port"], Set::Port(|o, port| o.monitoring.http_port = port)),
+    flag(&["ms", "https_port"], Set::Port(|o, port| o.monitoring.https_port = port)),
+    flag(&["P", "pid"], Set::Text(|o, file| o.process.pid_file = text(file))),
+    flag(&["ports_file_dir"], Set::Text(|o, directory| o.process.ports_file_dir = text(directory))),
+    flag(&["profile"], Set::Port(|o, port| o.process.profile_port = port)),
+    flag(&["D", "debug"], Set::Boolean(|o, on| o.logging.level.debug = on)),
+    flag(&["V", "trace"], Set::Boolean(|o, on| o.logging.level.trace = on)),
+    flag(&["T", "logtime"], Set::Boolean(|o, on| o.logging.has_time = on)),
+    flag(&["logtime_utc"], Set::Boolean(|o, on| o.logging.is_utc = on)),
+    flag(&["l", "log"], Set::Text(|o, file| o.logging.file = text(file))),
+    flag(&["log_size_limit"], Set::Integer(|o, bytes| o.logging.file_bytes_max = limit(bytes))),
+    flag(&["s", "syslog"], Set::Boolean(|o, on| o.logging.syslog = on)),
+    flag(&["r", "remote_syslog"], Set::Text(|o, url| o.logging.remote_syslog = text(url))),
+    flag(&["max_traced_msg_len"], Set::Integer(|o, bytes| o.logging.level.traced_message_bytes_max = limit(bytes))),
+    flag(&["auth"], Set::Text(|o, token| o.auth.config.token = text(token))),
+    flag(&["cluster_name"], Set::Text(|o, name| o.cluster.name = text(name))),
+    flag(&["cluster_advertise"], Set::Text(|o, address| o.cluster.advertise = text(address))),
+    flag(&["no_advertise"], Set::Boolean(|o, on| o.cluster.no_advertise = on)),
+    flag(&["connect_retries"], Set::Integer(|o, count| o.cluster.connect_retries = u64::try_from(count).unwrap_or(0))),
+    flag(&["js", "jetstream"], Set::Boolean(|o, on| o.jetstream.is_enabled = on)),
+    flag(&["sd", "store_dir"], Set::Text(|o, directory| o.jetstream.store_dir = text(directory))),
+    flag(&["balance_delay"], Set::Duration(|o, delay| o.jetstream.balance_delay = delay)),
+    flag(&["scrub_interval"], Set::Duration(|o, interval| o.jetstream.scrub.interval = interval)),
+    flag(&["recovery_wait"], Set::Duration(|o, wait| o.jetstream.recovery_wait = wait)),
+    flag(&["scrub_cpu"], Set::Percent(|o, percent| o.jetstream.scrub.cpu_percent = percent)),
+    flag(
+        &["max_metrics_series"],
+        Set::Integer(|o, count| o.monitoring.asset_series_max = Some(limit(count).unwrap_or(usize::MAX))),
+    ),
+];
+
+/// 0 and negative numbers mean no limit.
+fn limit<N: TryFrom<i64>>(number: i64) -> Option<N> {
+    N::try_from(number).ok().filter(|_| number > 0)
+}
+
+impl<T: 'static> Flag<T> {
+    /// Reads the flag's value: `inline`, which follows `=`, or else the first word of `rest`, which it removes.
+    fn read(&self, name: &str, inline: Option<&str>, rest: &mut &[String]) -> Result<Assignment<T>, ArgumentError> {
+        let value = match inline {
+            Some(value) => value,
+            None if matches!(self.set, Set::Boolean(_)) => "true",
+            None => rest.split_off_first().ok_or_else(|| ArgumentError::NoValue { flag: name.to_owned() })?,
+        };
+        let out_of_range = || bad_value(name, value, "value out of range");
+        Ok(match self.set {
+            Set::Boolean(set) => assignment(set, boolean(name, value)?),
+            Set::Integer(set) => assignment(set, integer(name, value)?),
+            Set::Port(set) => assignment(set, port(integer(name, value)?).map_err(|_| out_of_range())?),
+            Set::Text(set) => {
+                let value = value.to_owned();
+                Arc::new(move |target: &mut T| set(target, &value))
+            }
+            Set::Duration(set) => {
+                assignment(set, clock::parse_duration(value).ok_or_else(|| bad_value(name, value, "parse error"))?)
+            }
+            Set::Percent(set) => {
+                let percent = u32::try_from(integer(name, value)?).ok().filter(|percent| (1..=100).contains(percent));
+                assignment(set, percent.ok_or_else(out_of_range)?)
+            }
+        })
     }
-    Ok(())
+}
+
+fn assignment<T: 'static, V: Copy + Send + Sync + 'static>(set: fn(&mut T, V), value: V) -> Assignment<T> {
+    Arc::new(move |target: &mut T| set(target, value))
 }
 
 fn bad_value(flag: &str, value: &str, reason: &'static str) -> ArgumentError {

@@ -115,16 +115,18 @@ fn tls_flags_put_a_block_where_there_is_none() {
 
 #[test]
 fn special_invocations_are_recognised() {
-    assert_eq!(parse("-h"), Ok(Invocation::Help));
-    assert_eq!(parse("-p 1 help"), Ok(Invocation::Help));
-    assert_eq!(parse("--help_tls"), Ok(Invocation::TlsHelp));
-    assert_eq!(parse("-v -h"), Ok(Invocation::Version));
-    assert_eq!(parse("VERSION"), Ok(Invocation::Version));
-    let signal = |command, target: Option<&str>| {
-        Ok(Invocation::Signal(SignalRequest { command, target: target.map(str::to_owned) }))
-    };
-    assert_eq!(parse("-sl ldm"), signal(SignalCommand::LameDuck, None));
-    assert_eq!(parse("--signal=reload=/run/x.pid"), signal(SignalCommand::Reload, Some("/run/x.pid")));
+    assert!(matches!(parse("-h"), Ok(Invocation::Help)));
+    assert!(matches!(parse("-p 1 help"), Ok(Invocation::Help)));
+    assert!(matches!(parse("--help_tls"), Ok(Invocation::TlsHelp)));
+    assert!(matches!(parse("-v -h"), Ok(Invocation::Version)));
+    assert!(matches!(parse("VERSION"), Ok(Invocation::Version)));
+    for (line, command, target) in [
+        ("-sl ldm", SignalCommand::LameDuck, None),
+        ("--signal=reload=/run/x.pid", SignalCommand::Reload, Some("/run/x.pid")),
+    ] {
+        let expected = SignalRequest { command, target: target.map(str::to_owned) };
+        assert!(matches!(parse(line), Ok(Invocation::Signal(request)) if request == expected), "{line}");
+    }
     assert!(
         matches!(parse("-t -c f"), Ok(Invocation::Check(arguments)) if arguments.config_file.as_deref() == Some("f"))
     );
@@ -146,7 +148,7 @@ fn wrong_arguments_get_the_known_texts() {
         ("-sl foo", "unknown signal \"foo\""),
         ("-p 99999999999999999999", "invalid value \"99999999999999999999\" for flag -p: value out of range"),
     ] {
-        assert_eq!(parse(line), Err(message.to_owned()), "{line}");
+        assert_eq!(parse(line).expect_err(line), message, "{line}");
     }
 }
 
@@ -155,4 +157,16 @@ fn printing_flags_hides_secrets() {
     let arguments =
         serve("--user hide1 --pass hide2 --auth hide3 --cluster nats://hide4:hide5@h:1 --routes nats://hide6@h:1");
     assert!(!format!("{arguments:?}").contains("hide"), "{arguments:?}");
+}
+
+#[test]
+fn the_last_of_two_flags_counts_but_combined_levels_override_single_ones() {
+    let level = |line| {
+        let mut options = Options::default();
+        serve(line).overrides.apply(&mut options).expect("the flags fit together");
+        [options.logging.level.debug, options.logging.level.trace, options.logging.level.trace_verbose]
+    };
+    assert_eq!(level("-D --debug=false -V"), [false, true, false]);
+    assert_eq!(level("-DV -D=false -V=false"), [true, true, false]);
+    assert_eq!(level("-VV=false -DVV -DV=false"), [true, false, false]);
 }

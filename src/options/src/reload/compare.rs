@@ -1,5 +1,9 @@
-//! Each setting, old against new.
+//! The reload rule of each setting.
+//!
+//! The rules are not in the tables of keys. Their order is that of nats-server, which differs from the order of the
+//! documentation, and most of them compare a value that several keys or a default decide.
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::time::Duration;
 
@@ -8,14 +12,15 @@ use clock::format_duration;
 
 use super::{Change, ChangeKind, Refusal};
 use crate::address::Port;
+use crate::cluster::ClusterOptions;
+use crate::compression::Compression;
 use crate::gateway::GatewayOptions;
-use crate::jetstream::{StoreCipher, SyncOptions};
+use crate::jetstream::StoreCipher;
 use crate::leaf_remote::RemoteLeafOptions;
 use crate::leafnodes::{LeafAuthOptions, LeafnodesOptions};
 use crate::limits::WriteTimeoutPolicy;
-use crate::listen::ListenOptions;
 use crate::options::Options;
-use crate::tls::{HandshakeFirst, TlsOptions};
+use crate::tls::{HandshakeFirst, TLS_TIMEOUT, TlsOptions};
 use crate::websocket::WebsocketOptions;
 
 /// Collects changes and refusals. The order is that of the settings in nats-server, so that of several refusals the
@@ -52,19 +57,19 @@ impl<'a> Comparison<'a> {
         self.labels();
     }
 
-    /// Refuses a setting if its printed values differ.
-    fn refuse(&mut self, setting: &str, old: impl Display, new: impl Display) {
-        let (old, new) = (old.to_string(), new.to_string());
+    /// Refuses a change of a setting. `setting` is its name in the source of nats-server.
+    fn fixed<V: Display>(&mut self, setting: &str, value: impl Fn(&'a Options) -> V) {
+        let old = value(self.old).to_string();
+        let new = value(self.new).to_string();
         if old != new {
-            self.refuse_with(setting, format!("config reload not supported for {setting}: old={old}, new={new}"));
+            self.refuse(setting, format!("config reload not supported for {setting}: old={old}, new={new}"));
         }
     }
 
-    /// Refuses a secret setting without printing its values.
-    fn refuse_secret(&mut self, setting: &str, is_changed: bool) {
-        if is_changed {
-            let message = format!("config reload not supported for {setting}: old=[REDACTED], new=[REDACTED]");
-            self.refuse_with(setting, message);
+    /// The same for a setting whose values must not be printed.
+    fn fixed_secret<V: PartialEq>(&mut self, setting: &str, value: impl Fn(&'a Options) -> V) {
+        if self.differs(value) {
+            self.refuse(setting, format!("config reload not supported for {setting}: old=[REDACTED], new=[REDACTED]"));
         }
     }
 
@@ -72,139 +77,117 @@ impl<'a> Comparison<'a> {
     fn refuse_block<T: PartialEq>(&mut self, block: &str, old: &T, new: &T) {
         if old != new {
             let message = format!("config reload not supported for {block}: restart the server to change this block");
-            self.refuse_with(block, message);
+            self.refuse(block, message);
         }
     }
 
-    fn refuse_with(&mut self, setting: &str, message: String) {
-        self.refusals.push(Refusal { setting: setting.to_owned(), message });
+    fn refuse(&mut self, setting: &str, message: impl Into<String>) {
+        self.refusals.push(Refusal { setting: setting.to_owned(), message: message.into() });
     }
 
-    fn change(&mut self, is_changed: bool, kind: ChangeKind, line: impl FnOnce() -> String) {
-        if is_changed {
-            self.changes.push(Change { kind, line: line() });
+    /// Accepts a change of a setting, and logs its new value.
+    fn live<V: Display + PartialEq>(&mut self, name: &str, kind: ChangeKind, value: impl Fn(&'a Options) -> V) {
+        if self.differs(&value) {
+            self.change(kind, format!("Reloaded: {name} = {}", value(self.new)));
         }
+    }
+
+    /// The same for a setting whose value is secret, or too long for the log.
+    fn live_unprinted<V: PartialEq>(&mut self, name: &str, kind: ChangeKind, value: impl Fn(&'a Options) -> V) {
+        if self.differs(value) {
+            self.change(kind, format!("Reloaded: {name}"));
+        }
+    }
+
+    fn change(&mut self, kind: ChangeKind, line: impl Into<String>) {
+        self.changes.push(Change { kind, line: line.into() });
+    }
+
+    fn differs<V: PartialEq>(&self, value: impl Fn(&'a Options) -> V) -> bool {
+        value(self.old) != value(self.new)
     }
 
     fn server(&mut self) {
-        let (old, new) = (&self.old.server, &self.new.server);
-        self.refuse("ServerName", text(old.name.as_ref()), text(new.name.as_ref()));
-        self.refuse("Host", &old.host, &new.host);
+        self.fixed("ServerName", |o| text(&o.server.name));
+        self.fixed("Host", |o| &o.server.host);
+        let new = &self.new.server;
         if new.port != Port::Random {
-            self.refuse("Port", old.port, new.port);
+            self.fixed("Port", |o| o.server.port);
         }
-        self.change(old.client_advertise != new.client_advertise, ChangeKind::ClientAdvertise, || {
-            format!("Reload: client_advertise = {}", text(new.client_advertise.as_ref()))
-        });
-        self.refuse("NoSublistCache", !old.has_sublist_cache, !new.has_sublist_cache);
-        self.refuse("NoHeaderSupport", !old.has_header_support, !new.has_header_support);
-        self.refuse("ProxyProtocol", old.proxy_protocol, new.proxy_protocol);
-        self.change(old.stalls_fast_producers != new.stalls_fast_producers, ChangeKind::Tuning, || {
+        if self.differs(|o| &o.server.client_advertise) {
+            let line = format!("Reload: client_advertise = {}", text(&new.client_advertise));
+            self.change(ChangeKind::ClientAdvertise, line);
+        }
+        self.fixed("NoSublistCache", |o| !o.server.has_sublist_cache);
+        self.fixed("NoHeaderSupport", |o| !o.server.has_header_support);
+        self.fixed("ProxyProtocol", |o| o.server.proxy_protocol);
+        if self.differs(|o| o.server.stalls_fast_producers) {
             let not = if new.stalls_fast_producers { "" } else { "not " };
-            format!("Reloaded: fast producers will {not}be stalled")
-        });
+            self.change(ChangeKind::Tuning, format!("Reloaded: fast producers will {not}be stalled"));
+        }
     }
 
     fn logging(&mut self) {
-        let (old, new) = (&self.old.logging, &self.new.logging);
-        let (old_level, new_level) = (&old.level, &new.level);
-        let bytes = |level: &crate::logging::LogLevelOptions| level.traced_message_bytes_max.unwrap_or_default();
-        for (name, before, after) in [
-            ("trace", old_level.trace, new_level.trace),
-            ("debug", old_level.debug, new_level.debug),
-            ("trace_verbose", old_level.trace_verbose, new_level.trace_verbose),
-            ("trace_headers", old_level.trace_headers, new_level.trace_headers),
-            ("logtime", old.has_time, new.has_time),
-            ("logtime_utc", old.is_utc, new.is_utc),
-        ] {
-            self.change(before != after, ChangeKind::LogLevel, || format!("Reloaded: {name} = {after}"));
-        }
-        self.change(bytes(old_level) != bytes(new_level), ChangeKind::LogLevel, || {
-            format!("Reloaded: max_traced_msg_len = {}", bytes(new_level))
+        self.live("trace", ChangeKind::LogLevel, |o| o.logging.level.trace);
+        self.live("debug", ChangeKind::LogLevel, |o| o.logging.level.debug);
+        self.live("trace_verbose", ChangeKind::LogLevel, |o| o.logging.level.trace_verbose);
+        self.live("trace_headers", ChangeKind::LogLevel, |o| o.logging.level.trace_headers);
+        self.live("logtime", ChangeKind::LogLevel, |o| o.logging.has_time);
+        self.live("logtime_utc", ChangeKind::LogLevel, |o| o.logging.is_utc);
+        self.live("max_traced_msg_len", ChangeKind::LogLevel, |o| {
+            o.logging.level.traced_message_bytes_max.unwrap_or(0)
         });
-        self.change(old.format != new.format, ChangeKind::LogLevel, || {
-            format!("Reloaded: log_format = {}", new.format.name())
-        });
-        self.change(old.file != new.file, ChangeKind::LogTarget, || {
-            format!("Reloaded: log_file = {}", text(new.file.as_ref()))
-        });
-        self.refuse("LogSizeLimit", old.file_bytes_max.unwrap_or_default(), new.file_bytes_max.unwrap_or_default());
-        self.refuse("LogMaxFiles", old.files_max.unwrap_or_default(), new.files_max.unwrap_or_default());
-        self.change(old.syslog != new.syslog, ChangeKind::LogTarget, || format!("Reloaded: syslog = {}", new.syslog));
-        self.change(old.remote_syslog != new.remote_syslog, ChangeKind::LogTarget, || {
-            format!("Reloaded: remote_syslog = {}", text(new.remote_syslog.as_ref()))
-        });
+        self.live("log_format", ChangeKind::LogLevel, |o| o.logging.format.name());
+        self.live("log_file", ChangeKind::LogTarget, |o| text(&o.logging.file));
+        self.fixed("LogSizeLimit", |o| o.logging.file_bytes_max.unwrap_or(0));
+        self.fixed("LogMaxFiles", |o| o.logging.files_max.unwrap_or(0));
+        self.live("syslog", ChangeKind::LogTarget, |o| o.logging.syslog);
+        self.live("remote_syslog", ChangeKind::LogTarget, |o| text(&o.logging.remote_syslog));
     }
 
     fn limits(&mut self) {
-        let (old, new) = (&self.old.limits, &self.new.limits);
-        self.change(old.connections_max != new.connections_max, ChangeKind::MaxConnections, || {
-            format!("Reloaded: max_connections = {}", limit(Some(new.connections_max).filter(|max| *max > 0)))
+        self.live("max_connections", ChangeKind::MaxConnections, |o| {
+            limit(Some(o.limits.connections_max).filter(|max| *max > 0))
         });
-        let count = |limit: Option<u64>| limit.unwrap_or_default();
-        self.refuse("MaxSubs", count(old.subscriptions_max), count(new.subscriptions_max));
-        let tokens = |limit: Option<u8>| limit.unwrap_or_default();
-        self.refuse("MaxSubTokens", tokens(old.subscription_tokens_max), tokens(new.subscription_tokens_max));
-        self.change(old.control_line_max != new.control_line_max, ChangeKind::MaxControlLine, || {
-            format!("Reloaded: max_control_line = {}", new.control_line_max)
-        });
-        self.change(old.payload_max != new.payload_max, ChangeKind::MaxPayload, || {
-            format!("Reloaded: max_payload = {}", limit(new.payload_max))
-        });
-        self.refuse("MaxPending", old.pending_bytes_max, new.pending_bytes_max);
-        self.refuse("MaxClosedClients", old.closed_clients_max, new.closed_clients_max);
-        let (old_lame, new_lame) = (&old.lame_duck, &new.lame_duck);
-        self.refuse("LameDuckDuration", format_duration(old_lame.duration), format_duration(new_lame.duration));
-        self.refuse(
-            "LameDuckGracePeriod",
-            format_duration(old_lame.grace_period),
-            format_duration(new_lame.grace_period),
-        );
-        self.change(old.connect_error_reports != new.connect_error_reports, ChangeKind::Tuning, || {
-            format!("Reloaded: connect_error_reports = {}", new.connect_error_reports)
-        });
-        self.change(old.reconnect_error_reports != new.reconnect_error_reports, ChangeKind::Tuning, || {
-            format!("Reloaded: reconnect_error_reports = {}", new.reconnect_error_reports)
-        });
+        self.fixed("MaxSubs", |o| o.limits.subscriptions_max.unwrap_or(0));
+        self.fixed("MaxSubTokens", |o| o.limits.subscription_tokens_max.unwrap_or(0));
+        self.live("max_control_line", ChangeKind::MaxControlLine, |o| o.limits.control_line_max);
+        self.live("max_payload", ChangeKind::MaxPayload, |o| limit(o.limits.payload_max));
+        self.fixed("MaxPending", |o| o.limits.pending_bytes_max);
+        self.fixed("MaxClosedClients", |o| o.limits.closed_clients_max);
+        self.fixed("LameDuckDuration", |o| format_duration(o.limits.lame_duck.duration));
+        self.fixed("LameDuckGracePeriod", |o| format_duration(o.limits.lame_duck.grace_period));
+        self.live("connect_error_reports", ChangeKind::Tuning, |o| o.limits.connect_error_reports);
+        self.live("reconnect_error_reports", ChangeKind::Tuning, |o| o.limits.reconnect_error_reports);
     }
 
     fn liveness(&mut self) {
-        let (old, new) = (&self.old.limits.liveness, &self.new.limits.liveness);
-        self.change(old.ping_interval != new.ping_interval, ChangeKind::Liveness, || {
-            format!("Reloaded: ping_interval = {}", format_duration(new.ping_interval))
-        });
-        self.change(old.pings_out_max != new.pings_out_max, ChangeKind::Liveness, || {
-            format!("Reloaded: ping_max = {}", new.pings_out_max)
-        });
-        self.change(old.write_deadline != new.write_deadline, ChangeKind::Liveness, || {
-            format!("Reloaded: write_deadline = {}", format_duration(new.write_deadline))
-        });
-        self.refuse("WriteTimeout", policy(old.write_timeout), policy(new.write_timeout));
+        self.live("ping_interval", ChangeKind::Liveness, |o| format_duration(o.limits.liveness.ping_interval));
+        self.live("ping_max", ChangeKind::Liveness, |o| o.limits.liveness.pings_out_max);
+        self.live("write_deadline", ChangeKind::Liveness, |o| format_duration(o.limits.liveness.write_deadline));
+        self.fixed("WriteTimeout", |o| policy(o.limits.liveness.write_timeout));
     }
 
     fn authentication(&mut self) {
-        let (old, new) = (&self.old.auth.config, &self.new.auth.config);
-        let change = ChangeKind::Authentication;
-        let name = |config: &account::AuthConfig| config.single_user.as_ref().map(|(user, _)| user.clone());
-        let password = |config: &account::AuthConfig| config.single_user.as_ref().map(|(_, password)| password.clone());
-        self.change(name(old) != name(new), change.clone(), || "Reloaded: authorization username".to_owned());
-        self.change(password(old) != password(new), change.clone(), || "Reloaded: authorization password".to_owned());
-        self.change(old.token != new.token, change.clone(), || "Reloaded: authorization token".to_owned());
-        let (old_timeout, new_timeout) = (self.old.auth_timeout(), self.new.auth_timeout());
-        self.change(old_timeout != new_timeout, change.clone(), || {
-            format!("Reloaded: authorization timeout = {}", new_timeout.as_secs_f64())
+        const KIND: ChangeKind = ChangeKind::Authentication;
+        let single_user = |o: &'a Options| o.auth.config.single_user.as_ref();
+        self.live_unprinted("authorization username", KIND, |o| single_user(o).map(|(user, _)| user));
+        self.live_unprinted("authorization password", KIND, |o| single_user(o).map(|(_, password)| password));
+        self.live_unprinted("authorization token", KIND, |o| &o.auth.config.token);
+        self.live("authorization timeout", KIND, |o| o.auth_timeout().as_secs_f64());
+        self.live_unprinted("authorization oidc", KIND, |o| &o.auth.config.oidc);
+        self.live_unprinted("authorization users", KIND, |o| {
+            (&o.auth.config.users, &o.auth.config.default_permissions)
         });
-        self.change(old.oidc != new.oidc, change.clone(), || "Reloaded: authorization oidc".to_owned());
-        let is_changed = old.users != new.users || old.default_permissions != new.default_permissions;
-        self.change(is_changed, change, || "Reloaded: authorization users".to_owned());
         self.no_auth_user();
-        self.refuse("ProxyRequired", old.proxy_required, new.proxy_required);
-        self.refuse("AuthCallout", callout(old.callout.as_ref()), callout(new.callout.as_ref()));
+        self.fixed("ProxyRequired", |o| o.auth.config.proxy_required);
+        self.fixed("AuthCallout", |o| callout(o.auth.config.callout.as_ref()));
     }
 
     /// The user of clients without credentials may only disappear together with itself.
     fn no_auth_user(&mut self) {
-        let (old, new) = (&self.old.auth.config, &self.new.auth.config);
+        let old = &self.old.auth.config;
+        let new = &self.new.auth.config;
         let is_removed = new.no_auth_user.is_none()
             && old.no_auth_user.as_ref().is_some_and(|name| {
                 !new.users
@@ -212,121 +195,95 @@ impl<'a> Comparison<'a> {
                     .any(|user| matches!(&user.credential, Credential::Password { user, .. } if user == name))
             });
         if !is_removed {
-            self.refuse("NoAuthUser", text(old.no_auth_user.as_ref()), text(new.no_auth_user.as_ref()));
+            self.fixed("NoAuthUser", |o| text(&o.auth.config.no_auth_user));
         }
     }
 
     fn accounts(&mut self) {
-        let (old, new) = (&self.old.accounts, &self.new.accounts);
-        let is_changed = old.accounts != new.accounts || old.jetstream != new.jetstream;
-        self.change(is_changed, ChangeKind::Accounts, || "Reloaded: accounts".to_owned());
-        let name = |account: &Option<AccountName>| {
-            account.as_ref().map_or(AccountName::SYSTEM, AccountName::as_str).to_owned()
-        };
-        if name(&old.system_account) != name(&new.system_account) {
-            let written = |account: &Option<AccountName>| text(account.as_ref());
-            self.refuse("SystemAccount", written(&old.system_account), written(&new.system_account));
+        self.live_unprinted("accounts", ChangeKind::Accounts, |o| (&o.accounts.accounts, &o.accounts.jetstream));
+        if self.differs(|o| o.accounts.system_account.as_ref().map_or(AccountName::SYSTEM, AccountName::as_str)) {
+            self.fixed("SystemAccount", |o| text(&o.accounts.system_account));
         }
-        self.refuse("NoSystemAccount", old.has_no_system_account, new.has_no_system_account);
-        let domains = |options: &crate::accounts::AccountsOptions| {
-            go_map(options.default_js_domains.iter().map(|(name, domain)| (name.as_str(), domain.as_str())))
-        };
-        self.refuse("JsAccDefaultDomain", domains(old), domains(new));
+        self.fixed("NoSystemAccount", |o| o.accounts.has_no_system_account);
+        self.fixed("JsAccDefaultDomain", |o| go_map(&o.accounts.default_js_domains));
     }
 
     fn monitoring(&mut self) {
-        let (old, new) = (&self.old.monitoring, &self.new.monitoring);
-        let host = |options: &Options| options.monitoring.host.clone().unwrap_or_else(|| options.server.host.clone());
-        let (old_host, new_host) = (host(self.old), host(self.new));
-        if self.old.server.host == self.new.server.host {
-            self.refuse("HTTPHost", old_host, new_host);
+        if !self.differs(|o| &o.server.host) {
+            self.fixed("HTTPHost", |o| o.monitoring.host.as_ref().unwrap_or(&o.server.host));
         }
-        self.refuse("HTTPPort", number(old.http_port), number(new.http_port));
-        let base_path = |path: &str| if path == "/" { String::new() } else { path.to_owned() };
-        self.refuse("HTTPBasePath", base_path(&old.base_path), base_path(&new.base_path));
-        self.refuse("HTTPSPort", number(old.https_port), number(new.https_port));
+        self.fixed("HTTPPort", |o| number(o.monitoring.http_port));
+        self.fixed("HTTPBasePath", |o| if o.monitoring.base_path == "/" { "" } else { &o.monitoring.base_path });
+        self.fixed("HTTPSPort", |o| number(o.monitoring.https_port));
     }
 
     fn cluster(&mut self) {
-        let (old, new) = (&self.old.cluster, &self.new.cluster);
-        let host = |listen: &ListenOptions| listen.port.map(|_| listen.host.clone()).unwrap_or_default();
-        for (setting, before, after) in [
-            ("cluster host", host(&old.listen), host(&new.listen)),
-            ("cluster port", number(old.listen.port), number(new.listen.port)),
-        ] {
-            self.refuse(setting, before, after);
-        }
+        let old = &self.old.cluster;
+        let new = &self.new.cluster;
+        self.fixed("cluster host", |o| o.cluster.listen.port.map_or("", |_| &o.cluster.listen.host));
+        self.fixed("cluster port", |o| number(o.cluster.listen.port));
         // The metadata of a JetStream cluster places streams by the name of their cluster.
         if old.listen.port.is_some() && (self.old.jetstream.is_enabled || self.new.jetstream.is_enabled) {
-            let name = |options: &Options| text(options.cluster.name.as_ref().or(options.gateway.name.as_ref()));
-            self.refuse("cluster name with JetStream", name(self.old), name(self.new));
+            self.fixed("cluster name with JetStream", |o| text(&o.cluster.name.as_ref().or(o.gateway.name.as_ref())));
         }
-        let (mut old_rest, mut new_rest) = (old.clone(), new.clone());
-        old_rest.routes.clear();
-        new_rest.routes.clear();
         let has_tls = new.tls.is_some() && new.listen.port.is_some();
-        self.change(old_rest != new_rest || has_tls, ChangeKind::Cluster, || "Reloaded: cluster".to_owned());
-        let missing = |from: &[crate::url::ServerUrl], of: &[crate::url::ServerUrl]| {
-            of.iter().filter(|url| !from.contains(url)).cloned().collect::<Vec<_>>()
-        };
-        let removed = missing(&new.routes, &old.routes);
-        let added = missing(&old.routes, &new.routes);
-        let is_changed = !removed.is_empty() || !added.is_empty();
-        self.change(is_changed, ChangeKind::Routes { removed, added }, || "Reloaded: cluster routes".to_owned());
+        if has_tls || self.differs(|o| ClusterOptions { routes: Vec::new(), ..o.cluster.clone() }) {
+            self.change(ChangeKind::Cluster, "Reloaded: cluster");
+        }
+        let removed = only_in(&old.routes, &new.routes);
+        let added = only_in(&new.routes, &old.routes);
+        if !removed.is_empty() || !added.is_empty() {
+            self.change(ChangeKind::Routes { removed, added }, "Reloaded: cluster routes");
+        }
     }
 
     fn gateway(&mut self) {
         let without_tls = |options: &GatewayOptions| {
-            let mut rest = options.clone();
-            rest.tls = None;
+            let mut rest = GatewayOptions { tls: None, ..options.clone() };
             for gateway in &mut rest.gateways {
                 gateway.tls = None;
             }
             rest
         };
-        let (old, new) = (without_tls(&self.old.gateway), without_tls(&self.new.gateway));
-        self.refuse_block("Gateway", &old, &new);
-        let has_tls = self.new.gateway.tls.is_some() && self.new.gateway.listen.port.is_some();
-        self.change(has_tls, ChangeKind::GatewayTls, || "Reloaded: gateway tls".to_owned());
+        self.refuse_block("Gateway", &without_tls(&self.old.gateway), &without_tls(&self.new.gateway));
+        if self.new.gateway.tls.is_some() && self.new.gateway.listen.port.is_some() {
+            self.change(ChangeKind::GatewayTls, "Reloaded: gateway tls");
+        }
     }
 
     fn leafnodes(&mut self) {
-        let (old, new) = (&self.old.leafnodes, &self.new.leafnodes);
-        let comparable = |options: &LeafnodesOptions| {
-            let mut rest = options.clone();
-            rest.remotes.clear();
-            rest.auth = LeafAuthOptions::default();
-            rest.compression = crate::compression::Compression::Off;
-            rest.tls = None;
-            rest
+        let old = &self.old.leafnodes;
+        let new = &self.new.leafnodes;
+        let comparable = |options: &LeafnodesOptions| LeafnodesOptions {
+            remotes: Vec::new(),
+            auth: LeafAuthOptions::default(),
+            compression: Compression::Off,
+            tls: None,
+            ..options.clone()
         };
         self.refuse_block("LeafNode", &comparable(old), &comparable(new));
         for remote in &new.remotes {
-            let Some(twin) = old.remotes.iter().find(|other| other.is_same_remote(remote)) else {
-                continue;
-            };
-            let (before, after) = (comparable_remote(twin), comparable_remote(remote));
-            self.refuse_block("LeafNode: remote", &before, &after);
+            if let Some(twin) = old.remotes.iter().find(|other| other.is_same_remote(remote)) {
+                self.refuse_block("LeafNode: remote", &comparable_remote(twin), &comparable_remote(remote));
+            }
         }
         let has_tls = new.tls.is_some() && new.listen.port.is_some();
-        self.change(old != new || has_tls, ChangeKind::Leafnodes, || "Reloaded: leafnodes".to_owned());
+        if has_tls || old != new {
+            self.change(ChangeKind::Leafnodes, "Reloaded: leafnodes");
+        }
     }
 
     fn websocket(&mut self) {
-        let without_tls = |options: &WebsocketOptions| {
-            let mut rest = options.clone();
-            rest.tls = None;
-            rest
-        };
-        let (old, new) = (without_tls(&self.old.websocket), without_tls(&self.new.websocket));
-        self.refuse_block("Websocket", &old, &new);
-        let has_tls = self.new.websocket.tls.is_some() && self.new.websocket.listen.port.is_some();
-        self.change(has_tls, ChangeKind::WebsocketTls, || "Reloaded: websocket tls".to_owned());
+        let without_tls = |options: &WebsocketOptions| WebsocketOptions { tls: None, ..options.clone() };
+        self.refuse_block("Websocket", &without_tls(&self.old.websocket), &without_tls(&self.new.websocket));
+        if self.new.websocket.tls.is_some() && self.new.websocket.listen.port.is_some() {
+            self.change(ChangeKind::WebsocketTls, "Reloaded: websocket tls");
+        }
     }
 
     fn mqtt(&mut self) {
-        let (old, new) = (&self.old.mqtt, &self.new.mqtt);
-        let mut rest = new.clone();
+        let old = &self.old.mqtt;
+        let mut rest = self.new.mqtt.clone();
         rest.tls.clone_from(&old.tls);
         rest.ack_wait = old.ack_wait;
         rest.ack_pending_max = old.ack_pending_max;
@@ -335,68 +292,55 @@ impl<'a> Comparison<'a> {
         rest.consumer_inactive_threshold = old.consumer_inactive_threshold;
         rest.keep_alive_max = old.keep_alive_max;
         self.refuse_block("MQTT", old, &rest);
-        for (name, before, after) in [
-            ("ack_wait", format_duration(old.ack_wait), format_duration(new.ack_wait)),
-            ("max_ack_pending", old.ack_pending_max.to_string(), new.ack_pending_max.to_string()),
-            ("stream_replicas", old.stream_replicas.to_string(), new.stream_replicas.to_string()),
-            ("consumer_memory_storage", old.consumers_in_memory.to_string(), new.consumers_in_memory.to_string()),
-            (
-                "consumer_inactive_threshold",
-                format_duration(old.consumer_inactive_threshold.unwrap_or_default()),
-                format_duration(new.consumer_inactive_threshold.unwrap_or_default()),
-            ),
-            (
-                "max_keep_alive",
-                format_duration(old.keep_alive_max.unwrap_or_default()),
-                format_duration(new.keep_alive_max.unwrap_or_default()),
-            ),
-        ] {
-            self.change(before != after, ChangeKind::Mqtt, || format!("Reloaded: MQTT {name} = {after}"));
-        }
+        self.live("MQTT ack_wait", ChangeKind::Mqtt, |o| format_duration(o.mqtt.ack_wait));
+        self.live("MQTT max_ack_pending", ChangeKind::Mqtt, |o| o.mqtt.ack_pending_max);
+        self.live("MQTT stream_replicas", ChangeKind::Mqtt, |o| o.mqtt.stream_replicas);
+        self.live("MQTT consumer_memory_storage", ChangeKind::Mqtt, |o| o.mqtt.consumers_in_memory);
+        self.live("MQTT consumer_inactive_threshold", ChangeKind::Mqtt, |o| {
+            format_duration(o.mqtt.consumer_inactive_threshold.unwrap_or_default())
+        });
+        self.live("MQTT max_keep_alive", ChangeKind::Mqtt, |o| {
+            format_duration(o.mqtt.keep_alive_max.unwrap_or_default())
+        });
     }
 
     fn jetstream(&mut self) {
-        let (old, new) = (&self.old.jetstream, &self.new.jetstream);
-        self.change(old.is_enabled != new.is_enabled, ChangeKind::JetStream, || "Reloaded: JetStream".to_owned());
-        self.refuse("NoJetStreamStrict", !old.is_strict, !new.is_strict);
+        self.live_unprinted("JetStream", ChangeKind::JetStream, |o| o.jetstream.is_enabled);
+        self.fixed("NoJetStreamStrict", |o| !o.jetstream.is_strict);
         self.jetstream_sizes();
-        self.refuse("JetStreamDomain", text(old.domain.as_ref()), text(new.domain.as_ref()));
-        self.refuse("JetStreamExtHint", text(old.extension_hint.as_ref()), text(new.extension_hint.as_ref()));
-        self.refuse_secret("JetStreamKey", old.encryption.key != new.encryption.key);
-        self.refuse_secret("JetStreamOldKey", old.encryption.previous_key != new.encryption.previous_key);
-        let cipher = |options: &crate::jetstream::JetStreamOptions| match options.encryption.cipher {
+        self.fixed("JetStreamDomain", |o| text(&o.jetstream.domain));
+        self.fixed("JetStreamExtHint", |o| text(&o.jetstream.extension_hint));
+        self.fixed_secret("JetStreamKey", |o| &o.jetstream.encryption.key);
+        self.fixed_secret("JetStreamOldKey", |o| &o.jetstream.encryption.previous_key);
+        self.fixed("JetStreamCipher", |o| match o.jetstream.encryption.cipher {
             None | Some(StoreCipher::ChaCha) => "chacha",
             Some(StoreCipher::Aes) => "aes",
-        };
-        self.refuse("JetStreamCipher", cipher(old), cipher(new));
-        self.refuse("JetStreamUniqueTag", text(old.unique_tag.as_ref()), text(new.unique_tag.as_ref()));
-        self.refuse_secret("JetStreamTpm", old.encryption.tpm != new.encryption.tpm);
-        let (before, after) = (&old.tuning, &new.tuning);
-        self.refuse("JetStreamMaxCatchup", before.catchup_bytes_max, after.catchup_bytes_max);
-        self.refuse("JetStreamRequestQueueLimit", before.request_queue_max, after.request_queue_max);
-        let info = |tuning: &crate::jetstream_limits::JetStreamTuning| {
-            tuning.info_queue_max.unwrap_or(tuning.request_queue_max)
-        };
-        self.refuse("JetStreamInfoQueueLimit", info(before), info(after));
-        if new.is_enabled {
-            self.refuse("JetStreamConcurrentIOs", before.concurrent_io_max, after.concurrent_io_max);
-        }
-        self.refuse("StreamMaxBufferedMsgs", before.buffered_messages_max, after.buffered_messages_max);
-        self.refuse("StreamMaxBufferedSize", before.buffered_bytes_max, after.buffered_bytes_max);
-        let interval = |sync: &SyncOptions| {
-            if sync.is_interval_set { format_duration(sync.interval) } else { "unset".to_owned() }
-        };
-        self.refuse("SyncInterval", interval(&old.sync), interval(&new.sync));
-        self.refuse("SyncAlways", old.sync.is_always, new.sync.is_always);
-        self.change(old.keep_deleted != new.keep_deleted, ChangeKind::JetStream, || {
-            format!("Reloaded: JetStream keep_deleted = {}", format_duration(new.keep_deleted))
         });
-        self.change(old.limits != new.limits, ChangeKind::JetStream, || "Reloaded: JetStream limits".to_owned());
+        self.fixed("JetStreamUniqueTag", |o| text(&o.jetstream.unique_tag));
+        self.fixed_secret("JetStreamTpm", |o| &o.jetstream.encryption.tpm);
+        self.fixed("JetStreamMaxCatchup", |o| o.jetstream.tuning.catchup_bytes_max);
+        self.fixed("JetStreamRequestQueueLimit", |o| o.jetstream.tuning.request_queue_max);
+        self.fixed("JetStreamInfoQueueLimit", |o| {
+            o.jetstream.tuning.info_queue_max.unwrap_or(o.jetstream.tuning.request_queue_max)
+        });
+        if self.new.jetstream.is_enabled {
+            self.fixed("JetStreamConcurrentIOs", |o| o.jetstream.tuning.concurrent_io_max);
+        }
+        self.fixed("StreamMaxBufferedMsgs", |o| o.jetstream.tuning.buffered_messages_max);
+        self.fixed("StreamMaxBufferedSize", |o| o.jetstream.tuning.buffered_bytes_max);
+        self.fixed("SyncInterval", |o| {
+            let sync = &o.jetstream.sync;
+            if sync.is_interval_set { format_duration(sync.interval) } else { "unset".to_owned() }
+        });
+        self.fixed("SyncAlways", |o| o.jetstream.sync.is_always);
+        self.live("JetStream keep_deleted", ChangeKind::JetStream, |o| format_duration(o.jetstream.keep_deleted));
+        self.live_unprinted("JetStream limits", ChangeKind::JetStream, |o| &o.jetstream.limits);
     }
 
     /// Sizes may grow, and go away together with JetStream.
     fn jetstream_sizes(&mut self) {
-        let (old, new) = (&self.old.jetstream, &self.new.jetstream);
+        let old = &self.old.jetstream;
+        let new = &self.new.jetstream;
         if !old.is_enabled {
             return;
         }
@@ -406,19 +350,19 @@ impl<'a> Comparison<'a> {
         ] {
             match (before, after) {
                 (Some(before), Some(after)) if after > before => {
-                    self.change(true, ChangeKind::JetStream, || format!("Reloaded: JetStream {name} = {after}"));
+                    self.change(ChangeKind::JetStream, format!("Reloaded: JetStream {name} = {after}"));
                 }
                 (Some(before), Some(after)) if after < before => {
                     let text = "config reload not supported for decreasing jetstream max memory and store";
-                    self.refuse_with(name, text.to_owned());
+                    self.refuse(name, text);
                 }
                 (None, Some(_)) => {
                     let text = "config reload not supported for jetstream dynamic max memory and store";
-                    self.refuse_with(name, text.to_owned());
+                    self.refuse(name, text);
                 }
                 (Some(_), None) if new.is_enabled => {
                     let text = "config reload not supported for jetstream max memory and max store";
-                    self.refuse_with(name, text.to_owned());
+                    self.refuse(name, text);
                 }
                 (Some(_), Some(_) | None) | (None, None) => {}
             }
@@ -426,119 +370,100 @@ impl<'a> Comparison<'a> {
         let is_moved = old.store_dir != new.store_dir && (new.store_dir.is_some() || new.is_enabled);
         if is_moved {
             let text = "config reload not supported for jetstream storage directory";
-            self.refuse_with("StoreDir", text.to_owned());
+            self.refuse("StoreDir", text);
         }
     }
 
     fn process(&mut self) {
-        let (old, new) = (&self.old.process, &self.new.process);
-        self.refuse("ProfPort", number(old.profile_port), number(new.profile_port));
-        self.change(old.profile_block_rate != new.profile_block_rate, ChangeKind::Tuning, || {
-            format!("Reloaded: prof_block_rate = {}", new.profile_block_rate)
-        });
-        self.change(old.pid_file != new.pid_file, ChangeKind::PidFile, || {
-            format!("Reloaded: pid_file = {}", text(new.pid_file.as_ref()))
-        });
-        self.change(old.ports_file_dir != new.ports_file_dir, ChangeKind::PortsFile, || {
-            format!("Reloaded: ports_file_dir = {}", text(new.ports_file_dir.as_ref()))
-        });
+        self.fixed("ProfPort", |o| number(o.process.profile_port));
+        self.live("prof_block_rate", ChangeKind::Tuning, |o| o.process.profile_block_rate);
+        self.live("pid_file", ChangeKind::PidFile, |o| text(&o.process.pid_file));
+        self.live("ports_file_dir", ChangeKind::PortsFile, |o| text(&o.process.ports_file_dir));
     }
 
     fn tls(&mut self) {
-        let (old, new) = (&self.old.tls, &self.new.tls);
-        let maps = |tls: &Option<TlsOptions>| tls.as_ref().is_some_and(|tls| tls.verification.maps_to_user);
-        self.refuse("TLSMap", maps(&old.block), maps(&new.block));
-        let is_changed = old.block != new.block || new.block.is_some();
-        self.change(is_changed, ChangeKind::ClientTls, || {
-            format!("Reloaded: tls = {}", if new.block.is_some() { "enabled" } else { "disabled" })
-        });
-        let timeout = |tls: &Option<TlsOptions>| {
-            tls.as_ref().map_or(crate::tls::TLS_TIMEOUT, TlsOptions::timeout_or_default).as_secs_f64()
+        const KIND: ChangeKind = ChangeKind::ClientTls;
+        let new = self.new;
+        let block = |o: &'a Options| o.tls.block.as_ref();
+        self.fixed("TLSMap", |o| block(o).is_some_and(|tls| tls.verification.maps_to_user));
+        if block(new).is_some() {
+            self.change(KIND, "Reloaded: tls = enabled");
+        } else if block(self.old).is_some() {
+            self.change(KIND, "Reloaded: tls = disabled");
+        }
+        self.live("tls timeout", KIND, |o| block(o).map_or(TLS_TIMEOUT, TlsOptions::timeout_or_default).as_secs_f64());
+        let pins = |o: &'a Options| block(o).map(|tls| tls.verification.pinned_certs.clone()).unwrap_or_default();
+        if self.differs(pins) {
+            self.change(KIND, format!("Reloaded: {} pinned_certs", pins(new).len()));
+        }
+        self.fixed("TLSRateLimit", |o| block(o).and_then(|tls| tls.connection_rate_max).unwrap_or(0));
+        let first = |o: &'a Options| block(o).map(|tls| tls.handshake_first).unwrap_or_default();
+        let is_first = |o: &'a Options| first(o) != HandshakeFirst::Off;
+        if self.differs(is_first) {
+            self.change(KIND, format!("Reloaded: Client TLS handshake first: {}", is_first(new)));
+        }
+        let delay = |o: &'a Options| match first(o) {
+            HandshakeFirst::Fallback(delay) => format_duration(delay),
+            HandshakeFirst::Off | HandshakeFirst::Always => format_duration(Duration::ZERO),
         };
-        self.change(timeout(&old.block) != timeout(&new.block), ChangeKind::ClientTls, || {
-            format!("Reloaded: tls timeout = {}", timeout(&new.block))
-        });
-        let pins = |tls: &Option<TlsOptions>| {
-            tls.as_ref().map(|tls| tls.verification.pinned_certs.clone()).unwrap_or_default()
-        };
-        self.change(pins(&old.block) != pins(&new.block), ChangeKind::ClientTls, || {
-            format!("Reloaded: {} pinned_certs", pins(&new.block).len())
-        });
-        let rate = |tls: &Option<TlsOptions>| tls.as_ref().and_then(|tls| tls.connection_rate_max).unwrap_or_default();
-        self.refuse("TLSRateLimit", rate(&old.block), rate(&new.block));
-        let first = |tls: &Option<TlsOptions>| tls.as_ref().map(|tls| tls.handshake_first).unwrap_or_default();
-        let is_first = |tls: &Option<TlsOptions>| first(tls) != HandshakeFirst::Off;
-        self.change(is_first(&old.block) != is_first(&new.block), ChangeKind::ClientTls, || {
-            format!("Reloaded: Client TLS handshake first: {}", is_first(&new.block))
-        });
-        let delay = |tls: &Option<TlsOptions>| match first(tls) {
-            HandshakeFirst::Fallback(delay) => delay,
-            HandshakeFirst::Off | HandshakeFirst::Always => Duration::ZERO,
-        };
-        self.change(delay(&old.block) != delay(&new.block), ChangeKind::ClientTls, || {
-            format!("Reloaded: Client TLS handshake first fallback delay: {}", format_duration(delay(&new.block)))
-        });
-        self.refuse("AllowNonTLS", old.allows_plain, new.allows_plain);
-        self.change(old.ocsp != new.ocsp, ChangeKind::Ocsp, || "Reloaded: OCSP".to_owned());
-        self.change(old.ocsp_cache != new.ocsp_cache, ChangeKind::Ocsp, || "Reloaded OCSP peer cache".to_owned());
+        if self.differs(delay) {
+            self.change(KIND, format!("Reloaded: Client TLS handshake first fallback delay: {}", delay(new)));
+        }
+        self.fixed("AllowNonTLS", |o| o.tls.allows_plain);
+        self.live_unprinted("OCSP", ChangeKind::Ocsp, |o| &o.tls.ocsp);
+        if self.differs(|o| &o.tls.ocsp_cache) {
+            self.change(ChangeKind::Ocsp, "Reloaded OCSP peer cache");
+        }
     }
 
     fn operator(&mut self) {
-        let (old, new) = (&self.old.operator, &self.new.operator);
+        let old = &self.old.operator;
+        let new = &self.new.operator;
         if old.operators.is_empty() {
-            self.refuse("TrustedKeys", go_list(&old.trusted_keys), go_list(&new.trusted_keys));
+            self.fixed("TrustedKeys", |o| go_list(&o.operator.trusted_keys));
         }
-        self.refuse("TrustedOperators", go_list(&old.operators), go_list(&new.operators));
+        self.fixed("TrustedOperators", |o| go_list(&o.operator.operators));
+        let has_other_resolver = old.resolver != new.resolver || old.resolver_tls != new.resolver_tls;
         if old.resolver.is_some() != new.resolver.is_some() {
-            let text = "config reload does not support moving to or from an account resolver";
-            self.refuse_with("AccountResolver", text.to_owned());
-        } else if !old.tokens.is_empty() && (old.resolver != new.resolver || old.resolver_tls != new.resolver_tls) {
-            self.refuse_with("AccountResolver", "a change of resolver or resolver_tls needs a restart".to_owned());
+            self.refuse("AccountResolver", "config reload does not support moving to or from an account resolver");
+        } else if !old.tokens.is_empty() && has_other_resolver {
+            self.refuse("AccountResolver", "a change of resolver or resolver_tls needs a restart");
         }
         if old.operators == new.operators && old.tokens != new.tokens {
-            self.refuse_with("TrustedOperators", "a change of an operator JWT needs a restart".to_owned());
+            self.refuse("TrustedOperators", "a change of an operator JWT needs a restart");
         }
-        let is_changed = old.resolver != new.resolver
-            || old.preload != new.preload
-            || old.pinned_accounts != new.pinned_accounts
-            || old.resolver_tls != new.resolver_tls;
-        self.change(is_changed, ChangeKind::Resolver, || "Reloaded: accounts".to_owned());
-        self.change(old.default_sentinel != new.default_sentinel, ChangeKind::Resolver, || {
-            "Reloaded: default_sentinel".to_owned()
-        });
+        if has_other_resolver || old.preload != new.preload || old.pinned_accounts != new.pinned_accounts {
+            self.change(ChangeKind::Resolver, "Reloaded: accounts");
+        }
+        self.live_unprinted("default_sentinel", ChangeKind::Resolver, |o| &o.operator.default_sentinel);
     }
 
     fn labels(&mut self) {
-        let (old, new) = (&self.old.server, &self.new.server);
-        self.change(old.tags != new.tags, ChangeKind::Labels, || "Reloaded: tags".to_owned());
-        self.change(old.metadata != new.metadata, ChangeKind::Labels, || "Reloaded: metadata".to_owned());
-        let flags = |options: &crate::server::ServerOptions| {
-            go_map(options.feature_flags.iter().map(|(name, is_on)| (name.as_str(), is_on)))
+        self.live_unprinted("tags", ChangeKind::Labels, |o| &o.server.tags);
+        self.live_unprinted("metadata", ChangeKind::Labels, |o| &o.server.metadata);
+        self.fixed("FeatureFlags", |o| go_map(&o.server.feature_flags));
+        let old = self.old.server.trusted_proxies.as_deref().unwrap_or_default();
+        let new = self.new.server.trusted_proxies.as_deref().unwrap_or_default();
+        let removed = only_in(old, new);
+        let added = only_in(new, old);
+        let what = match (removed.is_empty(), added.is_empty()) {
+            (true, true) => return,
+            (false, true) => format!("{} were removed", quoted_list(&removed)),
+            (true, false) => format!("{} were added", quoted_list(&added)),
+            (false, false) => format!("{} were removed, {} were added", quoted_list(&removed), quoted_list(&added)),
         };
-        self.refuse("FeatureFlags", flags(old), flags(new));
-        let keys = |options: &crate::server::ServerOptions| options.trusted_proxies.clone().unwrap_or_default();
-        let (before, after) = (keys(old), keys(new));
-        let missing = |from: &[String], of: &[String]| -> Vec<String> {
-            of.iter().filter(|key| !from.contains(key)).cloned().collect()
-        };
-        let (removed, added) = (missing(&after, &before), missing(&before, &after));
-        if !removed.is_empty() || !added.is_empty() {
-            let line = match (removed.is_empty(), added.is_empty()) {
-                (false, true) => format!("Reloaded: proxies trusted keys {} were removed", quoted_list(&removed)),
-                (true, _) => format!("Reloaded: proxies trusted keys {} were added", quoted_list(&added)),
-                (false, false) => format!(
-                    "Reloaded: proxies trusted keys {} were removed, {} were added",
-                    quoted_list(&removed),
-                    quoted_list(&added)
-                ),
-            };
-            self.change(true, ChangeKind::Proxies { removed, added }, || line);
-        }
+        self.change(ChangeKind::Proxies { removed, added }, format!("Reloaded: proxies trusted keys {what}"));
     }
 }
 
-fn text(value: Option<&impl Display>) -> String {
-    value.map(ToString::to_string).unwrap_or_default()
+/// Returns the items of `list` that `other` lacks.
+fn only_in<T: Clone + PartialEq>(list: &[T], other: &[T]) -> Vec<T> {
+    list.iter().filter(|item| !other.contains(item)).cloned().collect()
+}
+
+/// Text in a message: empty is none.
+fn text(value: &Option<impl Display>) -> String {
+    value.as_ref().map(ToString::to_string).unwrap_or_default()
 }
 
 /// A limit in a message: −1 is none.
@@ -581,17 +506,12 @@ fn quoted_list(values: &[String]) -> String {
 }
 
 /// `map[a:b c:d]`, sorted by key.
-fn go_map<'k>(entries: impl Iterator<Item = (&'k str, impl Display)>) -> String {
-    let entries: Vec<String> = entries.map(|(key, value)| format!("{key}:{value}")).collect();
+fn go_map(entries: &BTreeMap<impl Display, impl Display>) -> String {
+    let entries: Vec<String> = entries.iter().map(|(key, value)| format!("{key}:{value}")).collect();
     format!("map[{}]", entries.join(" "))
 }
 
 /// A remote without what may change.
 fn comparable_remote(remote: &RemoteLeafOptions) -> RemoteLeafOptions {
-    RemoteLeafOptions {
-        compression: crate::compression::Compression::Off,
-        is_disabled: false,
-        tls: None,
-        ..remote.clone()
-    }
+    RemoteLeafOptions { compression: Compression::Off, is_disabled: false, tls: None, ..remote.clone() }
 }
