@@ -237,8 +237,8 @@ pub(crate) const CALLOUT: &[Field<AuthCalloutConfig>] = &[
         }
         c.issuer = issuer;
     }),
-    Field::new(&["account", "acc"], FieldKind::Text, "Account of the service ($G).", |c, e, r| {
-        if let Some(account) = r.text(e).filter(|account| !account.is_empty()) {
+    Field::from_text(&["account", "acc"], "Account of the service ($G).", |c, account, _, _| {
+        if !account.is_empty() {
             c.account = AccountName::new(&account);
         }
     }),

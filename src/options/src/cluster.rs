@@ -134,20 +134,17 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
         &mut o.advertise
     }),
     Field::boolean(&["no_advertise"], "Do not advertise other servers to clients (false).", |o| &mut o.no_advertise),
-    Field::new(
-        &["connect_retries"],
-        FieldKind::Integer,
-        "Attempts to connect to discovered servers (0).",
-        |o, e, r| r.retries_to(e, &mut o.connect_retries),
-    ),
+    Field::from_integer(&["connect_retries"], "Attempts to connect to discovered servers (0).", |o, count| {
+        o.connect_retries = u64::try_from(count).unwrap_or(0)
+    }),
     Field::boolean(&["connect_backoff"], "Increase the delay between attempts (false).", |o| &mut o.connect_backoff),
     Field::new(&["permissions"], FieldKind::Map, "Subjects that may cross routes: {import, export}.", |o, e, r| {
         if let Some(permissions) = read_permissions(e, r) {
             o.permissions = Some(permissions);
         }
     }),
-    Field::new(&["pool_size"], FieldKind::Integer, "Connections per server; -1: no pool (3).", |o, e, r| {
-        if let Some(size) = r.integer(e).filter(|size| *size != 0) {
+    Field::from_integer(&["pool_size"], "Connections per server; -1: no pool (3).", |o, size| {
+        if size != 0 {
             o.pool = u64::try_from(size).map_or(RoutePool::Off, RoutePool::Size);
         }
     }),
@@ -169,14 +166,9 @@ pub(crate) const CLUSTER: &[Field<ClusterOptions>] = &[
             }
         },
     ),
-    Field::new(
-        &["ping_max"],
-        FieldKind::Integer,
-        "Unanswered pings before a route is closed as stale (2).",
-        |o, e, r| {
-            o.liveness.pings_out_max = r.limit(e).flatten();
-        },
-    ),
+    Field::limit(&["ping_max"], "Unanswered pings before a route is closed as stale (2).", |o| {
+        &mut o.liveness.pings_out_max
+    }),
     Field::optional_duration(&["write_deadline"], "Write timeout of routes (10s).", |o| &mut o.liveness.write_deadline),
     Field::new(&["write_timeout"], FieldKind::Text, "default, close or retry (retry).", |o, e, r| {
         write_timeout_to(e, r, &mut o.liveness.write_timeout);

@@ -35,9 +35,8 @@ pub(crate) const EXPORT: &[Field<ExportDraft>] = &[
         let accounts = r.text_array(e).unwrap_or_default();
         d.accounts = accounts.iter().map(|(name, _)| AccountName::new(name)).collect();
     }),
-    Field::new(
+    Field::from_text(
         &["response", "response_type"],
-        FieldKind::Text,
         "Responses per request: single, stream or chunked (single).",
         read_response,
     ),
@@ -110,10 +109,7 @@ fn read_export(map: &Map, position: &Position, reader: &mut Reader<'_>) -> Optio
     Some(Export { subject, kind, accounts, account_token_position: draft.account_token_position })
 }
 
-fn read_response(draft: &mut ExportDraft, entry: &ConfEntry, reader: &mut Reader<'_>) {
-    let Some(text) = reader.text(entry) else {
-        return;
-    };
+fn read_response(draft: &mut ExportDraft, text: String, entry: &ConfEntry, reader: &mut Reader<'_>) {
     if draft.response.is_some() {
         reader.contradiction(&entry.key_position, "Duplicate response type definition");
     }

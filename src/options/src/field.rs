@@ -85,6 +85,7 @@ type ReadText<T> = fn(&mut T, String, &ConfEntry, &mut Reader<'_>);
 enum Read<T> {
     Entry(ReadEntry<T>),
     FromText(ReadText<T>),
+    FromInteger(fn(&mut T, i64)),
     Boolean(Slot<T, bool>),
     Opposite(Slot<T, bool>),
     OptionalBoolean(Slot<T, Option<bool>>),
@@ -105,7 +106,7 @@ enum Read<T> {
 
 /// A key of a block: its names, what it takes, what it is for, and how it is read.
 ///
-/// The constructor decides both what the key takes and how it is read, so the two cannot differ.
+/// Each constructor but [`Field::new`] decides both what the key takes and how it is read, so the two cannot differ.
 pub(crate) struct Field<T: 'static> {
     pub(crate) names: Names,
     pub(crate) kind: FieldKind,
@@ -123,6 +124,11 @@ impl<T> Field<T> {
     /// Text that `read` checks or converts.
     pub(crate) const fn from_text(names: Names, about: &'static str, read: ReadText<T>) -> Self {
         Self { names, kind: FieldKind::Text, about, read: Read::FromText(read) }
+    }
+
+    /// An integer that `read` converts.
+    pub(crate) const fn from_integer(names: Names, about: &'static str, read: fn(&mut T, i64)) -> Self {
+        Self { names, kind: FieldKind::Integer, about, read: Read::FromInteger(read) }
     }
 
     pub(crate) const fn boolean(names: Names, about: &'static str, slot: Slot<T, bool>) -> Self {
@@ -215,6 +221,11 @@ impl<T> Field<T> {
             Read::FromText(read) => {
                 if let Some(text) = reader.text(entry) {
                     read(target, text, entry, reader);
+                }
+            }
+            Read::FromInteger(read) => {
+                if let Some(number) = reader.integer(entry) {
+                    read(target, number);
                 }
             }
             Read::Boolean(slot) => reader.boolean_to(entry, slot(target)),

@@ -74,12 +74,9 @@ pub(crate) const GATEWAY: &[Field<GatewayOptions>] = &[
         o.tls = tls::read(e, r, TlsUse::Server);
     }),
     Field::optional_text(&["advertise"], "host:port advertised to other clusters.", |o| &mut o.advertise),
-    Field::new(
-        &["connect_retries"],
-        FieldKind::Integer,
-        "Attempts to connect to discovered clusters (0).",
-        |o, e, r| r.retries_to(e, &mut o.connect_retries),
-    ),
+    Field::from_integer(&["connect_retries"], "Attempts to connect to discovered clusters (0).", |o, count| {
+        o.connect_retries = u64::try_from(count).unwrap_or(0)
+    }),
     Field::boolean(&["connect_backoff"], "Increase the delay between attempts (false).", |o| &mut o.connect_backoff),
     Field::new(&["gateways"], FieldKind::Maps, "Clusters to connect to: [{name, urls, tls}].", |o, e, r| {
         let mut gateways = Vec::new();

@@ -327,16 +327,9 @@ pub(crate) const JETSTREAM: &[Field<JetStreamOptions>] = &[
             count_to(e, r, &mut o.tuning.request_queue_max);
         },
     ),
-    Field::new(
-        &["info_queue_limit"],
-        FieldKind::Integer,
-        "Maximum number of waiting info requests (request_queue_limit).",
-        |o, e, r| {
-            if let Some(number) = r.integer(e) {
-                o.tuning.info_queue_max = u64::try_from(number).ok().filter(|number| *number > 0);
-            }
-        },
-    ),
+    Field::limit(&["info_queue_limit"], "Maximum number of waiting info requests (request_queue_limit).", |o| {
+        &mut o.tuning.info_queue_max
+    }),
     Field::new(
         &["meta_compact"],
         FieldKind::Integer,
@@ -484,17 +477,13 @@ pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
     Field::quota(&["max_ack_pending"], "Maximum number of unacknowledged messages per consumer (no limit).", |o| {
         &mut o.ack_pending_max
     }),
-    Field::new(
-        &["cluster_traffic"],
-        FieldKind::Text,
-        "Has no effect: replication has its own connections.",
-        |o, e, r| match r.text(e).as_deref() {
-            Some("system" | "") => o.replicates_in_account = false,
-            Some("owner") => o.replicates_in_account = true,
-            Some(_) => r.bad_value(e, "Expected 'system' or 'owner'"),
-            None => {}
-        },
-    ),
+    Field::from_text(&["cluster_traffic"], "Has no effect: replication has its own connections.", |o, text, e, r| {
+        match text.as_str() {
+            "system" | "" => o.replicates_in_account = false,
+            "owner" => o.replicates_in_account = true,
+            _ => r.bad_value(e, "Expected 'system' or 'owner'"),
+        }
+    }),
 ];
 
 /// Reads `jetstream` of an account; `None` when it is off.

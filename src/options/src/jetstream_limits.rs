@@ -111,15 +111,12 @@ pub(crate) const LIMITS: &[Field<JetStreamLimitOptions>] = &[
     Field::strict_duration(&["duplicate_window"], "Maximum duplicate window (no limit).", |o| {
         &mut o.duplicate_window_max
     }),
-    Field::new(
+    Field::from_integer(
         &["default_max_consumers"],
-        FieldKind::Integer,
         "Default maximum number of consumers per stream; for those of MQTT, 20000 unless this is set (1000; -1: no limit).",
-        |o, e, r| {
-            if let Some(max) = r.integer(e) {
-                o.consumers_default_max = if max == 0 { CONSUMERS_DEFAULT_MAX } else { max };
-                o.mqtt_consumers_default_max = if max == 0 { MQTT_CONSUMERS_DEFAULT_MAX } else { max };
-            }
+        |o, max| {
+            o.consumers_default_max = if max == 0 { CONSUMERS_DEFAULT_MAX } else { max };
+            o.mqtt_consumers_default_max = if max == 0 { MQTT_CONSUMERS_DEFAULT_MAX } else { max };
         },
     ),
     Field::new(&["batch"], FieldKind::Map, "Limits of atomic batches.", |o, e, r| {

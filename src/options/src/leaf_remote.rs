@@ -167,16 +167,11 @@ pub(crate) const REMOTE: &[Field<RemoteLeafOptions>] = &[
     Field::boolean(&["no_randomize", "dont_randomize"], "Try servers in the given order (false).", |o| {
         &mut o.no_randomize
     }),
-    Field::new(
-        &["account", "local"],
-        FieldKind::Text,
-        "Local account that is connected to the hub ($G).",
-        |o, e, r| {
-            o.account = r.text(e).filter(|name| !name.is_empty()).map(|name| AccountName::new(&name));
-        },
-    ),
-    Field::new(&["credentials", "creds"], FieldKind::Text, "Credentials file.", |o, e, r| {
-        if let Some(path) = r.text(e).filter(|path| !path.is_empty()) {
+    Field::from_text(&["account", "local"], "Local account that is connected to the hub ($G).", |o, name, _, _| {
+        o.account = (!name.is_empty()).then(|| AccountName::new(&name))
+    }),
+    Field::from_text(&["credentials", "creds"], "Credentials file.", |o, path, e, r| {
+        if !path.is_empty() {
             if matches!(o.identity, Some(LeafIdentity::NkeySeed(_))) {
                 r.contradiction(&e.key_position, "Remote leafnode can not have both creds and nkey defined");
             }

@@ -147,12 +147,11 @@ pub(crate) const LEAFNODES: &[Field<LeafnodesOptions>] = &[
         &mut o.advertise
     }),
     Field::boolean(&["no_advertise"], "Do not advertise other servers to leafnodes (false).", |o| &mut o.no_advertise),
-    Field::new(
+    Field::from_text(
         &["min_version", "minimum_version"],
-        FieldKind::Text,
         "Minimum server version of leafnodes, at least 2.8.0.",
-        |o, e, r| {
-            if let Some(version) = r.text(e).filter(|version| !version.is_empty()) {
+        |o, version, e, r| {
+            if !version.is_empty() {
                 if let Err(reason) = check_min_version(&version) {
                     r.bad_value(e, reason);
                 }
@@ -188,8 +187,8 @@ pub(crate) const AUTH: &[Field<LeafAuthOptions>] = &[
     Field::new(&["timeout"], FieldKind::Seconds, "Authentication timeout.", |o, e, r| {
         o.timeout = read_timeout(e, r);
     }),
-    Field::new(&["account"], FieldKind::Text, "Account of leafnodes ($G).", |o, e, r| {
-        o.account = r.text(e).filter(|name| !name.is_empty()).map(|name| AccountName::new(&name));
+    Field::from_text(&["account"], "Account of leafnodes ($G).", |o, name, _, _| {
+        o.account = (!name.is_empty()).then(|| AccountName::new(&name))
     }),
     Field::new(&["users"], FieldKind::Maps, "Several users: [{user, password, account}].", |o, e, r| {
         let mut users = Vec::new();
@@ -206,8 +205,8 @@ pub(crate) const USER: &[Field<LeafUser>] = &[
     Field::new(&["password", "pass"], FieldKind::Text, "The password, plain or bcrypt.", |u, e, r| {
         u.password = r.text(e).unwrap_or_default();
     }),
-    Field::new(&["account"], FieldKind::Text, "Account of the leafnode ($G).", |u, e, r| {
-        u.account = r.text(e).filter(|name| !name.is_empty()).map(|name| AccountName::new(&name));
+    Field::from_text(&["account"], "Account of the leafnode ($G).", |u, name, _, _| {
+        u.account = (!name.is_empty()).then(|| AccountName::new(&name))
     }),
     Field::boolean(&["proxy_required"], "Require a trusted proxy (false).", |u| &mut u.proxy_required),
     Field::new(&["limits"], FieldKind::Map, user_limits::ABOUT, |u, e, r| u.limits = user_limits::read(e, r)),

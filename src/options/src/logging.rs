@@ -96,12 +96,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::limit(&["max_traced_msg_len"], "Maximum number of bytes of a message in protocol logs; 0: all (0).", |o| {
         &mut o.logging.level.traced_message_bytes_max
     }),
-    Field::new(
-        &["log_format"],
-        FieldKind::Text,
-        "text, or json for one object per line; not in nats-server (text).",
-        read_format,
-    ),
+    Field::from_text(&["log_format"], "text, or json for one object per line; not in nats-server (text).", read_format),
     Field::boolean(&["logtime"], "Log with timestamps (true).", |o| &mut o.logging.has_time),
     Field::boolean(&["logtime_utc"], "Log timestamps in UTC (false).", |o| &mut o.logging.is_utc),
     Field::optional_text(&["log_file", "logfile"], "Log file.", |o| &mut o.logging.file),
@@ -120,8 +115,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     }),
 ];
 
-fn read_format(options: &mut Options, entry: &ConfEntry, reader: &mut Reader<'_>) {
-    let Some(name) = reader.text(entry) else { return };
+fn read_format(options: &mut Options, name: String, entry: &ConfEntry, reader: &mut Reader<'_>) {
     match [LogFormat::Text, LogFormat::Json].into_iter().find(|format| name.eq_ignore_ascii_case(format.name())) {
         Some(format) => options.logging.format = format,
         None => reader.bad_value(entry, "the format is text or json"),

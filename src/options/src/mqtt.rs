@@ -93,16 +93,9 @@ pub(crate) const MQTT: &[Field<MqttOptions>] = &[
         },
     ),
     Field::optional_text(&["js_domain"], "JetStream domain.", |o| &mut o.jetstream_domain),
-    Field::new(
-        &["stream_replicas"],
-        FieldKind::Integer,
-        "Number of stream replicas (cluster size, up to 3).",
-        |o, e, r| {
-            if let Some(number) = r.integer(e) {
-                o.stream_replicas = number.max(0);
-            }
-        },
-    ),
+    Field::from_integer(&["stream_replicas"], "Number of stream replicas (cluster size, up to 3).", |o, number| {
+        o.stream_replicas = number.max(0);
+    }),
     Field::new(&["consumer_replicas"], FieldKind::Integer, "Ignored.", |_, e, r| {
         let message =
             format!("invalid use of field {:?}: consumer replicas setting ignored in this server version", e.key);

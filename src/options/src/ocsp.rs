@@ -133,8 +133,8 @@ pub(crate) const CACHE: &[Field<OcspCacheOptions>] = &[
         "none" => o.is_local = false,
         _ => r.bad_value(e, "the type is local or none"),
     }),
-    Field::new(&["local_store"], FieldKind::Text, "Directory of the cache (_rc_).", |o, e, r| {
-        if let Some(folder) = r.text(e).filter(|folder| !folder.is_empty()) {
+    Field::from_text(&["local_store"], "Directory of the cache (_rc_).", |o, folder, _, _| {
+        if !folder.is_empty() {
             o.folder = folder;
         }
     }),

@@ -238,9 +238,7 @@ pub(crate) const RESOLVER: &[Field<ResolverDraft>] = &[
     Field::optional_boolean(&["hard_delete"], "Delete JWT files instead of renaming them (false).", |d| {
         &mut d.hard_delete
     }),
-    Field::new(&["limit"], FieldKind::Integer, "Maximum number of JWTs.", |d, e, r| {
-        d.limit = r.limit(e).flatten();
-    }),
+    Field::limit(&["limit"], "Maximum number of JWTs.", |d| &mut d.limit),
     Field::strict_duration(&["ttl"], "Lifetime of a cached JWT.", |d| &mut d.ttl),
     Field::strict_duration(&["interval"], "Synchronisation interval of full resolvers.", |d| &mut d.interval),
     Field::new(&["timeout"], FieldKind::StrictDuration, "Fetch timeout (1.9s).", |d, e, r| {

@@ -134,12 +134,11 @@ fn rule(text: &str, list: RuleList) -> Result<SubjectRule, String> {
 }
 
 pub(crate) const RESPONSES: &[Field<ResponsePermission>] = &[
-    Field::new(
+    Field::from_integer(
         &["max", "max_msgs", "max_messages", "max_responses"],
-        FieldKind::Integer,
         "Maximum number of responses per request; negative: no limit (1).",
-        |p, e, r| {
-            if let Some(number) = r.integer(e).filter(|number| *number != 0) {
+        |p, number| {
+            if number != 0 {
                 p.messages_max = number;
             }
         },

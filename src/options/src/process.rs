@@ -1,7 +1,7 @@
 //! The server as a process: pid file, ports file, profiling.
 
 use crate::address::Port;
-use crate::field::{Field, FieldKind};
+use crate::field::Field;
 use crate::options::Options;
 
 /// The server as a process.
@@ -23,14 +23,11 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
         &mut o.process.ports_file_dir
     }),
     Field::port(&["prof_port"], "Profiling port of nats-server; has no effect.", |o| &mut o.process.profile_port),
-    Field::new(
+    Field::from_integer(
         &["prof_block_rate"],
-        FieldKind::Integer,
         "Sampling rate of the blocking profile of nats-server; has no effect.",
-        |o, e, r| {
-            if let Some(rate) = r.integer(e) {
-                o.process.profile_block_rate = rate;
-            }
+        |o, rate| {
+            o.process.profile_block_rate = rate;
         },
     ),
 ];

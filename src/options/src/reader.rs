@@ -212,13 +212,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a number of retries; a negative one means none.
-    pub(crate) fn retries_to(&mut self, entry: &ConfEntry, slot: &mut u64) {
-        if let Some(number) = self.integer(entry) {
-            *slot = u64::try_from(number).unwrap_or(0);
-        }
-    }
-
     /// Reads a limit where 0 and negative numbers mean none.
     pub(crate) fn limit(&mut self, entry: &ConfEntry) -> Option<Option<u64>> {
         let number = self.integer(entry)?;

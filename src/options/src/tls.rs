@@ -202,7 +202,7 @@ pub(crate) const TLS: &[Field<Draft>] = &[
     Field::boolean(&["allow_insecure_cipher_suites"], "Allow weak suites in cipher_suites (false).", |d| {
         &mut d.options.protocol.allows_insecure_suites
     }),
-    Field::new(&["min_version"], FieldKind::Text, "Minimum version: 1.2 or 1.3 (1.2).", read_min_version),
+    Field::from_text(&["min_version"], "Minimum version: 1.2 or 1.3 (1.2).", read_min_version),
     Field::new(&["timeout"], FieldKind::Seconds, "Handshake timeout (2s).", |d, e, r| {
         d.options.timeout = r.seconds(e).filter(|timeout| !timeout.is_zero());
     }),
@@ -218,20 +218,16 @@ pub(crate) const TLS: &[Field<Draft>] = &[
     Field::new(&["ocsp_peer"], FieldKind::BooleanOrMap, "OCSP checks of client certificates (off).", |d, e, r| {
         d.options.verification.ocsp = read_peer(e, r);
     }),
-    Field::new(&["cert_store"], FieldKind::Text, "Windows only.", |_, e, r| {
-        if r.text(e).is_some() {
-            r.bad_value(e, "cert_store is not compatible with this operating system");
-        }
+    Field::from_text(&["cert_store"], "Windows only.", |_, _, e, r| {
+        r.bad_value(e, "cert_store is not compatible with this operating system");
     }),
-    Field::new(&["cert_match_by"], FieldKind::Text, "Windows only: with cert_store.", |_, e, r| {
-        if let Some(by) = r.text(e)
-            && !["issuer", "subject", "thumbprint"].contains(&by.to_ascii_lowercase().as_str())
-        {
+    Field::from_text(&["cert_match_by"], "Windows only: with cert_store.", |_, by, e, r| {
+        if !["issuer", "subject", "thumbprint"].contains(&by.to_ascii_lowercase().as_str()) {
             r.bad_value(e, "cert_match_by is issuer, subject or thumbprint");
         }
     }),
-    Field::new(&["cert_match"], FieldKind::Text, "Windows only: with cert_store.", |_, e, r| {
-        if r.text(e).is_some_and(|text| text.is_empty()) {
+    Field::from_text(&["cert_match"], "Windows only: with cert_store.", |_, text, e, r| {
+        if text.is_empty() {
             r.bad_value(e, "cert_match cannot be empty");
         }
     }),
@@ -344,10 +340,7 @@ fn read_names(entry: &ConfEntry, reader: &mut Reader<'_>, is_known: impl Fn(&str
     names.into_iter().map(|(name, _)| name).collect()
 }
 
-fn read_min_version(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
-    let Some(text) = reader.text(entry) else {
-        return;
-    };
+fn read_min_version(draft: &mut Draft, text: String, entry: &ConfEntry, reader: &mut Reader<'_>) {
     match text.as_str() {
         "1.2" => draft.options.protocol.min_version = TlsVersion::Tls12,
         "1.3" => draft.options.protocol.min_version = TlsVersion::Tls13,
