@@ -500,8 +500,12 @@ impl Hub {
             "topology",
             peers::follow_topology(Arc::clone(&self.shared), doors, Arc::clone(&self.topology_changed)),
         );
-        let renewal = crate::tls::renew_certificates(Arc::clone(&self.shared), Arc::clone(&self.reports));
-        threads::tasks::spawn_local("certificates", renewal);
+        let shared = Arc::clone(&self.shared);
+        let reports = Arc::clone(&self.reports);
+        threads::tasks::spawn_local("certificates", async move {
+            let on_renewal = || reports.certificates_renewed();
+            crate::tls::renew_certificates(&shared.tls, &shared.published.symptoms, &shared.clock, on_renewal).await;
+        });
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut batch = Batch::new(SWEEP_BATCH, Rng::from_system());
         // Waiting for the first tick here would make all commands depend on a timer.

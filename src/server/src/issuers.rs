@@ -15,9 +15,9 @@ use clock::Clock;
 use http_client::{Client, Proxies, Response};
 use monitor_api::IssuerVarz;
 use options::{Options, TlsOptions};
+use server_core::Published;
 use tokio::sync::watch;
 
-use crate::network::Shared;
 use crate::tls::SolicitingTls;
 
 /// How long a request to an issuer may take.
@@ -56,6 +56,38 @@ impl Issuers {
         }
     }
 
+    /// Accepts or denies a token. If the cached keys do not verify it, waits up to `timeout` for newer ones.
+    pub(crate) async fn decide(
+        &self,
+        published: &Published,
+        clock: &Clock,
+        login: &PendingToken,
+        timeout: Duration,
+    ) -> Decision {
+        let resume = |keys: &KeySet| published.view().authenticator.resume_token(login, keys, clock.wall());
+        let issuer = self.0.load().iter().find(|issuer| issuer.name == login.issuer()).cloned();
+        // A reload has just removed it.
+        let Some(issuer) = issuer else { return resume(&KeySet::default()) };
+        let mut keys = issuer.keys();
+        let mut decision = resume(&keys);
+        let deadline = tokio::time::Instant::now() + timeout;
+        // The first load may be one that had begun before the issuer published the key.
+        for _ in 0..2 {
+            if !decision.lacks_key() {
+                break;
+            }
+            issuer.load_if(|cache| cache.begin_for_login(clock.mono()));
+            let mut cache = issuer.cache.subscribe();
+            drop(tokio::time::timeout_at(deadline, cache.wait_for(|cache| !cache.is_loading())).await);
+            let newer = issuer.keys();
+            if !Arc::ptr_eq(&newer, &keys) {
+                keys = newer;
+                decision = resume(&keys);
+            }
+        }
+        decision
+    }
+
     pub(crate) fn report(&self) -> Vec<IssuerVarz> {
         let report = |issuer: &Arc<Issuer>| {
             let cache = issuer.cache.borrow();
@@ -68,32 +100,6 @@ impl Issuers {
         };
         self.0.load().iter().map(report).collect()
     }
-}
-
-/// Accepts or denies a token. If the cached keys do not verify it, waits up to `timeout` for newer ones.
-pub(crate) async fn decide(shared: &Shared, login: &PendingToken, timeout: Duration) -> Decision {
-    let resume = |keys: &KeySet| shared.published.view().authenticator.resume_token(login, keys, shared.clock.wall());
-    let issuer = shared.logins.issuers.0.load().iter().find(|issuer| issuer.name == login.issuer()).cloned();
-    // A reload has just removed it.
-    let Some(issuer) = issuer else { return resume(&KeySet::default()) };
-    let mut keys = issuer.keys();
-    let mut decision = resume(&keys);
-    let deadline = tokio::time::Instant::now() + timeout;
-    // The first load may be one that had begun before the issuer published the key.
-    for _ in 0..2 {
-        if !decision.lacks_key() {
-            break;
-        }
-        issuer.load_if(|cache| cache.begin_for_login(shared.clock.mono()));
-        let mut cache = issuer.cache.subscribe();
-        drop(tokio::time::timeout_at(deadline, cache.wait_for(|cache| !cache.is_loading())).await);
-        let newer = issuer.keys();
-        if !Arc::ptr_eq(&newer, &keys) {
-            keys = newer;
-            decision = resume(&keys);
-        }
-    }
-    decision
 }
 
 #[derive(Debug)]

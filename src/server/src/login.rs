@@ -53,7 +53,7 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
             }
             Decision::NeedsKeys(login) => {
                 let timeout = shared.published.view().settings.auth_timeout_of(connection.connection_type);
-                crate::issuers::decide(shared, &login, timeout).await
+                shared.logins.issuers.decide(&shared.published, &shared.clock, &login, timeout).await
             }
             Decision::NeedsCallout(callout) => {
                 service = Some(callout.account.clone());
@@ -79,7 +79,14 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
             | CalloutError::Expired
             | CalloutError::Issuer => driver.record_end(monitor_api::Symptom::CalloutUnanswered, &error),
         }
-        shared.events.callout_failed(&mut context.batch.borrow_mut(), shared, connection, service, &error);
+        shared.events.callout_failed(
+            &mut context.batch.borrow_mut(),
+            &shared.published,
+            shared.clock.now(),
+            connection,
+            service,
+            &error,
+        );
     }
     // Reports have a reason of their own for a missing proxy, and count accounts that are not pinned.
     match error {

@@ -359,7 +359,14 @@ impl Driver {
                 let reason = self.handshake_failed(&format!("{verdict}: {}", rejected.reason));
                 let shared = &self.context.shared;
                 let kind = self.connection.kind.name();
-                shared.events.ocsp_rejected(&mut self.context.batch.borrow_mut(), shared, kind, verdict, *rejected);
+                shared.events.ocsp_rejected(
+                    &mut self.context.batch.borrow_mut(),
+                    &shared.published,
+                    shared.clock.now(),
+                    kind,
+                    verdict,
+                    *rejected,
+                );
                 Err(reason)
             }
             Ok(None) => Err(self.handshake_failed("the check of the client's certificate was cut short")),

@@ -84,7 +84,7 @@ impl Hub {
             if self.options.has_peers() {
                 let is_remote =
                     |key: &AccountName| !self.options.jetstream.is_enabled && self.jetstream_of(key).is_some();
-                crate::events::Events::request_connections(&self.shared, &added, is_remote);
+                crate::events::request_connections(&self.shared, &added, is_remote);
                 self.wait_for_announcements().await;
             }
             let published = &self.shared.published;

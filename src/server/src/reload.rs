@@ -91,7 +91,7 @@ impl Hub {
         self.reports
             .reloaded(crate::report::ConfigFile { digest: digest.clone(), redacted }, Arc::clone(&self.options));
         self.shared.peering.configure(peers);
-        crate::tls::close_unpinned(&self.shared, &self.options);
+        crate::tls::close_unpinned(&self.shared.registry, &self.shared.peering, &self.options);
         self.shared.mqtt.configure(Arc::clone(&self.options));
         self.report_connections(&plan);
         self.move_process_files(&plan);

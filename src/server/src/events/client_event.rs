@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use account::{AccountName, CalloutError, DenyReason};
-use clock::Timestamp;
+use clock::{Now, Timestamp};
 use monitor_api::{
     ClientConnection, ClientCredentials, ClientInfo, ConnectEvent, DataStats, DisconnectEvent, EventHeader,
     OcspPeerEvent, event_type, server_subject,
@@ -14,7 +14,6 @@ use protocol::ClosedReason;
 use server_core::{AccountState, Batch, Connection, Published, ServerView};
 
 use super::{Events, event_id, publish_event};
-use crate::network::Shared;
 use crate::tls::PeerRejected;
 
 /// What happened to a client's connection.
@@ -70,20 +69,21 @@ impl Events {
     pub(crate) fn callout_failed(
         &self,
         batch: &mut Batch,
-        shared: &Shared,
+        published: &Published,
+        now: Now,
         connection: &Connection,
         account: &AccountName,
         error: &CalloutError,
     ) {
-        let view = shared.published.view();
+        let view = published.view();
         let subject = server_subject::ACCOUNT_AUTH_ERROR;
         let Some(entry) = view.accounts.get(account).filter(|entry| self.is_wanted(&entry.state, subject)) else {
             return;
         };
-        batch.begin(shared.clock.now());
+        batch.begin(now);
         let mut event = self.end_event(batch, connection, &entry.state, ClosedReason::AuthenticationFailure);
         event.reason = format!("Auth callout: {error}");
-        publish_event(batch, &shared.published, &view, &entry.state, subject, &event);
+        publish_event(batch, published, &view, &entry.state, subject, &event);
         batch.flush();
     }
 
@@ -91,21 +91,22 @@ impl Events {
     pub(crate) fn ocsp_rejected(
         &self,
         batch: &mut Batch,
-        shared: &Shared,
+        published: &Published,
+        now: Now,
         kind: &str,
         verdict: &str,
         rejected: PeerRejected,
     ) {
-        let view = shared.published.view();
+        let view = published.view();
         let PeerRejected { peer, link, reason } = rejected;
         let Some(system) = &view.system_account else { return };
-        batch.begin(shared.clock.now());
+        batch.begin(now);
         let now = batch.now.wall;
         let server_id = &view.info.server_id;
         let mut publish = |subject: String, name, event| {
             let header = EventHeader::new(name, event_id(batch), now);
             let event = OcspPeerEvent { header, peer: peer.clone(), server: self.server_info(now), ..event };
-            publish_event(batch, &shared.published, &view, system, &subject, &event);
+            publish_event(batch, published, &view, system, &subject, &event);
         };
         if link.is_some() {
             let event = OcspPeerEvent { link, reason, ..OcspPeerEvent::default() };

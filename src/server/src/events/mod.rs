@@ -34,6 +34,7 @@ use server_core::{
 use crate::report::feature_flags;
 
 pub(crate) use client_event::ClientEvent;
+pub(crate) use peer_events::request_connections;
 pub(crate) use queue::Requests;
 pub(crate) use system_task::SystemTask;
 

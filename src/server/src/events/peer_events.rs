@@ -34,26 +34,24 @@ pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
     ]
 }
 
-impl super::Events {
-    /// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
-    ///
-    /// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
-    pub(crate) fn request_connections(
-        shared: &crate::network::Shared,
-        accounts: &[&account::AccountName],
-        uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
-    ) {
-        let view = shared.published.view();
-        let Some(system) = &view.system_account else { return };
-        let reply = inbox_of(&view.info);
-        let mut batch = server_core::Batch::new(super::HUB_BATCH, clock::Rng::from_system());
-        let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
-        let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
-        for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
-            let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
-            crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
-                .publish(shared, &mut batch, system);
-        }
+/// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
+///
+/// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
+pub(crate) fn request_connections(
+    shared: &crate::network::Shared,
+    accounts: &[&account::AccountName],
+    uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
+) {
+    let view = shared.published.view();
+    let Some(system) = &view.system_account else { return };
+    let reply = inbox_of(&view.info);
+    let mut batch = server_core::Batch::new(super::HUB_BATCH, clock::Rng::from_system());
+    let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
+    let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
+    for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
+        let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
+        crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
+            .publish(shared, &mut batch, system);
     }
 }
 

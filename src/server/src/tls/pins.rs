@@ -8,10 +8,10 @@ use std::borrow::Cow;
 use options::{Options, TlsOptions};
 use protocol::ClosedReason;
 use server_core::{Connection, ConnectionCommand};
-use server_links::{PortKind, Purpose};
+use server_links::{Peering, PortKind, Purpose};
 
 use crate::client_port::ClientPort;
-use crate::network::Shared;
+use crate::registry::Registry;
 
 /// Whether the options accept the certificate of a connection. `purpose` is set if this server has opened it.
 pub(crate) fn is_pinned(options: &Options, connection: &Connection, purpose: Option<&Purpose>) -> bool {
@@ -25,9 +25,9 @@ pub(crate) fn is_pinned(options: &Options, connection: &Connection, purpose: Opt
 }
 
 /// Closes all connections whose certificates are no longer pinned: those of clients, and every kind between servers.
-pub(crate) fn close_unpinned(shared: &Shared, options: &Options) {
-    let clients = shared.registry.open_in_any_order().into_iter().map(|connection| (connection, None));
-    for (connection, purpose) in clients.chain(shared.peering.connections_with_purposes()) {
+pub(crate) fn close_unpinned(registry: &Registry, peering: &Peering, options: &Options) {
+    let clients = registry.open_in_any_order().into_iter().map(|connection| (connection, None));
+    for (connection, purpose) in clients.chain(peering.connections_with_purposes()) {
         if !is_pinned(options, &connection, purpose.as_ref()) {
             connection.send(ConnectionCommand::Close(ClosedReason::TlsHandshakeError));
         }

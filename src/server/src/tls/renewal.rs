@@ -3,41 +3,46 @@
 //! The configuration file is not read, and open connections are not touched.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::time::Duration;
 
+use clock::Clock;
 use monitor_api::Symptom;
+use server_core::Symptoms;
 
+use super::PublishedTls;
 use super::watch::FileWatch;
-use crate::network::Shared;
-use crate::report::Reports;
 
 /// How often the files are polled.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Polls the files for as long as the server runs.
+/// Polls the files for as long as the server runs. `on_renewal` is called when new ones are in force.
 ///
 /// It must run on the hub's thread: then no reload can come between the check for one and the publication. The files are read on
 /// another thread, because a file system or an OCSP responder may be slow.
-pub(crate) async fn renew_certificates(shared: Arc<Shared>, reports: Arc<Reports>) {
+pub(crate) async fn renew_certificates(
+    published: &PublishedTls,
+    symptoms: &Symptoms,
+    clock: &Clock,
+    on_renewal: impl Fn(),
+) {
     let mut watch = FileWatch::default();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        let Some(mut tls) = shared.tls.current().filter(|tls| tls.files().next().is_some()) else { continue };
+        let Some(mut tls) = published.current().filter(|tls| tls.files().next().is_some()) else { continue };
         let mut lent = std::mem::take(&mut watch);
-        let clock = shared.clock.clone();
+        let own_clock = clock.clone();
         let poll = move || {
             lent.poll(tls.files());
-            let outcomes = tls.renew(&lent, &clock);
+            let outcomes = tls.renew(&lent, &own_clock);
             (lent, tls, outcomes)
         };
         let Some((returned, tls, outcomes)) = threads::tasks::run_blocking(poll).await else { continue };
         watch = returned;
-        if outcomes.is_empty() || !shared.tls.publish_renewed(tls) {
+        if outcomes.is_empty() || !published.publish_renewed(tls) {
             continue;
         }
         if outcomes.iter().any(|(_, outcome)| outcome.is_ok()) {
-            reports.certificates_renewed();
+            on_renewal();
         }
         // Several blocks may have the same files.
         let mut renewed = BTreeSet::new();
@@ -51,11 +56,11 @@ pub(crate) async fn renew_certificates(shared: Arc<Shared>, reports: Arc<Reports
         }
         for paths in renewed {
             tracing::info!("Loaded changed TLS files: {paths}");
-            shared.published.symptoms.resolve(Symptom::TlsFilesRejected);
+            symptoms.resolve(Symptom::TlsFilesRejected);
         }
         for error in errors {
             tracing::error!("Changed TLS files cannot be used, the previous ones stay in use: {error}");
-            shared.published.symptoms.record(Symptom::TlsFilesRejected, "", shared.clock.mono(), || error);
+            symptoms.record(Symptom::TlsFilesRejected, "", clock.mono(), || error);
         }
     }
 }
