@@ -149,7 +149,7 @@ fn read_latency(entry: &ConfEntry, reader: &mut Reader<'_>) -> Option<LatencyCon
             for inner in map.entries() {
                 let name = inner.key.as_str();
                 match LATENCY.iter().find(|field| field.name() == name) {
-                    Some(field) => (field.read)(&mut draft, inner, reader),
+                    Some(field) => field.read(&mut draft, inner, reader),
                     None if inner.is_used_as_variable => {}
                     None => reader.warn(
                         Some(inner.key_position.clone()),

@@ -208,10 +208,19 @@ impl<T> Field<T> {
         Self { names, kind: FieldKind::Seconds, about, read: Read::Seconds(slot) }
     }
 
-    /// Describes a number as a size. It is read in the same way.
-    pub(crate) const fn in_bytes(mut self) -> Self {
-        self.kind = FieldKind::Size;
-        self
+    /// A [`Field::count`] of bytes.
+    pub(crate) const fn size(names: Names, about: &'static str, slot: Slot<T, u64>) -> Self {
+        Self { names, kind: FieldKind::Size, about, read: Read::Count(slot) }
+    }
+
+    /// A [`Field::limit`] of bytes.
+    pub(crate) const fn size_limit(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
+        Self { names, kind: FieldKind::Size, about, read: Read::Limit(slot) }
+    }
+
+    /// A [`Field::quota`] of bytes.
+    pub(crate) const fn size_quota(names: Names, about: &'static str, slot: Slot<T, Option<u64>>) -> Self {
+        Self { names, kind: FieldKind::Size, about, read: Read::Quota(slot) }
     }
 
     /// Reads the value of `entry` into `target`, or reports to `reader` what is wrong with it.

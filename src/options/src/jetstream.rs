@@ -445,16 +445,16 @@ pub struct AccountJetStreamOptions {
 }
 
 pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
-    Field::quota(&["max_mem", "max_memory", "mem", "memory"], "Maximum memory storage in bytes (no limit).", |o| {
-        &mut o.memory_bytes_max
-    })
-    .in_bytes(),
-    Field::quota(
+    Field::size_quota(
+        &["max_mem", "max_memory", "mem", "memory"],
+        "Maximum memory storage in bytes (no limit).",
+        |o| &mut o.memory_bytes_max,
+    ),
+    Field::size_quota(
         &["max_store", "max_file", "max_disk", "store", "disk"],
         "Maximum file storage in bytes (no limit).",
         |o| &mut o.store_bytes_max,
-    )
-    .in_bytes(),
+    ),
     Field::quota(&["max_streams", "streams"], "Maximum number of streams (no limit).", |o| &mut o.streams_max),
     Field::quota(&["max_consumers", "consumers"], "Maximum number of consumers (no limit).", |o| &mut o.consumers_max),
     Field::boolean(
@@ -462,18 +462,16 @@ pub(crate) const ACCOUNT: &[Field<AccountJetStreamOptions>] = &[
         "Require a maximum size for streams (false).",
         |o| &mut o.requires_max_bytes,
     ),
-    Field::quota(
+    Field::size_quota(
         &["memory_max_stream_bytes", "mem_max_stream_bytes"],
         "Maximum size of a stream in memory, in bytes (no limit).",
         |o| &mut o.memory_stream_bytes_max,
-    )
-    .in_bytes(),
-    Field::quota(
+    ),
+    Field::size_quota(
         &["disk_max_stream_bytes", "store_max_stream_bytes"],
         "Maximum size of a stream on disk, in bytes (no limit).",
         |o| &mut o.store_stream_bytes_max,
-    )
-    .in_bytes(),
+    ),
     Field::quota(&["max_ack_pending"], "Maximum number of unacknowledged messages per consumer (no limit).", |o| {
         &mut o.ack_pending_max
     }),

@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use conf::ConfEntry;
-
 use crate::field::{Field, FieldKind};
-use crate::reader::Reader;
 
 /// Consumers of a stream, unless something else is configured.
 const CONSUMERS_DEFAULT_MAX: i64 = 1000;

@@ -122,10 +122,9 @@ impl Default for LimitOptions {
 }
 
 pub(crate) const FIELDS: &[Field<Options>] = &[
-    Field::count(&["max_control_line"], "Maximum length of a protocol line in bytes (4096).", |o| {
+    Field::size(&["max_control_line"], "Maximum length of a protocol line in bytes (4096).", |o| {
         &mut o.limits.control_line_max
-    })
-    .in_bytes(),
+    }),
     Field::new(
         &["max_payload"],
         FieldKind::Size,

@@ -100,12 +100,11 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::boolean(&["logtime"], "Log with timestamps (true).", |o| &mut o.logging.has_time),
     Field::boolean(&["logtime_utc"], "Log timestamps in UTC (false).", |o| &mut o.logging.is_utc),
     Field::optional_text(&["log_file", "logfile"], "Log file.", |o| &mut o.logging.file),
-    Field::limit(
+    Field::size_limit(
         &["log_size_limit", "logfile_size_limit"],
         "Size in bytes at which the log file is rotated; 0: never (0).",
         |o| &mut o.logging.file_bytes_max,
-    )
-    .in_bytes(),
+    ),
     Field::limit(&["log_max_num", "logfile_max_num"], "Number of rotated log files to keep; 0: all (0).", |o| {
         &mut o.logging.files_max
     }),

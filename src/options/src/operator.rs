@@ -251,7 +251,7 @@ fn read_resolver_map(map: &Map, entry: &ConfEntry, reader: &mut Reader<'_>) -> O
     // Unknown keys are accepted here, as they always were.
     for inner in map.entries() {
         match RESOLVER.iter().find(|field| field.name() == inner.key) {
-            Some(field) => (field.read)(&mut draft, inner, reader),
+            Some(field) => field.read(&mut draft, inner, reader),
             None if inner.is_used_as_variable => {}
             None => {
                 let message = format!("{:?} is ignored, because the resolver does not support it", inner.key);

@@ -62,8 +62,8 @@ impl Shares {
         let Held { total, of } = &mut *self.held.lock();
         let Some(own) = of.get_mut(account) else { return };
         let amount = amount.min(*own);
-        *total = *total - amount;
-        *own = *own - amount;
+        *total -= amount;
+        *own -= amount;
         if *own == 0 {
             of.remove(account);
         }

@@ -75,8 +75,8 @@ impl FrameWriter {
             let part = &part[..part.len().min(self.message_max - bytes)];
             if !part.is_empty() {
                 slices[count] = IoSlice::new(part);
-                count = count + 1;
-                bytes = bytes + part.len();
+                count += 1;
+                bytes += part.len();
             }
         }
         BUFFERS.with_borrow_mut(|(frames, payload)| {

@@ -63,7 +63,7 @@ impl Carrier {
             return Ok(());
         }
         self.period_end = now + PERIOD;
-        self.silent_periods = self.silent_periods + 1;
+        self.silent_periods += 1;
         self.open(wire);
         if PERIOD * self.silent_periods > SILENCE_MAX {
             let name = &self.peer.server_name;
@@ -72,10 +72,10 @@ impl Carrier {
             );
             return Err(Failure::logged(ClosedReason::StaleConnection, text));
         }
-        if self.silent_periods.is_multiple_of(QUIET_PERIODS) {
-            if let Some(exchange) = &wire.exchange {
-                drop(exchange.peer.ping());
-            }
+        if self.silent_periods.is_multiple_of(QUIET_PERIODS)
+            && let Some(exchange) = &wire.exchange
+        {
+            drop(exchange.peer.ping());
         }
         Ok(())
     }
