@@ -8,7 +8,7 @@ use account::AccountName;
 use protocol::{ClosedReason, ServerError};
 use server_core::{AccountCounters, AccountDirectory, AccountState, ConnectionCommand, ConnectionKind};
 
-use crate::network::Shared;
+use crate::shared::Shared;
 
 /// The accounts by name; they outlive configurations.
 #[derive(Debug, Clone, Default)]

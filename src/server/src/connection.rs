@@ -23,7 +23,7 @@ use tokio::time::{Instant, Sleep};
 
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
-use crate::network::{READ_BYTES, READ_START, ThreadContext};
+use crate::network::{Accepted, READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
 use crate::tls::Progress;
@@ -46,14 +46,6 @@ const STALL_MAX: Duration = Duration::from_millis(10);
 /// How long a connection that ends is still read: after its last bytes, and in all.
 pub(crate) const LINGER_PAUSE: Duration = Duration::from_millis(250);
 pub(crate) const LINGER_MAX: Duration = Duration::from_secs(2);
-
-/// A socket that has been accepted or opened.
-#[derive(Debug)]
-pub(crate) struct Accepted {
-    pub(crate) socket: std::net::TcpStream,
-    pub(crate) remote: SocketAddr,
-    pub(crate) setup: ConnectionSetup,
-}
 
 /// Starts the task of a socket that another thread accepted.
 pub(crate) fn begin_handed_over(context: &Rc<ThreadContext>, accepted: Accepted) {
@@ -531,7 +523,7 @@ impl Driver {
             let waiting = self.connection.outbound.totals().pending;
             let deadline = clock::format_duration(deadline);
             self.count_slow_consumer(format_args!("WriteDeadline of {deadline} exceeded with {waiting} total bytes."));
-            if !spares_slow || written == blocked.written {
+            if !retries_slow_writes || written == blocked.written {
                 return true;
             }
             self.is_slow_consumer = true;

@@ -8,20 +8,22 @@ use std::time::Duration;
 
 use account::ConnectionType;
 use clock::{Clock, Rng};
+use jetstream_server::{JetStreamSwitch, Recovery};
 use options::{Loaded, Options};
 use protocol::ClosedReason;
 use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_replies};
 use server_links::{PeerSettings, PeerSetup, Peering, PortKind};
+use threads::fault::Fault;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
-use crate::client_port::{ClientPort, ClientPorts};
-use crate::events::{Events, Requests, SystemTask};
+use crate::client_port::ClientPort;
+use crate::client_sockets::ClientPorts;
+use crate::events::{Events, Requests};
+use crate::hub_command::HubCommand;
 use crate::identity::Identity;
-use crate::log::LogError;
-use crate::login::Logins;
-use crate::monitor_http::{MonitorError, MonitorHttp};
-use crate::network::{NetworkThread, Shared, ThreadContext};
+use crate::monitor_http::MonitorHttp;
+use crate::network::{NetworkThread, ThreadContext};
 use crate::newcomers::Newcomers;
 use crate::operator::OperatorAccounts;
 use crate::peers::{self, PeerPorts};
@@ -30,11 +32,12 @@ use crate::publish_view::{ViewError, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
 use crate::report::Reports;
-use crate::resolver::{self, AccountRequest, AccountStore, Resolver, ResolverError};
+use crate::resolver::{self, AccountStore, Resolver};
 use crate::session::ConnectionSetup;
-use crate::tls::{PreparedTls, PublishedTls, TlsError};
-use jetstream_server::{JetStreamError, JetStreamSwitch, Recovery};
-use threads::fault::Fault;
+use crate::shared::{AccountRequest, Logins, Shared};
+use crate::start_error::StartError;
+use crate::system::SystemTask;
+use crate::tls::{PreparedTls, PublishedTls};
 
 /// Commands that may wait for the hub; whoever sends more is told that it is busy.
 const COMMANDS_MAX: usize = 64;
@@ -72,74 +75,10 @@ impl std::fmt::Debug for Start {
     }
 }
 
-/// Why a server does not start.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// A host name has no address.
-    #[error("can't find the address of {host}")]
-    Host {
-        host: String,
-        #[source]
-        source: std::io::Error,
-    },
-    /// A port can't be opened.
-    #[error("{what}: {address}, {source}")]
-    Listen {
-        /// Which port has failed, in the words of nats-server, which launchers search for.
-        what: &'static str,
-        address: String,
-        source: std::io::Error,
-    },
-    /// Accounts or users don't fit together.
-    #[error("{0}")]
-    View(#[from] ViewError),
-    /// The account resolver cannot be started.
-    #[error("Could not start resolver: {0}")]
-    Resolver(#[from] ResolverError),
-    /// TLS can't be set up.
-    #[error("{0}")]
-    Tls(#[from] TlsError),
-    /// The log can't be opened.
-    #[error("{0}")]
-    Log(#[from] LogError),
-    /// Monitoring can't be started.
-    #[error("Can't start monitoring: {0}")]
-    Monitor(#[from] MonitorError),
-    /// JetStream can't be started.
-    #[error("Can't start JetStream: {0}")]
-    JetStream(#[from] JetStreamError),
-    /// The file for the process id can't be written.
-    #[error("Could not write pidfile: {path}: {source}")]
-    PidFile { path: String, source: std::io::Error },
-    /// A thread can't be started.
-    #[error("can't start a thread")]
-    Thread(#[source] std::io::Error),
-}
-
 /// A server had to stop because of a fault of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the server stopped because of an internal fault; see its log")]
 pub struct ServerFault;
-
-/// What the hub is asked to do.
-#[derive(Debug)]
-pub enum HubCommand {
-    /// Stop now.
-    Stop,
-    /// Stop, unless clients are being sent away already: supervisors send SIGTERM some time after they have asked for
-    /// lame duck mode.
-    StopUnlessLeaving,
-    /// Enter lame duck mode: accept nobody, let clients go little by little, stop.
-    LameDuck,
-    /// Read the configuration again; the answer says what was wrong with it.
-    Reload(oneshot::Sender<Result<(), String>>),
-    /// Open the log file again.
-    ReopenLog,
-    /// Replace the accounts of operator mode, and respond when they are in effect.
-    Accounts(Arc<account::TrustedAccounts>, oneshot::Sender<()>),
-    /// The recovery that clients did not wait for has ended, successfully or not.
-    Recovered,
-}
 
 /// A running server.
 #[derive(Debug)]
@@ -299,11 +238,8 @@ impl Hub {
         }
         let proxy_protocol = options.server.proxy_protocol;
         let newcomers = Newcomers::default();
-        let jetstream = Arc::new(JetStreamSwitch::new(move |account| {
-            // JetStream asks again if the resolver has too much to do.
-            let request = (account::AccountName::new(account), oneshot::channel().0);
-            drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
-        }));
+        let jetstream =
+            Arc::new(JetStreamSwitch::new(move |account| request_account(account_requests.as_ref(), account)));
         let switch = Arc::downgrade(&jetstream);
         let cluster = move || cluster_facts(&switch);
         let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster));
@@ -425,11 +361,11 @@ impl Hub {
                         drop(readiness.wait_for(|readiness| *readiness == Readiness::Leaving && !stays).await)
                     };
                     threads::tasks::spawn_local("accept", async move {
-                        crate::listen::accept(&acceptor, listener, doors, setup, closed).await
+                        crate::accept::accept(&acceptor, listener, doors, setup, closed).await
                     });
                 }
                 tokio::select! {
-                    () = crate::network::run(context, receiver) => {}
+                    () = crate::accept::run(context, receiver) => {}
                     _ = running.wait_for(|running| !running) => {}
                 }
             })?;
@@ -700,6 +636,13 @@ impl Hub {
         let failed = self.threads.into_iter().filter_map(|thread| thread.join().ok()?.err()).count();
         tracing::info!("Server Exiting..");
         if failed == 0 { Ok(()) } else { Err(ServerFault) }
+    }
+}
+
+/// Asks the resolver to load an account for JetStream, which asks again if the resolver has too much to do.
+fn request_account(resolver: Option<&mpsc::Sender<AccountRequest>>, account: &str) {
+    if let Some(resolver) = resolver {
+        drop(resolver.try_send((account::AccountName::new(account), oneshot::channel().0)));
     }
 }
 

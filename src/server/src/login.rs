@@ -10,24 +10,12 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::client_label::ClientLabel;
 use crate::connection::Driver;
-use crate::identity::Identity;
-use crate::network::Shared;
 use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox, secret};
-use crate::resolver::AccountRequest;
+use crate::shared::Shared;
 
 /// How long the first user of an account waits for JetStream on other servers, and how often that is checked.
 const JETSTREAM_WAIT: Duration = Duration::from_secs(1);
 const JETSTREAM_POLL: Duration = Duration::from_millis(2);
-
-/// What such logins use of the server.
-#[derive(Debug)]
-pub(crate) struct Logins {
-    /// Signs and encrypts callout requests.
-    pub(crate) identity: Identity,
-    /// `None` without an operator.
-    pub(crate) resolver: Option<mpsc::Sender<AccountRequest>>,
-    pub(crate) issuers: crate::issuers::Issuers,
-}
 
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
 pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision {
@@ -111,7 +99,8 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
 async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
     let view = shared.published.view();
     let trusted = view.authenticator.trusted_account(grant.account.as_str());
-    let uses_jetstream = trusted.is_some_and(|it| crate::operator::jetstream_limits(&it.claims.nats.limits).is_some());
+    let uses_jetstream =
+        trusted.is_some_and(|it| crate::jwt_limits::jetstream_limits(&it.claims.nats.limits).is_some());
     let Some(entry) = view.accounts.get(&grant.account).filter(|_| uses_jetstream && !view.info.jetstream) else {
         return;
     };

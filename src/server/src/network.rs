@@ -1,21 +1,19 @@
-//! Network threads: each runs its connections on a runtime of its own.
+//! Network threads: each runs its connections on a runtime of its own. Their loops are in `accept.rs`.
 
 use std::cell::{Cell, RefCell};
+use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
-use clock::{Clock, Rng};
-use server_core::{Batch, Published, Touched};
+use clock::Rng;
+use server_core::{Batch, Touched};
+use threads::fault;
 use tokio::sync::{Notify, mpsc};
 
-use crate::connection::{self, Accepted};
-use crate::events::Events;
-use crate::newcomers::Newcomers;
-use crate::registry::Registry;
-use crate::tls::{INCOMING_MAX, PublishedTls};
-use threads::fault;
+use crate::session::ConnectionSetup;
+use crate::shared::Shared;
+use crate::tls::INCOMING_MAX;
 
 /// Bytes of one read at the most; a large buffer makes large batches and so few wake-ups and system calls.
 pub(crate) const READ_BYTES: usize = 256 * 1024;
@@ -23,33 +21,15 @@ pub(crate) const READ_BYTES: usize = 256 * 1024;
 /// Where in the scratch buffer a read begins; in front of it is room for the start of an incomplete record.
 pub(crate) const READ_START: usize = INCOMING_MAX;
 
-/// How far away a thread's next timer is at the most; less than any connection waits for at first.
-const TIMEKEEPER_PERIOD: Duration = Duration::from_secs(1);
-
 /// Accepted sockets that may wait for a network thread; the accepting one waits when there are more.
 const ACCEPTED_MAX: usize = 1024;
 
-/// What all network threads share.
+/// A socket that has been accepted or opened.
 #[derive(Debug)]
-pub(crate) struct Shared {
-    /// The published state of the server.
-    pub(crate) published: Arc<Published>,
-    pub(crate) registry: Registry,
-    /// Those of them that have to log in.
-    pub(crate) newcomers: Newcomers,
-    pub(crate) clock: Clock,
-    /// TLS of the ports that have it.
-    pub(crate) tls: PublishedTls,
-    /// Whether a proxy tells whom each connection comes from.
-    pub(crate) proxy_protocol: bool,
-    /// What is said in the system account.
-    pub(crate) events: Events,
-    /// What logins with JWTs use.
-    pub(crate) logins: crate::login::Logins,
-    /// The other servers.
-    pub(crate) peering: Arc<server_links::Peering>,
-    /// What MQTT sessions share.
-    pub(crate) mqtt: Arc<mqtt::Mqtt>,
+pub(crate) struct Accepted {
+    pub(crate) socket: std::net::TcpStream,
+    pub(crate) remote: SocketAddr,
+    pub(crate) setup: ConnectionSetup,
 }
 
 /// The door to one network thread.
@@ -130,7 +110,7 @@ impl ThreadContext {
     }
 
     /// Writes what the readers of a turn have left, over and over.
-    async fn run_flusher(&self) {
+    pub(crate) async fn run_flusher(&self) {
         loop {
             self.flush.notified().await;
             self.flush_asked.set(false);
@@ -152,36 +132,5 @@ impl ThreadContext {
         if let Err(fault) = fault::catch(|| self.batch.borrow_mut().recover()) {
             fault.report("what had been read is lost");
         }
-    }
-}
-
-/// Sees to it that the thread's next timer is never far away.
-///
-/// The runtime wakes its thread by a system call whenever a timer is set that is due before all others. Without this,
-/// that were so for most connections of a server that has few at a time; their own timers are due later.
-async fn keep_time() {
-    loop {
-        tokio::time::sleep(TIMEKEEPER_PERIOD).await;
-    }
-}
-
-/// Runs one network thread: begins with every socket it is handed, until the door closes.
-pub(crate) async fn run(context: Rc<ThreadContext>, mut accepted: mpsc::Receiver<Accepted>) {
-    threads::tasks::spawn_local("timekeeper", keep_time());
-    let flusher = Rc::clone(&context);
-    threads::tasks::spawn_local("flusher", async move { flusher.run_flusher().await });
-    while let Some(socket) = accepted.recv().await {
-        connection::begin_handed_over(&context, socket);
-    }
-}
-
-impl Shared {
-    /// The connections that belong to accounts, by number: clients and leafnodes.
-    pub(crate) fn account_connections(&self) -> Vec<Arc<server_core::Connection>> {
-        let mut all = self.registry.open();
-        let leafnodes = self.peering.records().into_iter().filter(|record| record.peer.kind.is_leafnode());
-        all.extend(leafnodes.map(|record| Arc::clone(&record.peer.connection)));
-        all.sort_by_key(|connection| connection.id);
-        all
     }
 }

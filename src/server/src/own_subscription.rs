@@ -9,7 +9,7 @@ use server_core::{
     publish_all,
 };
 
-use crate::network::Shared;
+use crate::shared::Shared;
 
 /// A subscription of this server that ends when it is dropped. It ignores the server's own responses.
 pub(crate) struct OwnSubscription(Arc<AccountState>, SubscriptionRef);

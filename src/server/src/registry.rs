@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use protocol::ClosedReason;
 use server_core::{Connection, ConnectionId, SubscriptionRef};
 
-use crate::report::{connection_record, sid_order, subscription_info};
+use crate::records::{connection_record, sid_order, subscription_info};
 
 /// Tables that connections are spread over, so that threads seldom meet.
 const SHARDS: usize = 16;

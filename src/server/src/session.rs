@@ -13,7 +13,7 @@ use server_core::{
 use server_links::{Compressor, PeerSession, PeerSetup};
 
 use crate::client_label::ClientLabel;
-use crate::network::Shared;
+use crate::shared::Shared;
 use crate::socket_link::{ConnectionLink, SocketLink};
 use crate::websocket::{UpgradeSession, WebsocketPort};
 

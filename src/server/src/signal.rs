@@ -9,7 +9,7 @@ use signal_hook::{SigId, flag, low_level};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::hub::HubCommand;
+use crate::hub_command::HubCommand;
 
 /// The signals that mean something.
 struct Signals {

@@ -8,8 +8,8 @@ use protocol::ClosedReason;
 use rustix::io::Errno;
 
 use crate::connection::Driver;
-use crate::network::Shared;
 use crate::session::Session;
+use crate::shared::Shared;
 
 impl Driver {
     /// Counts the cause of the connection's end, unless one has been counted.

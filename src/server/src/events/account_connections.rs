@@ -6,12 +6,12 @@ use monitor_api::{AccountConnectionsEvent, EventHeader, event_type, server_subje
 use server_core::{AccountEntry, AccountState, Batch, Published, ServerView};
 
 use super::{Events, event_id, publish_event};
-use crate::report::account_stat;
+use crate::records::account_stat;
 
 impl Events {
     /// Tells the number of an account's connections, under the old subject and the new one. Of the global account
     /// nothing is told.
-    pub(super) fn report_account_connections(
+    pub(crate) fn report_account_connections(
         &self,
         batch: &mut Batch,
         published: &Published,
@@ -33,7 +33,7 @@ impl Events {
     }
 
     /// The same for every account that has connections.
-    pub(super) fn report_all_account_connections(&self, batch: &mut Batch, published: &Published) {
+    pub(crate) fn report_all_account_connections(&self, batch: &mut Batch, published: &Published) {
         let view = published.view();
         for entry in view.accounts.values() {
             if entry.state.counters.local_connections() > 0 {
@@ -43,7 +43,7 @@ impl Events {
     }
 
     /// The figures of an account as an event.
-    pub(super) fn account_connections_event(
+    pub(crate) fn account_connections_event(
         &self,
         batch: &mut Batch,
         view: &ServerView,

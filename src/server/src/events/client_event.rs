@@ -178,7 +178,7 @@ impl Events {
 fn client_info(connection: &Connection, account: &AccountState, stop: Option<Timestamp>) -> ClientInfo {
     let details = connection.details();
     let account = account.name.as_str().to_owned();
-    let claims = crate::report::user_claims(&details, &account);
+    let claims = crate::records::user_claims(&details, &account);
     let rtt = if stop.is_some() { connection.counters.rtt.load(Ordering::Relaxed) } else { 0 };
     ClientInfo {
         connection: ClientConnection {

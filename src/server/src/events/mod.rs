@@ -1,21 +1,15 @@
 //! What this server says in the system account, on its own and when asked.
 //!
 //! Events of connections are published by the network thread that they happen on, and cost next to nothing while nobody
-//! listens. Requests wait in a bounded queue for one thread, the [`SystemTask`], which answers them with the same
-//! reports that monitoring over HTTP shows; it also owns the timers of what is said again and again.
+//! listens. Requests wait in a bounded queue for the thread in `system/`.
 //!
 //! Source: NATS documentation, "System Events".
 
 mod account_connections;
 mod client_event;
 mod other_servers;
-mod peer_events;
 mod queue;
 mod service;
-mod statsz_timer;
-mod subscribers;
-mod system_task;
-mod user_info;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -24,22 +18,20 @@ use clock::{Clock, Rng, Timestamp};
 use monitor_api::{ServerInfo, server_subject, to_compact_json};
 use options::Options;
 use parking_lot::Mutex;
+use queue::{RequestQueue, ServiceReceiver};
 use serde::Serialize;
 use server_core::wire_trace::{self, WireTrace};
 use server_core::{
     AccountState, Batch, EventSource, Message, Published, Receiver, ServerView, Subscription, SubscriptionRef,
     publish_internal,
 };
+use service::{peer_events, services};
 
-use crate::report::feature_flags;
+use crate::records::feature_flags;
 
 pub(crate) use client_event::ClientEvent;
-pub(crate) use peer_events::request_connections;
-pub(crate) use queue::Requests;
-pub(crate) use system_task::SystemTask;
-
-use queue::{RequestQueue, ServiceReceiver};
-use service::services;
+pub(crate) use queue::{Request, Requests, asking_account};
+pub(crate) use service::{PeerEvent, Service, inbox_of};
 
 /// What a server with JetStream is capable of.
 const JETSTREAM_FLAGS: u64 = ServerInfo::JETSTREAM | ServerInfo::BINARY_STREAM_SNAPSHOT | ServerInfo::ACCOUNT_NRG;
@@ -48,8 +40,8 @@ const JETSTREAM_FLAGS: u64 = ServerInfo::JETSTREAM | ServerInfo::BINARY_STREAM_S
 const EVENT_ID_LENGTH: usize = 22;
 
 /// The numbers of the batches of threads that are no network threads.
-const HUB_BATCH: u16 = u16::MAX;
-const SYSTEM_BATCH: u16 = u16::MAX - 1;
+pub(crate) const HUB_BATCH: u16 = u16::MAX;
+pub(crate) const SYSTEM_BATCH: u16 = u16::MAX - 1;
 
 /// The services where they are installed now.
 #[derive(Debug, Default)]
@@ -62,11 +54,11 @@ struct Installed {
 /// Publishes events, and keeps the services subscribed.
 #[derive(Debug)]
 pub(crate) struct Events {
-    source: Arc<EventSource>,
+    pub(crate) source: Arc<EventSource>,
     is_silent: AtomicBool,
     queue: Arc<RequestQueue>,
     installed: Mutex<Installed>,
-    other_servers: Mutex<other_servers::OtherServers>,
+    pub(crate) other_servers: Mutex<other_servers::OtherServers>,
 }
 
 impl Events {
@@ -148,13 +140,13 @@ impl Events {
         }
         let Some(account) = &view.system_account else { return };
         installed.has_peers = has_peers;
-        let of_peers = peer_events::peer_events(&view.info)
+        let of_peers = peer_events(&view.info)
             .into_iter()
             .filter(|_| has_peers)
-            .map(|(subject, event)| (subject, service::Service::Peer(event)));
+            .map(|(subject, event)| (subject, Service::Peer(event)));
         for (number, (subject, service)) in services(&view.info.server_id).into_iter().chain(of_peers).enumerate() {
             // The resolver responds instead.
-            if service == service::Service::ClaimsUpdate && options.operator.is_enabled() {
+            if service == Service::ClaimsUpdate && options.operator.is_enabled() {
                 continue;
             }
             let receiver = ServiceReceiver::new(service, Arc::clone(&self.queue));
@@ -169,12 +161,12 @@ impl Events {
     }
 
     /// The server block of the next message.
-    fn server_info(&self, now: Timestamp) -> ServerInfo {
+    pub(crate) fn server_info(&self, now: Timestamp) -> ServerInfo {
         self.source.next_server_info(now)
     }
 
     /// Whether someone wants an event.
-    fn is_wanted(&self, account: &AccountState, subject: &str) -> bool {
+    pub(crate) fn is_wanted(&self, account: &AccountState, subject: &str) -> bool {
         !self.is_silent.load(Ordering::Relaxed) && account.interest.has_interest(subject.as_bytes())
     }
 
@@ -209,7 +201,7 @@ fn event_id(batch: &mut Batch) -> String {
 }
 
 /// Publishes an event in an account.
-fn publish_event(
+pub(crate) fn publish_event(
     batch: &mut Batch,
     published: &Published,
     view: &ServerView,
@@ -224,7 +216,7 @@ fn publish_event(
 }
 
 /// Publishes a header block, which may be empty, and a payload.
-fn publish_body(
+pub(crate) fn publish_body(
     batch: &mut Batch,
     published: &Published,
     view: &ServerView,

@@ -18,7 +18,7 @@ const CLOCK_SAMPLES: u32 = 3;
 const SERVERS_MAX: usize = 65_536;
 
 #[derive(Debug, Default)]
-pub(super) struct OtherServers(BTreeMap<String, OtherServer>);
+pub(crate) struct OtherServers(BTreeMap<String, OtherServer>);
 
 #[derive(Debug, Default)]
 struct OtherServer {
@@ -78,7 +78,7 @@ impl OtherServers {
     }
 
     /// Notes a heartbeat; `true` if it is the server's first.
-    pub(super) fn record_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
+    pub(crate) fn record_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
         let Some(server) = self.seen(info, now.mono) else { return false };
         let difference = Duration::from_nanos(info.time.nanos().abs_diff(now.wall.nanos()));
         server.clock_samples =
@@ -95,7 +95,7 @@ impl OtherServers {
         server.heartbeats == 1
     }
 
-    pub(super) fn record_connections(
+    pub(crate) fn record_connections(
         &mut self,
         event: &AccountConnectionsEvent,
         account: &Arc<AccountState>,
@@ -117,11 +117,11 @@ impl OtherServers {
     }
 
     /// How many servers have clients in an account.
-    pub(super) fn with_clients_of(&self, account: &str) -> usize {
+    pub(crate) fn with_clients_of(&self, account: &str) -> usize {
         self.0.values().filter(|server| server.accounts.get(account).is_some_and(|counted| counted.clients > 0)).count()
     }
 
-    pub(super) fn record_shutdown(&mut self, info: &ServerInfo, now: Moment) {
+    pub(crate) fn record_shutdown(&mut self, info: &ServerInfo, now: Moment) {
         if let Some(server) = self.seen(info, now) {
             server.has_stopped = true;
             server.accounts.clear();
@@ -129,7 +129,7 @@ impl OtherServers {
     }
 
     /// Forgets the reports that have not been repeated.
-    pub(super) fn sweep(&mut self, now: Moment) {
+    pub(crate) fn sweep(&mut self, now: Moment) {
         self.0.retain(|_, server| {
             server.accounts.retain(|_, counted| now.since(counted.seen) < REPORT_LIFETIME);
             now.since(server.seen) < REPORT_LIFETIME

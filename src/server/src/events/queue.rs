@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use account::AccountName;
+use protocol::HeaderBlock;
 use server_core::{Batch, InternalDelivery, InternalMessage, InternalReceiver, Share, Shares};
 use tokio::sync::mpsc;
 
 use super::service::Service;
-use super::system_task::asking_account;
 
 /// Requests that may wait, beside the shares of other accounts; further ones are dropped, and their senders time out.
 const REQUESTS_MAX: usize = 1024;
@@ -22,8 +22,8 @@ const REQUEST_BYTES_MAX: usize = 64 * 1024;
 /// A request and the service it is for.
 #[derive(Debug)]
 pub(crate) struct Request {
-    pub(super) service: Service,
-    pub(super) message: InternalMessage,
+    pub(crate) service: Service,
+    pub(crate) message: InternalMessage,
     _share: Option<Share>,
 }
 
@@ -35,7 +35,7 @@ pub(crate) struct Requests {
 }
 
 impl Requests {
-    pub(super) async fn recv(&mut self) -> Option<Request> {
+    pub(crate) async fn recv(&mut self) -> Option<Request> {
         tokio::select! {
             request = self.of_clients.recv() => request,
             event = self.of_peers.recv() => event,
@@ -129,6 +129,17 @@ impl InternalReceiver for ServiceReceiver {
 impl fmt::Debug for ServiceReceiver {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         out.debug_struct("ServiceReceiver").field("service", &self.service).finish_non_exhaustive()
+    }
+}
+
+/// The account that asks: what the server notes where a request crosses accounts, else the asker's own.
+pub(crate) fn asking_account(message: &InternalMessage) -> Option<String> {
+    match HeaderBlock::new(&message.headers).request_info() {
+        Some(info) => {
+            let info: monitor_api::ClientConnection = serde_json::from_slice(info).ok()?;
+            [info.service, info.account].into_iter().find(|name| !name.is_empty())
+        }
+        None => Some(message.from.as_ref()?.account()?.name.as_str().to_owned()),
     }
 }
 

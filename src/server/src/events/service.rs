@@ -4,7 +4,7 @@ use monitor_api::server_subject::{self, AccountRequest, ServerRequest};
 
 /// What is asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Service {
+pub(crate) enum Service {
     /// A report on this server.
     Server(ServerRequest),
     /// A report on one account.
@@ -28,7 +28,7 @@ pub(super) enum Service {
     /// Take over the claims of an account, which needs an operator.
     ClaimsUpdate,
     /// Not a request, but what another server reports.
-    Peer(super::peer_events::PeerEvent),
+    Peer(PeerEvent),
 }
 
 /// Every service with its subject.
@@ -52,6 +52,32 @@ pub(super) fn services(server_id: &str) -> Vec<(String, Service)> {
     ];
     let claims = server_subject::account_claims_update_requests("*").map(|subject| (subject, Service::ClaimsUpdate));
     server.chain(account).chain(single).chain(claims).collect()
+}
+
+/// What another server reports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PeerEvent {
+    Heartbeat,
+    Shutdown,
+    Connections,
+    Latency,
+    Subscribers,
+}
+
+/// Every event with its subject.
+pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
+    [
+        (server_subject::statsz_event("*"), PeerEvent::Heartbeat),
+        (server_subject::shutdown_event("*"), PeerEvent::Shutdown),
+        ("$SYS.SERVER.ACCOUNT.*.CONNS".to_owned(), PeerEvent::Connections),
+        (inbox_of(info), PeerEvent::Connections),
+        (format!("{}.*", inbox_of(info)), PeerEvent::Subscribers),
+        (server_subject::remote_latency(&jetstream_api::short_hash(&info.server_name)), PeerEvent::Latency),
+    ]
+}
+
+pub(crate) fn inbox_of(info: &protocol::Info) -> String {
+    format!("$SYS._INBOX_.{}", info.server_id)
 }
 
 #[cfg(test)]

@@ -11,7 +11,8 @@ use server_core::{ConnectionCommand, ServerView};
 use server_links::ClusterFacts;
 use tokio::sync::Notify;
 
-use crate::network::{NetworkThread, Shared};
+use crate::network::NetworkThread;
+use crate::shared::Shared;
 
 pub(crate) use ports::PeerPorts;
 pub(crate) use solicit::record_unused;

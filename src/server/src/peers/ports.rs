@@ -5,10 +5,11 @@ use std::net::{IpAddr, SocketAddr, TcpListener};
 use options::{Options, ServerUrl};
 use server_links::{Listener, OwnAddresses, PortKind};
 
-use crate::client_port::{ClientPort, ClientPorts};
-use crate::hub::StartError;
+use crate::client_port::ClientPort;
+use crate::client_sockets::ClientPorts;
 use crate::listen::{ClosedPort, address_of};
 use crate::process_files;
+use crate::start_error::StartError;
 
 /// The configured ports.
 #[derive(Debug, Default)]

@@ -8,9 +8,9 @@ use options::{LEAFNODE_PORT, LeafIdentity, ServerUrl};
 use server_links::{Credentials, Dial, PeerSetup, PortKind, Purpose};
 use tokio::net::TcpStream;
 
-use crate::connection::Accepted;
-use crate::network::{NetworkThread, Shared};
+use crate::network::{Accepted, NetworkThread};
 use crate::session::ConnectionSetup;
+use crate::shared::Shared;
 
 const HTTP_PORT: u16 = 80;
 

@@ -22,7 +22,7 @@ pub(crate) fn user_claims(details: &ConnectionDetails, account: &str) -> ClientC
     shown
 }
 
-pub(super) fn account_claims(account: &TrustedAccount) -> AccountClaims {
+pub(crate) fn account_claims(account: &TrustedAccount) -> AccountClaims {
     let revoked = account.claims.nats.revocations.0.iter();
     AccountClaims {
         jwt: account.token.clone(),
@@ -38,6 +38,6 @@ pub(super) fn account_claims(account: &TrustedAccount) -> AccountClaims {
 }
 
 /// The claims of a JWT that has been verified.
-pub(super) fn decoded(token: &str) -> Option<OrderedJson> {
+pub(crate) fn decoded(token: &str) -> Option<OrderedJson> {
     serde_json::from_slice(&data_encoding::BASE64URL_NOPAD.decode(token.split('.').nth(1)?.as_bytes()).ok()?).ok()
 }

@@ -7,15 +7,15 @@ use account::{
     AccountName, AccountView, Export, ExportKind, ImportedService, ImportedStream, LatencyConfig, ResponseKind,
 };
 use monitor_api::{
-    AccountClaims, AccountExport, AccountImport, AccountInfo, AccountStat, AccountStatus, Accountz, AccountzOptions,
-    AccountzSource, Accstatz, AccstatzOptions, DataStats, Error, LatencySampling, MessageCount, SamplingRate,
-    SharedKind,
+    AccountClaims, AccountExport, AccountImport, AccountInfo, AccountStatus, Accountz, AccountzOptions, AccountzSource,
+    Accstatz, AccstatzOptions, Error, LatencySampling, SamplingRate, SharedKind,
 };
 use server_core::{AccountEntry, OwedReply, ServerView};
 
 use super::Reports;
 use super::mappings::mappings;
 use super::subsz::sublist_counts;
+use crate::records::account_stat;
 
 impl Reports {
     /// The names of all accounts, or all about one.
@@ -63,7 +63,7 @@ impl Reports {
             jetstream_enabled: self.has_jetstream(entry.state.name.as_str()),
             leafnode_connections: entry.state.counters.leafnodes.load(Ordering::Relaxed),
             client_connections: entry.state.counters.connections.load(Ordering::Relaxed),
-            subscriptions: length(entry.state.interest.len()),
+            subscriptions: entry.state.interest.len() as u64,
         };
         AccountInfo {
             status,
@@ -72,7 +72,7 @@ impl Reports {
             imports: [imports(&entry.view), invalid].concat(),
             claims: trusted.map_or_else(
                 || AccountClaims { name_tag: name, ..AccountClaims::default() },
-                |account| super::claims::account_claims(account),
+                |account| crate::records::account_claims(account),
             ),
             sublist_stats: Some(sublist_counts(&entry.state).stats()),
             ..AccountInfo::default()
@@ -92,33 +92,6 @@ pub(super) fn system_account(view: &ServerView) -> String {
     view.system_account.as_ref().map(|account| account.name.as_str().to_owned()).unwrap_or_default()
 }
 
-/// The figures of one account.
-pub(crate) fn account_stat(view: &ServerView, entry: &AccountEntry) -> AccountStat {
-    let name = entry.state.name.as_str().to_owned();
-    let counters = &entry.state.counters;
-    let connections = counters.connections.load(Ordering::Relaxed);
-    let leafnodes = counters.leafnodes.load(Ordering::Relaxed);
-    let (received, sent) = super::peers::traffic(&counters.peers);
-    let data = |[routes, gateways, leafs]: [MessageCount; 3], messages: u64, bytes: u64| {
-        DataStats::of(messages, bytes).with_shares(gateways, routes, leafs)
-    };
-    AccountStat {
-        name: view.name_tag(&name).to_owned(),
-        account: name,
-        connections,
-        leafnodes,
-        total_connections: connections + leafnodes,
-        num_subscriptions: length(entry.state.interest.len()),
-        sent: data(sent, counters.out_messages.load(Ordering::Relaxed), counters.out_bytes.load(Ordering::Relaxed)),
-        received: data(
-            received,
-            counters.in_messages.load(Ordering::Relaxed),
-            counters.in_bytes.load(Ordering::Relaxed),
-        ),
-        slow_consumers: counters.slow_consumers.load(Ordering::Relaxed),
-    }
-}
-
 /// A reply that is owed, by the subject on which it is awaited.
 fn response(owed: OwedReply) -> (String, AccountImport) {
     let import = AccountImport {
@@ -131,10 +104,6 @@ fn response(owed: OwedReply) -> (String, AccountImport) {
         ..AccountImport::default()
     };
     (owed.subject, import)
-}
-
-fn length(length: usize) -> u64 {
-    u64::try_from(length).unwrap_or(u64::MAX)
 }
 
 /// Services first, those of the server behind the configured ones, then streams.

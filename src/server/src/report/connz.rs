@@ -11,7 +11,8 @@ use server_core::{AccountState, Connection, Matches, ServerView, SubscriptionRef
 use subject::overlap::filters_overlap;
 use subject::subject::{is_literal, is_valid_shape};
 
-use super::{Reports, connection_record, sid_order, subscription_info};
+use super::Reports;
+use crate::records::{connection_record, sid_order, subscription_info};
 use crate::registry::ClosedConnection;
 
 /// Subscriptions by the number of their connection.
@@ -70,7 +71,7 @@ impl Filter {
                     add(&mut meeting, subscription);
                 }
             } else if is_valid_shape(filter) {
-                for subscription in entry.state.interest.collect(is_met) {
+                for subscription in &entry.state.interest.collect(is_met) {
                     add(&mut meeting, subscription);
                 }
             }

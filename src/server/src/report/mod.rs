@@ -6,8 +6,6 @@
 mod access;
 mod accountz;
 mod certificate;
-mod claims;
-mod connection_record;
 mod connz;
 mod inventory;
 mod lanes;
@@ -27,6 +25,7 @@ use std::sync::atomic::AtomicBool;
 
 use arc_swap::ArcSwap;
 use clock::Timestamp;
+use jetstream_server::JetStreamSwitch;
 use monitor_api::{
     AccountDetail, Error, Expvarz, ExpvarzOptions, HealthFinding, HealthFindingKind, HealthScope, Healthz,
     HealthzOptions, HealthzSource, Ipqueuesz, IpqueueszOptions, JetStreamHealth, JetStreamVarz, Jsz, JszOptions, Probe,
@@ -38,16 +37,10 @@ use tokio::sync::watch;
 
 use crate::client_port::ClientPort;
 use crate::identity::Identity;
-use crate::network::Shared;
 use crate::process_stats::ProcessStats;
 use crate::readiness::Readiness;
+use crate::shared::Shared;
 use crate::tls::PublishedTls;
-use jetstream_server::JetStreamSwitch;
-
-pub(crate) use accountz::account_stat;
-pub(crate) use claims::user_claims;
-pub(crate) use connection_record::{connection_record, sid_order, subscription_info};
-pub(crate) use varz::feature_flags;
 
 /// Why a server is unhealthy that accepts clients before its streams are recovered.
 const RECOVERING: &str = "JetStream is still recovering its streams";

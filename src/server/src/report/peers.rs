@@ -5,15 +5,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use monitor_api::{
     AccountGateway, ConnectionKindCounts, DataStats, GatewayStat, Gatewayz, GatewayzOptions, LeafActivity,
-    LeafIdentity, LeafInfo, Leafz, LeafzOptions, MessageCount, ProxyInfo, RemoteGateway, RouteActivity, RouteIdentity,
-    RouteInfo, RouteStat, Routez, RoutezOptions, SubjectPermission, SubscriptionInfo, VarzConnections, rtt_text,
-    uptime_text,
+    LeafIdentity, LeafInfo, Leafz, LeafzOptions, ProxyInfo, RemoteGateway, RouteActivity, RouteIdentity, RouteInfo,
+    RouteStat, Routez, RoutezOptions, SubjectPermission, SubscriptionInfo, VarzConnections, rtt_text, uptime_text,
 };
 use protocol::PeerPermission;
-use server_core::PeerTraffic;
 use server_links::{PeerRecord, PortKind};
 
-use super::{Reports, connection_record};
+use super::Reports;
+use crate::records::connection_record;
 
 /// What nats-server reports as the number of unwanted subjects after which an account changes to interest-only mode.
 const INTEREST_ONLY_THRESHOLD: u64 = 1000;
@@ -250,18 +249,6 @@ impl Reports {
         }
         found
     }
-}
-
-/// What was received from and sent to routes, gateways and leafnodes.
-pub(super) fn traffic(peers: &[PeerTraffic; 3]) -> ([MessageCount; 3], [MessageCount; 3]) {
-    let count = |messages: &AtomicU64, bytes: &AtomicU64| MessageCount {
-        messages: messages.load(Ordering::Relaxed),
-        bytes: bytes.load(Ordering::Relaxed),
-    };
-    (
-        peers.each_ref().map(|kind| count(&kind.in_messages, &kind.in_bytes)),
-        peers.each_ref().map(|kind| count(&kind.out_messages, &kind.out_bytes)),
-    )
 }
 
 /// Splits a count of connections by their kinds.

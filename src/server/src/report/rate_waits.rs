@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use monitor_api::metrics::{Exposition, MetricKind};
 
-use crate::network::Shared;
+use crate::shared::Shared;
 
 pub(super) fn add(shared: &Shared, metrics: &mut Exposition, labels: &[(&str, &str)]) {
     for entry in shared.published.view().accounts.values() {

@@ -6,7 +6,8 @@ use account::AccountName;
 use monitor_api::{Error, SublistCounts, Subsz, SubszOptions, SubszSource};
 use server_core::{AccountState, Matches, SubscriptionRef};
 
-use super::{Reports, sid_order, subscription_info};
+use super::Reports;
+use crate::records::{sid_order, subscription_info};
 
 /// A subscription where it stands; put into words only if it is on the page.
 struct Listed {

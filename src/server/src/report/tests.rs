@@ -14,10 +14,10 @@ use tokio::sync::watch;
 use super::Reports;
 use crate::accounts::Accounts;
 use crate::identity::Identity;
-use crate::network::Shared;
 use crate::publish_view::{ClientAddress, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
+use crate::shared::Shared;
 
 /// Two accounts, one of which has a stream of the other.
 const CONFIG: &str = r#"
@@ -71,7 +71,7 @@ pub(crate) fn reports(text: &str) -> (Arc<Reports>, watch::Sender<Readiness>) {
         clock,
         tls: crate::tls::PublishedTls::default(),
         proxy_protocol: false,
-        logins: crate::login::Logins { identity: identity.clone(), resolver: None, issuers: Default::default() },
+        logins: crate::shared::Logins { identity: identity.clone(), resolver: None, issuers: Default::default() },
         events: crate::events::Events::new(Arc::default()).0,
     });
     let readiness = watch::Sender::new(Readiness::Accepting);

@@ -1,6 +1,5 @@
 //! What the server is, how it is configured and what it has done.
 
-use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -16,16 +15,7 @@ use super::accountz::system_account;
 use super::{Configured, Reports};
 use crate::client_port::ClientPort;
 use crate::identity::{COMPILER, EMULATED_VERSION, IMPLEMENTATION, IMPLEMENTATION_VERSION};
-
-/// Optional features of JetStream that configurations may name, and whether they are on by themselves.
-///
-/// Source: NATS documentation, "Configuring NATS Server": feature flags.
-const FEATURE_FLAGS: [(&str, bool); 4] = [
-    ("js_ack_fc_v2", false),
-    ("js_api_reply_v2", false),
-    ("js_raft_delete_range", true),
-    ("js_snapshot_sources", false),
-];
+use crate::records::feature_flags;
 
 impl Reports {
     pub(crate) fn varz(&self) -> Varz {
@@ -93,7 +83,7 @@ impl Reports {
         let in_bytes = count(&counters.in_bytes);
         let out_msgs = count(&counters.out_messages);
         let out_bytes = count(&counters.out_bytes);
-        let (received, sent) = super::peers::traffic(&counters.peers);
+        let (received, sent) = crate::records::traffic(&counters.peers);
         let of_clients = |all: u64, peers: [u64; 3]| all.saturating_sub(peers.iter().sum());
         let open = u64::try_from(self.shared.registry.open_count()).unwrap_or(u64::MAX);
         let subscriptions: usize = view.accounts.values().map(|entry| entry.state.interest.len()).sum();
@@ -137,7 +127,7 @@ impl Reports {
                 .operator
                 .tokens
                 .iter()
-                .filter_map(|token| super::claims::decoded(token))
+                .filter_map(|token| crate::records::decoded(token))
                 .collect(),
             pinned_account_fails: self.shared.published.counters.pinned_account_failures.load(Ordering::Relaxed),
         }
@@ -240,12 +230,6 @@ pub(super) fn write_timeout(policy: WriteTimeoutPolicy) -> &'static str {
         WriteTimeoutPolicy::Close => "close",
         WriteTimeoutPolicy::Retry => "retry",
     }
-}
-
-/// Those that are known, as the configuration has them.
-pub(crate) fn feature_flags(options: &Options) -> BTreeMap<String, bool> {
-    let configured = &options.server.feature_flags;
-    FEATURE_FLAGS.into_iter().map(|(name, is_on)| (name.to_owned(), *configured.get(name).unwrap_or(&is_on))).collect()
 }
 
 fn mqtt(view: &ServerView, configured: &Configured, refused_subscriptions: Vec<MqttRefusals>) -> MqttVarz {

@@ -19,20 +19,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use account::{AccountName, ClaimsError, TrustedAccounts};
+use account_server::{DOWNLOAD_TIME_MAX, FETCH_TIMEOUT};
 use clock::Moment;
+use fetches::{Fetches, Waiter};
 use jwt::{KeyKind, TokenError, is_valid_public_key};
 use options::Options;
-use tokio::sync::{mpsc, oneshot, watch};
-
-pub(crate) use store::AccountStore;
-
-use crate::hub::HubCommand;
-use crate::network::Shared;
-use account_server::{DOWNLOAD_TIME_MAX, FETCH_TIMEOUT};
-use fetches::{Fetches, Waiter};
 use renewals::Renewals;
 use services::{Request, Services};
 use store::{Source, log_failure};
+use tokio::sync::{mpsc, oneshot, watch};
+
+use crate::hub_command::HubCommand;
+use crate::shared::{AccountRequest, Shared};
+
+pub(crate) use store::AccountStore;
 
 /// Inputs of one kind that are handled together. Further logins wait in their connections.
 pub(crate) const BATCH_MAX: usize = 1024;
@@ -46,9 +46,6 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 /// How often deadlines are checked while there is work, and otherwise.
 const BUSY_TICK: Duration = Duration::from_millis(10);
 const IDLE_TICK: Duration = Duration::from_millis(250);
-
-/// A login's request for an account. The sender is dropped when the account is published, or was not found.
-pub(crate) type AccountRequest = (AccountName, oneshot::Sender<()>);
 
 /// Why the resolver does not start, or does not accept a JWT.
 #[derive(Debug, thiserror::Error)]

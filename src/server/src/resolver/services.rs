@@ -13,8 +13,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use super::ResolverError;
 use super::store::{AccountStore, Source};
-use crate::network::Shared;
 use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox};
+use crate::shared::Shared;
 
 const PACK_SUBJECT: &str = "$SYS.REQ.CLAIMS.PACK";
 

@@ -1,4 +1,11 @@
 //! The thread that answers requests in the system account and keeps its timers.
+//!
+//! It answers with the same reports that monitoring over HTTP shows.
+
+mod peer_events;
+mod statsz_timer;
+mod subscribers;
+mod user_info;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -18,20 +25,20 @@ use protocol::{ClosedReason, HeaderBlock};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use server_core::{Batch, ConnectionCommand, ConnectionId, InternalMessage, ServerView, encode_json};
+use threads::fault;
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, Interval, MissedTickBehavior};
 
-use super::queue::{Request, Requests};
-use super::service::Service;
-use super::statsz_timer::StatszTimer;
-use super::subscribers::{OpenCounts, count_subscribers, parse_question};
-use super::user_info::user_info;
-use super::{SYSTEM_BATCH, publish_body, publish_event};
-use crate::hub::HubCommand;
-use crate::network::Shared;
+use self::statsz_timer::StatszTimer;
+use self::subscribers::{OpenCounts, count_subscribers, parse_question};
+use self::user_info::user_info;
+use crate::events::{Request, Requests, SYSTEM_BATCH, Service, asking_account, publish_body, publish_event};
+use crate::hub_command::HubCommand;
 use crate::report::Reports;
-use threads::fault;
+use crate::shared::Shared;
+
+pub(crate) use peer_events::request_connections;
 
 /// How often the connections of accounts are told where nothing changes.
 const ACCOUNT_CONNECTIONS_INTERVAL: Duration = Duration::from_secs(30);
@@ -44,12 +51,12 @@ type Completion = Box<dyn FnOnce(&mut SystemTask)>;
 
 /// Answers requests, one after the other. Those that may wait for the disk are left to other threads.
 pub(crate) struct SystemTask {
-    pub(super) shared: Arc<Shared>,
+    shared: Arc<Shared>,
     reports: Arc<Reports>,
     commands: mpsc::Sender<HubCommand>,
-    pub(super) batch: Batch,
-    pub(super) statsz: StatszTimer,
-    pub(super) counts: OpenCounts,
+    batch: Batch,
+    statsz: StatszTimer,
+    counts: OpenCounts,
     unfinished: JoinSet<Completion>,
 }
 
@@ -108,7 +115,7 @@ impl SystemTask {
             }
             Some(finished) = self.unfinished.join_next() => {
                 self.batch.begin(self.shared.clock.now());
-                for complete in finished {
+                if let Ok(complete) = finished {
                     complete(self);
                 }
             }
@@ -517,17 +524,6 @@ impl SystemTask {
         let view: Arc<ServerView> = self.shared.published.view();
         let published = &self.shared.published;
         publish_body(&mut self.batch, published, &view, &message.account, &message.reply, &headers, payload);
-    }
-}
-
-/// The account that asks: what the server notes where a request crosses accounts, else the asker's own.
-pub(super) fn asking_account(message: &InternalMessage) -> Option<String> {
-    match HeaderBlock::new(&message.headers).request_info() {
-        Some(info) => {
-            let info: monitor_api::ClientConnection = serde_json::from_slice(info).ok()?;
-            [info.service, info.account].into_iter().find(|name| !name.is_empty())
-        }
-        None => Some(message.from.as_ref()?.account()?.name.as_str().to_owned()),
     }
 }
 

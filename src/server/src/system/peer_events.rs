@@ -5,16 +5,7 @@ use monitor_api::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest}
 use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
 
 use super::SystemTask;
-
-/// What another server reports.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum PeerEvent {
-    Heartbeat,
-    Shutdown,
-    Connections,
-    Latency,
-    Subscribers,
-}
+use crate::events::{HUB_BATCH, PeerEvent, inbox_of};
 
 /// The part of a heartbeat that is read.
 #[derive(serde::Deserialize)]
@@ -22,30 +13,18 @@ struct Heartbeat {
     server: ServerInfo,
 }
 
-/// Every event with its subject.
-pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
-    [
-        (server_subject::statsz_event("*"), PeerEvent::Heartbeat),
-        (server_subject::shutdown_event("*"), PeerEvent::Shutdown),
-        ("$SYS.SERVER.ACCOUNT.*.CONNS".to_owned(), PeerEvent::Connections),
-        (inbox_of(info), PeerEvent::Connections),
-        (format!("{}.*", inbox_of(info)), PeerEvent::Subscribers),
-        (server_subject::remote_latency(&jetstream_api::short_hash(&info.server_name)), PeerEvent::Latency),
-    ]
-}
-
 /// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
 ///
 /// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
 pub(crate) fn request_connections(
-    shared: &crate::network::Shared,
+    shared: &crate::shared::Shared,
     accounts: &[&account::AccountName],
     uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
 ) {
     let view = shared.published.view();
     let Some(system) = &view.system_account else { return };
     let reply = inbox_of(&view.info);
-    let mut batch = server_core::Batch::new(super::HUB_BATCH, clock::Rng::from_system());
+    let mut batch = server_core::Batch::new(HUB_BATCH, clock::Rng::from_system());
     let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
     let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
     for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
@@ -53,10 +32,6 @@ pub(crate) fn request_connections(
         crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
             .publish(shared, &mut batch, system);
     }
-}
-
-fn inbox_of(info: &protocol::Info) -> String {
-    format!("$SYS._INBOX_.{}", info.server_id)
 }
 
 impl SystemTask {

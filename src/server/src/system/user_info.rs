@@ -10,7 +10,7 @@ pub(super) fn user_info(connection: &Connection, now: clock::Timestamp) -> UserI
     let account = details.account.as_ref().map(|account| account.name.as_str().to_owned()).unwrap_or_default();
     let jwt_user = details.jwt_user.as_ref();
     UserInfo {
-        account_name: crate::report::user_claims(&details, &account).name_tag,
+        account_name: crate::records::user_claims(&details, &account).name_tag,
         user_name: jwt_user
             .map(|user| user.claims().name.clone())
             .filter(|name| *name != details.user)

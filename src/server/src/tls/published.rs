@@ -14,7 +14,7 @@ use super::ocsp::{AnswerCache, Renewed};
 use super::watch::{Due, FileWatch, LoadedFiles};
 use super::{ListenerTls, SolicitingTls, TlsError};
 use crate::client_port::ClientPort;
-use crate::hub::HubCommand;
+use crate::hub_command::HubCommand;
 
 /// What new connections get.
 #[derive(Debug, Default)]

@@ -149,8 +149,8 @@ impl Driver {
             let limits = self.message_limits();
             let Some(frames) = &mut self.frames else { return (stall, None) };
             let step = frames.reader.read(&mut bytes[taken..], &mut room, limits);
-            taken = taken + step.taken;
-            work = work + step.data.len().max(STEP_BYTES_MIN);
+            taken += step.taken;
+            work += step.data.len().max(STEP_BYTES_MIN);
             // The driver counts only the bytes of the socket.
             self.turn_bytes += step.data.len().saturating_sub(step.taken);
             if !step.data.is_empty() {
