@@ -126,9 +126,7 @@ pub(crate) const FIELDS: &[Field<Options>] = &[
     Field::new(&["tls"], FieldKind::Map, "TLS of the client listener (off).", |o, e, r| {
         o.tls.block = read(e, r, TlsUse::Client);
     }),
-    Field::new(&["allow_non_tls"], FieldKind::Boolean, "Also accept connections without TLS (false).", |o, e, r| {
-        r.boolean_to(e, &mut o.tls.allows_plain)
-    }),
+    Field::boolean(&["allow_non_tls"], "Also accept connections without TLS (false).", |o| &mut o.tls.allows_plain),
 ];
 
 /// A `tls` block as written, before it is checked as a whole.
@@ -166,9 +164,7 @@ pub(crate) const TLS: &[Field<Draft>] = &[
         "Several certificates: [{cert_file, key_file}].",
         read_certificates,
     ),
-    Field::new(&["verify"], FieldKind::Boolean, "Require client certificates (false).", |d, e, r| {
-        r.boolean_to(e, &mut d.options.verification.verify);
-    }),
+    Field::boolean(&["verify"], "Require client certificates (false).", |d| &mut d.options.verification.verify),
     Field::new(
         &["verify_and_map"],
         FieldKind::Boolean,
@@ -188,14 +184,9 @@ pub(crate) const TLS: &[Field<Draft>] = &[
             d.options.verification.verify |= d.has_known_urls;
         },
     ),
-    Field::new(
-        &["insecure"],
-        FieldKind::Boolean,
-        "Do not verify certificates on outgoing connections (false).",
-        |d, e, r| {
-            r.boolean_to(e, &mut d.options.verification.is_insecure);
-        },
-    ),
+    Field::boolean(&["insecure"], "Do not verify certificates on outgoing connections (false).", |d| {
+        &mut d.options.verification.is_insecure
+    }),
     Field::new(
         &["pinned_certs"],
         FieldKind::TextArray,
@@ -208,26 +199,16 @@ pub(crate) const TLS: &[Field<Draft>] = &[
     Field::new(&["curve_preferences"], FieldKind::TextArray, "Curves by name, in order of preference.", |d, e, r| {
         d.options.protocol.curve_preferences = read_names(e, r, |name| CURVES.contains(&name), "curve preference");
     }),
-    Field::new(
-        &["allow_insecure_cipher_suites"],
-        FieldKind::Boolean,
-        "Allow weak suites in cipher_suites (false).",
-        |d, e, r| r.boolean_to(e, &mut d.options.protocol.allows_insecure_suites),
-    ),
-    Field::new(&["min_version"], FieldKind::Text, "Minimum version: 1.2 or 1.3 (1.2).", read_min_version),
+    Field::boolean(&["allow_insecure_cipher_suites"], "Allow weak suites in cipher_suites (false).", |d| {
+        &mut d.options.protocol.allows_insecure_suites
+    }),
+    Field::from_text(&["min_version"], "Minimum version: 1.2 or 1.3 (1.2).", read_min_version),
     Field::new(&["timeout"], FieldKind::Seconds, "Handshake timeout (2s).", |d, e, r| {
         d.options.timeout = r.seconds(e).filter(|timeout| !timeout.is_zero());
     }),
-    Field::new(
-        &["connection_rate_limit"],
-        FieldKind::Integer,
-        "Maximum number of handshakes per second (no limit).",
-        |d, e, r| {
-            if let Some(limit) = r.limit(e) {
-                d.options.connection_rate_max = limit;
-            }
-        },
-    ),
+    Field::limit(&["connection_rate_limit"], "Maximum number of handshakes per second (no limit).", |d| {
+        &mut d.options.connection_rate_max
+    }),
     Field::new(
         &["handshake_first", "first", "immediate"],
         FieldKind::BooleanOrText,
@@ -237,20 +218,16 @@ pub(crate) const TLS: &[Field<Draft>] = &[
     Field::new(&["ocsp_peer"], FieldKind::BooleanOrMap, "OCSP checks of client certificates (off).", |d, e, r| {
         d.options.verification.ocsp = read_peer(e, r);
     }),
-    Field::new(&["cert_store"], FieldKind::Text, "Windows only.", |_, e, r| {
-        if r.text(e).is_some() {
-            r.bad_value(e, "cert_store is not compatible with this operating system");
-        }
+    Field::from_text(&["cert_store"], "Windows only.", |_, _, e, r| {
+        r.bad_value(e, "cert_store is not compatible with this operating system");
     }),
-    Field::new(&["cert_match_by"], FieldKind::Text, "Windows only: with cert_store.", |_, e, r| {
-        if let Some(by) = r.text(e)
-            && !["issuer", "subject", "thumbprint"].contains(&by.to_ascii_lowercase().as_str())
-        {
+    Field::from_text(&["cert_match_by"], "Windows only: with cert_store.", |_, by, e, r| {
+        if !["issuer", "subject", "thumbprint"].contains(&by.to_ascii_lowercase().as_str()) {
             r.bad_value(e, "cert_match_by is issuer, subject or thumbprint");
         }
     }),
-    Field::new(&["cert_match"], FieldKind::Text, "Windows only: with cert_store.", |_, e, r| {
-        if r.text(e).is_some_and(|text| text.is_empty()) {
+    Field::from_text(&["cert_match"], "Windows only: with cert_store.", |_, text, e, r| {
+        if text.is_empty() {
             r.bad_value(e, "cert_match cannot be empty");
         }
     }),
@@ -323,17 +300,13 @@ fn read_certificates(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'
 }
 
 pub(crate) const PAIR: &[Field<CertificatePair>] = &[
-    Field::new(&["cert_file"], FieldKind::Text, "PEM file with the certificate and its chain.", |pair, e, r| {
-        if let Some(path) = r.text(e) {
-            r.check_file(e, &path, looks_like_certificate);
-            pair.cert_file = path;
-        }
+    Field::from_text(&["cert_file"], "PEM file with the certificate and its chain.", |pair, path, e, r| {
+        r.check_file(e, &path, looks_like_certificate);
+        pair.cert_file = path;
     }),
-    Field::new(&["key_file"], FieldKind::Text, "PEM file with the private key.", |pair, e, r| {
-        if let Some(path) = r.text(e) {
-            r.check_file(e, &path, looks_like_key);
-            pair.key_file = path;
-        }
+    Field::from_text(&["key_file"], "PEM file with the private key.", |pair, path, e, r| {
+        r.check_file(e, &path, looks_like_key);
+        pair.key_file = path;
     }),
 ];
 
@@ -367,10 +340,7 @@ fn read_names(entry: &ConfEntry, reader: &mut Reader<'_>, is_known: impl Fn(&str
     names.into_iter().map(|(name, _)| name).collect()
 }
 
-fn read_min_version(draft: &mut Draft, entry: &ConfEntry, reader: &mut Reader<'_>) {
-    let Some(text) = reader.text(entry) else {
-        return;
-    };
+fn read_min_version(draft: &mut Draft, text: String, entry: &ConfEntry, reader: &mut Reader<'_>) {
     match text.as_str() {
         "1.2" => draft.options.protocol.min_version = TlsVersion::Tls12,
         "1.3" => draft.options.protocol.min_version = TlsVersion::Tls13,
