@@ -149,7 +149,8 @@ impl JetStream {
         body: &(impl Serialize + Sync),
         patience: std::time::Duration,
     ) -> Result<A, Error> {
-        let (subject, patience) = (self.subject(path), patience.max(self.connection.timeout()));
+        let subject = self.subject(path);
+        let patience = patience.max(self.connection.timeout());
         match self.connection.request_within(&subject, json::encode(body).into(), patience).await {
             Err(Error::NoResponders { .. }) => Err(self.unavailable()),
             response => self.decode(path, &response?.payload),
@@ -161,17 +162,13 @@ impl JetStream {
         self.send(path, Vec::new()).await
     }
 
-    /// Asks with a body that is text already.
-    pub(crate) async fn ask_text<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
-        self.send(path, body).await
-    }
-
     /// Nobody answers.
     pub(crate) fn unavailable(&self) -> Error {
         Error::JetStreamUnavailable { prefix: self.prefix.clone() }
     }
 
-    async fn send<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
+    /// Asks with a body that is encoded already.
+    pub(crate) async fn send<A: ResponseBody>(&self, path: &str, body: Vec<u8>) -> Result<A, Error> {
         match &self.account {
             Some(account) => self.decode(path, &self.request_for(account, path, body).await?),
             None => self.decode(path, &self.request(path, body).await?),

@@ -14,7 +14,8 @@ use protocol::{ClosedReason, ServerError};
 use server_core::{
     Connection, ConnectionCommand, ConnectionKind, Flushed, LogLine, QueueEnd, SessionOutput, Stall, SubscriptionRef,
 };
-use server_links::PeerSession;
+use server_links::WritePolicy;
+use threads::fault::{self, Fault};
 use tokio::io::{AsyncRead, Interest, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::net::tcp::OwnedReadHalf;
@@ -22,12 +23,11 @@ use tokio::time::{Instant, Sleep};
 
 use crate::client_label::ClientLabel;
 use crate::events::ClientEvent;
-use crate::network::{READ_BYTES, READ_START, ThreadContext};
+use crate::network::{Accepted, READ_BYTES, READ_START, ThreadContext};
 use crate::session::{Arrival, ConnectionSetup, Session};
 use crate::socket_link::SocketLink;
 use crate::tls::Progress;
 use crate::websocket::FrameInput;
-use threads::fault::{self, Fault};
 
 /// A read of this size is worth writing what it caused at once.
 const FLUSH_NOW_MIN: usize = 4 * 1024;
@@ -47,14 +47,6 @@ const STALL_MAX: Duration = Duration::from_millis(10);
 pub(crate) const LINGER_PAUSE: Duration = Duration::from_millis(250);
 pub(crate) const LINGER_MAX: Duration = Duration::from_secs(2);
 
-/// A socket that has been accepted or opened.
-#[derive(Debug)]
-pub(crate) struct Accepted {
-    pub(crate) socket: std::net::TcpStream,
-    pub(crate) remote: SocketAddr,
-    pub(crate) setup: ConnectionSetup,
-}
-
 /// Starts the task of a socket that another thread accepted.
 pub(crate) fn begin_handed_over(context: &Rc<ThreadContext>, accepted: Accepted) {
     match TcpStream::from_std(accepted.socket) {
@@ -62,7 +54,7 @@ pub(crate) fn begin_handed_over(context: &Rc<ThreadContext>, accepted: Accepted)
         Err(error) => {
             tracing::debug!("Can't register an accepted socket: {error}");
             crate::peers::record_unused(&context.shared, &accepted.setup, &error);
-            context.release();
+            context.door.release();
         }
     }
 }
@@ -75,7 +67,7 @@ pub(crate) fn begin(context: &Rc<ThreadContext>, socket: TcpStream, remote: Sock
     let context = Rc::clone(context);
     threads::tasks::spawn_local("connection", async move {
         Driver::new(&context, socket, remote, setup).run().await;
-        context.release();
+        context.door.release();
     });
 }
 
@@ -518,10 +510,10 @@ impl Driver {
     /// Looks whether what waited was written in time. `true` if the connection is to be closed: where slow peers are
     /// spared, only for one that has taken nothing at all.
     fn write_deadline_passed(&mut self) -> bool {
-        let (deadline, spares_slow) = self.write_policy();
+        let WritePolicy { deadline, retries_slow_writes } = self.write_policy();
         let Some(blocked) = self.blocked else { return false };
         let is_over = self.context.shared.clock.mono().since(blocked.since) >= deadline;
-        if is_over && spares_slow && self.writes_once_more() {
+        if is_over && retries_slow_writes && self.writes_once_more() {
             return false;
         }
         let written = self.connection.outbound.written_bytes();
@@ -531,7 +523,7 @@ impl Driver {
             let waiting = self.connection.outbound.totals().pending;
             let deadline = clock::format_duration(deadline);
             self.count_slow_consumer(format_args!("WriteDeadline of {deadline} exceeded with {waiting} total bytes."));
-            if !spares_slow || written == blocked.written {
+            if !retries_slow_writes || written == blocked.written {
                 return true;
             }
             self.is_slow_consumer = true;
@@ -560,15 +552,17 @@ impl Driver {
         }
     }
 
-    /// How long a write may take, and whether a peer that takes some bytes gets that time again.
-    fn write_policy(&self) -> (Duration, bool) {
+    fn write_policy(&self) -> WritePolicy {
+        if let Some(peer) = self.session.peer() {
+            return peer.write_policy();
+        }
         let settings = &self.context.shared.published.view().settings;
-        self.session.peer().map_or((settings.write_deadline, settings.retries_slow_writes), PeerSession::write_policy)
+        WritePolicy { deadline: settings.write_deadline, retries_slow_writes: settings.retries_slow_writes }
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Moment> {
         let session = self.session.next_deadline();
-        let write = self.blocked.map(|blocked| blocked.since + self.write_policy().0);
+        let write = self.blocked.map(|blocked| blocked.since + self.write_policy().deadline);
         session.into_iter().chain(write).min()
     }
 
@@ -641,7 +635,8 @@ impl Driver {
 
     /// Whether the same problem with the same server has been logged recently.
     fn is_repeated(&self, text: &str) -> bool {
-        let (Some(peer), shared) = (self.session.peer(), &self.context.shared) else { return false };
+        let Some(peer) = self.session.peer() else { return false };
+        let shared = &self.context.shared;
         let server = peer.dial().map_or_else(|| self.connection.remote.ip().to_string(), |dial| dial.url.authority());
         // Numbers, such as the time at which a certificate was checked, may differ each time.
         let cause: String =
@@ -700,7 +695,7 @@ impl Driver {
         if close.is_none() && (is_lost || self.has_written_all()) {
             return;
         }
-        let deadline = self.write_policy().0;
+        let deadline = self.write_policy().deadline;
         let write = async {
             self.write_rest().await;
             if let Some(close) = &close {

@@ -1,4 +1,7 @@
 //! [`Reader`]: the messages of a stream in order, byte for byte, without taking any from its consumers.
+//!
+//! `client::StreamReader` cannot serve here. Its library reorders headers, and fails on those that are not text. It also lets
+//! the server push, whereas all streams of a migration share a limited number of batches in memory.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -6,13 +9,13 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use client::JetStream;
+use client::{JetStream, ReadMethod, next_from};
 use clock::{Rng, Timestamp};
 use cmd_base::error::CommandError;
 use futures_util::future::join_all;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::request::{ConsumerAction, MsgGetRequest};
-use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, RetentionPolicy, StreamInfo};
+use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, StreamInfo};
 use protocol::Word;
 use tokio::sync::mpsc;
 
@@ -104,8 +107,8 @@ impl Reader {
             after,
             last: None,
             is_diverged: false,
-            // A consumer would remove messages from these streams, or take a place that an application needs.
-            uses_gets: config.retention != RetentionPolicy::Limits || config.max_consumers > 0,
+            // Under a limit, a consumer would take a place that an application needs.
+            uses_gets: ReadMethod::for_stream(config) == ReadMethod::Gets || config.max_consumers > 0,
             gets: 1,
             consumer: None,
             inbox: None,
@@ -129,7 +132,8 @@ impl Reader {
             found = self.get().await?;
         }
         if let Some(last) = found.last() {
-            (self.after, self.last) = (last.seq, Some((last.seq, last.time)));
+            self.after = last.seq;
+            self.last = Some((last.seq, last.time));
         }
         Ok(found)
     }
@@ -139,7 +143,9 @@ impl Reader {
         let seqs = (self.after.saturating_add(1)..u64::MAX).take(self.gets);
         let requests: Vec<_> = seqs.map(|seq| next_from(seq, ">")).collect();
         let responses = join_all(requests.iter().map(|it| self.inboxes.jetstream.message(&self.stream, it))).await;
-        let (mut found, mut after, mut largest) = (Vec::new(), self.after, 1);
+        let mut found = Vec::new();
+        let mut after = self.after;
+        let mut largest = 1;
         for (request, response) in requests.iter().zip(responses) {
             if request.seq <= after {
                 continue;
@@ -152,9 +158,12 @@ impl Reader {
                 let remedy = format!("delete it with: {delete}");
                 return Err(failed(format!("the subject of message {seq} is empty or has white space; {remedy}")));
             }
-            let (subject, headers, payload) = (Bytes::from(got.subject), got.headers.into(), got.data.into());
+            let subject = Bytes::from(got.subject);
+            let headers = got.headers.into();
+            let payload = got.data.into();
             let message = Message { subject, headers, payload, ..Message::default() };
-            (after, largest) = (got.seq, largest.max(message.len()));
+            after = got.seq;
+            largest = largest.max(message.len());
             found.push(Stored { seq: got.seq, time: got.time, message });
         }
         self.gets = (found.len() * 2).min(BATCH_BYTES / largest).clamp(1, GETS_MAX);
@@ -174,7 +183,8 @@ impl Reader {
         let subject = format!("$JS.API.CONSUMER.MSG.NEXT.{}.{}", self.stream, consumer.name);
         let request = format!(r#"{{"batch":{batch},"max_bytes":{bytes},"no_wait":true}}"#);
         self.inboxes.wire.publish(subject.as_bytes(), &[reply.as_bytes()], b"", request.as_bytes()).await;
-        let (mut found, mut received) = (Vec::new(), 0);
+        let mut found = Vec::new();
+        let mut received = 0;
         consumer.is_next_large = false;
         while received < batch {
             // Each early return leaves the consumer behind, and the next pull creates another.
@@ -195,8 +205,11 @@ impl Reader {
             } else if ack.consumer_seq != consumer.delivered + 1 {
                 return Ok(found);
             }
-            (consumer.delivered, received) = (ack.consumer_seq, received + 1);
-            let (seq, time, is_last) = (ack.stream_seq, Timestamp::from_nanos(ack.timestamp_ns), ack.pending == 0);
+            consumer.delivered = ack.consumer_seq;
+            received += 1;
+            let seq = ack.stream_seq;
+            let time = Timestamp::from_nanos(ack.timestamp_ns);
+            let is_last = ack.pending == 0;
             if seq > self.after {
                 found.push(Stored { seq, time, message });
             }
@@ -211,8 +224,8 @@ impl Reader {
     async fn create_consumer(&mut self) -> Result<(), CommandError> {
         let Inboxes { wire, jetstream, routes, .. } = &*self.inboxes;
         if self.inbox.is_none() {
-            let (inbox, (route, arrivals)) =
-                (jetstream.connection().client().new_inbox(), mpsc::channel(2 * BATCH_LEN));
+            let inbox = jetstream.connection().client().new_inbox();
+            let (route, arrivals) = mpsc::channel(2 * BATCH_LEN);
             let sid = wire.subscribe(&format!("{inbox}.*"), Word::EMPTY).await;
             routes.borrow_mut().retain(|_, route| !route.is_closed());
             routes.borrow_mut().insert(sid, route);
@@ -246,9 +259,4 @@ impl Reader {
         }
         Ok(())
     }
-}
-
-/// The request for the first message from `seq` on that matches a filter.
-pub(crate) fn next_from(seq: u64, filter: &str) -> MsgGetRequest {
-    MsgGetRequest { seq, next_by_subj: filter.to_owned(), ..MsgGetRequest::default() }
 }

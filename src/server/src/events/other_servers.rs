@@ -18,7 +18,7 @@ const CLOCK_SAMPLES: u32 = 3;
 const SERVERS_MAX: usize = 65_536;
 
 #[derive(Debug, Default)]
-pub(super) struct OtherServers(BTreeMap<String, OtherServer>);
+pub(crate) struct OtherServers(BTreeMap<String, OtherServer>);
 
 #[derive(Debug, Default)]
 struct OtherServer {
@@ -78,16 +78,14 @@ impl OtherServers {
     }
 
     /// Notes a heartbeat; `true` if it is the server's first.
-    pub(super) fn record_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
+    pub(crate) fn record_heartbeat(&mut self, info: &ServerInfo, now: Now) -> bool {
         let Some(server) = self.seen(info, now.mono) else { return false };
         let difference = Duration::from_nanos(info.time.nanos().abs_diff(now.wall.nanos()));
         server.clock_samples =
             if difference > CLOCK_DIFFERENCE_MAX { server.clock_samples.saturating_add(1) } else { 0 };
         if server.clock_samples == CLOCK_SAMPLES {
-            let (span, side) = (
-                clock::format_duration(Duration::from_secs(difference.as_secs())),
-                if info.time > now.wall { "ahead of" } else { "behind" },
-            );
+            let span = clock::format_duration(Duration::from_secs(difference.as_secs()));
+            let side = if info.time > now.wall { "ahead of" } else { "behind" };
             tracing::warn!(
                 "The clock of server {:?} is {span} {side} this one; synchronize the clocks, for example with NTP",
                 info.name
@@ -97,7 +95,7 @@ impl OtherServers {
         server.heartbeats == 1
     }
 
-    pub(super) fn record_connections(
+    pub(crate) fn record_connections(
         &mut self,
         event: &AccountConnectionsEvent,
         account: &Arc<AccountState>,
@@ -112,17 +110,18 @@ impl OtherServers {
             seen: now,
         });
         if event.server.sequence >= counted.sequence {
-            (counted.sequence, counted.seen) = (event.server.sequence, now);
+            counted.sequence = event.server.sequence;
+            counted.seen = now;
             counted.set(event.stat.connections, event.stat.leafnodes);
         }
     }
 
     /// How many servers have clients in an account.
-    pub(super) fn with_clients_of(&self, account: &str) -> usize {
+    pub(crate) fn with_clients_of(&self, account: &str) -> usize {
         self.0.values().filter(|server| server.accounts.get(account).is_some_and(|counted| counted.clients > 0)).count()
     }
 
-    pub(super) fn record_shutdown(&mut self, info: &ServerInfo, now: Moment) {
+    pub(crate) fn record_shutdown(&mut self, info: &ServerInfo, now: Moment) {
         if let Some(server) = self.seen(info, now) {
             server.has_stopped = true;
             server.accounts.clear();
@@ -130,7 +129,7 @@ impl OtherServers {
     }
 
     /// Forgets the reports that have not been repeated.
-    pub(super) fn sweep(&mut self, now: Moment) {
+    pub(crate) fn sweep(&mut self, now: Moment) {
         self.0.retain(|_, server| {
             server.accounts.retain(|_, counted| now.since(counted.seen) < REPORT_LIFETIME);
             now.since(server.seen) < REPORT_LIFETIME
@@ -144,11 +143,14 @@ impl OtherServers {
                 earlier.is_replaced = true;
                 earlier.accounts.clear();
             }
-            let (name, cluster) = (info.name.clone(), info.cluster.clone());
+            let name = info.name.clone();
+            let cluster = info.cluster.clone();
             self.0.insert(info.id.clone(), OtherServer { name, cluster, ..OtherServer::default() });
         }
         let server = self.0.get_mut(&info.id).filter(|server| !server.has_stopped)?;
-        (server.seen, server.is_replaced, server.has_jetstream) = (now, false, info.jetstream);
+        server.seen = now;
+        server.is_replaced = false;
+        server.has_jetstream = info.jetstream;
         Some(server)
     }
 }
