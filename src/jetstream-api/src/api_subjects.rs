@@ -411,9 +411,12 @@ impl<'a> AckSubject<'a> {
             }
             _ => return None,
         };
-        let (stream, consumer) = (take_token(&mut rest)?, take_token(&mut rest)?);
+        let stream = take_token(&mut rest)?;
+        let consumer = take_token(&mut rest)?;
         let mut number = || take_token(&mut rest).and_then(|token| number(token).or(unreadable));
-        let (delivered, stream_seq, consumer_seq) = (number()?, number()?, number()?);
+        let delivered = number()?;
+        let stream_seq = number()?;
+        let consumer_seq = number()?;
         let timestamp_ns = i64::try_from(number()?).ok().or(unreadable.map(|_| -1))?;
         Some(Self { route, stream, consumer, delivered, stream_seq, consumer_seq, timestamp_ns, pending: number()? })
     }

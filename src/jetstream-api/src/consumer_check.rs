@@ -172,7 +172,8 @@ fn check_names_and_replicas(config: &ConsumerConfig, context: ConsumerContext<'_
     if !config.durable_name.is_empty() && !is_valid_name(&config.durable_name) {
         return Err(invalid("consumer durable name can not contain '.', '*', '>', '\\', '/'"));
     }
-    let (replicas, stream_replicas) = (config.num_replicas, context.stream.num_replicas);
+    let replicas = config.num_replicas;
+    let stream_replicas = context.stream.num_replicas;
     refuse_if(replicas > 0 && replicas > stream_replicas, ErrorCode::ConsumerReplicasExceedsStream)?;
     refuse_if(replicas < 0, ErrorCode::ReplicasCountCannotBeNegative)?;
     refuse_if(

@@ -280,8 +280,10 @@ impl<'a> SourceHeader<'a> {
     /// Understands a value; `None` if it isn't one. Values of servers before 2.10 hold name and sequence only.
     pub fn parse(value: &'a str) -> Option<Self> {
         let mut parts = value.split(' ');
-        let (index_name, seq) = (parts.next()?, parts.next()?.parse().ok()?);
-        let (filter, destination) = (parts.next().unwrap_or(">"), parts.next().unwrap_or(">"));
+        let index_name = parts.next()?;
+        let seq = parts.next()?.parse().ok()?;
+        let filter = parts.next().unwrap_or(">");
+        let destination = parts.next().unwrap_or(">");
         let subject = parts.next().unwrap_or_default();
         let identity = parts.next().filter(|identity| !identity.is_empty());
         Some(Self { index_name, seq, filter, destination, subject, identity })

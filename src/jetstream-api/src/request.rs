@@ -222,7 +222,8 @@ impl MsgGetRequest {
     /// # Errors
     /// 10003 if it says too much or too little.
     pub fn check_single(&self) -> Result<(), ApiError> {
-        let (has_last, has_next) = (!self.last_by_subj.is_empty(), !self.next_by_subj.is_empty());
+        let has_last = !self.last_by_subj.is_empty();
+        let has_next = !self.next_by_subj.is_empty();
         let is_bad = self.batch > 0
             || self.max_bytes > 0
             || (self.seq > 0 && has_last)

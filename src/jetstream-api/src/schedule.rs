@@ -122,16 +122,16 @@ impl Cron {
         let fields: Vec<&str> = pattern.split_whitespace().collect();
         let [seconds, minutes, hours, days, months, weekdays] = fields.as_slice() else { return None };
         let range = |min, max, names| Range { min, max, names };
-        let (days, is_any_day) = parse_field(days, &range(1, 31, &[]))?;
-        let (weekdays, is_any_weekday) = parse_field(weekdays, &range(0, 6, &WEEKDAYS))?;
+        let days = parse_field(days, &range(1, 31, &[]))?;
+        let weekdays = parse_field(weekdays, &range(0, 6, &WEEKDAYS))?;
         Some(Self {
-            seconds: parse_field(seconds, &range(0, 59, &[]))?.0,
-            minutes: parse_field(minutes, &range(0, 59, &[]))?.0,
-            hours: parse_field(hours, &range(0, 23, &[]))?.0,
-            days,
-            months: parse_field(months, &range(1, 12, &MONTHS))?.0,
-            weekdays,
-            wants_both_days: is_any_day || is_any_weekday,
+            seconds: parse_field(seconds, &range(0, 59, &[]))?.bits,
+            minutes: parse_field(minutes, &range(0, 59, &[]))?.bits,
+            hours: parse_field(hours, &range(0, 23, &[]))?.bits,
+            days: days.bits,
+            months: parse_field(months, &range(1, 12, &MONTHS))?.bits,
+            weekdays: weekdays.bits,
+            wants_both_days: days.is_any || weekdays.is_any,
         })
     }
 
@@ -189,20 +189,26 @@ fn bits(bits: u64) -> impl Iterator<Item = i8> {
     (0..60).filter(move |value| has(bits, *value))
 }
 
-/// The bits of a field, a list of ranges, and whether one of them is `*` or `?`.
-fn parse_field(field: &str, range: &Range) -> Option<(u64, bool)> {
-    let mut bits = 0;
-    let mut is_any = false;
+/// The values that a field, or one of its ranges, selects.
+struct Selection {
+    bits: u64,
+    /// Whether it has `*` or `?`.
+    is_any: bool,
+}
+
+/// Parses a list of ranges.
+fn parse_field(field: &str, range: &Range) -> Option<Selection> {
+    let mut all = Selection { bits: 0, is_any: false };
     for part in field.split(',').filter(|part| !part.is_empty()) {
-        let (part_bits, is_part_any) = parse_range(part, range)?;
-        bits |= part_bits;
-        is_any |= is_part_any;
+        let part = parse_range(part, range)?;
+        all.bits |= part.bits;
+        all.is_any |= part.is_any;
     }
-    Some((bits, is_any))
+    Some(all)
 }
 
 /// One of `*`, `?`, `5`, `5-7`, each with `/step` or not; `5/2` goes on to the end.
-fn parse_range(part: &str, range: &Range) -> Option<(u64, bool)> {
+fn parse_range(part: &str, range: &Range) -> Option<Selection> {
     let (values, step) = match part.split_once('/') {
         Some((values, step)) => (values, Some(parse_number(step)?)),
         None => (part, None),
@@ -222,7 +228,7 @@ fn parse_range(part: &str, range: &Range) -> Option<(u64, bool)> {
     }
     let stride = usize::try_from(step).ok()?;
     let bits = (start..=end).step_by(stride).fold(0, |bits, value| bits | 1_u64 << value);
-    Some((bits, is_any && step == 1))
+    Some(Selection { bits, is_any: is_any && step == 1 })
 }
 
 fn parse_value(text: &str, range: &Range) -> Option<u64> {

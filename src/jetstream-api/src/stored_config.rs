@@ -32,7 +32,8 @@ struct Created {
 /// # Errors
 /// It is not a JSON object.
 pub fn read_stored_stream(meta: &[u8]) -> Result<StoredConfig<StreamConfig>, JsonProblem> {
-    with_creation(meta, read_stream_config(meta)?)
+    let (config, unsupported) = read_stream_config(meta)?;
+    Ok(StoredConfig { config, created: read_creation(meta)?, unsupported })
 }
 
 /// Reads `meta.inf` of a consumer.
@@ -40,7 +41,8 @@ pub fn read_stored_stream(meta: &[u8]) -> Result<StoredConfig<StreamConfig>, Jso
 /// # Errors
 /// It is not a JSON object.
 pub fn read_stored_consumer(meta: &[u8]) -> Result<StoredConfig<ConsumerConfig>, JsonProblem> {
-    with_creation(meta, read_consumer_config(meta)?)
+    let (config, unsupported) = read_consumer_config(meta)?;
+    Ok(StoredConfig { config, created: read_creation(meta)?, unsupported })
 }
 
 /// Reads a stream's configuration that a server has stored or sent. Returns what this version knows of it, and why this version
@@ -74,9 +76,9 @@ fn read<T: DeserializeOwned + Default>(json: &[u8], name: &'static str) -> Resul
     }
 }
 
-fn with_creation<T>(meta: &[u8], (config, unsupported): (T, Option<String>)) -> Result<StoredConfig<T>, JsonProblem> {
+fn read_creation(meta: &[u8]) -> Result<Timestamp, JsonProblem> {
     let Created { created } = decode_fields(meta, "FileInfo")?;
-    Ok(StoredConfig { config, created: Timestamp::parse(&created).unwrap_or_default(), unsupported })
+    Ok(Timestamp::parse(&created).unwrap_or_default())
 }
 
 #[cfg(test)]

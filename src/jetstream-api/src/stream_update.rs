@@ -42,7 +42,9 @@ pub fn check_stream_update(
     if config.sealed {
         config.max_age = Nanos::ZERO;
         config.discard = DiscardPolicy::New;
-        (config.deny_delete, config.deny_purge, config.allow_rollup_hdrs) = (true, true, false);
+        config.deny_delete = true;
+        config.deny_purge = true;
+        config.allow_rollup_hdrs = false;
     }
     Ok(config)
 }
@@ -77,7 +79,8 @@ fn check_what_stays_on(old: &StreamConfig, new: &StreamConfig) -> Result<(), Api
 
 /// Whether a stream gets new limits for its consumers, which have to be within them.
 pub fn changes_consumer_limits(old: &StreamConfig, new: &StreamConfig) -> bool {
-    let (before, after) = (old.consumer_limits, new.consumer_limits);
+    let before = old.consumer_limits;
+    let after = new.consumer_limits;
     (after.inactive_threshold > Nanos::ZERO && before.inactive_threshold != after.inactive_threshold)
         || (after.max_ack_pending > 0 && before.max_ack_pending != after.max_ack_pending)
 }

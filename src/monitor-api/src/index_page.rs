@@ -37,7 +37,8 @@ pub fn index_page(server_name: &str, version: &str, base_path: &str) -> String {
             format!("<a href=\"{target}\">{name}<small>{}</small></a>\n", endpoint.path())
         })
         .collect();
-    let (server, version) = (escape(server_name), escape(version));
+    let server = escape(server_name);
+    let version = escape(version);
     format!(
         "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n<title>{server}</title>\n\
          <style>{STYLE}</style>\n</head>\n<body>\n<h1>{server}</h1>\n<p>NATS server, version {version}</p>\n\

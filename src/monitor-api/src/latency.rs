@@ -69,7 +69,8 @@ impl DurationHistogram {
 
     /// Returns the first bound that this share of the durations does not exceed, or else the last; `None` without any.
     pub fn percentile(&self, percent: u8) -> Option<Duration> {
-        let (wanted, mut seen) = ((u128::from(self.count()) * u128::from(percent)).div_ceil(100).max(1), 0);
+        let wanted = (u128::from(self.count()) * u128::from(percent)).div_ceil(100).max(1);
+        let mut seen = 0;
         let bucket = self.counts.iter().position(|count| {
             seen += u128::from(*count);
             seen >= wanted

@@ -195,7 +195,8 @@ pub struct ServerTraffic {
 impl From<&VarzTraffic> for ServerTraffic {
     /// Without the figures that `varz` does not have here: active accounts, and statistics by kind of connection.
     fn from(traffic: &VarzTraffic) -> Self {
-        let (connections, messages) = (traffic.connections, traffic.messages);
+        let connections = traffic.connections;
+        let messages = traffic.messages;
         Self {
             connections: connections.connections,
             total_connections: connections.total_connections,

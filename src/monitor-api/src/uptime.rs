@@ -18,8 +18,10 @@ const SECOND_IN_YEAR: u64 = 365 * SECOND_IN_DAY;
 /// ```
 pub fn uptime_text(span: Duration) -> String {
     let total = span.as_secs();
-    let (years, days) = (total / SECOND_IN_YEAR, total / SECOND_IN_DAY % 365);
-    let (hours, minutes) = (total / SECOND_IN_HOUR % 24, total / SECOND_IN_MINUTE % 60);
+    let years = total / SECOND_IN_YEAR;
+    let days = total / SECOND_IN_DAY % 365;
+    let hours = total / SECOND_IN_HOUR % 24;
+    let minutes = total / SECOND_IN_MINUTE % 60;
     let seconds = total % SECOND_IN_MINUTE;
     if years > 0 {
         format!("{years}y{days}d{hours}h{minutes}m{seconds}s")

@@ -89,7 +89,8 @@ pub async fn run(args: &Args, invocation: &mut Invocation) -> Result<(), Command
         let question = format!("Change {}?", cmd_base::quantity::counted(updates as u64, "asset"));
         invocation.confirm_changes(&changes, &question).await?;
     }
-    let (mut outcomes, mut failures) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut failures = Vec::new();
     for step in steps {
         let done =
             if step.action == Action::Unchanged { Ok(false) } else { step.carry_out(&jetstream).await.map(|()| true) };
@@ -126,11 +127,14 @@ pub async fn diff(args: &DiffArgs, invocation: &mut Invocation) -> Result<(), Co
 /// Shows what would be changed, and fails if the server would reject a part of it.
 async fn dry_run(steps: Vec<Step>, jetstream: &JetStream, invocation: &mut Invocation) -> Result<(), CommandError> {
     let mut dry_run = DryRun::of(jetstream).await?;
-    let (mut outcomes, mut failures) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut failures = Vec::new();
     for step in steps {
         let error = step.try_out(&mut dry_run).await.err();
         let text = error.as_ref().map(ToString::to_string);
-        failures.extend(error.map(CommandError::from));
+        if let Some(error) = error {
+            failures.push(CommandError::from(error));
+        }
         outcomes.push(Outcome { step, is_done: false, error: text });
     }
     show_plan(&outcomes, invocation)?;
@@ -142,7 +146,9 @@ async fn dry_run(steps: Vec<Step>, jetstream: &JetStream, invocation: &mut Invoc
 /// Warns of consumers whose dead letters these streams would not keep, or whose filters do not fit them.
 fn warn(outcomes: &[Outcome], streams: &[StreamConfig], invocation: &Invocation) {
     let steps = outcomes.iter().filter(|outcome| outcome.error.is_none()).map(|outcome| &outcome.step);
-    steps.flat_map(|step| step.warnings(streams)).for_each(|warning| invocation.remark(&warning));
+    for warning in steps.flat_map(|step| step.warnings(streams)) {
+        invocation.remark(&warning);
+    }
 }
 
 fn show_plan(outcomes: &[Outcome], invocation: &mut Invocation) -> Result<(), CommandError> {

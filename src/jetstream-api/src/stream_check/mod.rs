@@ -231,7 +231,8 @@ fn complete_delete_markers(config: &mut StreamConfig, context: StreamContext<'_>
     }
     if !config.allow_rollup_hdrs {
         context.correct_config("subject delete marker cannot be set if roll-ups are disabled")?;
-        (config.allow_rollup_hdrs, config.deny_purge) = (true, false);
+        config.allow_rollup_hdrs = true;
+        config.deny_purge = false;
     }
     Ok(())
 }
@@ -243,7 +244,8 @@ fn complete_schedules(config: &mut StreamConfig, context: StreamContext<'_>) -> 
     refuse_if(config.discard == DiscardPolicy::New, "message scheduling cannot use discard new")?;
     if !config.allow_rollup_hdrs {
         context.correct_config("message scheduling cannot be set if roll-ups are disabled")?;
-        (config.allow_rollup_hdrs, config.deny_purge) = (true, false);
+        config.allow_rollup_hdrs = true;
+        config.deny_purge = false;
     }
     Ok(())
 }

@@ -97,7 +97,8 @@ pub(super) fn complete_republish(config: &mut StreamConfig, context: StreamConte
     }
     let transform = SubjectTransform::new(&republish.src, &republish.dest).ok();
     transform.filter(|transform| !transform.adds_white_space()).map(|_| ()).ok_or_else(|| {
-        let (src, dest) = (&republish.src, &republish.dest);
+        let src = &republish.src;
+        let dest = &republish.dest;
         invalid(&format!("stream configuration for republish with transform from '{src}' to '{dest}' not valid"))
     })
 }

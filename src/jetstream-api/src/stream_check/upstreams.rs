@@ -129,8 +129,12 @@ fn check_mirror_upstream<'a>(
 /// Notes the prefixes of an upstream of another account or domain; `false` if it is of this account.
 fn record_external(source: &StreamSource, prefixes: &mut Prefixes<'_>) -> bool {
     let Some(external) = &source.external else { return false };
-    prefixes.deliver.extend(Some(external.deliver.clone()).filter(|prefix| !prefix.is_empty()));
-    prefixes.api.extend(Some(external.api.clone()).filter(|prefix| !prefix.is_empty()));
+    if !external.deliver.is_empty() {
+        prefixes.deliver.push(external.deliver.clone());
+    }
+    if !external.api.is_empty() {
+        prefixes.api.push(external.api.clone());
+    }
     true
 }
 

@@ -190,7 +190,9 @@ fn access(
         access.subscriptions_list_detail = subscriptions;
         if !is_closed {
             // Open connections leave the account out of every line; closed ones have it, as the Go server does.
-            access.subscriptions_list_detail.iter_mut().for_each(SubscriptionInfo::forget_account);
+            for subscription in &mut access.subscriptions_list_detail {
+                subscription.forget_account();
+            }
         }
     } else if detail.subjects {
         access.subscriptions_list = subscriptions.into_iter().map(|subscription| subscription.subject).collect();

@@ -105,7 +105,8 @@ impl Exposition {
         counts: &[u64],
         sum: f64,
     ) {
-        let (out, mut count) = (&mut self.histograms, 0_u64);
+        let out = &mut self.histograms;
+        let mut count = 0_u64;
         push(out, format_args!("# HELP {name} {help}\n# TYPE {name} histogram\n"));
         for (bound, in_bucket) in bounds.chain([f64::INFINITY]).zip(counts) {
             count = count.saturating_add(*in_bucket);

@@ -56,7 +56,9 @@ pub(super) fn add(metrics: &mut Exposition, varz: &Varz, jsz: &Jsz) {
     let mut streams = Vec::new();
     for account in &jsz.account_details {
         let labels = add_account(metrics, &labels, account);
-        streams.extend(account.streams.iter().map(|it| (it, add_stream(metrics, server_name, &labels, it))));
+        for stream in &account.streams {
+            streams.push((stream, add_stream(metrics, server_name, &labels, stream)));
+        }
     }
     for (stream, labels) in streams {
         let (ephemeral, lasting): (Vec<_>, Vec<_>) =
@@ -97,7 +99,8 @@ fn add_all(metrics: &mut Exposition, labels: &OwnedLabels, kind: &str, figures: 
 
 /// Returns the labels of the account.
 fn add_account(metrics: &mut Exposition, labels: &OwnedLabels, account: &AccountDetail) -> OwnedLabels {
-    let (name, id) = (account.name.as_str(), account.id.as_str());
+    let name = account.name.as_str();
+    let id = account.id.as_str();
     let labels = extended(labels, [("account", name), ("account_name", name), ("account_id", id)]);
     let stats = &account.stats;
     let figures = [

@@ -28,7 +28,9 @@ pub(super) fn add_connections(metrics: &mut Exposition, server_id: &str, connz: 
         add(name, kind, float(sum));
     }
     if has_series {
-        listed.iter().for_each(|connection| add_connection(metrics, server_id, connection));
+        for connection in listed {
+            add_connection(metrics, server_id, connection);
+        }
     }
 }
 
@@ -46,7 +48,8 @@ const COUNTERS: [Counter; 6] = [
 /// The round-trip time is in microseconds, ages in milliseconds, times in milliseconds since 1970.
 fn add_connection(metrics: &mut Exposition, server_id: &str, connection: &ConnectionInfo) {
     let ConnectionInfo { identity, activity, client, access } = connection;
-    let (cid, port) = (identity.cid.to_string(), identity.port.to_string());
+    let cid = identity.cid.to_string();
+    let port = identity.port.to_string();
     let labels = [
         ("server_id", server_id),
         ("cid", &cid),
@@ -122,7 +125,9 @@ fn add_gateway(metrics: &mut Exposition, direction: &str, names: [&str; 3], gate
 pub(super) fn add_leafnodes(metrics: &mut Exposition, server_id: &str, leafz: &Leafz) {
     let labels = [("server_id", server_id)];
     metrics.add("gnatsd_leafz_conn_nodes_total", "nodes_total", MetricKind::Gauge, &labels, float(leafz.leafnodes));
-    leafz.leafs.iter().for_each(|leaf| add_leafnode(metrics, server_id, leaf));
+    for leaf in &leafz.leafs {
+        add_leafnode(metrics, server_id, leaf);
+    }
 }
 
 fn add_leafnode(metrics: &mut Exposition, server_id: &str, leaf: &LeafInfo) {

@@ -186,7 +186,8 @@ pub fn shown_subject(subject: &[u8]) -> String {
 
 /// Empties the quotations in a line of the log, which may have subjects, topics and bytes that a peer has sent.
 pub fn without_quoted(text: &str) -> String {
-    let (mut shown, mut letters) = (String::new(), text.chars());
+    let mut shown = String::new();
+    let mut letters = text.chars();
     while let Some(letter) = letters.next() {
         if letter != '"' {
             shown.push(letter);
