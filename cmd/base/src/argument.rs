@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use async_nats::{HeaderMap, HeaderName, HeaderValue};
 use clock::Timestamp;
-use jetstream_api::StorageType;
+use jetstream_api::{Nanos, StorageType};
 
 use crate::error::CommandError;
 
@@ -56,6 +56,25 @@ pub fn interval(text: &str) -> Result<Duration, String> {
 /// Reads a size such as `128`, `1KB` or `1.5 GiB`; all units are powers of 1024.
 pub fn size(text: &str) -> Result<u64, String> {
     human_input::size(text).map_err(|error| error.to_string())
+}
+
+/// Reads `KEY=VALUE`; a colon serves too.
+pub fn pair(text: &str) -> Result<(String, String), String> {
+    let (key, value) = text.split_once(['=', ':']).ok_or_else(|| format!("{text:?} is not KEY=VALUE"))?;
+    Ok((key.trim().to_owned(), value.trim().to_owned()))
+}
+
+/// Reads a duration; -1 is none.
+pub fn span(text: &str) -> Result<Nanos, String> {
+    if text == "-1" || text == "unlimited" { Ok(Nanos::ZERO) } else { duration(text).map(Nanos::from) }
+}
+
+/// Reads a size; -1 is unlimited.
+pub fn size_limit(text: &str) -> Result<i64, String> {
+    if text == "-1" || text == "unlimited" {
+        return Ok(-1);
+    }
+    i64::try_from(size(text)?).map_err(|_| "too large".to_owned())
 }
 
 /// Reads one of the words of the API.

@@ -13,7 +13,7 @@ use jetstream_api::{
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use crate::quantity;
+use crate::{argument, quantity};
 
 /// Numbers below this are not the nanoseconds of the API: 1 ms.
 const SPAN_MIN: u64 = 1_000_000;
@@ -33,8 +33,8 @@ enum Form {
     Percent,
     /// RFC 3339.
     Time,
-    /// One of some words; the function finds the API's.
-    Word(fn(&str) -> Result<&'static str, String>),
+    /// One of these words.
+    Word(&'static [&'static str]),
     /// True or false.
     Flag,
     List,
@@ -86,15 +86,15 @@ const SETTINGS: &[(Form, &[&str])] = &[
     ),
     (Form::Percent, &["sample_freq"]),
     (Form::Time, TIMES),
-    (Form::Word(|text| word(StorageType::ALL, StorageType::as_str, text)), &["storage"]),
-    (Form::Word(|text| word(RetentionPolicy::ALL, RetentionPolicy::as_str, text)), &["retention"]),
-    (Form::Word(|text| word(DiscardPolicy::ALL, DiscardPolicy::as_str, text)), &["discard"]),
-    (Form::Word(|text| word(StoreCompression::ALL, StoreCompression::as_str, text)), &["compression"]),
-    (Form::Word(|text| word(AckPolicy::ALL, AckPolicy::as_str, text)), &["ack_policy"]),
-    (Form::Word(|text| word(ReplayPolicy::ALL, ReplayPolicy::as_str, text)), &["replay_policy"]),
-    (Form::Word(|text| word(DeliverPolicy::ALL, DeliverPolicy::as_str, text)), &["deliver_policy"]),
-    (Form::Word(|text| word(PersistMode::ALL, PersistMode::as_str, text)), &["persist_mode"]),
-    (Form::Word(|text| word(PriorityPolicy::ALL, PriorityPolicy::as_str, text)), &["priority_policy"]),
+    (Form::Word(StorageType::WORDS), &["storage"]),
+    (Form::Word(RetentionPolicy::WORDS), &["retention"]),
+    (Form::Word(DiscardPolicy::WORDS), &["discard"]),
+    (Form::Word(StoreCompression::WORDS), &["compression"]),
+    (Form::Word(AckPolicy::WORDS), &["ack_policy"]),
+    (Form::Word(ReplayPolicy::WORDS), &["replay_policy"]),
+    (Form::Word(DeliverPolicy::WORDS), &["deliver_policy"]),
+    (Form::Word(PersistMode::WORDS), &["persist_mode"]),
+    (Form::Word(PriorityPolicy::WORDS), &["priority_policy"]),
     (
         Form::Flag,
         &[
@@ -172,6 +172,11 @@ pub fn is_known(name: &str) -> bool {
     setting(name).is_some_and(|(known, _)| known == name)
 }
 
+/// The words that a setting takes; none if it takes something else.
+pub fn words(name: &str) -> &'static [&'static str] {
+    if let Some((_, Form::Word(words))) = setting(name) { words } else { &[] }
+}
+
 /// What a setting holds, as far as its spelling in YAML matters.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Holds {
@@ -231,6 +236,11 @@ fn unknown(name: &str) -> String {
 /// A sentence that names the setting that is unknown or wrong.
 pub fn decode<T: DeserializeOwned + Default>(mut document: Value, shape: &'static str) -> Result<T, String> {
     to_api_form(&mut document)?;
+    decode_api_form(&document, shape)
+}
+
+/// As [`decode`], for a document that has the form of the API already.
+pub fn decode_api_form<T: DeserializeOwned + Default>(document: &Value, shape: &'static str) -> Result<T, String> {
     json::decode(document.to_string().as_bytes(), shape, Strictness::Strict).map_err(|problem| problem.to_string())
 }
 
@@ -267,12 +277,9 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
     let converted = match (form, &*value) {
         (_, Value::Null) => return Ok(()),
         (Form::Span, Value::Array(_)) => return each(value, |item| convert(&Form::Span, item)),
-        (Form::Span, Value::String(text)) => match text.as_str() {
-            "-1" | "unlimited" => json!(0),
-            text => json!(Nanos::from(human_input::duration(text).map_err(|error| error.to_string())?)),
-        },
+        (Form::Span, Value::String(text)) => json!(argument::span(text)?),
         (Form::Size | Form::Count, Value::String(text)) if matches!(text.as_str(), "-1" | "unlimited") => json!(-1),
-        (Form::Size, Value::String(text)) => json!(human_input::size(text).map_err(|error| error.to_string())?),
+        (Form::Size, Value::String(text)) => json!(argument::size(text)?),
         (Form::Count, Value::String(text)) => json!(human_input::count(text).map_err(|error| error.to_string())?),
         (Form::Span, Value::Number(number)) if number.as_u64().is_some_and(|nanos| (1..SPAN_MIN).contains(&nanos)) => {
             return Err(format!("{number} has no unit, and would be nanoseconds; write {number}s for seconds"));
@@ -284,10 +291,8 @@ fn convert(form: &Form, value: &mut Value) -> Result<(), String> {
             json!(format!("{}%", human_input::percent(&text).map_err(|error| error.to_string())?))
         }
         (Form::Time, Value::String(text)) if WrittenTime::parse(text).is_some() => return Ok(()),
-        (Form::Time, Value::String(text)) => {
-            json!(human_input::time(text).map_err(|error| error.to_string())?.to_string())
-        }
-        (Form::Word(word), Value::String(text)) => json!(word(text)?),
+        (Form::Time, Value::String(text)) => json!(argument::time(text)?.to_string()),
+        (Form::Word(words), Value::String(text)) => json!(word(words, text)?),
         (Form::Flag, Value::String(text)) => match text.to_ascii_lowercase().as_str() {
             "true" | "yes" | "on" => json!(true),
             "false" | "no" | "off" => json!(false),
@@ -363,13 +368,13 @@ fn whole(number: &serde_json::Number) -> Result<i64, String> {
 }
 
 /// The word of the API for the value that a text names.
-fn word<T: Copy>(values: &[T], name: fn(T) -> &'static str, text: &str) -> Result<&'static str, String> {
+fn word(words: &[&'static str], text: &str) -> Result<&'static str, String> {
     match text {
         // The server decides.
         "" => Ok(""),
         // As on the command line.
-        "work" | "workq" if values.iter().any(|value| name(*value) == "workqueue") => Ok("workqueue"),
-        _ => human_input::word(values, name, text).map(name).map_err(|error| error.to_string()),
+        "work" | "workq" if words.contains(&"workqueue") => Ok("workqueue"),
+        _ => argument::word(words, |word| word, text),
     }
 }
 

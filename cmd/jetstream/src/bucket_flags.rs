@@ -3,13 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use cmd_base::argument::{self, WordList, all_words, storage};
+use cmd_base::argument::{self, WordList, all_words, pair, size_limit, span, storage};
 use cmd_base::error::CommandError;
 use cmd_base::words::one_of;
-use jetstream_api::{Placement, StorageType, StoreCompression, StreamConfig};
-
-use crate::stream::config_flags::{pair, set, size, span};
-use jetstream_api::Nanos;
+use jetstream_api::{Nanos, Placement, StorageType, StoreCompression, StreamConfig};
 
 /// Settings of a bucket.
 #[derive(Debug, clap::Args)]
@@ -22,7 +19,7 @@ pub(crate) struct BucketFlags {
     #[arg(long, value_name = "DURATION", value_parser = span, allow_hyphen_values = true)]
     pub ttl: Option<Nanos>,
     /// Maximum size of the bucket, in bytes
-    #[arg(long, value_name = "SIZE", value_parser = size, allow_hyphen_values = true)]
+    #[arg(long, value_name = "SIZE", value_parser = size_limit, allow_hyphen_values = true)]
     pub max_bucket_size: Option<i64>,
     /// Number of replicas
     #[arg(long, value_name = "COUNT")]
@@ -104,6 +101,13 @@ impl BucketFlags {
     }
 }
 
+/// Overwrites a field if a value is given.
+pub(crate) fn set<T>(field: &mut T, value: Option<T>) {
+    if let Some(value) = value {
+        *field = value;
+    }
+}
+
 /// Reads a number of kept values.
 pub(crate) fn history(text: &str) -> Result<u8, String> {
     match text.parse::<u8>() {
@@ -114,5 +118,5 @@ pub(crate) fn history(text: &str) -> Result<u8, String> {
 
 /// Reads the longest value allowed.
 pub(crate) fn value_size(text: &str) -> Result<i32, String> {
-    i32::try_from(size(text)?).map_err(|_| "at most 2 GiB".to_owned())
+    i32::try_from(size_limit(text)?).map_err(|_| "at most 2 GiB".to_owned())
 }

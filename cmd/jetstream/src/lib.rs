@@ -9,6 +9,7 @@ mod bucket_list;
 pub mod consumer;
 pub mod counter;
 pub mod errors;
+mod flag_table;
 pub mod kv;
 mod leaders;
 mod message_hash;

@@ -22,6 +22,9 @@ macro_rules! words {
             /// Every value, the default first.
             pub const ALL: &[Self] = &[Self::$first, $(Self::$variant,)*];
 
+            /// Their words on the wire.
+            pub const WORDS: &[&str] = &[$first_word, $($word,)*];
+
             /// The word on the wire.
             pub const fn as_str(self) -> &'static str {
                 match self {

@@ -44,19 +44,13 @@ struct Bucket {
     bucket: String,
     #[serde(default)]
     description: String,
-    #[serde(default)]
     history: Option<u8>,
-    #[serde(default)]
     ttl: Option<i64>,
-    #[serde(default)]
     marker_ttl: Option<i64>,
-    #[serde(default)]
     max_bucket_size: Option<i64>,
-    #[serde(default)]
     max_value_size: Option<i32>,
     #[serde(default)]
     storage: StorageType,
-    #[serde(default)]
     replicas: Option<u8>,
     #[serde(default)]
     compress: bool,
@@ -99,7 +93,8 @@ impl Document {
         let Value::Object(mut top) = value.take() else {
             return Err("it must contain the lists \"streams\", \"kv\" or \"object_stores\"".to_owned());
         };
-        let (streams, kv) = (list(&mut top, "streams")?, list(&mut top, "kv")?);
+        let streams = list(&mut top, "streams")?;
+        let kv = list(&mut top, "kv")?;
         let object_stores = list(&mut top, "object_stores")?;
         if let Some(other) = top.keys().next() {
             return Err(format!("{other:?} does not belong here; put it into an entry of \"streams\" or \"kv\""));
@@ -161,11 +156,8 @@ fn check_fields<T: serde::de::DeserializeOwned + Default>(
     kind: &'static str,
     name: &str,
 ) -> Result<(), String> {
-    let text = Value::Object(settings.clone()).to_string();
-    let strict = jetstream_api::json::Strictness::Strict;
-    jetstream_api::json::decode::<T>(text.as_bytes(), kind, strict)
-        .map(drop)
-        .map_err(|problem| format!("{name}: {problem}"))
+    let read = settings::decode_api_form::<T>(&Value::Object(settings.clone()), kind);
+    read.map(drop).map_err(|problem| format!("{name}: {problem}"))
 }
 
 fn bucket_of(fields: &Map<String, Value>) -> Result<(BucketName, Bucket), String> {

@@ -282,7 +282,9 @@ async fn consumer_steps(
             return Err(CommandError::usage(format!("the consumer {stream} > {name} is defined twice")));
         }
         let mut old = there.iter().find(|info| info.name == name).map(|info| info.config.clone().unwrap_or_default());
-        old.iter_mut().for_each(|old| _ = old.metadata.remove(ACTIVE_KEY));
+        if let Some(old) = &mut old {
+            old.metadata.remove(ACTIVE_KEY);
+        }
         let mut settings = settings.clone();
         settings.entry("durable_name").or_insert_with(|| Value::String(name.clone()));
         let default = ConsumerConfig { ack_policy: jetstream_api::AckPolicy::Explicit, ..ConsumerConfig::default() };
@@ -322,7 +324,5 @@ fn over<T: Serialize + serde::de::DeserializeOwned + Default>(
     if let Some(fields) = value.as_object_mut() {
         fields.extend(settings.iter().map(|(name, value)| (name.clone(), value.clone())));
     }
-    let strict = jetstream_api::json::Strictness::Strict;
-    jetstream_api::json::decode(value.to_string().as_bytes(), kind, strict)
-        .map_err(|problem| CommandError::usage(format!("{problem}")))
+    cmd_base::settings::decode_api_form(&value, kind).map_err(CommandError::usage)
 }

@@ -99,7 +99,7 @@ pub(super) struct EditArgs {
     #[arg(long, value_name = "NAME")]
     rename: Option<String>,
     /// Setting to change, for example subjects='["a.>"]' or max_age=0; can be repeated
-    #[arg(long = "set", value_name = "SETTING=VALUE", value_parser = crate::stream::config_flags::pair)]
+    #[arg(long = "set", value_name = "SETTING=VALUE", value_parser = cmd_base::argument::pair)]
     sets: Vec<(String, String)>,
 }
 

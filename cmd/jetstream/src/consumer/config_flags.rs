@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use clap::value_parser;
 use clock::Timestamp;
 use cmd_base::argument::{self, WordList, all_words};
 use cmd_base::error::CommandError;
@@ -9,7 +10,7 @@ use cmd_base::words::one_of;
 use jetstream_api::switches::{ACTIVE_KEY, DEAD_LETTER_KEY, DeadLetterCauses, NONE, ORDER_BY_KEY, OrderBy};
 use jetstream_api::{AckPolicy, ConsumerConfig, DeliverPolicy, Nanos, PriorityPolicy, ReplayPolicy};
 
-use crate::stream::config_flags::{pair, set, size, span};
+use crate::flag_table::{Configuration, Table, TableFlags, bare, count, flag, metadata, size, span, text};
 
 /// Steps of a linear backoff unless asked otherwise.
 const BACKOFF_STEPS: u32 = 10;
@@ -24,13 +25,7 @@ pub(super) const SWITCHES_HEADING: &str = "Order by key and dead letters (nats-r
 #[derive(Debug, clap::Args)]
 pub(crate) struct ConfigFlags {
     #[command(flatten)]
-    kind: KindFlags,
-    #[command(flatten)]
-    delivery: DeliveryFlags,
-    #[command(flatten)]
-    pull: PullFlags,
-    #[command(flatten)]
-    push: PushFlags,
+    table: TableFlags<ConsumerConfig>,
     #[command(flatten)]
     backoff: BackoffFlags,
     #[command(flatten)]
@@ -39,110 +34,122 @@ pub(crate) struct ConfigFlags {
     switches: SwitchFlags,
 }
 
-/// What it is.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Consumer")]
-struct KindFlags {
-    /// Description
-    #[arg(long, value_name = "TEXT")]
-    description: Option<String>,
-    /// Ephemeral consumer, which disappears when unused
-    #[arg(long)]
-    ephemeral: bool,
-    /// Inactive threshold: delete the consumer after this time without use
-    #[arg(long, value_name = "DURATION", value_parser = span)]
-    inactive_threshold: Option<Nanos>,
-    /// Keep consumer state in memory
-    #[arg(long)]
-    memory: bool,
-    /// Number of replicas; 0: as many as the stream
-    #[arg(long, value_name = "COUNT")]
-    replicas: Option<i64>,
-    /// Metadata as KEY=VALUE; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
-    metadata: Vec<(String, String)>,
-    /// Pause the consumer until this time (UTC by default), or for this duration
-    #[arg(long, value_name = "TIME", value_parser = argument::future)]
-    pause: Option<Timestamp>,
+impl ConfigFlags {
+    /// Whether the consumer sends messages by itself.
+    pub(crate) fn is_push(&self) -> bool {
+        self.table.has("target")
+    }
+
+    /// Puts what the flags say over a configuration; what they do not say stays.
+    pub(crate) fn apply(&self, config: &mut ConsumerConfig) -> Result<(), CommandError> {
+        self.table.apply(config)?;
+        self.backoff.apply(config)?;
+        self.groups.apply(config);
+        self.switches.apply(config);
+        Ok(())
+    }
 }
 
-/// What is sent and how often.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Delivery")]
-struct DeliveryFlags {
-    /// Only messages of this subject; can be repeated
-    #[arg(long, value_name = "SUBJECT", value_parser = argument::words_or_none)]
-    filter: Vec<WordList>,
-    /// Deliver policy: all, new, last, subject, a sequence, a time (UTC by default) or an age such as 1h
-    #[arg(long, value_name = "WHERE", value_parser = one_of(&["all", "new", "last", "subject"], start))]
-    deliver: Option<Start>,
-    /// Acknowledgement policy: none, all, explicit or flow_control
-    #[arg(long, value_name = "POLICY", value_parser = one_of(&["explicit", "all", "none", "flow_control"], ack_policy))]
-    ack: Option<AckPolicy>,
-    /// Redeliver messages not acknowledged within this time
-    #[arg(long, visible_alias = "ack-wait", value_name = "DURATION", value_parser = span)]
-    wait: Option<Nanos>,
-    /// Replay policy: instant or original
-    #[arg(long, value_name = "POLICY", value_parser = one_of(&["instant", "original"], replay_policy))]
-    replay: Option<ReplayPolicy>,
-    /// Percentage of acknowledgements to sample for metrics
-    #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u8).range(0..=100))]
-    sample: Option<u8>,
-    /// Maximum number of deliveries per message
-    #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
-    max_deliver: Option<i64>,
-    /// Maximum number of messages awaiting acknowledgement
-    #[arg(long, aliases = ["max-outstanding", "max-ack-pending"], value_name = "COUNT", allow_hyphen_values = true)]
-    max_pending: Option<i64>,
-    /// Deliver only headers
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    headers_only: Option<bool>,
-    #[arg(long, hide = true)]
-    no_headers_only: bool,
+impl Configuration for ConsumerConfig {
+    fn table() -> Table<Self> {
+        let mut table = Table::default();
+        add_kind(&mut table);
+        add_delivery(&mut table);
+        add_pull(&mut table);
+        add_push(&mut table);
+        table
+    }
 }
 
-/// What clients may ask for.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Pull consumers")]
-struct PullFlags {
-    /// Pull consumer (default)
-    #[arg(long, conflicts_with = "target")]
-    pull: bool,
-    /// Maximum number of waiting pull requests
-    #[arg(long, value_name = "COUNT")]
-    max_waiting: Option<i64>,
-    /// Maximum batch size of a pull request
-    #[arg(long, value_name = "COUNT")]
-    max_pull_batch: Option<i64>,
-    /// Maximum expiry of a pull request
-    #[arg(long, value_name = "DURATION", value_parser = span)]
-    max_pull_expire: Option<Nanos>,
-    /// Maximum number of bytes per pull request
-    #[arg(long, value_name = "SIZE", value_parser = size)]
-    max_pull_bytes: Option<i64>,
+fn add_kind(table: &mut Table<ConsumerConfig>) {
+    table.heading("Consumer");
+    table.one(text("description", "TEXT", "Description"), |it, text| it.description = text);
+    table.plain(bare("ephemeral", "Ephemeral consumer, which disappears when unused"), |it| it.durable_name.clear());
+    let help = "Inactive threshold: delete the consumer after this time without use";
+    table.one(span("inactive-threshold", help), |it, span| it.inactive_threshold = span);
+    table.plain(bare("memory", "Keep consumer state in memory"), |it| it.mem_storage = true);
+    table.one(count("replicas", "Number of replicas; 0: as many as the stream"), |it, count| it.num_replicas = count);
+    table.many(metadata(), |it, pairs| it.metadata.extend(pairs));
+    let help = "Pause the consumer until this time (UTC by default), or for this duration";
+    table.one(flag("pause", "TIME", argument::future, help), |it, time| it.pause_until = Some(time.into()));
 }
 
-/// How messages are sent.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Push consumers")]
-struct PushFlags {
-    /// Delivery subject
-    #[arg(long, value_name = "SUBJECT")]
-    target: Option<String>,
-    /// Delivery queue group
-    #[arg(long, value_name = "GROUP")]
-    deliver_group: Option<String>,
-    /// Idle heartbeat interval
-    #[arg(long, value_name = "DURATION", value_parser = span)]
-    heartbeat: Option<Nanos>,
-    /// Enable flow control
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    flow_control: Option<bool>,
-    #[arg(long, hide = true)]
-    no_flow_control: bool,
-    /// Rate limit in bits per second
-    #[arg(long, value_name = "BITS")]
-    bps: Option<u64>,
+fn add_delivery(table: &mut Table<ConsumerConfig>) {
+    table.heading("Delivery");
+    let help = "Only messages of this subject; can be repeated";
+    table.many(flag("filter", "SUBJECT", argument::words_or_none, help), set_filters);
+    let help = "Deliver policy: all, new, last, subject, a sequence, a time (UTC by default) or an age such as 1h";
+    table.one(flag("deliver", "WHERE", one_of(&["all", "new", "last", "subject"], start), help), set_start);
+    let help = "Acknowledgement policy: none, all, explicit or flow_control";
+    let policies = one_of(&["explicit", "all", "none", "flow_control"], ack_policy);
+    table.one(flag("ack", "POLICY", policies, help), |it, policy| it.ack_policy = policy);
+    let help = "Redeliver messages not acknowledged within this time";
+    table.one(span("wait", help).with(|flag| flag.visible_alias("ack-wait")), |it, span| it.ack_wait = span);
+    let policies = one_of(&["instant", "original"], replay_policy);
+    table.one(flag("replay", "POLICY", policies, "Replay policy: instant or original"), |it, policy| {
+        it.replay_policy = policy;
+    });
+    let help = "Percentage of acknowledgements to sample for metrics";
+    table.one(flag("sample", "PERCENT", value_parser!(u8).range(0..=100), help), |it, percent| {
+        it.sample_freq = format!("{percent}%");
+    });
+    let help = "Maximum number of deliveries per message";
+    table.one(count("max-deliver", help).or_unlimited(), |it, max| it.max_deliver = max);
+    table.one(
+        count("max-pending", "Maximum number of messages awaiting acknowledgement")
+            .or_unlimited()
+            .with(|flag| flag.aliases(["max-outstanding", "max-ack-pending"])),
+        |it, max| it.max_ack_pending = max,
+    );
+    table.switch("headers-only", "Deliver only headers", |it, on| it.headers_only = on);
+}
+
+fn add_pull(table: &mut Table<ConsumerConfig>) {
+    table.heading("Pull consumers");
+    table.plain(bare("pull", "Pull consumer (default)").conflicts_with("target"), |it| it.deliver_subject.clear());
+    table.one(count("max-waiting", "Maximum number of waiting pull requests"), |it, max| it.max_waiting = max);
+    table.one(count("max-pull-batch", "Maximum batch size of a pull request"), |it, max| it.max_batch = max);
+    table.one(span("max-pull-expire", "Maximum expiry of a pull request"), |it, max| it.max_expires = max);
+    table.one(size("max-pull-bytes", "Maximum number of bytes per pull request"), |it, max| it.max_bytes = max);
+}
+
+fn add_push(table: &mut Table<ConsumerConfig>) {
+    table.heading("Push consumers");
+    table.one(text("target", "SUBJECT", "Delivery subject"), |it, subject| it.deliver_subject = subject);
+    table.one(text("deliver-group", "GROUP", "Delivery queue group"), |it, group| it.deliver_group = group);
+    table.one(span("heartbeat", "Idle heartbeat interval"), |it, span| it.idle_heartbeat = span);
+    table.switch("flow-control", "Enable flow control", |it, on| it.flow_control = on);
+    let help = "Rate limit in bits per second";
+    table.one(flag("bps", "BITS", value_parser!(u64), help), |it, rate| it.rate_limit_bps = rate);
+}
+
+fn set_filters(config: &mut ConsumerConfig, lists: Vec<WordList>) {
+    match all_words(&lists).as_slice() {
+        [one] => {
+            config.filter_subject.clone_from(one);
+            config.filter_subjects.clear();
+        }
+        several => {
+            config.filter_subject.clear();
+            config.filter_subjects = several.to_vec();
+        }
+    }
+}
+
+fn set_start(config: &mut ConsumerConfig, start: Start) {
+    config.opt_start_seq = 0;
+    config.opt_start_time = None;
+    match start {
+        Start::Policy(policy) => config.deliver_policy = policy,
+        Start::Sequence(seq) => {
+            config.deliver_policy = DeliverPolicy::ByStartSequence;
+            config.opt_start_seq = seq;
+        }
+        Start::Time(time) => {
+            config.deliver_policy = DeliverPolicy::ByStartTime;
+            config.opt_start_time = Some(time.into());
+        }
+    }
 }
 
 /// How long further acknowledgements may take.
@@ -154,7 +161,7 @@ struct BackoffFlags {
     backoff: Option<String>,
     /// Number of delays
     #[arg(long, value_name = "COUNT", default_value_t = BACKOFF_STEPS, hide_default_value = true,
-          value_parser = clap::value_parser!(u32).range(1..=i64::from(BACKOFF_STEPS_MAX)))]
+          value_parser = value_parser!(u32).range(1..=i64::from(BACKOFF_STEPS_MAX)))]
     backoff_steps: u32,
     /// First delay
     #[arg(long, value_name = "DURATION", value_parser = argument::duration, default_value = "1m")]
@@ -172,7 +179,7 @@ struct GroupFlags {
     #[arg(long, value_name = "GROUP", value_parser = argument::words)]
     pinned_groups: Vec<WordList>,
     /// Unpin a client after this time without a pull request
-    #[arg(long, value_name = "DURATION", value_parser = span)]
+    #[arg(long, value_name = "DURATION", value_parser = argument::span)]
     pinned_ttl: Option<Nanos>,
     /// Groups with overflow thresholds in pull requests
     #[arg(long, value_name = "GROUP", value_parser = argument::words, conflicts_with = "pinned_groups")]
@@ -206,88 +213,6 @@ enum Start {
     Policy(DeliverPolicy),
     Sequence(u64),
     Time(Timestamp),
-}
-
-impl ConfigFlags {
-    /// Whether the consumer sends messages by itself.
-    pub(crate) fn is_push(&self) -> bool {
-        self.push.target.is_some()
-    }
-
-    /// Puts what the flags say over a configuration; what they do not say stays.
-    pub(crate) fn apply(&self, config: &mut ConsumerConfig) -> Result<(), CommandError> {
-        let kind = &self.kind;
-        set(&mut config.description, kind.description.clone());
-        set(&mut config.inactive_threshold, kind.inactive_threshold);
-        set(&mut config.num_replicas, kind.replicas);
-        config.mem_storage |= kind.memory;
-        config.metadata.extend(kind.metadata.iter().cloned());
-        if kind.pause.is_some() {
-            config.pause_until = kind.pause.map(Into::into);
-        }
-        if kind.ephemeral {
-            config.durable_name.clear();
-        }
-        self.delivery.apply(config);
-        self.apply_receivers(config);
-        self.backoff.apply(config)?;
-        self.groups.apply(config);
-        self.switches.apply(config);
-        Ok(())
-    }
-
-    fn apply_receivers(&self, config: &mut ConsumerConfig) {
-        let (pull, push) = (&self.pull, &self.push);
-        if pull.pull {
-            config.deliver_subject.clear();
-        }
-        set(&mut config.max_waiting, pull.max_waiting);
-        set(&mut config.max_batch, pull.max_pull_batch);
-        set(&mut config.max_expires, pull.max_pull_expire);
-        set(&mut config.max_bytes, pull.max_pull_bytes);
-        set(&mut config.deliver_subject, push.target.clone());
-        set(&mut config.deliver_group, push.deliver_group.clone());
-        set(&mut config.idle_heartbeat, push.heartbeat);
-        set(&mut config.flow_control, if push.no_flow_control { Some(false) } else { push.flow_control });
-        set(&mut config.rate_limit_bps, push.bps);
-    }
-}
-
-impl DeliveryFlags {
-    fn apply(&self, config: &mut ConsumerConfig) {
-        match all_words(&self.filter).as_slice() {
-            [] if self.filter.is_empty() => {}
-            [one] => {
-                config.filter_subject.clone_from(one);
-                config.filter_subjects.clear();
-            }
-            several => {
-                config.filter_subject.clear();
-                config.filter_subjects = several.to_vec();
-            }
-        }
-        if let Some(start) = self.deliver {
-            (config.opt_start_seq, config.opt_start_time) = (0, None);
-            match start {
-                Start::Policy(policy) => config.deliver_policy = policy,
-                Start::Sequence(seq) => {
-                    config.deliver_policy = DeliverPolicy::ByStartSequence;
-                    config.opt_start_seq = seq;
-                }
-                Start::Time(time) => {
-                    config.deliver_policy = DeliverPolicy::ByStartTime;
-                    config.opt_start_time = Some(time.into());
-                }
-            }
-        }
-        set(&mut config.ack_policy, self.ack);
-        set(&mut config.ack_wait, self.wait);
-        set(&mut config.replay_policy, self.replay);
-        set(&mut config.sample_freq, self.sample.map(|percent| format!("{percent}%")));
-        set(&mut config.max_deliver, self.max_deliver);
-        set(&mut config.max_ack_pending, self.max_pending);
-        set(&mut config.headers_only, if self.no_headers_only { Some(false) } else { self.headers_only });
-    }
 }
 
 impl BackoffFlags {
@@ -326,7 +251,9 @@ impl GroupFlags {
                 config.priority_policy = policy;
             }
         }
-        set(&mut config.priority_timeout, self.pinned_ttl);
+        if let Some(ttl) = self.pinned_ttl {
+            config.priority_timeout = ttl;
+        }
     }
 }
 
@@ -335,7 +262,9 @@ impl SwitchFlags {
         // It comes with the output of `info`, and describes the consumer that this was taken from.
         config.metadata.remove(ACTIVE_KEY);
         for (key, value) in [(ORDER_BY_KEY, &self.order_by), (DEAD_LETTER_KEY, &self.dead_letter)] {
-            config.metadata.extend(value.clone().map(|value| (key.to_owned(), value)));
+            if let Some(value) = value {
+                config.metadata.insert(key.to_owned(), value.clone());
+            }
         }
     }
 }

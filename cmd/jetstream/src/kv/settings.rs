@@ -1,12 +1,13 @@
 //! The settings of a bucket as flags, under the names of the official tool.
 
+use cmd_base::argument::span;
 use cmd_base::error::CommandError;
 use cmd_base::invocation::Invocation;
 use jetstream_api::key_value::{BucketConfig, BucketName};
-use jetstream_api::{ExternalStream, Nanos, Republish, StreamConfig, StreamSource};
+use jetstream_api::{ExternalStream, Nanos, StreamConfig, StreamSource};
 
-use crate::bucket_flags::{BucketFlags, StorageFlag, history, value_size};
-use crate::stream::config_flags::{set, span};
+use crate::bucket_flags::{BucketFlags, StorageFlag, history, set, value_size};
+use crate::stream::config_flags::RepublishFlags;
 
 /// Settings of new and old buckets.
 #[derive(Debug, clap::Args)]
@@ -22,15 +23,8 @@ pub(super) struct SettingFlags {
     /// Maximum value size
     #[arg(long, value_name = "SIZE", value_parser = value_size, allow_hyphen_values = true)]
     max_value_size: Option<i32>,
-    /// Subjects to republish
-    #[arg(long, value_name = "SUBJECT", requires = "republish_destination")]
-    republish_source: Option<String>,
-    /// Destination subject of republished values
-    #[arg(long, value_name = "SUBJECT")]
-    republish_destination: Option<String>,
-    /// Republish only headers
-    #[arg(long, requires = "republish_destination")]
-    republish_headers: bool,
+    #[command(flatten)]
+    republish: RepublishFlags,
     /// Source bucket; can be repeated
     #[arg(long = "source", id = "collected", value_name = "BUCKET")]
     sources: Vec<String>,
@@ -64,7 +58,7 @@ impl SettingFlags {
             replicas: self.bucket.new_replicas()?,
             placement: self.bucket.placement(),
             is_compressed: self.bucket.is_compressed().unwrap_or(false),
-            republish: self.republish(),
+            republish: self.republish.given(),
             mirror: origin.mirror.as_ref().map(|mirror| StreamSource {
                 name: mirror.clone(),
                 external: origin.mirror_domain.as_ref().map(external),
@@ -101,7 +95,7 @@ impl SettingFlags {
         set(&mut config.max_msgs_per_subject, self.history.map(i64::from));
         set(&mut config.max_msg_size, self.max_value_size);
         self.set_marker_ttl(config);
-        if let Some(republish) = self.republish() {
+        if let Some(republish) = self.republish.given() {
             config.republish = Some(republish);
         }
         let added = BucketConfig { sources: self.sources(), ..BucketConfig::default() };
@@ -111,11 +105,5 @@ impl SettingFlags {
 
     fn sources(&self) -> Vec<StreamSource> {
         self.sources.iter().map(|name| StreamSource { name: name.clone(), ..StreamSource::default() }).collect()
-    }
-
-    fn republish(&self) -> Option<Republish> {
-        let dest = self.republish_destination.clone()?;
-        let src = self.republish_source.clone().unwrap_or_default();
-        Some(Republish { src, dest, headers_only: self.republish_headers })
     }
 }

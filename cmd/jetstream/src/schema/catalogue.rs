@@ -155,7 +155,8 @@ fn joined(first: Shape, second: Shape) -> Shape {
             fields.extend(more);
             Shape::Object(fields)
         }
-        (other, _) => other,
+        // A part that was not learned must not look like an object without fields.
+        _ => Shape::Any,
     }
 }
 
@@ -171,6 +172,7 @@ mod tests {
             assert!(matches!(entry.shape(), Shape::Object(_)), "{}", entry.name);
             let text = entry.document().to_string();
             assert!(!text.contains("\"enum\":[]"), "{}: {text}", entry.name);
+            assert!(!format!("{:?}", entry.shape()).contains("Any"), "{}: {text}", entry.name);
         }
     }
 

@@ -25,7 +25,6 @@ impl Checker<'_> {
         match (shape, value) {
             (Shape::Any, _)
             | (Shape::Bool, Value::Bool(_))
-            | (Shape::Number, Value::Number(_))
             | (Shape::Text, Value::String(_))
             | (Shape::List(_) | Shape::Map(_), Value::Null) => {}
             (Shape::Integer { min, max }, Value::Number(number)) => {
@@ -69,7 +68,6 @@ impl Checker<'_> {
             (
                 Shape::Bool
                 | Shape::Integer { .. }
-                | Shape::Number
                 | Shape::Text
                 | Shape::Time
                 | Shape::Nanos
@@ -105,7 +103,6 @@ fn wanted(shape: &Shape) -> &'static str {
         Shape::Any => "anything",
         Shape::Bool => "true or false",
         Shape::Integer { .. } => "a whole number",
-        Shape::Number => "a number",
         Shape::Text => "a string",
         Shape::Time => "a time such as \"2024-01-01T00:00:00Z\"",
         Shape::Nanos => "a whole number of nanoseconds",

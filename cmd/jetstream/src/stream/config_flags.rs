@@ -1,189 +1,133 @@
 //! The settings of a stream as flags, under the names of the official tool.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
-use cmd_base::argument::{self, WordList, all_words, storage};
+use clap::value_parser;
+use cmd_base::argument::{self, all_words, storage};
 use cmd_base::error::CommandError;
 use cmd_base::words::one_of;
 use cmd_base::{document, settings};
 use jetstream_api::{
-    DiscardPolicy, Nanos, PersistMode, Placement, Republish, RetentionPolicy, StorageType, StoreCompression,
-    StreamConfig, StreamSource, SubjectTransformConfig,
+    DiscardPolicy, PersistMode, Placement, Republish, RetentionPolicy, StoreCompression, StreamConfig, StreamSource,
+    SubjectTransformConfig,
 };
+
+use crate::flag_table::{Configuration, Table, TableFlags, count, flag, metadata, size, span, text};
 
 /// All settings of a stream.
 #[derive(Debug, clap::Args)]
 pub struct ConfigFlags {
     #[command(flatten)]
-    storage: StorageFlags,
-    #[command(flatten)]
-    limits: LimitFlags,
-    #[command(flatten)]
-    rules: RuleFlags,
-    #[command(flatten)]
-    features: FeatureFlags,
-    #[command(flatten)]
-    negated: NegatedFlags,
+    table: TableFlags<StreamConfig>,
     #[command(flatten)]
     routes: RouteFlags,
-    #[command(flatten)]
-    removed: RemovedFlags,
 }
 
-/// What is stored, where and how.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Storage")]
-struct StorageFlags {
-    /// Subjects to store, separated by commas; can be repeated
-    #[arg(long, value_name = "SUBJECTS", value_parser = argument::words)]
-    subjects: Vec<WordList>,
-    /// Description
-    #[arg(long, value_name = "TEXT")]
-    description: Option<String>,
-    /// Storage: file or memory
-    #[arg(long, value_name = "WHERE", value_parser = one_of(&["file", "memory"], storage))]
-    storage: Option<StorageType>,
-    /// Compression: none or s2
-    #[arg(long, value_name = "KIND", value_parser = one_of(&["none", "s2"], compression))]
-    compression: Option<StoreCompression>,
-    /// Number of replicas
-    #[arg(long, value_name = "COUNT")]
-    replicas: Option<i64>,
-    /// Required server tag; can be repeated, and '' removes all
-    #[arg(long, visible_alias = "tags", value_name = "TAG", value_parser = argument::words_or_none)]
-    tag: Vec<WordList>,
-    /// Cluster to place the stream in
-    #[arg(long, value_name = "NAME")]
-    cluster: Option<String>,
-    /// Sequence of the first message
-    #[arg(long, value_name = "SEQUENCE")]
-    first_sequence: Option<u64>,
-    /// Persist mode: default acknowledges synced messages, async acknowledges earlier
-    #[arg(long, value_name = "MODE", value_parser = one_of(&["default", "async"], persist_mode))]
-    persist_mode: Option<PersistMode>,
-    /// Metadata as KEY=VALUE; can be repeated
-    #[arg(long, value_name = "KEY=VALUE", value_parser = pair)]
-    metadata: Vec<(String, String)>,
+impl ConfigFlags {
+    /// Puts what the flags say over a configuration; what they do not say stays.
+    pub fn apply(&self, config: &mut StreamConfig) -> Result<(), CommandError> {
+        self.table.apply(config)?;
+        self.routes.apply(config);
+        Ok(())
+    }
 }
 
-/// How much is kept.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Limits; -1: unlimited")]
-struct LimitFlags {
-    /// Maximum message age
-    #[arg(long, value_name = "DURATION", value_parser = span, allow_hyphen_values = true)]
-    max_age: Option<Nanos>,
-    /// Maximum size in bytes
-    #[arg(long, value_name = "SIZE", value_parser = size, allow_hyphen_values = true)]
-    max_bytes: Option<i64>,
-    /// Maximum number of consumers
-    #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
-    max_consumers: Option<i64>,
-    /// Maximum message size
-    #[arg(long, value_name = "SIZE", value_parser = size, allow_hyphen_values = true)]
-    max_msg_size: Option<i64>,
-    /// Maximum number of messages
-    #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
-    max_msgs: Option<i64>,
-    /// Maximum number of messages per subject
-    #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
-    max_msgs_per_subject: Option<i64>,
-    /// Duplicate window: how long message IDs are remembered
-    #[arg(long, value_name = "DURATION", value_parser = span)]
-    dupe_window: Option<Nanos>,
-    /// Maximum inactive threshold of consumers
-    #[arg(long, value_name = "DURATION", value_parser = span)]
-    limit_consumer_inactive: Option<Nanos>,
-    /// Maximum number of messages awaiting acknowledgement per consumer
-    #[arg(long, value_name = "COUNT", allow_hyphen_values = true)]
-    limit_consumer_max_pending: Option<i64>,
-    /// TTL of subject delete markers
-    #[arg(long, value_name = "DURATION", value_parser = span)]
-    subject_del_markers_ttl: Option<Nanos>,
+impl Configuration for StreamConfig {
+    fn table() -> Table<Self> {
+        let mut table = Table::default();
+        add_storage(&mut table);
+        add_limits(&mut table);
+        add_rules(&mut table);
+        add_publishing(&mut table);
+        table
+    }
 }
 
-/// What may be done with messages.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Rules")]
-struct RuleFlags {
-    /// Acknowledge published messages
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    ack: Option<bool>,
-    /// Retention: limits, interest or work
-    #[arg(long, value_name = "POLICY", value_parser = one_of(&["limits", "interest", "work"], retention))]
-    retention: Option<RetentionPolicy>,
-    /// Which messages to discard when a limit is reached: old or new
-    #[arg(long, value_name = "POLICY", value_parser = one_of(&["old", "new"], discard))]
-    discard: Option<DiscardPolicy>,
-    /// With --discard new: also reject messages for subjects at their limit
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    discard_per_subject: Option<bool>,
-    /// Allow rollup headers, which replace earlier messages
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_rollup: Option<bool>,
-    /// Deny deleting single messages
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    deny_delete: Option<bool>,
-    /// Deny purging
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    deny_purge: Option<bool>,
-    /// Allow direct gets from every replica
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_direct: Option<bool>,
-    /// Allow direct gets from mirrors
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_mirror_direct: Option<bool>,
+fn add_storage(table: &mut Table<StreamConfig>) {
+    table.heading("Storage");
+    let help = "Subjects to store, separated by commas; can be repeated";
+    table.many(flag("subjects", "SUBJECTS", argument::words, help), |it, lists| it.subjects = all_words(&lists));
+    table.one(text("description", "TEXT", "Description"), |it, text| it.description = text);
+    let kinds = one_of(&["file", "memory"], storage);
+    table.one(flag("storage", "WHERE", kinds, "Storage: file or memory"), |it, kind| it.storage = kind);
+    let kinds = one_of(&["none", "s2"], compression);
+    table.one(flag("compression", "KIND", kinds, "Compression: none or s2"), |it, kind| it.compression = kind);
+    table.one(count("replicas", "Number of replicas"), |it, count| it.num_replicas = count);
+    table.many(
+        flag("tag", "TAG", argument::words_or_none, "Required server tag; can be repeated, and '' removes all")
+            .with(|flag| flag.visible_alias("tags")),
+        |it, lists| change_placement(it, |placement| placement.tags = all_words(&lists)),
+    );
+    table.one(text("cluster", "NAME", "Cluster to place the stream in"), |it, name| {
+        change_placement(it, |placement| placement.cluster = name);
+    });
+    let help = "Sequence of the first message";
+    table.one(flag("first-sequence", "SEQUENCE", value_parser!(u64), help), |it, seq| it.first_seq = seq);
+    let help = "Persist mode: default acknowledges synced messages, async acknowledges earlier";
+    let modes = one_of(&["default", "async"], persist_mode);
+    table.one(flag("persist-mode", "MODE", modes, help), |it, mode| it.persist_mode = mode);
+    table.many(metadata(), |it, pairs| it.metadata.extend(pairs));
 }
 
-/// What publishers may use.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Publishing")]
-struct FeatureFlags {
-    /// Allow a TTL per message
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_msg_ttl: Option<bool>,
-    /// Store counters: messages are increments
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_counter: Option<bool>,
-    /// Allow atomic batches
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_batch: Option<bool>,
-    /// Allow fast batches
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_fast: Option<bool>,
-    /// Allow scheduled messages
-    #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
-    allow_schedules: Option<bool>,
+fn change_placement(config: &mut StreamConfig, change: impl FnOnce(&mut Placement)) {
+    change(config.placement.get_or_insert_default());
+    config.placement.take_if(|placement| *placement == Placement::default());
 }
 
-/// The negated forms, which the official tool has for every switch.
-#[derive(Debug, clap::Args)]
-struct NegatedFlags {
-    #[arg(long, hide = true)]
-    no_ack: bool,
-    #[arg(long, hide = true)]
-    no_discard_per_subject: bool,
-    #[arg(long, hide = true)]
-    no_allow_rollup: bool,
-    #[arg(long, hide = true)]
-    no_deny_delete: bool,
-    #[arg(long, hide = true)]
-    no_deny_purge: bool,
-    #[arg(long, hide = true)]
-    no_allow_direct: bool,
-    #[arg(long, hide = true)]
-    no_allow_mirror_direct: bool,
-    #[arg(long, hide = true)]
-    no_allow_msg_ttl: bool,
-    #[arg(long, hide = true)]
-    no_allow_counter: bool,
-    #[arg(long, hide = true)]
-    no_allow_batch: bool,
-    #[arg(long, hide = true)]
-    no_allow_fast: bool,
-    #[arg(long, hide = true)]
-    no_allow_schedules: bool,
+fn add_limits(table: &mut Table<StreamConfig>) {
+    table.heading("Limits; -1: unlimited");
+    table.one(span("max-age", "Maximum message age").or_unlimited(), |it, max| it.max_age = max);
+    table.one(size("max-bytes", "Maximum size in bytes").or_unlimited(), |it, max| it.max_bytes = max);
+    table.one(count("max-consumers", "Maximum number of consumers").or_unlimited(), |it, max| it.max_consumers = max);
+    table.checked(size("max-msg-size", "Maximum message size").or_unlimited(), |it, max| {
+        it.max_msg_size = i32::try_from(max).map_err(|_| CommandError::usage("--max-msg-size can be at most 2 GiB"))?;
+        Ok(())
+    });
+    table.one(count("max-msgs", "Maximum number of messages").or_unlimited(), |it, max| it.max_msgs = max);
+    table.one(count("max-msgs-per-subject", "Maximum number of messages per subject").or_unlimited(), |it, max| {
+        it.max_msgs_per_subject = max;
+    });
+    table.one(span("dupe-window", "Duplicate window: how long message IDs are remembered"), |it, window| {
+        it.duplicate_window = window;
+    });
+    table.one(span("limit-consumer-inactive", "Maximum inactive threshold of consumers"), |it, max| {
+        it.consumer_limits.inactive_threshold = max;
+    });
+    let help = "Maximum number of messages awaiting acknowledgement per consumer";
+    table.one(count("limit-consumer-max-pending", help).or_unlimited(), |it, max| {
+        it.consumer_limits.max_ack_pending = max;
+    });
+    table.one(span("subject-del-markers-ttl", "TTL of subject delete markers"), |it, ttl| {
+        it.subject_delete_marker_ttl = ttl;
+    });
+}
+
+fn add_rules(table: &mut Table<StreamConfig>) {
+    table.heading("Rules");
+    table.switch("ack", "Acknowledge published messages", |it, on| it.no_ack = !on);
+    let policies = one_of(&["limits", "interest", "work"], retention);
+    table.one(flag("retention", "POLICY", policies, "Retention: limits, interest or work"), |it, policy| {
+        it.retention = policy;
+    });
+    let help = "Which messages to discard when a limit is reached: old or new";
+    table.one(flag("discard", "POLICY", one_of(&["old", "new"], discard), help), |it, policy| it.discard = policy);
+    let help = "With --discard new: also reject messages for subjects at their limit";
+    table.switch("discard-per-subject", help, |it, on| it.discard_new_per_subject = on);
+    let help = "Allow rollup headers, which replace earlier messages";
+    table.switch("allow-rollup", help, |it, on| it.allow_rollup_hdrs = on);
+    table.switch("deny-delete", "Deny deleting single messages", |it, on| it.deny_delete = on);
+    table.switch("deny-purge", "Deny purging", |it, on| it.deny_purge = on);
+    table.switch("allow-direct", "Allow direct gets from every replica", |it, on| it.allow_direct = on);
+    table.switch("allow-mirror-direct", "Allow direct gets from mirrors", |it, on| it.mirror_direct = on);
+}
+
+fn add_publishing(table: &mut Table<StreamConfig>) {
+    table.heading("Publishing");
+    table.switch("allow-msg-ttl", "Allow a TTL per message", |it, on| it.allow_msg_ttl = on);
+    table.switch("allow-counter", "Store counters: messages are increments", |it, on| it.allow_msg_counter = on);
+    table.switch("allow-batch", "Allow atomic batches", |it, on| it.allow_atomic = on);
+    table.switch("allow-fast", "Allow fast batches", |it, on| it.allow_batched = on);
+    table.switch("allow-schedules", "Allow scheduled messages", |it, on| it.allow_msg_schedules = on);
 }
 
 /// Where messages come from and go to.
@@ -202,21 +146,8 @@ struct RouteFlags {
     /// Destination of the subject transform
     #[arg(long, value_name = "SUBJECT")]
     transform_destination: Option<String>,
-    /// Subjects to republish
-    #[arg(long, value_name = "SUBJECT", requires = "republish_destination")]
-    republish_source: Option<String>,
-    /// Destination subject of republished values
-    #[arg(long, value_name = "SUBJECT")]
-    republish_destination: Option<String>,
-    /// Republish only headers
-    #[arg(long, requires = "republish_destination")]
-    republish_headers: bool,
-}
-
-/// What is taken away.
-#[derive(Debug, clap::Args)]
-#[command(next_help_heading = "Sources and destinations")]
-struct RemovedFlags {
+    #[command(flatten)]
+    republish: RepublishFlags,
     /// Remove the mirror
     #[arg(long)]
     no_mirror: bool,
@@ -226,91 +157,6 @@ struct RemovedFlags {
     /// Remove republishing
     #[arg(long)]
     no_republish: bool,
-}
-
-impl ConfigFlags {
-    /// Puts what the flags say over a configuration; what they do not say stays.
-    pub fn apply(&self, config: &mut StreamConfig) -> Result<(), CommandError> {
-        self.storage.apply(config);
-        self.limits.apply(config)?;
-        self.apply_switches(config);
-        self.routes.apply(config);
-        if self.removed.no_mirror {
-            config.mirror = None;
-            // No stream can be made with this that is no mirror.
-            config.mirror_direct = false;
-        }
-        if self.removed.no_transform {
-            config.subject_transform = None;
-        }
-        if self.removed.no_republish {
-            config.republish = None;
-        }
-        Ok(())
-    }
-
-    fn apply_switches(&self, config: &mut StreamConfig) {
-        let (rules, features, no) = (&self.rules, &self.features, &self.negated);
-        set(&mut config.retention, rules.retention);
-        set(&mut config.discard, rules.discard);
-        set(&mut config.no_ack, if no.no_ack { Some(true) } else { rules.ack.map(|ack| !ack) });
-        let switch = |field: &mut bool, is_on: Option<bool>, is_off: bool| {
-            set(field, if is_off { Some(false) } else { is_on });
-        };
-        switch(&mut config.discard_new_per_subject, rules.discard_per_subject, no.no_discard_per_subject);
-        switch(&mut config.allow_rollup_hdrs, rules.allow_rollup, no.no_allow_rollup);
-        switch(&mut config.deny_delete, rules.deny_delete, no.no_deny_delete);
-        switch(&mut config.deny_purge, rules.deny_purge, no.no_deny_purge);
-        switch(&mut config.allow_direct, rules.allow_direct, no.no_allow_direct);
-        switch(&mut config.mirror_direct, rules.allow_mirror_direct, no.no_allow_mirror_direct);
-        switch(&mut config.allow_msg_ttl, features.allow_msg_ttl, no.no_allow_msg_ttl);
-        switch(&mut config.allow_msg_counter, features.allow_counter, no.no_allow_counter);
-        switch(&mut config.allow_atomic, features.allow_batch, no.no_allow_batch);
-        switch(&mut config.allow_batched, features.allow_fast, no.no_allow_fast);
-        switch(&mut config.allow_msg_schedules, features.allow_schedules, no.no_allow_schedules);
-    }
-}
-
-impl StorageFlags {
-    fn apply(&self, config: &mut StreamConfig) {
-        if !self.subjects.is_empty() {
-            config.subjects = all_words(&self.subjects);
-        }
-        set(&mut config.description, self.description.clone());
-        set(&mut config.storage, self.storage);
-        set(&mut config.compression, self.compression);
-        set(&mut config.num_replicas, self.replicas);
-        set(&mut config.first_seq, self.first_sequence);
-        set(&mut config.persist_mode, self.persist_mode);
-        config.metadata.extend(self.metadata.iter().cloned());
-        if self.cluster.is_some() || !self.tag.is_empty() {
-            let placement = config.placement.get_or_insert_with(Placement::default);
-            set(&mut placement.cluster, self.cluster.clone());
-            if !self.tag.is_empty() {
-                placement.tags = all_words(&self.tag);
-            }
-            config.placement.take_if(|placement| *placement == Placement::default());
-        }
-    }
-}
-
-impl LimitFlags {
-    fn apply(&self, config: &mut StreamConfig) -> Result<(), CommandError> {
-        set(&mut config.max_age, self.max_age);
-        set(&mut config.max_bytes, self.max_bytes);
-        set(&mut config.max_consumers, self.max_consumers);
-        set(&mut config.max_msgs, self.max_msgs);
-        set(&mut config.max_msgs_per_subject, self.max_msgs_per_subject);
-        set(&mut config.duplicate_window, self.dupe_window);
-        set(&mut config.consumer_limits.inactive_threshold, self.limit_consumer_inactive);
-        set(&mut config.consumer_limits.max_ack_pending, self.limit_consumer_max_pending);
-        set(&mut config.subject_delete_marker_ttl, self.subject_del_markers_ttl);
-        if let Some(len) = self.max_msg_size {
-            config.max_msg_size =
-                i32::try_from(len).map_err(|_| CommandError::usage("--max-msg-size can be at most 2 GiB"))?;
-        }
-        Ok(())
-    }
 }
 
 impl RouteFlags {
@@ -325,17 +171,42 @@ impl RouteFlags {
             let src = self.transform_source.clone().unwrap_or_default();
             config.subject_transform = Some(SubjectTransformConfig { src, dest });
         }
-        if let Some(dest) = self.republish_destination.clone() {
-            let src = self.republish_source.clone().unwrap_or_default();
-            config.republish = Some(Republish { src, dest, headers_only: self.republish_headers });
+        if let Some(republish) = self.republish.given() {
+            config.republish = Some(republish);
+        }
+        if self.no_mirror {
+            config.mirror = None;
+            // Only a mirror can have this setting.
+            config.mirror_direct = false;
+        }
+        if self.no_transform {
+            config.subject_transform = None;
+        }
+        if self.no_republish {
+            config.republish = None;
         }
     }
 }
 
-/// Overwrites a field if a value is given.
-pub fn set<T>(field: &mut T, value: Option<T>) {
-    if let Some(value) = value {
-        *field = value;
+/// Republishing, of streams and buckets.
+#[derive(Debug, clap::Args)]
+pub(crate) struct RepublishFlags {
+    /// Subjects to republish
+    #[arg(long, value_name = "SUBJECT", requires = "republish_destination")]
+    republish_source: Option<String>,
+    /// Destination subject of republished values
+    #[arg(long, value_name = "SUBJECT")]
+    republish_destination: Option<String>,
+    /// Republish only headers
+    #[arg(long, requires = "republish_destination")]
+    republish_headers: bool,
+}
+
+impl RepublishFlags {
+    pub(crate) fn given(&self) -> Option<Republish> {
+        let dest = self.republish_destination.clone()?;
+        let src = self.republish_source.clone().unwrap_or_default();
+        Some(Republish { src, dest, headers_only: self.republish_headers })
     }
 }
 
@@ -364,29 +235,6 @@ fn retention(text: &str) -> Result<RetentionPolicy, String> {
 
 fn discard(text: &str) -> Result<DiscardPolicy, String> {
     argument::word(DiscardPolicy::ALL, DiscardPolicy::as_str, text)
-}
-
-/// Reads `KEY=VALUE`; a colon serves too.
-pub fn pair(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once(['=', ':']).ok_or_else(|| format!("{text:?} is not KEY=VALUE"))?;
-    Ok((key.trim().to_owned(), value.trim().to_owned()))
-}
-
-/// Reads a duration; -1 is none.
-pub fn span(text: &str) -> Result<Nanos, String> {
-    if text == "-1" || text == "unlimited" {
-        Ok(Nanos::ZERO)
-    } else {
-        argument::duration(text).map(|span: Duration| Nanos::from(span))
-    }
-}
-
-/// Reads a size; -1 is unlimited.
-pub fn size(text: &str) -> Result<i64, String> {
-    if text == "-1" || text == "unlimited" {
-        return Ok(-1);
-    }
-    i64::try_from(argument::size(text)?).map_err(|_| "too large".to_owned())
 }
 
 /// Reads a stream to take messages from: its name, or JSON with more.
