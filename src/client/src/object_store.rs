@@ -24,7 +24,7 @@ use crate::ack_window::AckWindow;
 use crate::error::Error;
 use crate::jetstream::JetStream;
 use crate::key_value::bucket_name;
-use crate::ordered::{OrderedReader, ReadMessage, ReadOptions, ReadStart};
+use crate::reading::{ReadMessage, ReadOptions, ReadStart, StreamReader};
 
 /// Chunks that are on their way at once.
 const CHUNKS_IN_FLIGHT: usize = 16;
@@ -56,7 +56,7 @@ pub struct NewObject {
 
 /// Descriptions of objects as they come.
 pub struct ObjectWatch {
-    reader: OrderedReader,
+    reader: StreamReader,
 }
 
 /// What a check of an object found.
@@ -272,7 +272,9 @@ impl ObjectStore {
         to: &mut (impl AsyncWrite + Unpin),
         progress: &mut impl FnMut(u64),
     ) -> Result<Option<ObjectFault>, Error> {
-        let (mut size, mut chunks, mut digest) = (0_u64, 0_u32, Sha256::new());
+        let mut size = 0_u64;
+        let mut chunks = 0_u32;
+        let mut digest = Sha256::new();
         let filters = vec![chunk_subject(&self.name, &info.nuid)];
         let options = ReadOptions { filters, start: ReadStart::First, is_headers_only: false };
         let mut reader = self.jetstream.read(&self.info.config.name, options).await?;
@@ -304,7 +306,8 @@ impl ObjectStore {
         let found = self.object(object).await?.filter(|info| !info.deleted);
         let mut info = found.ok_or_else(|| self.unknown(object))?;
         info.deleted = true;
-        (info.size, info.chunks) = (0, 0);
+        info.size = 0;
+        info.chunks = 0;
         info.digest.clear();
         self.put_info(&info).await?;
         self.purge_chunks(&info.nuid).await?;
@@ -336,7 +339,7 @@ impl ObjectWatch {
     /// Waits for the next description.
     ///
     /// # Errors
-    /// [`Error::Object`], and as of [`OrderedReader::next`].
+    /// [`Error::Object`], and as of [`StreamReader::next`].
     pub async fn next(&mut self) -> Result<ObjectInfo, Error> {
         object_info(&self.reader.next().await?)
     }

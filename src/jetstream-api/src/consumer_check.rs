@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use go_json::Nanos;
 use subject::overlap::is_subset;
 use subject::subject::{is_literal, is_valid_subject};
 
@@ -12,7 +13,6 @@ use crate::api_error::ApiError;
 use crate::consumer_config::{AckPolicy, ConsumerConfig, DeliverPolicy, PriorityPolicy};
 use crate::error_code::ErrorCode;
 use crate::names::is_valid_name;
-use crate::nanos::Nanos;
 use crate::stream_check::{DESCRIPTION_LEN_MAX, METADATA_LEN_MAX, invalid};
 use crate::stream_config::{ConsumerLimits, RetentionPolicy, StreamConfig};
 use crate::switches::{self, DEAD_LETTER_KEY, ORDER_BY_KEY, Switches};
@@ -172,7 +172,8 @@ fn check_names_and_replicas(config: &ConsumerConfig, context: ConsumerContext<'_
     if !config.durable_name.is_empty() && !is_valid_name(&config.durable_name) {
         return Err(invalid("consumer durable name can not contain '.', '*', '>', '\\', '/'"));
     }
-    let (replicas, stream_replicas) = (config.num_replicas, context.stream.num_replicas);
+    let replicas = config.num_replicas;
+    let stream_replicas = context.stream.num_replicas;
     refuse_if(replicas > 0 && replicas > stream_replicas, ErrorCode::ConsumerReplicasExceedsStream)?;
     refuse_if(replicas < 0, ErrorCode::ReplicasCountCannotBeNegative)?;
     refuse_if(
@@ -349,9 +350,9 @@ fn check_sampling(text: &str) -> Result<(), ApiError> {
         // There is no error to tell of, and that is what the Go server prints.
         Ok(_) if is_number => "<nil>".to_owned(),
         Err(_) if is_number => {
-            format!("strconv.Atoi: parsing {}: value out of range", crate::json::go_quote(number))
+            format!("strconv.Atoi: parsing {}: value out of range", go_json::go_quote(number))
         }
-        Ok(_) | Err(_) => format!("strconv.Atoi: parsing {}: invalid syntax", crate::json::go_quote(number)),
+        Ok(_) | Err(_) => format!("strconv.Atoi: parsing {}: invalid syntax", go_json::go_quote(number)),
     };
     Err(ErrorCode::ConsumerInvalidSampling.because(reason))
 }

@@ -15,9 +15,9 @@ use clock::Clock;
 use http_client::{Client, Proxies, Response};
 use monitor_api::IssuerVarz;
 use options::{Options, TlsOptions};
+use server_core::Published;
 use tokio::sync::watch;
 
-use crate::network::Shared;
 use crate::tls::SolicitingTls;
 
 /// How long a request to an issuer may take.
@@ -34,7 +34,8 @@ impl Issuers {
     /// Takes over the issuers of a configuration, and loads their keys: files at once, URLs in the background.
     /// An issuer whose keys have the same source as before keeps them meanwhile.
     pub(crate) fn configure(&self, options: &Options, clock: &Clock) {
-        let (old, mut new) = (self.0.load(), Vec::new());
+        let old = self.0.load();
+        let mut new = Vec::new();
         for config in &options.auth.config.oidc {
             let kept = old.iter().find(|old| old.is_for(config)).cloned();
             let issuer = kept.unwrap_or_else(|| Arc::new(Issuer::new(config, clock)));
@@ -55,6 +56,38 @@ impl Issuers {
         }
     }
 
+    /// Accepts or denies a token. If the cached keys do not verify it, waits up to `timeout` for newer ones.
+    pub(crate) async fn decide(
+        &self,
+        published: &Published,
+        clock: &Clock,
+        login: &PendingToken,
+        timeout: Duration,
+    ) -> Decision {
+        let resume = |keys: &KeySet| published.view().authenticator.resume_token(login, keys, clock.wall());
+        let issuer = self.0.load().iter().find(|issuer| issuer.name == login.issuer()).cloned();
+        // A reload has just removed it.
+        let Some(issuer) = issuer else { return resume(&KeySet::default()) };
+        let mut keys = issuer.keys();
+        let mut decision = resume(&keys);
+        let deadline = tokio::time::Instant::now() + timeout;
+        // The first load may be one that had begun before the issuer published the key.
+        for _ in 0..2 {
+            if !decision.lacks_key() {
+                break;
+            }
+            issuer.load_if(|cache| cache.begin_for_login(clock.mono()));
+            let mut cache = issuer.cache.subscribe();
+            drop(tokio::time::timeout_at(deadline, cache.wait_for(|cache| !cache.is_loading())).await);
+            let newer = issuer.keys();
+            if !Arc::ptr_eq(&newer, &keys) {
+                keys = newer;
+                decision = resume(&keys);
+            }
+        }
+        decision
+    }
+
     pub(crate) fn report(&self) -> Vec<IssuerVarz> {
         let report = |issuer: &Arc<Issuer>| {
             let cache = issuer.cache.borrow();
@@ -67,32 +100,6 @@ impl Issuers {
         };
         self.0.load().iter().map(report).collect()
     }
-}
-
-/// Accepts or denies a token. If the cached keys do not verify it, waits up to `timeout` for newer ones.
-pub(crate) async fn decide(shared: &Shared, login: &PendingToken, timeout: Duration) -> Decision {
-    let resume = |keys: &KeySet| shared.published.view().authenticator.resume_token(login, keys, shared.clock.wall());
-    let issuer = shared.logins.issuers.0.load().iter().find(|issuer| issuer.name == login.issuer()).cloned();
-    // A reload has just removed it.
-    let Some(issuer) = issuer else { return resume(&KeySet::default()) };
-    let mut keys = issuer.keys();
-    let mut decision = resume(&keys);
-    let deadline = tokio::time::Instant::now() + timeout;
-    // The first load may be one that had begun before the issuer published the key.
-    for _ in 0..2 {
-        if !decision.lacks_key() {
-            break;
-        }
-        issuer.load_if(|cache| cache.begin_for_login(shared.clock.mono()));
-        let mut cache = issuer.cache.subscribe();
-        drop(tokio::time::timeout_at(deadline, cache.wait_for(|cache| !cache.is_loading())).await);
-        let newer = issuer.keys();
-        if !Arc::ptr_eq(&newer, &keys) {
-            keys = newer;
-            decision = resume(&keys);
-        }
-    }
-    decision
 }
 
 #[derive(Debug)]
@@ -129,7 +136,8 @@ impl Issuer {
         if !self.cache.send_if_modified(begin) {
             return;
         }
-        let (issuer, failing) = (Arc::clone(self), Arc::clone(self));
+        let issuer = Arc::clone(self);
+        let failing = Arc::clone(self);
         let failed = move || failing.record(Err("an internal fault".to_owned()));
         let load = move || issuer.record(issuer.load());
         if let Err(error) = threads::tasks::start_plain_thread("oidc-keys".to_owned(), failed, load) {
@@ -154,7 +162,8 @@ impl Issuer {
     }
 
     fn get(&self, url: &str) -> Result<Vec<u8>, String> {
-        let (mut block, clock) = (TlsOptions::default(), self.clock.clone());
+        let mut block = TlsOptions::default();
+        let clock = self.clock.clone();
         block.verification.ca_file.clone_from(&self.ca_file);
         let read_files = move || {
             let tls = SolicitingTls::build(&block, &Arc::default(), &clock).map_err(io::Error::other)?;

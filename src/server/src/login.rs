@@ -10,29 +10,19 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::client_label::ClientLabel;
 use crate::connection::Driver;
-use crate::identity::Identity;
-use crate::network::Shared;
 use crate::own_subscription::{OwnMessage, OwnSubscription, new_inbox, secret};
-use crate::resolver::AccountRequest;
+use crate::shared::Shared;
 
 /// How long the first user of an account waits for JetStream on other servers, and how often that is checked.
 const JETSTREAM_WAIT: Duration = Duration::from_secs(1);
 const JETSTREAM_POLL: Duration = Duration::from_millis(2);
 
-/// What such logins use of the server.
-#[derive(Debug)]
-pub(crate) struct Logins {
-    /// Signs and encrypts callout requests.
-    pub(crate) identity: Identity,
-    /// `None` without an operator.
-    pub(crate) resolver: Option<mpsc::Sender<AccountRequest>>,
-    pub(crate) issuers: crate::issuers::Issuers,
-}
-
 /// Continues until the client is accepted or rejected: at most an account, a callout and a second account.
 pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision {
-    let (context, connection) = (&driver.context, &*driver.connection);
-    let (shared, mut service) = (&context.shared, None);
+    let context = &driver.context;
+    let connection = &*driver.connection;
+    let shared = &context.shared;
+    let mut service = None;
     let error = loop {
         decision = match decision {
             Decision::NeedsAccount(login) => {
@@ -51,7 +41,7 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
             }
             Decision::NeedsKeys(login) => {
                 let timeout = shared.published.view().settings.auth_timeout_of(connection.connection_type);
-                crate::issuers::decide(shared, &login, timeout).await
+                shared.logins.issuers.decide(&shared.published, &shared.clock, &login, timeout).await
             }
             Decision::NeedsCallout(callout) => {
                 service = Some(callout.account.clone());
@@ -77,7 +67,14 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
             | CalloutError::Expired
             | CalloutError::Issuer => driver.record_end(monitor_api::Symptom::CalloutUnanswered, &error),
         }
-        shared.events.callout_failed(&mut context.batch.borrow_mut(), shared, connection, service, &error);
+        shared.events.callout_failed(
+            &mut context.batch.borrow_mut(),
+            &shared.published,
+            shared.clock.now(),
+            connection,
+            service,
+            &error,
+        );
     }
     // Reports have a reason of their own for a missing proxy, and count accounts that are not pinned.
     match error {
@@ -102,7 +99,8 @@ pub(crate) async fn finish(driver: &Driver, mut decision: Decision) -> Decision 
 async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
     let view = shared.published.view();
     let trusted = view.authenticator.trusted_account(grant.account.as_str());
-    let uses_jetstream = trusted.is_some_and(|it| crate::operator::jetstream_limits(&it.claims.nats.limits).is_some());
+    let uses_jetstream =
+        trusted.is_some_and(|it| crate::jwt_limits::jetstream_limits(&it.claims.nats.limits).is_some());
     let Some(entry) = view.accounts.get(&grant.account).filter(|_| uses_jetstream && !view.info.jetstream) else {
         return;
     };
@@ -118,8 +116,10 @@ async fn wait_for_jetstream(shared: &Shared, grant: &Grant) {
 }
 
 async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, CalloutError> {
-    let (context, shared) = (&driver.context, &driver.context.shared);
-    let (identity, view) = (&shared.logins.identity, shared.published.view());
+    let context = &driver.context;
+    let shared = &driver.context.shared;
+    let identity = &shared.logins.identity;
+    let view = shared.published.view();
     let Some(account) = view.accounts.get(&callout.account).map(|entry| Arc::clone(&entry.state)) else {
         return Ok(Decision::Denied(DenyReason::AccountUnknown));
     };
@@ -134,13 +134,15 @@ async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, Callou
         "exp": now.saturating_add_unsigned(timeout.as_secs().max(1)),
         "nats": request(driver, callout, &user_key),
     });
-    let (mut payload, mut headers) = (jwt::encode_token(&claims, &identity.key, now).into_bytes(), String::new());
+    let mut payload = jwt::encode_token(&claims, &identity.key, now).into_bytes();
+    let mut headers = String::new();
     if let Some(xkey) = &callout.xkey {
         payload = identity.curve_pair.seal(&payload, xkey, secret()).ok_or(CalloutError::Encryption)?;
         headers = format!("NATS/1.0\r\nNats-Server-Xkey: {}\r\n\r\n", identity.curve_key);
     }
     // The first response decides; others are dropped.
-    let ((sender, mut responses), reply) = (mpsc::channel(1), new_inbox());
+    let (sender, mut responses) = mpsc::channel(1);
+    let reply = new_inbox();
     let _subscription = OwnSubscription::new(&account, &reply, None, move |message| {
         if message.payload.len() <= TOKEN_BYTES_MAX {
             drop(sender.try_send(message.payload.to_vec()));
@@ -165,8 +167,11 @@ async fn call_out(driver: &Driver, callout: &Callout) -> Result<Decision, Callou
 }
 
 fn request(driver: &Driver, callout: &Callout, user_key: &str) -> Value {
-    let (shared, connection) = (&driver.context.shared, &driver.connection);
-    let (server, details, user) = (shared.published.event_source.server(), connection.details(), callout.user.as_ref());
+    let shared = &driver.context.shared;
+    let connection = &driver.connection;
+    let server = shared.published.event_source.server();
+    let details = connection.details();
+    let user = callout.user.as_ref();
     let mut options: Value = callout.connect.options.iter().cloned().collect();
     options["protocol"] = json!(callout.connect.protocol);
     let chains = driver.authorities.as_ref().and_then(|authorities| {
@@ -197,7 +202,9 @@ fn request(driver: &Driver, callout: &Callout, user_key: &str) -> Value {
 
 fn remove_empty(value: &mut Value) {
     if let Value::Object(fields) = value {
-        fields.values_mut().for_each(remove_empty);
+        for field in fields.values_mut() {
+            remove_empty(field);
+        }
         fields.retain(|_, value| ![Value::Null, json!(""), json!([]), json!({})].contains(value));
     }
 }

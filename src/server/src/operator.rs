@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use account::{AccountName, Dependencies, TrustedAccounts};
 use clock::Timestamp;
-use jwt::claims::{AccountLimits, JetStreamLimits};
 use options::{AccountJetStreamOptions, Options};
 use server_core::{ConnectionCommand, ConnectionKind, ServerView, install_services_of, remove_services};
 use tokio::sync::watch;
 
 use crate::hub::Hub;
+use crate::jwt_limits::jetstream_limits;
 use crate::publish_view::{ViewError, authenticator, replace_accounts};
 
 /// Idle clients keep earlier views in memory. After this number of views, all are made to take the current one.
@@ -76,17 +76,19 @@ impl Hub {
         let affected = self.operator.dependencies.replace(&old, &accounts, now);
         let added: Vec<_> = affected.iter().filter(|key| !old.contains_key(*key)).collect();
         let mut accepted = TrustedAccounts::clone(&accounts);
-        added.iter().for_each(|key| accepted.remove(key));
+        for key in &added {
+            accepted.remove(key);
+        }
         self.resolve_accounts(affected.clone(), &Arc::new(accepted), now)?;
         if !added.is_empty() {
             if self.options.has_peers() {
                 let is_remote =
                     |key: &AccountName| !self.options.jetstream.is_enabled && self.jetstream_of(key).is_some();
-                crate::events::Events::request_connections(&self.shared, &added, is_remote);
+                crate::system::request_connections(&self.shared, &added, is_remote);
                 self.wait_for_announcements().await;
             }
-            let (published, authenticator) =
-                (&self.shared.published, Arc::new(authenticator(&self.options, &accounts)?));
+            let published = &self.shared.published;
+            let authenticator = Arc::new(authenticator(&self.options, &accounts)?);
             published.publish(ServerView { authenticator, ..ServerView::clone(&published.view()) });
         }
         Ok(())
@@ -94,7 +96,8 @@ impl Hub {
 
     /// Applies the activations and exporters that have expired or become valid.
     pub(crate) fn sweep_operator_accounts(&mut self) {
-        let (accounts, now) = (Arc::clone(&self.operator.accounts), self.shared.clock.wall());
+        let accounts = Arc::clone(&self.operator.accounts);
+        let now = self.shared.clock.wall();
         let affected = self.operator.dependencies.take_due(&accounts, now);
         if !affected.is_empty()
             && let Err(error) = self.resolve_accounts(affected, &accounts, now)
@@ -110,7 +113,8 @@ impl Hub {
         accepted: &Arc<TrustedAccounts>,
         now: Timestamp,
     ) -> Result<(), ViewError> {
-        let (old, loaded) = (self.shared.published.view(), &self.operator.accounts);
+        let old = self.shared.published.view();
+        let loaded = &self.operator.accounts;
         // Every account imports services of the system account.
         if let Some(system) = old.system_account.as_ref().filter(|system| affected.contains(&system.name)) {
             let exports = loaded.get(&system.name).map(|account| account.resolve(loaded, now).exports);
@@ -121,13 +125,14 @@ impl Hub {
         }
         let view = ServerView {
             authenticator: Arc::new(authenticator(&self.options, accepted)?),
-            accounts: replace_accounts(&self.options, &old.accounts, &mut self.accounts, (loaded, &affected), now),
+            accounts: replace_accounts(&self.options, &old.accounts, &mut self.accounts, loaded, &affected, now),
             ..ServerView::clone(&old)
         };
         for key in &affected {
             match (view.accounts.get(key), old.accounts.get(key)) {
                 (Some(entry), _) => install_services_of(&view, entry),
-                (None, removed) => removed.into_iter().for_each(|entry| remove_services(&entry.state)),
+                (None, Some(removed)) => remove_services(&removed.state),
+                (None, None) => {}
             }
         }
         self.shared.published.publish(view);
@@ -166,41 +171,14 @@ impl Hub {
         let mut peers: Vec<_> =
             self.shared.peering.records().iter().map(|record| Arc::clone(&record.peer.connection)).collect();
         peers.retain(|peer| peer.kind != ConnectionKind::Leafnode);
-        peers.iter().for_each(|peer| peer.send(ConnectionCommand::Reauthorize));
+        for peer in &peers {
+            peer.send(ConnectionCommand::Reauthorize);
+        }
         let until = self.shared.clock.mono() + ANNOUNCE_WAIT;
         while peers.iter().any(|peer| peer.counters.announced_view.load(Ordering::Acquire) < generation)
             && self.shared.clock.mono() < until
         {
             tokio::time::sleep(ANNOUNCE_POLL).await;
         }
-    }
-}
-
-/// `None` if the account has no JetStream.
-pub(crate) fn jetstream_limits(limits: &AccountLimits) -> Option<AccountJetStreamOptions> {
-    let has_storage = |limits: &JetStreamLimits| limits.mem_storage != 0 || limits.disk_storage != 0;
-    let tiers = &limits.tiered_limits;
-    if tiers.is_empty() {
-        return has_storage(&limits.jetstream).then(|| tier_limits(&limits.jetstream));
-    }
-    tiers.values().any(has_storage).then(|| AccountJetStreamOptions {
-        tiers: tiers.iter().map(|(name, limits)| (name.clone(), tier_limits(limits))).collect(),
-        ..tier_limits(tiers.get("R1").unwrap_or(&JetStreamLimits::default()))
-    })
-}
-
-fn tier_limits(limits: &JetStreamLimits) -> AccountJetStreamOptions {
-    let limit = |value: i64| u64::try_from(value).ok();
-    let positive = |value: i64| limit(value).filter(|value| *value > 0);
-    AccountJetStreamOptions {
-        memory_bytes_max: limit(limits.mem_storage),
-        store_bytes_max: limit(limits.disk_storage),
-        streams_max: limit(limits.streams),
-        consumers_max: limit(limits.consumer),
-        requires_max_bytes: limits.max_bytes_required,
-        memory_stream_bytes_max: positive(limits.mem_max_stream_bytes),
-        store_stream_bytes_max: positive(limits.disk_max_stream_bytes),
-        ack_pending_max: positive(limits.max_ack_pending),
-        ..AccountJetStreamOptions::default()
     }
 }

@@ -8,7 +8,8 @@ use monitor_api::{HealthFinding, Varz};
 
 use super::examiner::PROBE_PAUSE;
 use super::latency::Measured;
-use super::{Finding, LIMIT_PERCENT, Observation, Rule, Scope, ServerReports, Severity, percent};
+use super::{Finding, Observation, Rule, Scope, ServerReports, Severity};
+use crate::health::{LIMIT_PERCENT, has_failed, is_near_limit};
 use crate::quantity::{listed, one_line, span};
 use crate::shell::Command;
 use crate::survey::PlacedStream;
@@ -83,8 +84,9 @@ fn load(name: &str, varz: &Varz, before: Option<&Varz>, found: &mut Vec<Finding>
         let advice = "Spread its leaders and clients, or give it more cores.";
         found.push(Finding::new(Severity::Warning, Rule::Cpu, summary).advise(advice).run(["server", "report", "cpu"]));
     }
-    let (open, limit) = (varz.traffic.connections.connections, varz.limits.max_connections);
-    if percent(open, limit).is_some_and(|percent| percent >= LIMIT_PERCENT) {
+    let open = varz.traffic.connections.connections;
+    let limit = varz.limits.max_connections;
+    if is_near_limit(open, limit) {
         let summary = format!("server {name} has {open} of {limit} allowed connections");
         let finding = Finding::new(Severity::Warning, Rule::Limit, summary);
         found.push(finding.advise("Raise max_connections, or spread the clients.").run([
@@ -117,7 +119,8 @@ fn slowness(now: &Observation, earlier: Option<&Observation>, server: &ServerRep
     let before = earlier.and_then(|earlier| delayed_percent(earlier, earlier.server(name)?));
     let lasts = before.is_none_or(|percent| percent > DELAYED_PERCENT_MAX);
     let measured = Measured::of(name, now, earlier);
-    let (delayed, pauses) = (is_slow(server).filter(|_| lasts && !is_relay_slow), measured.pauses());
+    let delayed = is_slow(server).filter(|_| lasts && !is_relay_slow);
+    let pauses = measured.pauses();
     let is_paused = pauses.is_some();
     if delayed.is_some() || is_paused {
         let longest = span(server.round_trips.iter().max().copied().unwrap_or_default());
@@ -166,7 +169,8 @@ fn clocks(now: &Observation, found: &mut Vec<Finding>) {
     let Some(usual) = offsets.get(offsets.len() / 2) else { return };
     for server in &now.servers {
         let Some(own) = &server.clock_offset else { continue };
-        let (ahead, behind) = (own.start().saturating_sub(*usual.end()), usual.start().saturating_sub(*own.end()));
+        let ahead = own.start().saturating_sub(*usual.end());
+        let behind = usual.start().saturating_sub(*own.end());
         let distance = Duration::from_nanos(u64::try_from(ahead.max(behind)).unwrap_or(0));
         if distance > CLOCK_WARNING {
             let severity = if distance > CLOCK_CRITICAL { Severity::Critical } else { Severity::Warning };
@@ -250,7 +254,8 @@ fn access(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
     let reported: Vec<_> =
         servers.iter().filter_map(|it| Some((&it.inventory.as_ref()?.access, it.info.name.as_str()))).collect();
     let items: BTreeSet<&String> = reported.iter().flat_map(|(access, _)| access.keys()).collect();
-    let (mut differing, mut facts) = (Vec::new(), Vec::new());
+    let mut differing = Vec::new();
+    let mut facts = Vec::new();
     for item in items {
         let value = |access: &BTreeMap<String, String>| access.get(item).map_or("missing", String::as_str).to_owned();
         let lines = differences(reported.iter().map(|(access, server)| (value(access), *server)));
@@ -269,7 +274,8 @@ fn access(cluster: &str, servers: &[&ServerReports], found: &mut Vec<Finding>) {
 }
 
 fn health(now: &Observation, server: &ServerReports, before: Option<&ServerReports>, found: &mut Vec<Finding>) {
-    let (name, Some(health)) = (&server.info.name, &server.health) else { return };
+    let name = &server.info.name;
+    let Some(health) = &server.health else { return };
     fn asset(finding: &HealthFinding) -> [&str; 3] {
         [&finding.account, &finding.stream, &finding.consumer]
     }
@@ -289,7 +295,7 @@ fn health(now: &Observation, server: &ServerReports, before: Option<&ServerRepor
         before.and_then(|before| before.health.as_ref()).map(|before| before.errors.iter().map(asset).collect());
     let lasts = |it: &&HealthFinding| failed_before.as_ref().is_none_or(|before| before.contains(&asset(it)));
     let mut errors: Vec<String> = health.errors.iter().filter(is_new).filter(lasts).map(ToString::to_string).collect();
-    if health.errors.is_empty() && !matches!(health.status.as_str(), "ok" | "") {
+    if health.errors.is_empty() && has_failed(health) {
         errors.push(if health.error.is_empty() { &health.status } else { &health.error }.clone());
     }
     let warnings: Vec<String> = health.warnings.iter().filter(is_new).map(ToString::to_string).collect();

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use account::{AccountName, CalloutError, DenyReason};
-use clock::Timestamp;
+use clock::{Now, Timestamp};
 use monitor_api::{
     ClientConnection, ClientCredentials, ClientInfo, ConnectEvent, DataStats, DisconnectEvent, EventHeader,
     OcspPeerEvent, event_type, server_subject,
@@ -14,7 +14,6 @@ use protocol::ClosedReason;
 use server_core::{AccountState, Batch, Connection, Published, ServerView};
 
 use super::{Events, event_id, publish_event};
-use crate::network::Shared;
 use crate::tls::PeerRejected;
 
 /// What happened to a client's connection.
@@ -34,11 +33,15 @@ impl Events {
             published.counters.pinned_account_failures.fetch_add(1, Ordering::Relaxed);
         }
         let view = published.view();
-        if view.system_account.is_none() {
-            return;
-        }
+        let Some(system) = &view.system_account else { return };
         let known = connection.account();
         let account = known.as_ref().unwrap_or(&view.global_account);
+        let report_end = |batch: &mut Batch, to: &Arc<AccountState>, subject: &str, reason| {
+            if self.is_wanted(to, subject) {
+                let event = self.end_event(batch, connection, account, reason);
+                publish_event(batch, published, &view, to, subject, &event);
+            }
+        };
         match event {
             ClientEvent::Connected => {
                 self.report_account_connections(batch, published, &view, account);
@@ -46,21 +49,17 @@ impl Events {
             }
             ClientEvent::Disconnected(reason) => {
                 let subject = server_subject::disconnect_event(account.name.as_str());
-                self.report_end(batch, published, &view, (connection, account), &subject, reason);
+                report_end(batch, system, &subject, reason);
                 if known.is_some() {
                     self.report_account_connections(batch, published, &view, account);
                 }
             }
             ClientEvent::Refused(reason, denied) => {
                 let subject = server_subject::auth_error_event(&view.info.server_id);
-                self.report_end(batch, published, &view, (connection, account), &subject, reason);
-                let subject = server_subject::ACCOUNT_AUTH_ERROR;
+                report_end(batch, system, &subject, reason);
                 // Who names an account of its own choice is no business of the one that it would have been in.
-                if !matches!(denied, DenyReason::AccountDesignated | DenyReason::CalloutFailed)
-                    && self.is_wanted(account, subject)
-                {
-                    let event = self.end_event(batch, connection, account, reason);
-                    publish_event(batch, published, &view, account, subject, &event);
+                if !matches!(denied, DenyReason::AccountDesignated | DenyReason::CalloutFailed) {
+                    report_end(batch, account, server_subject::ACCOUNT_AUTH_ERROR, reason);
                 }
             }
         }
@@ -70,19 +69,21 @@ impl Events {
     pub(crate) fn callout_failed(
         &self,
         batch: &mut Batch,
-        shared: &Shared,
+        published: &Published,
+        now: Now,
         connection: &Connection,
         account: &AccountName,
         error: &CalloutError,
     ) {
-        let (view, subject) = (shared.published.view(), server_subject::ACCOUNT_AUTH_ERROR);
+        let view = published.view();
+        let subject = server_subject::ACCOUNT_AUTH_ERROR;
         let Some(entry) = view.accounts.get(account).filter(|entry| self.is_wanted(&entry.state, subject)) else {
             return;
         };
-        batch.begin(shared.clock.now());
+        batch.begin(now);
         let mut event = self.end_event(batch, connection, &entry.state, ClosedReason::AuthenticationFailure);
         event.reason = format!("Auth callout: {error}");
-        publish_event(batch, &shared.published, &view, &entry.state, subject, &event);
+        publish_event(batch, published, &view, &entry.state, subject, &event);
         batch.flush();
     }
 
@@ -90,19 +91,22 @@ impl Events {
     pub(crate) fn ocsp_rejected(
         &self,
         batch: &mut Batch,
-        shared: &Shared,
+        published: &Published,
+        now: Now,
         kind: &str,
         verdict: &str,
         rejected: PeerRejected,
     ) {
-        let (view, PeerRejected { peer, link, reason }) = (shared.published.view(), rejected);
+        let view = published.view();
+        let PeerRejected { peer, link, reason } = rejected;
         let Some(system) = &view.system_account else { return };
-        batch.begin(shared.clock.now());
-        let (now, server_id) = (batch.now.wall, &view.info.server_id);
+        batch.begin(now);
+        let now = batch.now.wall;
+        let server_id = &view.info.server_id;
         let mut publish = |subject: String, name, event| {
             let header = EventHeader::new(name, event_id(batch), now);
             let event = OcspPeerEvent { header, peer: peer.clone(), server: self.server_info(now), ..event };
-            publish_event(batch, &shared.published, &view, system, &subject, &event);
+            publish_event(batch, published, &view, system, &subject, &event);
         };
         if link.is_some() {
             let event = OcspPeerEvent { link, reason, ..OcspPeerEvent::default() };
@@ -150,23 +154,6 @@ impl Events {
         publish_event(batch, published, view, system, &subject, &event);
     }
 
-    /// Tells the system account of an end.
-    fn report_end(
-        &self,
-        batch: &mut Batch,
-        published: &Published,
-        view: &ServerView,
-        (connection, account): (&Connection, &Arc<AccountState>),
-        subject: &str,
-        reason: ClosedReason,
-    ) {
-        let Some(system) = &view.system_account else { return };
-        if self.is_wanted(system, subject) {
-            let event = self.end_event(batch, connection, account, reason);
-            publish_event(batch, published, view, system, subject, &event);
-        }
-    }
-
     fn end_event(
         &self,
         batch: &mut Batch,
@@ -177,7 +164,8 @@ impl Events {
         let now = batch.now.wall;
         let header = EventHeader::new(event_type::CLIENT_DISCONNECT, event_id(batch), now);
         let mut event = DisconnectEvent::new(header, client_info(connection, account, Some(now)), reason);
-        let (counters, out) = (&connection.counters, connection.outbound.totals());
+        let counters = &connection.counters;
+        let out = connection.outbound.totals();
         event.server = self.server_info(now);
         event.sent =
             DataStats::of(counters.in_messages.load(Ordering::Relaxed), counters.in_bytes.load(Ordering::Relaxed));
@@ -190,7 +178,7 @@ impl Events {
 fn client_info(connection: &Connection, account: &AccountState, stop: Option<Timestamp>) -> ClientInfo {
     let details = connection.details();
     let account = account.name.as_str().to_owned();
-    let claims = crate::report::user_claims(&details, &account);
+    let claims = crate::records::user_claims(&details, &account);
     let rtt = if stop.is_some() { connection.counters.rtt.load(Ordering::Relaxed) } else { 0 };
     ClientInfo {
         connection: ClientConnection {
