@@ -1,7 +1,7 @@
 //! The server as a process: pid file, ports file, profiling.
 
 use crate::address::Port;
-use crate::field::{Field, FieldKind};
+use crate::field::Field;
 use crate::options::Options;
 
 /// The server as a process.
@@ -18,25 +18,16 @@ pub struct ProcessOptions {
 }
 
 pub(crate) const FIELDS: &[Field<Options>] = &[
-    Field::new(&["pid_file", "pidfile"], FieldKind::Text, "File for the process ID.", |o, e, r| {
-        r.text_to(e, &mut o.process.pid_file);
+    Field::optional_text(&["pid_file", "pidfile"], "File for the process ID.", |o| &mut o.process.pid_file),
+    Field::optional_text(&["ports_file_dir"], "Directory for a file that lists all open ports.", |o| {
+        &mut o.process.ports_file_dir
     }),
-    Field::new(&["ports_file_dir"], FieldKind::Text, "Directory for a file that lists all open ports.", |o, e, r| {
-        r.text_to(e, &mut o.process.ports_file_dir);
-    }),
-    Field::new(&["prof_port"], FieldKind::Port, "Profiling port of nats-server; has no effect.", |o, e, r| {
-        if let Some(port) = r.port(e) {
-            o.process.profile_port = port;
-        }
-    }),
-    Field::new(
+    Field::port(&["prof_port"], "Profiling port of nats-server; has no effect.", |o| &mut o.process.profile_port),
+    Field::from_integer(
         &["prof_block_rate"],
-        FieldKind::Integer,
         "Sampling rate of the blocking profile of nats-server; has no effect.",
-        |o, e, r| {
-            if let Some(rate) = r.integer(e) {
-                o.process.profile_block_rate = rate;
-            }
+        |o, rate| {
+            o.process.profile_block_rate = rate;
         },
     ),
 ];

@@ -72,7 +72,7 @@ impl<'a> Reader<'a> {
                 let path = [self.path.as_slice(), &[field.name().to_owned()]].concat().join(".");
                 self.own_settings.push((path, entry.key_position.clone()));
             }
-            self.inside(field.name(), &entry.key_position, |reader| (field.read)(target, entry, reader));
+            self.inside(field.name(), &entry.key_position, |reader| field.read(target, entry, reader));
         }
     }
 
@@ -212,13 +212,6 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads a number of retries; a negative one means none.
-    pub(crate) fn retries_to(&mut self, entry: &ConfEntry, slot: &mut u64) {
-        if let Some(number) = self.integer(entry) {
-            *slot = u64::try_from(number).unwrap_or(0);
-        }
-    }
-
     /// Reads a limit where 0 and negative numbers mean none.
     pub(crate) fn limit(&mut self, entry: &ConfEntry) -> Option<Option<u64>> {
         let number = self.integer(entry)?;
@@ -273,13 +266,6 @@ impl<'a> Reader<'a> {
             self.warn(Some(entry.key_position.clone()), message, true);
             self.seconds_of(entry, *number)
         })
-    }
-
-    /// Reads a duration into a slot; 0 leaves the default.
-    pub(crate) fn duration_to(&mut self, entry: &ConfEntry, slot: &mut Duration) {
-        if let Some(duration) = self.duration(entry).filter(|duration| !duration.is_zero()) {
-            *slot = duration;
-        }
     }
 
     /// Reads a duration into a slot; 0 is none.

@@ -8,20 +8,22 @@ use std::time::Duration;
 
 use account::ConnectionType;
 use clock::{Clock, Rng};
+use jetstream_server::{JetStreamSwitch, Recovery};
 use options::{Loaded, Options};
 use protocol::ClosedReason;
 use server_core::{Batch, ConnectionCommand, Published, install_services, sweep_replies};
 use server_links::{PeerSettings, PeerSetup, Peering, PortKind};
+use threads::fault::Fault;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::accounts::Accounts;
-use crate::client_port::{ClientPort, ClientPorts};
-use crate::events::{Events, Requests, SystemTask};
+use crate::client_port::ClientPort;
+use crate::client_sockets::ClientPorts;
+use crate::events::{Events, Requests};
+use crate::hub_command::HubCommand;
 use crate::identity::Identity;
-use crate::log::LogError;
-use crate::login::Logins;
-use crate::monitor_http::{MonitorError, MonitorHttp};
-use crate::network::{NetworkThread, Shared, ThreadContext};
+use crate::monitor_http::MonitorHttp;
+use crate::network::{NetworkThread, ThreadContext};
 use crate::newcomers::Newcomers;
 use crate::operator::OperatorAccounts;
 use crate::peers::{self, PeerPorts};
@@ -30,11 +32,12 @@ use crate::publish_view::{ViewError, build_view};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
 use crate::report::Reports;
-use crate::resolver::{self, AccountRequest, AccountStore, Resolver, ResolverError};
+use crate::resolver::{self, AccountStore, Resolver};
 use crate::session::ConnectionSetup;
-use crate::tls::{PreparedTls, PublishedTls, TlsError};
-use jetstream_server::{JetStreamError, JetStreamSwitch, Recovery};
-use threads::fault::Fault;
+use crate::shared::{AccountRequest, Logins, Shared};
+use crate::start_error::StartError;
+use crate::system::SystemTask;
+use crate::tls::{PreparedTls, PublishedTls};
 
 /// Commands that may wait for the hub; whoever sends more is told that it is busy.
 const COMMANDS_MAX: usize = 64;
@@ -72,74 +75,10 @@ impl std::fmt::Debug for Start {
     }
 }
 
-/// Why a server does not start.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    /// A host name has no address.
-    #[error("can't find the address of {host}")]
-    Host {
-        host: String,
-        #[source]
-        source: std::io::Error,
-    },
-    /// A port can't be opened.
-    #[error("{what}: {address}, {source}")]
-    Listen {
-        /// Which port has failed, in the words of nats-server, which launchers search for.
-        what: &'static str,
-        address: String,
-        source: std::io::Error,
-    },
-    /// Accounts or users don't fit together.
-    #[error("{0}")]
-    View(#[from] ViewError),
-    /// The account resolver cannot be started.
-    #[error("Could not start resolver: {0}")]
-    Resolver(#[from] ResolverError),
-    /// TLS can't be set up.
-    #[error("{0}")]
-    Tls(#[from] TlsError),
-    /// The log can't be opened.
-    #[error("{0}")]
-    Log(#[from] LogError),
-    /// Monitoring can't be started.
-    #[error("Can't start monitoring: {0}")]
-    Monitor(#[from] MonitorError),
-    /// JetStream can't be started.
-    #[error("Can't start JetStream: {0}")]
-    JetStream(#[from] JetStreamError),
-    /// The file for the process id can't be written.
-    #[error("Could not write pidfile: {path}: {source}")]
-    PidFile { path: String, source: std::io::Error },
-    /// A thread can't be started.
-    #[error("can't start a thread")]
-    Thread(#[source] std::io::Error),
-}
-
 /// A server had to stop because of a fault of its own.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the server stopped because of an internal fault; see its log")]
 pub struct ServerFault;
-
-/// What the hub is asked to do.
-#[derive(Debug)]
-pub enum HubCommand {
-    /// Stop now.
-    Stop,
-    /// Stop, unless clients are being sent away already: supervisors send SIGTERM some time after they have asked for
-    /// lame duck mode.
-    StopUnlessLeaving,
-    /// Enter lame duck mode: accept nobody, let clients go little by little, stop.
-    LameDuck,
-    /// Read the configuration again; the answer says what was wrong with it.
-    Reload(oneshot::Sender<Result<(), String>>),
-    /// Open the log file again.
-    ReopenLog,
-    /// Replace the accounts of operator mode, and respond when they are in effect.
-    Accounts(Arc<account::TrustedAccounts>, oneshot::Sender<()>),
-    /// The recovery that clients did not wait for has ended, successfully or not.
-    Recovered,
-}
 
 /// A running server.
 #[derive(Debug)]
@@ -164,8 +103,10 @@ impl Server {
 
     fn begin(start: Start) -> Result<Self, StartError> {
         let early = crate::signal::EarlySignals::catch();
-        #[cfg(unix)]
-        raise_file_limit();
+        // Connections and streams need a file each.
+        if let Err(error) = platform::raise_open_file_limit() {
+            tracing::debug!("Cannot raise the limit of open files: {error}");
+        }
         let (commands, inbox) = mpsc::channel(COMMANDS_MAX);
         let mut hub = Hub::new(start, commands.clone())?;
         let address = hub.client_ports.standard();
@@ -268,14 +209,16 @@ impl Hub {
         let client_ports = ClientPorts::take(&options)?;
         let mut accounts = Accounts::default();
         let told = client_ports.advertised(&options);
-        let (store, now) = (AccountStore::open(&options, &clock)?, clock.wall());
+        let store = AccountStore::open(&options, &clock)?;
+        let now = clock.wall();
         let loaded = Arc::new(store.as_ref().map(|store| store.loaded.clone()).unwrap_or_default());
         let view = build_view(&options, &identity, &told, &mut accounts, &loaded, now)?;
         let (account_requests, resolver_inbox) = store.as_ref().map(|_| mpsc::channel(resolver::BATCH_MAX)).unzip();
         let logins =
             Logins { identity: identity.clone(), resolver: account_requests.clone(), issuers: Default::default() };
         logins.issuers.configure(&options, &clock);
-        let (peer_ports, topology_changed) = (PeerPorts::take(&options)?, Arc::new(Notify::new()));
+        let peer_ports = PeerPorts::take(&options)?;
+        let topology_changed = Arc::new(Notify::new());
         let settings = PeerSettings::new(&options, &view, peer_ports.addresses(&options, &client_ports))
             .map_err(ViewError::from)?;
         let changed = Arc::clone(&topology_changed);
@@ -297,11 +240,8 @@ impl Hub {
         }
         let proxy_protocol = options.server.proxy_protocol;
         let newcomers = Newcomers::default();
-        let jetstream = Arc::new(JetStreamSwitch::new(move |account| {
-            // JetStream asks again if the resolver has too much to do.
-            let request = (account::AccountName::new(account), oneshot::channel().0);
-            drop(account_requests.as_ref().map(|resolver| resolver.try_send(request)));
-        }));
+        let jetstream =
+            Arc::new(JetStreamSwitch::new(move |account| request_account(account_requests.as_ref(), account)));
         let switch = Arc::downgrade(&jetstream);
         let cluster = move || cluster_facts(&switch);
         let mqtt = Arc::new(mqtt::Mqtt::new(Arc::clone(&published), Arc::clone(&options), cluster));
@@ -356,7 +296,8 @@ impl Hub {
         let commands = self.commands.clone();
         // A hub that is gone needs to know no more.
         let ended = move || drop(commands.blocking_send(HubCommand::Recovered));
-        let (published, clock) = (&self.shared.published, &self.shared.clock);
+        let published = &self.shared.published;
+        let clock = &self.shared.clock;
         let Some(recovery) = self.jetstream.start_aside(&self.jetstream_options(), published, clock, ended)? else {
             return Ok(());
         };
@@ -403,27 +344,30 @@ impl Hub {
         let (doors, receivers): (Vec<_>, Vec<_>) = listeners.iter().map(|_| NetworkThread::new()).unzip();
         let doors: Arc<[NetworkThread]> = doors.into();
         for (index, (receiver, listener)) in receivers.into_iter().zip(listeners).enumerate() {
-            let (shared, doors) = (Arc::clone(&self.shared), Arc::clone(&doors));
-            let (mut running, readiness) = (self.running.subscribe(), self.readiness.subscribe());
+            let shared = Arc::clone(&self.shared);
+            let doors = Arc::clone(&doors);
+            let mut running = self.running.subscribe();
+            let readiness = self.readiness.subscribe();
             let ports: Vec<_> = others.drain(..).chain([(ConnectionSetup::Client, listener)]).collect();
             self.start_part(format!("network-{index}"), move || async move {
                 let _diskless = disk::Diskless::begin();
                 let number = u16::try_from(index + 1).unwrap_or(u16::MAX);
                 let context = ThreadContext::new(number, shared, doors[index].clone());
                 for (setup, listener) in ports {
-                    let (acceptor, doors, mut readiness) =
-                        (std::rc::Rc::clone(&context), Arc::clone(&doors), readiness.clone());
+                    let acceptor = std::rc::Rc::clone(&context);
+                    let doors = Arc::clone(&doors);
+                    let mut readiness = readiness.clone();
                     // The clients that are still here in lame duck mode need routes and gateways.
                     let stays = matches!(&setup, ConnectionSetup::Peer(peer) if peer.kind() != PortKind::Leafnode);
                     let closed = async move {
                         drop(readiness.wait_for(|readiness| *readiness == Readiness::Leaving && !stays).await)
                     };
                     threads::tasks::spawn_local("accept", async move {
-                        crate::listen::accept(&acceptor, listener, doors, setup, closed).await
+                        crate::accept::accept(&acceptor, listener, doors, setup, closed).await
                     });
                 }
                 tokio::select! {
-                    () = crate::network::run(context, receiver) => {}
+                    () = crate::accept::run(context, receiver) => {}
                     _ = running.wait_for(|running| !running) => {}
                 }
             })?;
@@ -446,15 +390,17 @@ impl Hub {
 
     fn start_monitor(&mut self) -> Result<(), StartError> {
         let Some(monitor) = self.monitor.take() else { return Ok(()) };
-        let (reports, running) = (Arc::clone(&self.reports), self.running.subscribe());
+        let reports = Arc::clone(&self.reports);
+        let running = self.running.subscribe();
         self.start_part("monitor".to_owned(), move || monitor.serve(reports, running))
     }
 
     fn start_resolver(&mut self) -> Result<(), StartError> {
         let Some((store, inbox)) = self.resolver.take() else { return Ok(()) };
         let resolver = Resolver::new(store, Arc::clone(&self.shared));
-        let (reloads, commands, mut running) =
-            (self.operator.reloads.subscribe(), self.commands.clone(), self.running.subscribe());
+        let reloads = self.operator.reloads.subscribe();
+        let commands = self.commands.clone();
+        let mut running = self.running.subscribe();
         let reloaded = self.operator.reloaded.clone();
         self.start_part("resolver".to_owned(), move || async move {
             tokio::select! {
@@ -466,8 +412,10 @@ impl Hub {
 
     fn start_system(&mut self) -> Result<(), StartError> {
         let Some(requests) = self.requests.take() else { return Ok(()) };
-        let (shared, reports) = (Arc::clone(&self.shared), Arc::clone(&self.reports));
-        let (commands, running) = (self.commands.clone(), self.running.subscribe());
+        let shared = Arc::clone(&self.shared);
+        let reports = Arc::clone(&self.reports);
+        let commands = self.commands.clone();
+        let running = self.running.subscribe();
         let serve = move || async move { SystemTask::new(shared, reports, commands).run(requests, running).await };
         self.start_part("system".to_owned(), serve)
     }
@@ -490,8 +438,12 @@ impl Hub {
             "topology",
             peers::follow_topology(Arc::clone(&self.shared), doors, Arc::clone(&self.topology_changed)),
         );
-        let renewal = crate::tls::renew_certificates(Arc::clone(&self.shared), Arc::clone(&self.reports));
-        threads::tasks::spawn_local("certificates", renewal);
+        let shared = Arc::clone(&self.shared);
+        let reports = Arc::clone(&self.reports);
+        threads::tasks::spawn_local("certificates", async move {
+            let on_renewal = || reports.certificates_renewed();
+            crate::tls::renew_certificates(&shared.tls, &shared.published.symptoms, &shared.clock, on_renewal).await;
+        });
         let mut sweep = tokio::time::interval(SWEEP_INTERVAL);
         let mut batch = Batch::new(SWEEP_BATCH, Rng::from_system());
         // Waiting for the first tick here would make all commands depend on a timer.
@@ -523,18 +475,6 @@ impl Hub {
             }
         }
         self.stop().await
-    }
-}
-
-/// Lets the server have as many open files as the system allows it: connections and streams need one each.
-#[cfg(unix)]
-fn raise_file_limit() {
-    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
-    let limit = getrlimit(Resource::Nofile);
-    if limit.current != limit.maximum
-        && let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum })
-    {
-        tracing::debug!("Cannot raise the limit of open files: {error}");
     }
 }
 
@@ -614,7 +554,9 @@ impl Hub {
         let settings = &self.options.limits.lame_duck;
         tracing::info!("Entering lame duck mode, stop accepting new clients");
         self.readiness.send_replace(Readiness::Leaving);
-        self.jetstream.get().into_iter().for_each(|jetstream| jetstream.begin_drain());
+        if let Some(jetstream) = self.jetstream.get() {
+            jetstream.begin_drain();
+        }
         self.shared.peering.enter_lame_duck_mode();
         peers::publish_facts(&self.shared);
         self.shared.events.lame_duck(&self.shared.published, &self.shared.clock);
@@ -684,6 +626,13 @@ impl Hub {
         let failed = self.threads.into_iter().filter_map(|thread| thread.join().ok()?.err()).count();
         tracing::info!("Server Exiting..");
         if failed == 0 { Ok(()) } else { Err(ServerFault) }
+    }
+}
+
+/// Asks the resolver to load an account for JetStream, which asks again if the resolver has too much to do.
+fn request_account(resolver: Option<&mpsc::Sender<AccountRequest>>, account: &str) {
+    if let Some(resolver) = resolver {
+        drop(resolver.try_send((account::AccountName::new(account), oneshot::channel().0)));
     }
 }
 

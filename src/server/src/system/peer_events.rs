@@ -5,16 +5,7 @@ use monitor_api::{AccountConnectionsEvent, ServerInfo, SubscriptionCountRequest}
 use server_core::{InternalMessage, Message, join_remote_latency, publish_all};
 
 use super::SystemTask;
-
-/// What another server reports.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum PeerEvent {
-    Heartbeat,
-    Shutdown,
-    Connections,
-    Latency,
-    Subscribers,
-}
+use crate::events::{HUB_BATCH, PeerEvent, inbox_of};
 
 /// The part of a heartbeat that is read.
 #[derive(serde::Deserialize)]
@@ -22,48 +13,32 @@ struct Heartbeat {
     server: ServerInfo,
 }
 
-/// Every event with its subject.
-pub(super) fn peer_events(info: &protocol::Info) -> [(String, PeerEvent); 6] {
-    [
-        (server_subject::statsz_event("*"), PeerEvent::Heartbeat),
-        (server_subject::shutdown_event("*"), PeerEvent::Shutdown),
-        ("$SYS.SERVER.ACCOUNT.*.CONNS".to_owned(), PeerEvent::Connections),
-        (inbox_of(info), PeerEvent::Connections),
-        (format!("{}.*", inbox_of(info)), PeerEvent::Subscribers),
-        (server_subject::remote_latency(&jetstream_api::short_hash(&info.server_name)), PeerEvent::Latency),
-    ]
-}
-
-impl super::Events {
-    /// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
-    ///
-    /// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
-    pub(crate) fn request_connections(
-        shared: &crate::network::Shared,
-        accounts: &[&account::AccountName],
-        uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
-    ) {
-        let view = shared.published.view();
-        let (Some(system), reply) = (&view.system_account, inbox_of(&view.info)) else { return };
-        let mut batch = server_core::Batch::new(super::HUB_BATCH, clock::Rng::from_system());
-        let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
-        let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
-        for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
-            let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
-            crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
-                .publish(shared, &mut batch, system);
-        }
+/// Requests the connections that other servers have in newly loaded accounts with limits. The hub calls this.
+///
+/// The request makes JetStream servers load the account, so it is also sent for accounts that use their JetStream.
+pub(crate) fn request_connections(
+    shared: &crate::shared::Shared,
+    accounts: &[&account::AccountName],
+    uses_remote_jetstream: impl Fn(&account::AccountName) -> bool,
+) {
+    let view = shared.published.view();
+    let Some(system) = &view.system_account else { return };
+    let reply = inbox_of(&view.info);
+    let mut batch = server_core::Batch::new(HUB_BATCH, clock::Rng::from_system());
+    let entries = accounts.iter().filter_map(|name| view.accounts.get(*name));
+    let has_limits = |limits: account::AccountLimits| limits.connections_max.or(limits.leafnodes_max).is_some();
+    for entry in entries.filter(|entry| has_limits(entry.limits) || uses_remote_jetstream(&entry.state.name)) {
+        let subject = AccountRequest::Conns.subject(entry.state.name.as_str());
+        crate::own_subscription::OwnMessage { subject: &subject, reply: &reply, ..Default::default() }
+            .publish(shared, &mut batch, system);
     }
-}
-
-fn inbox_of(info: &protocol::Info) -> String {
-    format!("$SYS._INBOX_.{}", info.server_id)
 }
 
 impl SystemTask {
     /// Handles an event; one that can't be read is ignored.
     pub(super) fn handle_peer_event(&mut self, event: PeerEvent, message: &InternalMessage) -> serde_json::Result<()> {
-        let (shared, view) = (&self.shared, self.shared.published.view());
+        let shared = &self.shared;
+        let view = self.shared.published.view();
         let servers = &shared.events.other_servers;
         match event {
             PeerEvent::Heartbeat => {
@@ -107,7 +82,8 @@ impl SystemTask {
         question: &SubscriptionCountRequest,
         local: u64,
     ) -> bool {
-        let (published, view) = (&self.shared.published, self.shared.published.view());
+        let published = &self.shared.published;
+        let view = self.shared.published.view();
         let servers = self.shared.events.other_servers.lock().with_clients_of(&question.account);
         let inbox = format!("{}.{}", inbox_of(&view.info), self.batch.rng.alphanumeric(8));
         let (Some(system), Ok(json)) = (&view.system_account, serde_json::to_string(question)) else { return false };
@@ -128,8 +104,10 @@ impl SystemTask {
     /// Lets a new server learn of this one soon, and exchanges the connections of the accounts that have limits.
     fn greet_server(&mut self) {
         self.statsz.hurry(self.batch.now.mono);
-        let (published, view) = (&self.shared.published, self.shared.published.view());
-        let (Some(system), inbox) = (&view.system_account, inbox_of(&view.info)) else { return };
+        let published = &self.shared.published;
+        let view = self.shared.published.view();
+        let Some(system) = &view.system_account else { return };
+        let inbox = inbox_of(&view.info);
         for entry in
             view.accounts.values().filter(|entry| entry.limits.connections_max.or(entry.limits.leafnodes_max).is_some())
         {
