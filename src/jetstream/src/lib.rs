@@ -9,6 +9,7 @@
 
 mod consumer;
 mod environment;
+mod header_block;
 mod input;
 #[cfg(test)]
 mod instant_log;

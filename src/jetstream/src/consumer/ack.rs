@@ -6,14 +6,15 @@ use clock::{Moment, Timestamp};
 use jetstream_api::advisory::Event;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::pull::AckKind;
-use store::{Delivery, Position, header_value};
+use store::{Delivery, Position, StoredMessage, header_value};
 
+use super::Consumer;
 use super::advisory::advisory_domain;
 use super::dying::Cause;
 use super::key_order::End;
 use super::settings::CHECK_DELAY;
-use super::update::forget;
-use super::{Consumer, Upstream, no_message};
+use super::stored_state::forget;
+use super::upstream::Upstream;
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
 
@@ -165,7 +166,7 @@ impl Consumer {
         {
             return false;
         }
-        let is_unfinished = |message: store::StoredMessage| {
+        let is_unfinished = |message: StoredMessage| {
             self.settings.matches(&message.subject)
                 && self.keys.as_ref().is_some_and(|keys| keys.is_unfinished(seq, &message.subject))
         };
@@ -200,7 +201,7 @@ impl Consumer {
     /// Whether a message that is there, and not out, is one that the consumer will never deliver: it was reset to a later start
     /// while the message was out.
     fn has_passed(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> bool {
-        let mut message = std::mem::replace(&mut self.scratch.message, no_message());
+        let mut message = std::mem::take(&mut self.scratch.message);
         let is_there =
             upstream.asks_consumers() && upstream.store.load_seq_into(stream_seq, &mut message).unwrap_or(false);
         let has_passed = is_there && self.is_done_with(stream_seq, &message.subject);

@@ -7,7 +7,8 @@ use clock::{Moment, Rng};
 
 use super::push::{INTEREST_PAUSE, INTEREST_PAUSE_MIN};
 use super::settings::Settings;
-use super::{Consumer, Lifetime, Upstream};
+use super::upstream::Upstream;
+use super::{Consumer, Lifetime};
 use crate::environment::StreamContext;
 
 /// Pull consumers stay longer than they have to by at least this much, and at most this much more.

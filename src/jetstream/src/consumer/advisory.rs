@@ -2,7 +2,8 @@
 
 use jetstream_api::advisory::{Action, Advisory, Domain, Event, OfConsumer};
 
-use super::{Consumer, Upstream};
+use super::Consumer;
+use super::upstream::Upstream;
 use crate::environment::StreamContext;
 
 /// Letters and digits of an advisory's id.

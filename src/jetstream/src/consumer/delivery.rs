@@ -6,10 +6,12 @@ use clock::Moment;
 use jetstream_api::PriorityPolicy;
 use store::{Delivery, StoredMessage};
 
+use super::pending::Found;
 use super::pull::Next;
-use super::{Consumer, Upstream, no_message, status};
+use super::upstream::Upstream;
+use super::{Consumer, status};
 use crate::environment::StreamContext;
-use crate::stream::write_decimal;
+use crate::header_block::write_decimal;
 
 /// Whether a consumer is done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,7 +114,7 @@ impl Consumer {
         if !self.is_clear(now) {
             return Step::Later;
         }
-        let mut message = std::mem::replace(&mut self.scratch.message, no_message());
+        let mut message = std::mem::take(&mut self.scratch.message);
         let step = match self.find_next(&mut message, upstream, context) {
             Ok(Found::Message { count })
                 if self.uncommitted.is_some()
@@ -313,25 +315,3 @@ const NO_HEADERS: &[u8] = b"NATS/1.0\r\n\r\n";
 const END_LINE: &[u8] = b"\r\n";
 /// The header that tells how long a payload was that stayed behind.
 const MESSAGE_SIZE: &str = "Nats-Msg-Size: ";
-
-/// What is next.
-#[derive(Debug, Clone, Copy)]
-pub(super) enum Found {
-    /// A message, for the `count`th time.
-    Message {
-        /// How often it is delivered, this time included.
-        count: u64,
-    },
-    /// A message that is delivered no more, or not yet; another one may follow.
-    Gone,
-    /// The end of the stream.
-    Nothing,
-    /// As many messages are out as are allowed.
-    TooManyOut,
-    /// The stream must first count the pending messages.
-    Uncounted,
-    /// With order by key: the next message waits for a sync.
-    Held,
-    /// With order by key: many heads must end first.
-    Ending,
-}

@@ -12,10 +12,11 @@ use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
 use jetstream_api::{ConsumerConfig, ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
 use store::{Position, StoredMessage, SwitchChange, header_value};
 
-use super::{Consumer, Delivered, Upstream, no_message};
+use super::upstream::Upstream;
+use super::{Consumer, Delivered};
 use crate::environment::StreamContext;
+use crate::header_block::{FieldWriter, HEADERS_LENGTH_MAX};
 use crate::mistake::Mistake;
-use crate::stream::{FieldWriter, HEADERS_LENGTH_MAX};
 
 /// The longest text of a `+TERM` that a reason keeps.
 const TEXT_BYTES_MAX: usize = 256;
@@ -86,7 +87,7 @@ impl Consumer {
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) -> Delivered {
-        let (now, mut message) = (self.read_time(context), no_message());
+        let (now, mut message) = (self.read_time(context), StoredMessage::default());
         let is_local = context.environment.has_stream_on(&format!("{}*", self.copy_prefix(upstream)));
         for _ in 0..COPIES_PER_TURN {
             let Some(seq) = self.dead_letters.as_ref().and_then(|letters| letters.next_due()) else { break };

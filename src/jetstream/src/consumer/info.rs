@@ -3,8 +3,9 @@
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 
+use super::Consumer;
 use super::switches::INFO_STEPS;
-use super::{Consumer, Upstream};
+use super::upstream::Upstream;
 use crate::environment::StreamContext;
 
 impl Consumer {

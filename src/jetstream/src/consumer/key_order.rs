@@ -17,9 +17,8 @@ use jetstream_api::switches::OrderBy;
 use store::{ConsumerStore, Filter, Position, Result, StoredMessage, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
 
-use super::delivery::Found;
 use super::key::{filters_of, key_of};
-use super::pending::{Count, Cursor};
+use super::pending::{Count, Cursor, Found};
 use super::ready_heads::ReadyHeads;
 use super::settings::Settings;
 use super::upcoming::{Room, Upcoming};

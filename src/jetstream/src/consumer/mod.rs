@@ -29,20 +29,20 @@ mod seq_list;
 mod settings;
 mod status;
 mod stored;
+mod stored_state;
 mod switches;
 #[cfg(test)]
 mod tests;
 mod uncommitted;
 mod upcoming;
 mod update;
+mod upstream;
 mod waiting;
 
 use clock::{Moment, Timestamp};
-use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, RetentionPolicy};
+use jetstream_api::{ApiError, ConsumerConfig, ErrorCode};
 use store::{ConsumerStore, StateWrite, StoredMessage, StreamStore, SyncOutcome, SyncRequest};
 
-use crate::environment::StreamContext;
-use crate::mistake::Mistake;
 use ack_replies::AckReplies;
 use activity::Activity;
 use consumer_clock::ConsumerClock;
@@ -57,6 +57,9 @@ use settings::Settings;
 use uncommitted::Uncommitted;
 use waiting::Waiting;
 
+use crate::environment::StreamContext;
+use crate::mistake::Mistake;
+
 pub use ack::REDELIVER_ALL;
 pub use delivery::Delivered;
 #[cfg(test)]
@@ -67,55 +70,7 @@ pub use settings::consumer_store_config;
 pub use switches::switches_info;
 #[cfg(test)]
 pub(crate) use upcoming::LIST_BYTES_MAX;
-
-/// The stream of a consumer, lent for one call.
-#[derive(Debug)]
-pub struct Upstream<'a> {
-    /// The account, which some advisories name.
-    pub account: &'a str,
-    pub name: &'a str,
-    pub domain: Option<&'a str>,
-    /// What keeps messages in the stream.
-    pub retention: RetentionPolicy,
-    /// The largest message that the stream takes: what a consumer with a rate limit may send at once.
-    pub message_bytes_max: u64,
-    pub store: &'a mut dyn StreamStore,
-    /// Takes the messages that the consumer needs no longer. Filled only where `retention` asks consumers. The stream looks
-    /// whether another one needs them.
-    pub released: &'a mut Vec<u64>,
-}
-
-impl Upstream<'_> {
-    /// The tokens that name a consumer in the subjects of acknowledgements and flow control.
-    fn address(&self, consumer: &str, context: &StreamContext<'_>) -> String {
-        if context.environment.has_long_ack_subjects() {
-            format!("{}{}.{consumer}", ack_route(self.domain, self.account), self.name)
-        } else {
-            format!("{}.{consumer}", self.name)
-        }
-    }
-
-    /// Notes that a message is not needed any more.
-    fn release(&mut self, seq: u64) {
-        if self.asks_consumers() {
-            self.released.push(seq);
-        }
-    }
-
-    fn asks_consumers(&self) -> bool {
-        match self.retention {
-            RetentionPolicy::Limits => false,
-            RetentionPolicy::Interest | RetentionPolicy::WorkQueue => true,
-        }
-    }
-}
-
-/// Returns the tokens that precede the stream in the long form of acknowledgements and flow control, each with its dot.
-///
-/// Observed: nats-server 2.15.1 writes `_` where there is no domain.
-pub fn ack_route(domain: Option<&str>, account: &str) -> String {
-    format!("{}.{}.", domain.unwrap_or("_"), jetstream_api::short_hash(account))
-}
+pub use upstream::{Upstream, ack_route};
 
 /// Whether a consumer stays.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -193,14 +148,14 @@ impl Consumer {
         let mut may_have_strays = false;
         let switches;
         let cursor = if store.has_state() {
-            switches = switches::adapt_state(&mut *store, &config, context)?;
-            may_have_strays = update::reconcile(&mut *store, &settings, upstream.store)?;
+            switches = stored_state::adapt_state(&mut *store, &config, context)?;
+            may_have_strays = stored_state::reconcile(&mut *store, &settings, upstream.store)?;
             let next_seq = store.state().delivered.stream_seq + 1;
             Cursor::resume(&config, &settings.filters, created, next_seq, upstream.store)?
         } else {
             let cursor = Cursor::start(&config, &settings.filters, upstream.store)?;
-            keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
-            switches = switches::adapt_state(&mut *store, &config, context)?;
+            stored_state::keep_start(&mut *store, &config, cursor.next_seq() - 1)?;
+            switches = stored_state::adapt_state(&mut *store, &config, context)?;
             cursor
         };
         let mut consumer = Self {
@@ -506,25 +461,8 @@ impl Scratch {
     fn new(address: &str) -> Self {
         let ack_subject = format!("{}{address}.", jetstream_api::api_subjects::ACK_PREFIX).into_bytes();
         let ack_prefix_length = ack_subject.len();
-        Self { message: no_message(), ack_subject, ack_prefix_length }
+        Self { message: StoredMessage::default(), ack_subject, ack_prefix_length }
     }
-}
-
-fn no_message() -> StoredMessage {
-    let (subject, headers, payload) = (Vec::new(), Vec::new(), Vec::new());
-    StoredMessage { seq: 0, timestamp: Timestamp::EPOCH, subject, headers, payload }
-}
-
-/// Writes down where a new consumer starts, for it to start there again; durable with the store's next sync.
-fn keep_start(store: &mut dyn ConsumerStore, config: &ConsumerConfig, below: u64) -> store::Result<()> {
-    store.set_starting(below)?;
-    let starts_anew = matches!(config.deliver_policy, DeliverPolicy::All) || config.opt_start_seq > 0;
-    if below == 0 && !starts_anew {
-        // Without a file this is no state, and after a restart the policy would choose a later start.
-        store.reset(0)?;
-        store.stop()?;
-    }
-    Ok(())
 }
 
 /// What a client is told when a store fails.

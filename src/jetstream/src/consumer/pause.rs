@@ -4,8 +4,9 @@ use clock::{Moment, Timestamp};
 use jetstream_api::Nanos;
 use jetstream_api::advisory::Event;
 
+use super::Consumer;
 use super::advisory::advisory_domain;
-use super::{Consumer, Upstream};
+use super::upstream::Upstream;
 use crate::environment::StreamContext;
 
 /// Whether a consumer is paused.

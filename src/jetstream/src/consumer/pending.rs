@@ -316,3 +316,25 @@ fn skip_list(filters: &[Filter], to: u64, from: u64, store: &mut dyn StreamStore
     seqs.dedup();
     Ok((!seqs.is_empty()).then(|| SkipList { seqs: seqs.into(), resume_after: to }))
 }
+
+/// What is next.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Found {
+    /// A message, for the `count`th time.
+    Message {
+        /// How often it is delivered, this time included.
+        count: u64,
+    },
+    /// A message that is delivered no more, or not yet; another one may follow.
+    Gone,
+    /// The end of the stream.
+    Nothing,
+    /// As many messages are out as are allowed.
+    TooManyOut,
+    /// The stream must first count the pending messages.
+    Uncounted,
+    /// With order by key: the next message waits for a sync.
+    Held,
+    /// With order by key: many heads must end first.
+    Ending,
+}

@@ -6,9 +6,10 @@ use clock::{Moment, Timestamp};
 use jetstream_api::advisory::{Event, UnpinReason};
 use jetstream_api::{ApiError, PriorityGroupState, PriorityPolicy, check_consumer_unpin};
 
+use super::Consumer;
 use super::advisory::advisory_domain;
+use super::upstream::Upstream;
 use super::waiting::Request;
-use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
 
 /// Letters and digits of a pin id.

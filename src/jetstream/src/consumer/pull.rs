@@ -1,16 +1,18 @@
 //! Pull requests: which are taken, when they end, and who gets the next message.
 
+use std::time::Duration;
+
 use clock::Moment;
 use jetstream_api::pull::decode_next;
 use jetstream_api::request::NextRequest;
 use jetstream_api::{Nanos, PriorityPolicy};
 
+use super::Consumer;
 use super::status::{self, Heartbeat};
+use super::upstream::Upstream;
 use super::waiting::{GroupRequest, Request};
-use super::{Consumer, Upstream};
 use crate::environment::StreamContext;
 use crate::occurrence::Occurrence;
-use std::time::Duration;
 
 /// While there is no room, requests without a listener are looked for this often.
 const SWEEP_PAUSE: Duration = Duration::from_secs(1);

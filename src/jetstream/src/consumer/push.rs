@@ -8,8 +8,9 @@ use jetstream_api::ConsumerConfig;
 use jetstream_api::api_subjects::FLOW_CONTROL_PREFIX;
 use store::StoredMessage;
 
+use super::Consumer;
 use super::status::{self, Heartbeat};
-use super::{Consumer, Upstream};
+use super::upstream::Upstream;
 use crate::environment::{InterestWatch, StreamContext};
 
 /// The most bytes that may be on their way before the receiver answers.

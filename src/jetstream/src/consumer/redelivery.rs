@@ -7,11 +7,12 @@ use clock::Moment;
 use jetstream_api::advisory::Event;
 use store::Delivery;
 
+use super::Consumer;
 use super::advisory::advisory_domain;
 use super::dying::Cause;
 use super::key_order::End;
 use super::settings::CHECK_DELAY;
-use super::{Consumer, Upstream};
+use super::upstream::Upstream;
 use crate::environment::StreamContext;
 
 /// A check walks over everything that is out; checks stay this far apart for each message that is.

@@ -2,15 +2,14 @@
 
 use clock::Moment;
 use jetstream_api::ConsumerConfig;
-use jetstream_api::switches::{OldestKey, OrderBy, Switches, SwitchesInfo};
+use jetstream_api::switches::{OldestKey, Switches, SwitchesInfo};
 use store::{ConsumerStore, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
-use store_format::consumer_switches::SwitchState;
 
 use super::dead_letters::DeadLetters;
 use super::key_order::{End, KeyOrder, Lent, SEARCH_WORK};
-use super::{Consumer, Delivered, Upstream, key};
-use crate::environment::StreamContext;
+use super::upstream::Upstream;
+use super::{Consumer, Delivered, key};
 
 /// The steps of counting that a request for information waits for.
 pub(super) const INFO_STEPS: usize = 64;
@@ -33,40 +32,6 @@ pub fn switches_info(config: &ConsumerConfig, state: &ConsumerState) -> Option<B
         dying: stored.dying.len() as u64,
         last_error: String::new(),
     }))
-}
-
-/// Gives a stored state the form that the configuration needs, and returns the switches that are in force.
-///
-/// A state that has switches keeps them: a server that starts may not know the level of its cluster yet. It only reaches other
-/// servers if that level allows it.
-pub(super) fn adapt_state(
-    store: &mut dyn ConsumerStore,
-    config: &ConsumerConfig,
-    context: &StreamContext<'_>,
-) -> store::Result<Switches> {
-    let state = store.state();
-    let is_allowed = |it: &Switches| it.is_empty() || state.switches.is_some() || context.environment.allows_switches();
-    let switches = Switches::of(config).ok().filter(is_allowed).unwrap_or_default();
-    let positions = switches.order_by.as_ref().map(|by| match by {
-        OrderBy::Subject => Vec::new(),
-        OrderBy::Tokens(positions) => positions.clone(),
-    });
-    let is_other_order = positions.as_ref() != state.ordered().map(|stored| &stored.positions);
-    if !is_other_order && state.switches.is_none() == switches.is_empty() {
-        return Ok(switches);
-    }
-    // Only the ack floor means the same with other keys, or without any.
-    let mut adapted = if is_other_order { state.at_ack_floor() } else { state.clone() };
-    for seq in adapted.switches.take().into_iter().flat_map(|old| old.dying.into_keys()) {
-        // It is given up, as after `max_deliver`.
-        adapted.pending.remove(&seq);
-        *adapted.redelivered.entry(seq).or_default() += 1;
-    }
-    let (is_ordered, positions) = (positions.is_some(), positions.unwrap_or_default());
-    adapted.switches =
-        (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
-    store.force_update(adapted)?;
-    Ok(switches)
 }
 
 /// Frees what has waited for a sync. Returns whether there was anything. It stays out of the code that every consumer runs.

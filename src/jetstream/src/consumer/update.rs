@@ -2,13 +2,13 @@
 
 use jetstream_api::switches::Switches;
 use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, check_consumer_reset};
-use store::{ConsumerStore, Filter, StoredMessage, StreamStore};
-use store_format::consumer::{ConsumerState, SequencePair};
+use store::Filter;
 
 use super::pending::Cursor;
 use super::settings::{Settings, consumer_store_config};
-use super::switches::adapt_state;
-use super::{Consumer, Upstream, no_message, refusal};
+use super::stored_state::{adapt_state, forget, raise_floor, vanished};
+use super::upstream::Upstream;
+use super::{Consumer, refusal};
 use crate::environment::StreamContext;
 
 impl Consumer {
@@ -148,111 +148,4 @@ impl Consumer {
             None => raise_floor(&mut *self.store, needed_seq),
         }
     }
-}
-
-/// Messages that are out and have left the stream; `see` is shown the others.
-fn vanished(
-    state: &ConsumerState,
-    stream: &mut dyn StreamStore,
-    message: &mut StoredMessage,
-    mut see: impl FnMut(&StoredMessage),
-) -> store::Result<Vec<u64>> {
-    let mut gone = Vec::new();
-    for seq in state.pending.keys() {
-        if stream.load_seq_into(*seq, message)? {
-            see(message);
-        } else if !stream.is_being_fetched(*seq) {
-            gone.push(*seq);
-        }
-    }
-    Ok(gone)
-}
-
-/// Waits no longer for messages, ascending, and for them alone, whatever an acknowledgement of them would stand for. Heads are
-/// left to the keys, which must name their successors.
-pub(super) fn forget(store: &mut dyn ConsumerStore, gone: &[u64]) -> store::Result<()> {
-    if store.state().ordered().is_some() {
-        return Ok(());
-    }
-    let is_cumulative = store.config().ack_policy.is_cumulative();
-    for (index, seq) in gone.iter().enumerate() {
-        let state = store.state();
-        let Some(pending) = state.pending.get(seq) else { continue };
-        if is_cumulative && state.pending.first_key_value().is_some_and(|(first, _)| first < seq) {
-            let rest = gone.get(index..).unwrap_or_default();
-            return store.force_update(without(state, rest)).map(|_| ());
-        }
-        let consumer_seq = pending.consumer_seq;
-        match store.update_acks(consumer_seq, *seq) {
-            Ok(_) | Err(store::Error::ConsumerRefused(_)) => {}
-            Err(error) => return Err(error),
-        }
-    }
-    Ok(())
-}
-
-fn without(state: &ConsumerState, gone: &[u64]) -> ConsumerState {
-    let mut left = state.clone();
-    for seq in gone {
-        left.pending.remove(seq);
-        left.redelivered.remove(seq);
-    }
-    if left.pending.is_empty() {
-        left.ack_floor = left.delivered;
-    }
-    left
-}
-
-/// Lets both edges of a consumer that has nothing out follow the first message that it may need.
-fn raise_floor(store: &mut dyn ConsumerStore, first_seq: u64) -> store::Result<()> {
-    let state = store.state();
-    let edge = first_seq.saturating_sub(1);
-    if !state.pending.is_empty() || state.ack_floor.stream_seq >= edge {
-        return Ok(());
-    }
-    let stream_seq = state.delivered.stream_seq.max(edge);
-    let delivered = SequencePair { consumer_seq: state.delivered.consumer_seq, stream_seq };
-    store.update(ConsumerState { delivered, ack_floor: delivered, ..state.clone() })?;
-    Ok(())
-}
-
-/// Brings the state of a consumer in line with a stream that changed while the consumer was away: messages that are gone
-/// are not waited for, and where the stream lost its end the consumer goes back to it. Whether messages are out that its filters
-/// don't stand for.
-pub(super) fn reconcile(
-    store: &mut dyn ConsumerStore,
-    settings: &Settings,
-    stream: &mut dyn StreamStore,
-) -> store::Result<bool> {
-    let stream_state = stream.state();
-    if store.state().delivered.stream_seq > stream_state.last_seq {
-        store.force_update(cut_back(store.state(), stream_state.last_seq))?;
-    }
-    let mut message = no_message();
-    let mut has_strays = false;
-    let note = |message: &StoredMessage| has_strays |= !settings.matches(&message.subject);
-    let gone = vanished(store.state(), stream, &mut message, note)?;
-    forget(store, &gone)?;
-    store.remove_redelivered_below(stream_state.first_seq)?;
-    Ok(has_strays)
-}
-
-/// A state that doesn't reach behind the end of the stream; sequences of deliveries are not used again.
-fn cut_back(state: &ConsumerState, last_seq: u64) -> ConsumerState {
-    let mut cut = state.clone();
-    cut.pending.split_off(&(last_seq + 1));
-    cut.redelivered.split_off(&(last_seq + 1));
-    cut.delivered.stream_seq = last_seq;
-    if let Some(switches) = &mut cut.switches {
-        switches.heads.split_off(&(last_seq + 1));
-        switches.dying.split_off(&(last_seq + 1));
-    }
-    if cut.ordered().is_some() {
-        cut.index_pending();
-        cut.follow_heads();
-    } else if cut.ack_floor.stream_seq > last_seq || cut.pending.is_empty() {
-        cut.ack_floor = cut.delivered;
-        cut.pending.clear();
-    }
-    cut
 }

@@ -4,17 +4,11 @@
 //! on different threads cannot take the same room.
 
 use jetstream_api::ApiError;
-use store_format::record::encoded_len;
 
 use super::Stream;
 use super::dedupe::Dedupe;
-use super::ingest::Message;
+use super::message::Message;
 use crate::environment::{Footprint, StreamContext};
-
-/// The bytes that a message takes in a store.
-pub(super) fn stored_bytes(subject: &[u8], headers: &[u8], payload: &[u8]) -> u64 {
-    encoded_len(subject.len(), headers.len(), payload.len()) as u64
-}
 
 impl Stream {
     /// What the stream holds now.

@@ -10,23 +10,19 @@ use std::collections::BTreeMap;
 
 use clock::Moment;
 use jetstream_api::advisory::{Advisory, BatchAbandonReason, Domain, Event, OfStream};
-use jetstream_api::headers::{self, BATCH_ID_LEN_MAX, BatchCommit, is_api_level_met, parse_number};
+use jetstream_api::headers::{self, is_api_level_met};
 use jetstream_api::{API_LEVEL, ApiError, ErrorCode};
-use store::Removal;
 
-use super::Stream;
-use super::checks::{Stage, check_size};
-use super::fast_batch::FastBatches;
-use super::header_block::{self, text};
-use super::ingest::{Message, Place, Refused};
-use crate::environment::{BatchKind, Environment, Footprint, StreamContext};
+use super::message::Message;
+use crate::environment::{BatchKind, StreamContext};
+use crate::header_block::{self, text};
 
 /// A message of a batch that is not complete.
 #[derive(Debug)]
-struct Staged {
-    subject: Vec<u8>,
-    headers: Vec<u8>,
-    payload: Vec<u8>,
+pub(super) struct Staged {
+    pub(super) subject: Vec<u8>,
+    pub(super) headers: Vec<u8>,
+    pub(super) payload: Vec<u8>,
 }
 
 /// A batch that is not complete.
@@ -65,9 +61,6 @@ impl AtomicBatches {
 /// At most this many bytes wait in one batch; a larger one is given up as too large.
 pub const BATCH_BYTES_MAX: u64 = 256 << 20;
 
-/// The room of a message whose batch was admitted. Its last message may still get the header that commits it.
-const ADMITTED: Footprint = Footprint { message_bytes: u64::MAX, batch_bytes: 0, id_bytes: u64::MAX };
-
 /// How the advisory of an abandoned batch names its stream.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct StreamNames<'a> {
@@ -77,7 +70,13 @@ pub(super) struct StreamNames<'a> {
 
 impl AtomicBatches {
     /// Finds the batch, or begins it with its first message.
-    fn open(&mut self, id: &[u8], sequence: u64, size: u64, context: &StreamContext<'_>) -> Result<(), ApiError> {
+    pub(super) fn open(
+        &mut self,
+        id: &[u8],
+        sequence: u64,
+        size: u64,
+        context: &StreamContext<'_>,
+    ) -> Result<(), ApiError> {
         let limits = context.environment.publish_limits();
         if self.open.contains_key(id) {
             return Ok(());
@@ -95,7 +94,7 @@ impl AtomicBatches {
         Ok(())
     }
 
-    fn check_level(
+    pub(super) fn check_level(
         &mut self,
         id: &[u8],
         message: &mut Message<'_>,
@@ -114,7 +113,7 @@ impl AtomicBatches {
         Ok(())
     }
 
-    fn check_place(
+    pub(super) fn check_place(
         &mut self,
         id: &[u8],
         sequence: u64,
@@ -138,7 +137,7 @@ impl AtomicBatches {
         Ok(())
     }
 
-    fn stage(
+    pub(super) fn stage(
         &mut self,
         id: &[u8],
         message: &Message<'_>,
@@ -160,15 +159,16 @@ impl AtomicBatches {
         Ok(())
     }
 
-    fn close(&mut self, id: &[u8], context: &StreamContext<'_>) -> Option<AtomicBatch> {
+    /// Ends a batch, and returns its messages.
+    pub(super) fn close(&mut self, id: &[u8], context: &StreamContext<'_>) -> Option<Vec<Staged>> {
         let batch = self.open.remove(id)?;
         self.bytes -= batch.bytes;
         context.environment.close_batch(BatchKind::Atomic);
-        Some(batch)
+        Some(batch.messages)
     }
 
     /// Gives a batch up and says so.
-    fn abandon(
+    pub(super) fn abandon(
         &mut self,
         id: &[u8],
         reason: BatchAbandonReason,
@@ -194,134 +194,6 @@ impl AtomicBatches {
         let due: Vec<Vec<u8>> = self.open.iter().filter(is_due).map(|(id, _)| id.clone()).collect();
         for id in due {
             self.abandon(&id, BatchAbandonReason::Timeout, names, context);
-        }
-    }
-}
-
-impl Stream {
-    /// Forgets the batches of both kinds that are not complete, because the stream ends.
-    pub fn abandon_batches(&mut self, environment: &dyn Environment) {
-        let open =
-            [(BatchKind::Atomic, self.publishing.atomic.len()), (BatchKind::Fast, self.publishing.fast.open_count())];
-        self.publishing.atomic = AtomicBatches::default();
-        self.publishing.fast = FastBatches::default();
-        for (kind, count) in open {
-            (0..count).for_each(|_| environment.close_batch(kind));
-        }
-    }
-
-    /// Takes a message of an atomic batch.
-    pub(super) fn take_atomic(
-        &mut self,
-        mut message: Message<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        let id = message.fields.batch.id.to_vec();
-        if self.config.sealed {
-            return Err(ErrorCode::StreamSealed.error());
-        }
-        let names = StreamNames { stream: &self.config.name, domain: self.domain.as_deref() };
-        let bytes = message.stored_bytes();
-        // A batch that does not fit ends at once, so that its room is free for others.
-        self.admit(Footprint { message_bytes: bytes, batch_bytes: bytes, id_bytes: 0 }, context)
-            .inspect_err(|_| self.publishing.atomic.abandon(&id, BatchAbandonReason::Large, names, context))?;
-        check_size(&self.config, &message)?;
-        if !self.config.allow_atomic {
-            return Err(ErrorCode::AtomicPublishDisabled.error());
-        }
-        if id.len() > BATCH_ID_LEN_MAX {
-            return Err(ErrorCode::AtomicPublishInvalidBatchId.error());
-        }
-        let sequence = parse_number(text(message.fields.batch.sequence));
-        let sequence = sequence.ok_or_else(|| ErrorCode::AtomicPublishMissingSeq.error())?;
-        let commit = message.fields.batch.commit.map(|value| BatchCommit::parse(text(value)));
-        let is_end = commit == Some(Ok(BatchCommit::EndOfBatch));
-        // The message that only ends a batch doesn't count.
-        let size = if is_end { sequence.saturating_sub(1) } else { sequence };
-        self.publishing.atomic.open(&id, sequence, size, context)?;
-        let commit = match commit.transpose() {
-            Ok(commit) => commit,
-            Err(error) => {
-                self.publishing.atomic.close(&id, context);
-                return Err(error);
-            }
-        };
-        self.publishing.atomic.check_level(&id, &mut message, names, context)?;
-        self.publishing.atomic.check_place(&id, sequence, size, is_end, names, context)?;
-        if !is_end {
-            self.publishing.atomic.stage(&id, &message, names, context)?;
-        }
-        if let Some(commit) = commit {
-            return self.commit_atomic(&id, commit, message.reply, context);
-        }
-        if !message.reply.is_empty() && !self.config.no_ack {
-            context.outputs.send(message.reply, b"", b"", b"");
-        }
-        Ok(())
-    }
-
-    fn commit_atomic(
-        &mut self,
-        id: &[u8],
-        commit: BatchCommit,
-        reply: &[u8],
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        let staged = self.publishing.atomic.close(id, context).map(|batch| batch.messages).unwrap_or_default();
-        let mut checked = Vec::with_capacity(staged.len());
-        let mut stage = Stage::default();
-        for staged in &staged {
-            let mut message = Message::new(Cow::Borrowed(&staged.subject), &staged.headers, &staged.payload);
-            self.rules.transform_subject(&mut message, context);
-            if !message.fields.expected.last_msg_id.is_empty() {
-                let header: &dyn std::fmt::Display = &headers::EXPECTED_LAST_MSG_ID;
-                return Err(ErrorCode::AtomicPublishUnsupportedHeaderBatch.error_with(&[("header", header)]));
-            }
-            match self.check_staged(&mut stage, &mut message, context) {
-                Ok(extra) => checked.push((message, extra)),
-                Err(Refused::Because(error)) => return Err(error),
-                Err(Refused::Duplicate(_)) => {
-                    return Err(ErrorCode::AtomicPublishContainsDuplicateMessage.error());
-                }
-            }
-        }
-        // The whole batch is admitted before any part of it is stored.
-        let mut cost = Footprint::default();
-        for (message, _) in &mut checked {
-            cost = cost.plus(self.cost_of(message));
-            message.covered = ADMITTED;
-        }
-        self.admit(cost, context)?;
-        let first = self.last.seq + 1;
-        let count = checked.len();
-        for (place, (mut message, mut extra)) in checked.into_iter().enumerate() {
-            if place + 1 == count {
-                message.reply = reply;
-                let extra = extra.get_or_insert_default();
-                extra.ack_tail = batch_tail(id, count as u64);
-                extra.batch_first = Some(first);
-                if commit == BatchCommit::EndOfBatch {
-                    header_block::add(message.headers.to_mut(), headers::BATCH_COMMIT, b"1");
-                }
-            }
-            if let Err(error) = self.store_as(message, extra, Place::Next, context) {
-                self.take_back(first);
-                return Err(error);
-            }
-        }
-        self.counters.extend(stage.into_counters());
-        Ok(())
-    }
-
-    /// Removes what was stored of a batch that can't be stored as a whole. Its ids go too, or the publisher's next attempt
-    /// would be refused as a duplicate of messages that are not there.
-    pub(super) fn take_back(&mut self, first: u64) {
-        self.in_flight.purge(|seq, _| seq >= first);
-        self.dedupe.revoke_from(first);
-        self.store.revoke_message_ids(first);
-        for seq in first..=self.last.seq {
-            // A store that fails here refuses everything from now on, and recovery takes the rest away.
-            let _ = self.store.remove(seq, Removal::Tombstone);
         }
     }
 }

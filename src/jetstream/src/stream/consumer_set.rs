@@ -63,7 +63,7 @@ pub(super) struct ConsumerSet {
     changed: Vec<ConsumerId>,
     /// Consumers with acknowledgements that wait for a sync.
     wanting_sync: Vec<ConsumerId>,
-    /// The lasting consumers that were added, updated or removed since [`take_redefined`].
+    /// The lasting consumers that were added, updated or removed since [`Self::take_redefined`].
     redefined: Vec<String>,
     deadlines: Deadlines<Moment>,
     maintenance: Deadlines<Timestamp>,
@@ -97,18 +97,6 @@ impl ConsumerCounts {
         self.listed = add(self.listed, other.listed);
         self.limited = add(self.limited, other.limited);
     }
-}
-
-/// Returns the names of the lasting consumers that were added, updated or removed since the last call. Names may repeat.
-#[inline]
-pub fn take_redefined(stream: &mut super::Stream) -> Vec<String> {
-    std::mem::take(&mut stream.consumers.set.redefined)
-}
-
-/// Whether some consumer may have something to deliver, so that [`Stream::deliver`](super::Stream::deliver) is due.
-#[inline]
-pub fn has_ready_consumers(stream: &super::Stream) -> bool {
-    !stream.consumers.set.ready.is_empty()
 }
 
 fn lasting_name(consumer: &Consumer) -> Option<String> {
@@ -166,6 +154,11 @@ impl ConsumerSet {
     pub(super) fn record_update(&mut self, name: &str) {
         // It may have been a lasting one until now.
         self.redefined.push(name.to_owned());
+    }
+
+    #[inline]
+    pub(super) fn take_redefined(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.redefined)
     }
 
     /// Takes the first consumer out, in the order of their names.
@@ -289,6 +282,11 @@ impl ConsumerSet {
         {
             self.ready.push(id);
         }
+    }
+
+    #[inline]
+    pub(super) fn has_ready(&self) -> bool {
+        !self.ready.is_empty()
     }
 
     /// The consumers that may have something to deliver, the oldest first; each has to be noted again if it has more.

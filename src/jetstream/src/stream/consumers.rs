@@ -11,10 +11,10 @@ use store::{Filter, Removal, RemovedMessage, SyncOutcome, SyncRequest, header_va
 use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::dead_letters::CopyInbox;
-use super::header_block::text;
 use super::pending_counts::PendingCounts;
 use crate::consumer::{Consumer, ConsumerParts, Count, Delivered, Lifetime, Upstream};
 use crate::environment::StreamContext;
+use crate::header_block::text;
 use crate::input::{Input, InputKind};
 
 /// How many messages are checked in one step of a consumer's deletion. Each KiB counts as another message.
@@ -611,4 +611,16 @@ impl Stream {
         }
         result
     }
+}
+
+/// Returns the names of the lasting consumers that were added, updated or removed since the last call. Names may repeat.
+#[inline]
+pub fn take_redefined(stream: &mut Stream) -> Vec<String> {
+    stream.consumers.set.take_redefined()
+}
+
+/// Whether some consumer may have something to deliver, so that [`Stream::deliver`] is due.
+#[inline]
+pub fn has_ready_consumers(stream: &Stream) -> bool {
+    stream.consumers.set.has_ready()
 }

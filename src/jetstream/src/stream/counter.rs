@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 use jetstream_api::headers::{self, SourceHeader, parse_increment};
 use jetstream_api::{ApiError, CounterValue, ErrorCode};
 
-use super::header_block::{self, text};
-use super::in_flight::Extra;
-use super::ingest::Message;
+use super::message::Message;
+use crate::header_block::{self, text};
 
 /// A whole number of any length.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -98,14 +97,6 @@ pub(super) struct Running {
 
 /// Counters that changed lately, by subject.
 pub(super) type RunningCounters = BTreeMap<Vec<u8>, Running>;
-
-/// Lets the next increment continue from the last message. One that was rejected must not count.
-#[inline]
-pub(super) fn record_counter(counters: &mut RunningCounters, seq: u64, subject: &[u8], extra: &mut Option<Box<Extra>>) {
-    if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
-        counters.insert(subject.to_vec(), Running { seq, ..*counter });
-    }
-}
 
 /// The value in the payload of a counter.
 pub(super) fn value_of(payload: &[u8]) -> Result<Decimal, ApiError> {

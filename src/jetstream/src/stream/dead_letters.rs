@@ -6,11 +6,11 @@ use jetstream_api::switches::dead_letter;
 
 use super::Stream;
 use super::consumer_set::ConsumerId;
-use super::header_block::{text, without};
-use super::ingest::Message;
+use super::message::Message;
 use super::sourcing::{Listener, reply_subject};
 use crate::consumer::Delivered;
 use crate::environment::StreamContext;
+use crate::header_block::{text, without};
 use crate::input::Input;
 
 /// It exists from the first dead letter until the stream stops listening.

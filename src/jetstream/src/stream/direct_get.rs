@@ -4,16 +4,14 @@
 
 use jetstream_api::api_subjects::DIRECT_GET_PREFIX;
 use jetstream_api::headers::{self, is_api_level_met};
-use jetstream_api::json;
 use jetstream_api::request::MsgGetRequest;
-use jetstream_api::{API_LEVEL, StreamConfig};
+use jetstream_api::{API_LEVEL, StreamConfig, json};
 use store::{Filter, StoredMessage, StreamStore};
 
 use super::Stream;
 use super::consumers::send_no_responders;
-use super::header_block::{FieldWriter, Fields, text};
-use super::in_flight::write_decimal;
 use crate::environment::StreamContext;
+use crate::header_block::{FieldWriter, Fields, text, write_decimal};
 use crate::input::Input;
 
 /// At most so many subjects are answered for in one request.

@@ -11,9 +11,8 @@ use store::{Filter, Position, Purge, SyncOutcome, SyncRequest};
 use super::Stream;
 use super::batch::StreamNames;
 use super::in_flight::{Entry, Extra, HeldAck, InFlight, Outcome};
-use super::ingest::store_error;
+use super::message::store_error;
 use super::republish::Republisher;
-use super::sourcing::rewind;
 use crate::environment::StreamContext;
 
 /// Scheduled messages that are published in one turn.
@@ -214,7 +213,7 @@ impl Stream {
             0
         };
         if from > 0 && self.last.seq >= from {
-            rewind(&mut self.last, from - 1);
+            self.last.advance(from - 1, b"");
             self.publishing.schedules.revoke_from(from, context.now.wall);
         }
         self.dedupe.revoke_from(from.max(self.durable_seq + 1));

@@ -9,16 +9,14 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use clock::Moment;
-use jetstream_api::headers::{self, BATCH_ID_LEN_MAX, BatchCommit, is_api_level_met, parse_number};
+use jetstream_api::headers::{self, BatchCommit, is_api_level_met, parse_number};
 use jetstream_api::{API_LEVEL, ApiError, BatchFlow, ErrorCode, json};
 
-use super::Stream;
 use super::batch::batch_tail;
-use super::checks::{Stage, check_size};
-use super::header_block::{self, text};
-use super::in_flight::{AckText, DUPLICATE_TAIL};
-use super::ingest::{Message, Place, Refused};
+use super::in_flight::{AckText, FastPlace};
+use super::message::{Message, Refused};
 use crate::environment::{BatchKind, StreamContext};
+use crate::header_block::{self, text};
 use crate::outputs::Outputs;
 
 /// What reply subjects of fast batches end with.
@@ -40,9 +38,9 @@ pub(super) enum FastReply<'a> {
 /// A message of a fast batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct FastMessage<'a> {
-    id: &'a [u8],
+    pub(super) id: &'a [u8],
     /// Its place in the batch, from 1 on.
-    sequence: u64,
+    pub(super) sequence: u64,
     /// After how many messages the publisher wants to hear something.
     flow: u16,
     /// Whether missing messages don't matter.
@@ -86,16 +84,6 @@ impl<'a> FastMessage<'a> {
         };
         Some(Self { id, sequence, flow, gap_ok, is_ping, commit })
     }
-}
-
-/// Where a message belongs.
-#[derive(Debug)]
-pub(super) struct FastPlace {
-    id: Vec<u8>,
-    /// The number of the batch.
-    number: u64,
-    /// Its place in the batch.
-    sequence: u64,
 }
 
 /// What a stream needs to continue the fast batch of an earlier leader.
@@ -237,7 +225,7 @@ fn send_flow(reply: &[u8], flow: &BatchFlow, outputs: &mut Outputs) {
 
 impl FastBatches {
     /// Lets a batch that has ended wait for the device aside: whatever follows under its id is none of it.
-    fn set_aside(&mut self, id: &[u8], context: &StreamContext<'_>) {
+    pub(super) fn set_aside(&mut self, id: &[u8], context: &StreamContext<'_>) {
         let FastBatches { open, ending, .. } = self;
         if open.get(id).is_some_and(|batch| batch.is_ending)
             && let Some(batch) = open.remove(id)
@@ -247,7 +235,12 @@ impl FastBatches {
         }
     }
 
-    fn open(&mut self, fast: &FastMessage<'_>, reply: &[u8], context: &StreamContext<'_>) -> Result<(), ApiError> {
+    pub(super) fn open(
+        &mut self,
+        fast: &FastMessage<'_>,
+        reply: &[u8],
+        context: &StreamContext<'_>,
+    ) -> Result<(), ApiError> {
         let limits = context.environment.publish_limits();
         let deadline = context.now.mono + limits.batch_timeout;
         if let Some(batch) = self.open.get_mut(fast.id) {
@@ -288,8 +281,43 @@ impl FastBatches {
         Ok(())
     }
 
+    /// Continues the batch of an earlier leader, whose messages are durable, and sends its publisher how far it is stored.
+    pub(super) fn resume(
+        &mut self,
+        progress: &FastBatchProgress,
+        no_ack: bool,
+        context: &mut StreamContext<'_>,
+    ) -> Result<(), ApiError> {
+        let Some(FastReply::Of(fast)) = FastReply::read(&progress.reply) else { return Ok(()) };
+        self.open(&fast, &progress.reply, context)?;
+        let Some(batch) = self.open.get_mut(fast.id) else { return Ok(()) };
+        batch.last = progress.last;
+        batch.durable = progress.last;
+        batch.acknowledged = progress.last;
+        batch.stream_seq = progress.stream_seq;
+        batch.stored_seq = progress.stream_seq;
+        if !no_ack {
+            batch.send_ack(&progress.reply, context.outputs);
+        }
+        Ok(())
+    }
+
+    /// Returns what [`Self::handle_durable`] needs of a message.
+    pub(super) fn place_of(&self, fast: &FastMessage<'_>) -> FastPlace {
+        let number = self.open.get(fast.id).map_or(0, |batch| batch.number);
+        FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence }
+    }
+
+    /// Notes a message that is stored, but not durable yet.
+    pub(super) fn record_stored(&mut self, id: &[u8], stream_seq: u64) {
+        if let Some(batch) = self.open.get_mut(id) {
+            batch.pending += 1;
+            batch.stored_seq = stream_seq;
+        }
+    }
+
     /// Moves the batch on by a message; whether that is to be stored.
-    fn take(
+    pub(super) fn take(
         &mut self,
         fast: &FastMessage<'_>,
         message: &mut Message<'_>,
@@ -358,7 +386,7 @@ impl FastBatches {
     }
 
     /// Takes note of a message that failed its checks. Returns the reason if the stream is to answer.
-    fn refuse(
+    pub(super) fn refuse(
         &mut self,
         fast: &FastMessage<'_>,
         reply: &[u8],
@@ -480,112 +508,6 @@ impl FastBatches {
             self.close(&id, context);
         }
         self.ending.retain(|_, batch| batch.deadline > context.now.mono);
-    }
-}
-
-impl Stream {
-    /// Returns its fast batches, for a leader that records them.
-    pub fn fast_batches(&mut self) -> &mut FastBatches {
-        &mut self.publishing.fast
-    }
-
-    /// Continues the fast batches of an earlier leader, whose messages are durable. Each publisher hears how far its batch is
-    /// stored, or that there is no room for it here.
-    pub fn continue_fast_batches(
-        &mut self,
-        batches: impl Iterator<Item = FastBatchProgress>,
-        context: &mut StreamContext<'_>,
-    ) {
-        for FastBatchProgress { reply, last, stream_seq } in batches {
-            let Some(FastReply::Of(fast)) = FastReply::read(&reply) else { continue };
-            if let Err(error) = self.publishing.fast.open(&fast, &reply, context) {
-                self.refuse(&reply, error, context);
-            } else if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
-                (batch.last, batch.durable, batch.acknowledged) = (last, last, last);
-                (batch.stream_seq, batch.stored_seq) = (stream_seq, stream_seq);
-                if !self.config.no_ack {
-                    batch.send_ack(&reply, context.outputs);
-                }
-            }
-        }
-    }
-
-    /// Takes a message of a fast batch.
-    pub(super) fn publish_fast(
-        &mut self,
-        reply: &FastReply<'_>,
-        mut message: Message<'_>,
-        context: &mut StreamContext<'_>,
-    ) {
-        let to = message.reply;
-        let taken = self.check_fast(reply, &mut message, context).and_then(|fast| {
-            self.publishing.fast.open(&fast, to, context)?;
-            let is_to_store =
-                self.publishing.fast.take(&fast, &mut message, self.config.no_ack, &self.ack_text, context);
-            let taken = is_to_store
-                .and_then(|is_to_store| if is_to_store { self.store_fast(&fast, message, context) } else { Ok(()) });
-            self.publishing.fast.set_aside(fast.id, context);
-            taken
-        });
-        if let Err(error) = taken {
-            self.refuse(to, error, context);
-        }
-    }
-
-    fn check_fast<'a>(
-        &self,
-        reply: &FastReply<'a>,
-        message: &mut Message<'_>,
-        context: &StreamContext<'_>,
-    ) -> Result<FastMessage<'a>, ApiError> {
-        if self.config.sealed {
-            return Err(ErrorCode::StreamSealed.error());
-        }
-        self.admit_message(message, context)?;
-        check_size(&self.config, message)?;
-        if !self.config.allow_batched {
-            return Err(ErrorCode::BatchPublishDisabled.error());
-        }
-        match reply {
-            FastReply::Unreadable => Err(ErrorCode::BatchPublishInvalidPattern.error()),
-            FastReply::Of(fast) if fast.id.len() > BATCH_ID_LEN_MAX => {
-                Err(ErrorCode::BatchPublishInvalidBatchId.error())
-            }
-            FastReply::Of(fast) => Ok(*fast),
-        }
-    }
-
-    fn store_fast(
-        &mut self,
-        fast: &FastMessage<'_>,
-        mut message: Message<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        self.rules.transform_subject(&mut message, context);
-        let mut stage = Stage::default();
-        let mut extra = match self.check_staged(&mut stage, &mut message, context) {
-            Ok(extra) => extra.unwrap_or_default(),
-            Err(refused) => {
-                match self.publishing.fast.refuse(fast, message.reply, refused, &self.ack_text, context) {
-                    Some(Refused::Because(error)) => self.refuse(message.reply, error, context),
-                    Some(Refused::Duplicate(seq)) => {
-                        let tail = [DUPLICATE_TAIL, &batch_tail(fast.id, fast.sequence)].concat();
-                        self.acknowledge_duplicate(message.reply, seq, &tail, context);
-                    }
-                    None => {}
-                }
-                return Ok(());
-            }
-        };
-        let number = self.publishing.fast.open.get(fast.id).map_or(0, |batch| batch.number);
-        extra.fast_batch = Some(FastPlace { id: fast.id.to_vec(), number, sequence: fast.sequence });
-        let stored_seq = self.store_as(message, Some(extra), Place::Next, context)?;
-        self.counters.extend(stage.into_counters());
-        if let Some(batch) = self.publishing.fast.open.get_mut(fast.id) {
-            batch.pending += 1;
-            batch.stored_seq = stored_seq;
-        }
-        Ok(())
     }
 }
 

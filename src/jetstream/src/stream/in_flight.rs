@@ -5,7 +5,8 @@ use std::collections::VecDeque;
 use jetstream_api::headers::Rollup;
 use store::{Filter, Position};
 
-use super::fast_batch::FastPlace;
+use super::counter::Running;
+use crate::header_block::write_decimal;
 use crate::outputs::Outputs;
 
 /// What became of a message that came in.
@@ -26,7 +27,7 @@ pub(super) struct Extra {
     /// What is added to the acknowledgement, such as `,"val":"5"`.
     pub(super) ack_tail: Vec<u8>,
     /// The value of its counter, until the message is stored.
-    pub(super) counter: Option<Box<super::Running>>,
+    pub(super) counter: Option<Box<Running>>,
     /// What the message replaces.
     pub(super) rollup: Option<Rollup>,
     /// The schedule that is over with this message; empty for none.
@@ -37,6 +38,16 @@ pub(super) struct Extra {
     pub(super) batch_first: Option<u64>,
     /// The fast batch that it is part of.
     pub(super) fast_batch: Option<FastPlace>,
+}
+
+/// Where a message belongs.
+#[derive(Debug)]
+pub(super) struct FastPlace {
+    pub(super) id: Vec<u8>,
+    /// The number of the batch.
+    pub(super) number: u64,
+    /// Its place in the batch.
+    pub(super) sequence: u64,
 }
 
 /// One message; its texts stand in a buffer beside.
@@ -219,11 +230,6 @@ impl AckText {
 
 /// What is added to the acknowledgement of a message that was there already.
 pub(super) const DUPLICATE_TAIL: &[u8] = b",\"duplicate\": true";
-
-/// Appends a number in decimal digits.
-pub(crate) fn write_decimal(bytes: &mut Vec<u8>, number: u64) {
-    bytes.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
-}
 
 #[cfg(test)]
 mod tests {

@@ -5,118 +5,22 @@
 
 use std::borrow::Cow;
 
-use clock::Timestamp;
-use jetstream_api::headers::{self, MessageTtl, Rollup, parse_ttl};
+use jetstream_api::headers::{self, MessageTtl, parse_ttl};
 use jetstream_api::{ApiError, ErrorCode, PubAckResponse, RetentionPolicy, StreamConfig};
-use store::{NewMessage, Refusal};
+use store::NewMessage;
 
-use super::admission::stored_bytes;
-use super::checks::{check_sizes, may_roll_up};
-use super::counter::{Decimal, record_counter};
+use super::Stream;
+use super::checks::check_sizes;
+use super::counter::{Decimal, Running, RunningCounters};
 use super::dead_letters::remove_transport_headers;
 use super::fast_batch::FastReply;
-use super::header_block::{self, Fields, text};
 use super::in_flight::{Extra, Outcome};
-use super::{Rules, Stream};
+use super::message::{Message, Place, Refused, parse_rollup, store_error, stored_headers};
+use super::rules::may_roll_up;
 use crate::environment::{Footprint, StreamContext};
+use crate::header_block::{self, Fields, text};
 use crate::input::Input;
 use crate::occurrence::Occurrence;
-
-/// A message on its way in; what changes on the way is owned.
-#[derive(Debug, Clone)]
-pub(super) struct Message<'a> {
-    pub(super) subject: Cow<'a, [u8]>,
-    pub(super) reply: &'a [u8],
-    pub(super) headers: Cow<'a, [u8]>,
-    pub(super) payload: Cow<'a, [u8]>,
-    /// What the headers said when it came.
-    pub(super) fields: Fields<'a>,
-    /// The room that it need not ask for: it was admitted before, or what the message replaces frees it.
-    pub(super) covered: Footprint,
-}
-
-impl<'a> Message<'a> {
-    /// A message for which no publisher waits.
-    pub(super) fn new(subject: Cow<'a, [u8]>, headers: &'a [u8], payload: &'a [u8]) -> Self {
-        Self {
-            subject,
-            reply: b"",
-            headers: Cow::Borrowed(headers),
-            payload: Cow::Borrowed(payload),
-            fields: Fields::read(headers),
-            covered: Footprint::default(),
-        }
-    }
-
-    /// A message as it was published, with the headers that are stored of it.
-    pub(super) fn published(input: &Input<'a>, block: &'a [u8]) -> Self {
-        Self {
-            subject: Cow::Borrowed(input.subject),
-            reply: input.reply,
-            headers: Cow::Borrowed(block),
-            payload: Cow::Borrowed(input.payload),
-            fields: Fields::read(block),
-            covered: Footprint::default(),
-        }
-    }
-
-    /// Whether it belongs to a batch of either kind.
-    pub(super) fn is_of_batch(&self) -> bool {
-        !self.fields.batch.id.is_empty() || FastReply::read(self.reply).is_some()
-    }
-
-    /// Bytes of headers and payload.
-    pub(super) fn len(&self) -> usize {
-        self.headers.len() + self.payload.len()
-    }
-
-    /// Bytes in a store.
-    pub(super) fn stored_bytes(&self) -> u64 {
-        stored_bytes(&self.subject, &self.headers, &self.payload)
-    }
-}
-
-/// Under which sequence a message is stored.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Place {
-    /// The next one, at the time of the turn.
-    Next,
-    /// That of the stream that this one is a mirror of.
-    At {
-        /// The sequence; has to be the next.
-        seq: u64,
-        /// When the message was stored there.
-        timestamp: Timestamp,
-    },
-}
-
-/// Why a message is not stored.
-#[derive(Debug)]
-pub(super) enum Refused {
-    /// The publisher is told.
-    Because(ApiError),
-    /// It was stored before, under this sequence.
-    Duplicate(u64),
-}
-
-impl From<ApiError> for Refused {
-    fn from(error: ApiError) -> Self {
-        Self::Because(error)
-    }
-}
-
-impl Rules {
-    /// Applies the stream's transform; a subject that it doesn't match stays.
-    #[inline]
-    pub(super) fn transform_subject(&self, message: &mut Message<'_>, context: &mut StreamContext<'_>) {
-        let Some(transform) = &self.transform else { return };
-        let mut subject = Vec::new();
-        let mut random = || context.rng.next_u64();
-        if transform.match_into(&message.subject, &mut subject, &mut random).is_ok() {
-            message.subject = Cow::Owned(subject);
-        }
-    }
-}
 
 impl Stream {
     /// Takes a message. It is acknowledged once it is durable; see [`Stream::start_sync`].
@@ -375,15 +279,6 @@ fn settle_ttl(config: &StreamConfig, message: &mut Message<'_>) -> Result<(), Ap
     Ok(())
 }
 
-/// What is stored of a header block: not a status, nor what servers have noted of the client.
-pub(super) fn stored_headers(block: &[u8]) -> Cow<'_, [u8]> {
-    let block = header_block::without_status(block);
-    if !block.is_empty() && Fields::read(&block).has_client_info {
-        return header_block::without(&block, |name| name == headers::CLIENT_INFO.as_bytes()).into();
-    }
-    block
-}
-
 /// The increment of a counter that another stream sent.
 fn parse_counted(fields: &Fields<'_>) -> Result<Decimal, ApiError> {
     if fields.increment.is_empty() {
@@ -392,39 +287,10 @@ fn parse_counted(fields: &Fields<'_>) -> Result<Decimal, ApiError> {
     Decimal::parse(text(fields.increment)).ok_or_else(|| ErrorCode::MessageIncrInvalid.error())
 }
 
-pub(super) fn parse_rollup(value: &[u8]) -> Result<Option<Rollup>, ApiError> {
-    if value.is_empty() {
-        return Ok(None);
-    }
-    let value = String::from_utf8_lossy(value).to_ascii_lowercase();
-    let invalid = || ErrorCode::StreamRollupFailed.because(format!("rollup value invalid: {value:?}"));
-    Rollup::parse(&value).map(Some).ok_or_else(invalid)
-}
-
-/// What a publisher is told when the store doesn't take a message.
-pub(super) fn store_error(error: &store::Error) -> ApiError {
-    match error {
-        store::Error::TooLarge { .. } => ErrorCode::StreamStoreFailed.because("message too large"),
-        store::Error::Refused(Refusal::MaxMsgs | Refusal::MaxBytes | Refusal::MaxMsgsPerSubject) => {
-            ErrorCode::StreamStoreFailed.because(error)
-        }
-        _ if error.is_disk_full() => ErrorCode::StorageResourcesExceeded.error(),
-        store::Error::Disk(_)
-        | store::Error::Full { .. }
-        | store::Error::Poisoned { .. }
-        | store::Error::Format { .. }
-        | store::Error::Key { .. }
-        | store::Error::BadSubject
-        | store::Error::TooManyResults { .. }
-        | store::Error::Damaged { .. }
-        | store::Error::OutOfOrder { .. }
-        | store::Error::BeginsTooHigh { .. }
-        | store::Error::ConsumerRefused(_)
-        | store::Error::Meta { .. }
-        | store::Error::BadName { .. }
-        | store::Error::Missing { .. }
-        | store::Error::AlreadyThere { .. }
-        | store::Error::Backup(_)
-        | store::Error::NotAsWritten { .. } => ErrorCode::StreamStoreFailed.because(error),
+/// Lets the next increment continue from the last message. One that was rejected must not count.
+#[inline]
+fn record_counter(counters: &mut RunningCounters, seq: u64, subject: &[u8], extra: &mut Option<Box<Extra>>) {
+    if let Some(counter) = extra.as_deref_mut().and_then(|extra| extra.counter.take()) {
+        counters.insert(subject.to_vec(), Running { seq, ..*counter });
     }
 }

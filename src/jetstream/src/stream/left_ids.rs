@@ -4,11 +4,9 @@
 //! left the stream meanwhile, whether purged, deleted, acknowledged or removed by a limit, are kept by the store instead.
 
 use clock::Timestamp;
-use jetstream_api::StorageType;
 use store::StreamStore;
 use store_format::message_ids::{KeptMessageIds, MessageId};
 
-use super::Stream;
 use super::dedupe::Dedupe;
 
 /// What the store keeps, and what it is still to be given.
@@ -30,6 +28,11 @@ impl LeftIds {
         ids.retain(|id| id.seq <= last_seq && id.time >= created);
         ids.sort_unstable_by_key(|id| id.seq);
         ids
+    }
+
+    /// Takes the ids of messages that have left the stream. [`Self::keep`] is due before the removals are written.
+    pub(super) fn add(&mut self, ids: impl IntoIterator<Item = MessageId>) {
+        self.new.extend(ids);
     }
 
     /// Gives the store the new ids, before it writes the removals: the other way round, a kill in between would let duplicates
@@ -62,36 +65,5 @@ impl LeftIds {
             }
         }
         self.keep(store, created, now, false);
-    }
-}
-
-impl Stream {
-    /// Whether ids outlive their messages: a mirror checks none, memory keeps nothing, and a log has all of them anyway.
-    fn keeps_ids(&self) -> bool {
-        !self.rounds.are_held()
-            && self.config.storage == StorageType::File
-            && self.config.mirror.is_none()
-            && self.dedupe.len() > 0
-    }
-
-    /// Has the store report messages that leave the stream, if consumers or message ids need that.
-    pub(super) fn follow_removals(&mut self) {
-        let has_schedules = self.config.allow_msg_schedules;
-        self.store.set_reports_removed(self.consumers.len() > 0 || self.keeps_ids() || has_schedules);
-    }
-
-    /// Takes note of a message that has left the stream.
-    pub(super) fn record_left(&mut self, seq: u64) {
-        self.publishing.schedules.remove_seq(seq);
-        if self.keeps_ids() {
-            self.left_ids.new.extend(self.dedupe.leave(seq));
-        }
-    }
-
-    /// Takes note that all messages below a sequence leave the stream.
-    pub(super) fn record_left_below(&mut self, seq: u64) {
-        if self.keeps_ids() {
-            self.left_ids.new.extend(self.dedupe.leave_below(seq));
-        }
     }
 }

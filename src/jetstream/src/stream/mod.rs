@@ -13,25 +13,31 @@ mod dedupe;
 mod direct_get;
 mod duplicate_sample;
 mod durable;
+mod expiry;
 mod fast_batch;
 mod filter_index;
 mod from_disk;
 mod hand_over;
-mod header_block;
 mod in_flight;
 mod info;
 mod ingest;
+mod ingest_batches;
+mod last_message;
+mod leader;
 mod left_ids;
 mod maintenance;
 mod marker;
+mod message;
 mod pending_counts;
 mod postponed;
 mod recover;
 mod remove;
 mod republish;
 mod rounds;
+mod rules;
 mod schedule;
 mod schedule_scan;
+mod scheduler;
 mod sourcing;
 mod state_writes;
 #[cfg(test)]
@@ -44,19 +50,20 @@ use std::sync::Arc;
 use clock::Timestamp;
 use jetstream_api::StreamConfig;
 use store::{Position, StoredMessage, StreamStore};
-use subject::SubjectTransform;
 
 use batch::AtomicBatches;
 use consumers::Consumers;
-use counter::{Running, RunningCounters};
+use counter::RunningCounters;
 use dead_letters::CopyInbox;
 use dedupe::Dedupe;
 use duplicate_sample::DuplicateSample;
 use in_flight::{AckText, HeldAcks, InFlight};
+use last_message::LastMessage;
 use left_ids::LeftIds;
 use marker::Markers;
 use postponed::PostponedRequests;
 use rounds::Rounds;
+use rules::Rules;
 use schedule::Schedules;
 use sourcing::Sourcing;
 
@@ -65,14 +72,12 @@ use crate::input::{Input, InputKind};
 
 pub use backup::ConsumerBackup;
 pub use batch::BATCH_BYTES_MAX;
-pub(crate) use checks::HEADERS_LENGTH_MAX;
-pub use consumer_set::{ConsumerCounts, ConsumerId, has_ready_consumers, take_redefined};
+pub use consumer_set::{ConsumerCounts, ConsumerId};
+pub use consumers::{has_ready_consumers, take_redefined};
 pub use direct_get::DirectGets;
 pub use fast_batch::{FastBatchProgress, FastBatches};
 pub use from_disk::{OpenedStream, StreamOnDisk};
 pub use hand_over::HandedOver;
-pub(crate) use header_block::FieldWriter;
-pub(crate) use in_flight::write_decimal;
 pub use info::store_state;
 pub use remove::Purged;
 pub use sourcing::{Listener, SubscriptionChange};
@@ -127,24 +132,6 @@ pub struct Stream {
     loaded: StoredMessage,
 }
 
-/// What is made of the configuration once, for every message.
-#[derive(Debug, Default)]
-struct Rules {
-    transform: Option<Box<SubjectTransform>>,
-    republish: Option<Box<SubjectTransform>>,
-}
-
-impl Rules {
-    fn new(config: &StreamConfig) -> Self {
-        // Both were checked with the configuration; what does not parse after all changes nothing.
-        let transform = |source: &str, destination: &str| SubjectTransform::new(source, destination).ok().map(Box::new);
-        Self {
-            transform: config.subject_transform.as_ref().and_then(|rule| transform(&rule.src, &rule.dest)),
-            republish: config.republish.as_ref().and_then(|rule| transform(&rule.src, &rule.dest)),
-        }
-    }
-}
-
 /// Publishing that goes over more than one message, and what is published by the stream itself.
 #[derive(Debug, Default)]
 struct Publishing {
@@ -152,21 +139,6 @@ struct Publishing {
     fast: FastBatches,
     schedules: Schedules,
     markers: Markers,
-}
-
-/// The last message that was assigned.
-#[derive(Debug, Default)]
-struct LastMessage {
-    seq: u64,
-    msg_id: Vec<u8>,
-}
-
-impl LastMessage {
-    fn advance(&mut self, seq: u64, msg_id: &[u8]) {
-        self.seq = seq;
-        self.msg_id.clear();
-        self.msg_id.extend_from_slice(msg_id);
-    }
 }
 
 impl Stream {

@@ -6,8 +6,9 @@ use store::StreamStore;
 
 use super::Stream;
 use super::dedupe::Dedupe;
-use super::header_block::Fields;
-use super::ingest::{record_follow_ups, store_error};
+use super::ingest::record_follow_ups;
+use super::message::store_error;
+use crate::header_block::Fields;
 
 /// Messages that are read for their ids when a stream is opened. Where there are more, they are read when the first message with
 /// an id comes, since most streams get none.

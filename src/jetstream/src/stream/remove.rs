@@ -125,6 +125,35 @@ impl Stream {
         removed.ok_or_else(|| missing(&self.config, self.store.as_ref(), request.seq))
     }
 
+    /// Whether ids outlive their messages: a mirror checks none, memory keeps nothing, and a log has all of them anyway.
+    fn keeps_ids(&self) -> bool {
+        !self.rounds.are_held()
+            && self.config.storage == StorageType::File
+            && self.config.mirror.is_none()
+            && self.dedupe.len() > 0
+    }
+
+    /// Has the store report messages that leave the stream, if consumers or message ids need that.
+    pub(super) fn follow_removals(&mut self) {
+        let has_schedules = self.config.allow_msg_schedules;
+        self.store.set_reports_removed(self.consumers.len() > 0 || self.keeps_ids() || has_schedules);
+    }
+
+    /// Takes note of a message that has left the stream.
+    pub(super) fn record_left(&mut self, seq: u64) {
+        self.publishing.schedules.remove_seq(seq);
+        if self.keeps_ids() {
+            self.left_ids.add(self.dedupe.leave(seq));
+        }
+    }
+
+    /// Takes note that all messages below a sequence leave the stream.
+    pub(super) fn record_left_below(&mut self, seq: u64) {
+        if self.keeps_ids() {
+            self.left_ids.add(self.dedupe.leave_below(seq));
+        }
+    }
+
     /// The message that a request of `STREAM.MSG.GET` names.
     ///
     /// # Errors

@@ -5,8 +5,8 @@ use store::{StoredMessage, StreamStore};
 use subject::SubjectTransform;
 use subject::subject::is_valid_publish_subject;
 
-use super::header_block::FieldWriter;
 use crate::environment::StreamContext;
+use crate::header_block::FieldWriter;
 
 /// What a message is republished from.
 pub(super) struct Republisher<'a> {

@@ -10,22 +10,18 @@ use jetstream_api::headers::{self, Rollup, parse_ttl};
 use jetstream_api::schedule::Schedule;
 use jetstream_api::{ApiError, ErrorCode, RetentionPolicy, StreamConfig};
 use jiff::tz::TimeZone;
-use store::{Filter, StoredMessage, StreamStore};
+use store::StreamStore;
 use store_format::schedule::ScheduleEntry;
 use subject::overlap::filters_overlap;
 use subject::subject::is_valid_publish_subject;
 
-use super::Stream;
-use super::admission::stored_bytes;
-use super::checks::may_roll_up;
-use super::header_block::{self, Fields, ScheduleFields, text};
-use super::ingest::{Message, parse_rollup};
+use super::message::{Message, parse_rollup};
 use super::rounds::Rounds;
 use super::schedule_scan::ScheduleScan;
-use crate::environment::StreamContext;
+use crate::header_block::{self, Fields, ScheduleFields, text};
 
 /// How long a schedule that fires once waits for its next attempt, if its message cannot be stored.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
+pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// If the wall clock is set back by more, schedules that repeat get new times.
 const SET_BACK_MAX: Duration = Duration::from_secs(10);
@@ -68,14 +64,14 @@ impl Schedules {
     }
 
     /// Lets a schedule wait, because a message that it needs cannot be read. The store reports why.
-    fn retry(&mut self, seq: u64, now: Timestamp) {
+    pub(super) fn retry(&mut self, seq: u64, now: Timestamp) {
         if let Some(subject) = self.subjects.get(&seq).cloned() {
             self.put_off(&subject, now + RETRY_PAUSE);
         }
     }
 
     /// Sets the next time of a schedule that is there.
-    fn put_off(&mut self, subject: &[u8], due_at: Timestamp) {
+    pub(super) fn put_off(&mut self, subject: &[u8], due_at: Timestamp) {
         if let Some((_, seq)) = self.by_subject.get(subject).copied() {
             self.set(subject, seq, due_at);
         }
@@ -150,6 +146,28 @@ impl Schedules {
         }
     }
 
+    /// Returns at most `budget` durable schedules that are due, with their times, in the order of their sequences.
+    pub(super) fn due(
+        &mut self,
+        store: &mut dyn StreamStore,
+        budget: usize,
+        durable_seq: u64,
+        now: Timestamp,
+    ) -> Vec<(Timestamp, u64)> {
+        if self.is_set_back(now) {
+            self.replan(store, budget, now);
+        }
+        let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= now && *seq <= durable_seq;
+        let mut due: Vec<(Timestamp, u64)> = self.by_time.iter().filter(is_due).take(budget).copied().collect();
+        due.sort_unstable_by_key(|(_, seq)| *seq);
+        due
+    }
+
+    /// Whether a message is a schedule that has not ended.
+    pub(super) fn contains(&self, seq: u64) -> bool {
+        self.subjects.contains_key(&seq)
+    }
+
     fn is_set_back(&self, now: Timestamp) -> bool {
         self.planned_at > now + SET_BACK_MAX
     }
@@ -175,7 +193,7 @@ impl Schedules {
 }
 
 /// The schedule of a message and its time zone; `None` if it has none.
-fn read_schedule(fields: &ScheduleFields<'_>) -> Result<Option<(Schedule, TimeZone)>, ApiError> {
+pub(super) fn read_schedule(fields: &ScheduleFields<'_>) -> Result<Option<(Schedule, TimeZone)>, ApiError> {
     let zone = match fields.time_zone {
         None => TimeZone::UTC,
         Some(b"") => return Err(ErrorCode::MessageSchedulesTimeZoneInvalid.error()),
@@ -312,98 +330,4 @@ impl Schedules {
         let entries = gone.map(|(subject, (due_at, seq))| ScheduleEntry { subject: subject.to_vec(), due_at, seq });
         entries.map(|schedule| Ended { by_seq: seq, schedule }).collect()
     }
-}
-
-impl Stream {
-    /// Publishes what is due, at most `budget` messages; the rest is due again at once.
-    pub(super) fn run_schedules(&mut self, budget: usize, context: &mut StreamContext<'_>) {
-        if self.publishing.schedules.scan.is_some() {
-            return self.scan_schedules(context.now.wall);
-        }
-        if self.publishing.schedules.is_set_back(context.now.wall) {
-            self.publishing.schedules.replan(self.store.as_mut(), budget, context.now.wall);
-        }
-        let is_due = |(due_at, seq): &&(Timestamp, u64)| *due_at <= context.now.wall && *seq <= self.durable_seq;
-        let mut due: Vec<(Timestamp, u64)> =
-            self.publishing.schedules.by_time.iter().filter(is_due).take(budget).copied().collect();
-        due.sort_unstable_by_key(|(_, seq)| *seq);
-        for (due_at, seq) in due {
-            // The message of an earlier one may have replaced it.
-            if !self.publishing.schedules.subjects.contains_key(&seq) {
-                continue;
-            }
-            let schedule = match self.store.load_seq(seq) {
-                // It stays due until the replica is repaired.
-                Err(store::Error::Missing { .. }) => return,
-                Err(_) => {
-                    self.publishing.schedules.retry(seq, context.now.wall);
-                    continue;
-                }
-                Ok(schedule) => schedule,
-            };
-            let published = schedule.and_then(|schedule| self.run_schedule(&schedule, due_at, context));
-            if published.is_none() {
-                self.publishing.schedules.remove_seq(seq);
-                self.consumers.release_schedule(seq, &self.config);
-            }
-        }
-    }
-
-    /// Publishes what a schedule says; `None` if it isn't one any more. If there is no room, a schedule that repeats leaves out
-    /// this time, and another one waits.
-    fn run_schedule(
-        &mut self,
-        message: &StoredMessage,
-        due_at: Timestamp,
-        context: &mut StreamContext<'_>,
-    ) -> Option<()> {
-        let fields = Fields::read(&message.headers).schedule;
-        let (schedule, zone) = read_schedule(&fields).ok().flatten()?;
-        let next = schedule.next(due_at, context.now.wall, &zone).ok()?;
-        // A schedule from a backup or an origin has not passed `check`.
-        if self.config.sealed || !is_valid_publish_subject(fields.target) || parse_ttl(text(fields.ttl)).is_err() {
-            return None;
-        }
-        let source = Some(fields.source).filter(|source| !source.is_empty());
-        // Without a message on the source, the schedule's own content is published.
-        let source = match source.map(|source| self.store.load_last(&Filter::new(source))) {
-            Some(Err(store::Error::Missing { .. })) => return Some(()),
-            Some(Err(_)) => {
-                self.publishing.schedules.retry(message.seq, context.now.wall);
-                return Some(());
-            }
-            loaded => loaded.and_then(Result::ok).flatten(),
-        };
-        let content = source.as_ref().unwrap_or(message);
-        let mut block = header_block::without(&content.headers, is_left_out);
-        header_block::add(&mut block, headers::SCHEDULER, &message.subject);
-        if schedule.repeats() {
-            header_block::add(&mut block, headers::SCHEDULE_NEXT, next.to_string().as_bytes());
-        } else {
-            header_block::add(&mut block, headers::SCHEDULE_NEXT, headers::SCHEDULE_NEXT_PURGE.as_bytes());
-        }
-        for (name, value) in [(headers::TTL, fields.ttl), (headers::ROLLUP, fields.rollup)] {
-            if !value.is_empty() {
-                header_block::add(&mut block, name, value);
-            }
-        }
-        // A schedule that is over goes with its message. So delayed messages also reach their consumers in a full account.
-        let is_replaced = !schedule.repeats() && may_roll_up(&self.config);
-        let freed = if is_replaced { stored_bytes(&message.subject, &message.headers, &message.payload) } else { 0 };
-        let is_stored = self.publish_internal((fields.target, &block, &content.payload), freed, context).is_ok();
-        match (schedule.repeats(), is_stored) {
-            (true, _) => self.publishing.schedules.put_off(&message.subject, next),
-            (false, true) => self.publishing.schedules.remove_subject(&message.subject),
-            (false, false) => self.publishing.schedules.put_off(&message.subject, context.now.wall + RETRY_PAUSE),
-        }
-        Some(())
-    }
-}
-
-/// Headers of a schedule, or of its source, that would be wrong on what is published.
-fn is_left_out(name: &[u8]) -> bool {
-    let exact = [headers::MSG_ID, headers::TTL, headers::ROLLUP];
-    name.starts_with(headers::SCHEDULE_PREFIX.as_bytes())
-        || name.starts_with(headers::EXPECTED_PREFIX.as_bytes())
-        || exact.iter().any(|header| name == header.as_bytes())
 }

@@ -6,13 +6,7 @@
 use std::time::Duration;
 
 use clock::Timestamp;
-
-use super::Stream;
-use super::header_block::Fields;
-
-/// Bytes that are read in one turn, and what each message counts beside its own.
-const BYTES_PER_TURN: usize = 4 << 20;
-const MESSAGE_BYTES: usize = 4096;
+use store::{StoredMessage, StreamStore};
 
 /// How long the search waits after a message could not be read, as while a replica is repaired.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
@@ -35,36 +29,38 @@ impl ScheduleScan {
     pub(super) fn next_deadline(&self, durable_seq: u64, now: Timestamp) -> Option<Timestamp> {
         (self.next_seq <= durable_seq).then_some(self.not_before.max(now))
     }
-}
 
-impl Stream {
-    /// Reads the next messages.
-    pub(super) fn scan_schedules(&mut self, now: Timestamp) {
-        let Some(mut scan) = self.publishing.schedules.scan.clone().filter(|scan| scan.not_before <= now) else {
-            return;
+    pub(super) fn is_due(&self, now: Timestamp) -> bool {
+        self.not_before <= now
+    }
+
+    /// The last message from before the update.
+    pub(super) fn last_seq(&self) -> u64 {
+        self.last_seq
+    }
+
+    /// Whether messages are left to read, in a stream that ends at `stream_last_seq`. A full disk may have taken some back.
+    pub(super) fn has_more(&self, stream_last_seq: u64) -> bool {
+        self.next_seq <= self.last_seq.min(stream_last_seq)
+    }
+
+    /// Loads the next message. Returns whether there is one now.
+    pub(super) fn load_next(
+        &mut self,
+        store: &mut dyn StreamStore,
+        loaded: &mut StoredMessage,
+        durable_seq: u64,
+        now: Timestamp,
+    ) -> bool {
+        let Ok(is_found) = store.load_next_into(&[], self.next_seq, loaded) else {
+            self.not_before = now + FAILURE_PAUSE;
+            return false;
         };
-        let (mut loaded, mut bytes) = (std::mem::take(&mut self.loaded), 0);
-        while bytes < BYTES_PER_TURN {
-            let Ok(is_found) = self.store.load_next_into(&[], scan.next_seq, &mut loaded) else {
-                scan.not_before = now + FAILURE_PAUSE;
-                break;
-            };
-            if !is_found || loaded.seq > scan.last_seq {
-                scan.next_seq = scan.next_seq.max(self.durable_seq + 1);
-                break;
-            }
-            scan.next_seq = loaded.seq + 1;
-            bytes += MESSAGE_BYTES + loaded.headers.len() + loaded.payload.len();
-            let fields = Fields::read(&loaded.headers).schedule;
-            // A message that came after the update has replaced or cancelled this schedule.
-            if fields.pattern.is_empty()
-                || !self.checks().last_seq_on(&loaded.subject).is_ok_and(|last| last > scan.last_seq)
-            {
-                self.publishing.schedules.record(loaded.seq, loaded.timestamp, &loaded.subject, &fields, now);
-            }
+        if !is_found || loaded.seq > self.last_seq {
+            self.next_seq = self.next_seq.max(durable_seq + 1);
+            return false;
         }
-        self.loaded = loaded;
-        // A full disk may have taken messages back.
-        self.publishing.schedules.scan = Some(scan).filter(|scan| scan.next_seq <= scan.last_seq.min(self.last.seq));
+        self.next_seq = loaded.seq + 1;
+        true
     }
 }

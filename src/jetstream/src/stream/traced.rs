@@ -5,8 +5,9 @@
 use jetstream_api::headers;
 
 use super::Stream;
+use super::fast_batch::FastReply;
 use super::in_flight::DUPLICATE_TAIL;
-use super::ingest::{Message, Refused, stored_headers};
+use super::message::{Message, Refused, stored_headers};
 use crate::environment::StreamContext;
 use crate::input::Input;
 
@@ -29,7 +30,7 @@ impl Stream {
     pub fn handle_traced(&mut self, input: &Input<'_>, is_only: bool, context: &mut StreamContext<'_>) -> TraceResult {
         let block = stored_headers(input.headers);
         let mut message = Message::published(input, &block);
-        if message.is_of_batch() {
+        if !message.fields.batch.id.is_empty() || FastReply::read(message.reply).is_some() {
             if !is_only {
                 self.handle(input, context);
             }

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode, PersistMode, RetentionPolicy, StoreCompression, StreamConfig};
 use store::{Durability, Limits, Position, StoreConfig};
 
+use super::Stream;
+use super::rules::Rules;
 use super::schedule_scan::ScheduleScan;
-use super::{Rules, Stream};
 use crate::environment::StreamContext;
 
 /// What a store has to know of a stream's configuration. `durability` is the server's choice for all streams; one with

@@ -12,17 +12,16 @@ use store::{Filter, StreamStore};
 use subject::subject::is_valid_publish_subject;
 
 use super::counter::{Decimal, Running, RunningCounters, Sources, take_sourced, value_of};
-use super::header_block::{self, Fields, ScheduleFields, text};
 use super::in_flight::{Extra, InFlight};
-use super::ingest::{Message, parse_rollup, store_error};
+use super::last_message::LastMessage;
+use super::message::{Message, parse_rollup, store_error};
 use super::rounds::Rounds;
-use super::{LastMessage, Stream, schedule};
+use super::rules::may_roll_up;
+use super::{Stream, schedule};
 use crate::environment::StreamContext;
+use crate::header_block::{self, Fields, HEADERS_LENGTH_MAX, ScheduleFields, text};
 
 pub(super) use staging::Stage;
-
-/// The longest header block that a record holds.
-pub(crate) const HEADERS_LENGTH_MAX: usize = u16::MAX as usize;
 
 /// What a message is checked against. Checks only read, so a message that is refused leaves no trace.
 pub(super) struct Checks<'a> {
@@ -240,12 +239,6 @@ impl Checks<'_> {
         };
         Ok(Running { seq: last.seq, value: value_of(&last.payload)?, sources })
     }
-}
-
-/// Whether messages may replace others.
-#[inline]
-pub(super) fn may_roll_up(config: &StreamConfig) -> bool {
-    config.allow_rollup_hdrs && !config.deny_purge
 }
 
 /// Whether the stream takes a message as long as this.

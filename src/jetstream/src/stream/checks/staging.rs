@@ -6,12 +6,13 @@ use jetstream_api::headers::{MessageTtl, Rollup, parse_expected_sequence, parse_
 use jetstream_api::{ApiError, DiscardPolicy, ErrorCode};
 use store::{Filter, Refusal};
 
-use super::{Checks, check_sizes, check_source, may_roll_up, wrong_last_sequence};
+use super::{Checks, check_sizes, check_source, wrong_last_sequence};
 use crate::environment::StreamContext;
+use crate::header_block::{Fields, text};
 use crate::stream::counter::{Decimal, Running};
-use crate::stream::header_block::{Fields, text};
 use crate::stream::in_flight::Extra;
-use crate::stream::ingest::{Message, Refused, parse_rollup};
+use crate::stream::message::{Message, Refused, parse_rollup};
+use crate::stream::rules::may_roll_up;
 use crate::stream::{Stream, schedule};
 
 /// What a batch has on one subject.

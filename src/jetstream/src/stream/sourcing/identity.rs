@@ -11,22 +11,15 @@ use clock::Timestamp;
 use jetstream_api::short_hash;
 use store_format::sources::SourceEntry;
 
+use super::positions::{EMPTIED, find_emptied};
+use crate::header_block::text;
 use crate::stream::Stream;
-use crate::stream::header_block::text;
-
-/// The name of that time among the positions of sources. Their names contain spaces.
-const ENTRY_NAME: &[u8] = b"emptied";
-
-/// Returns the entry that every new list of positions must keep.
-pub(super) fn find_entry(entries: &[SourceEntry]) -> Option<SourceEntry> {
-    entries.iter().find(|entry| entry.name == ENTRY_NAME).cloned()
-}
 
 impl Stream {
     /// Returns the identity, which has eight characters.
     pub fn identity(&self) -> String {
         let first = self.first_identity();
-        match find_entry(&self.store.sources().entries) {
+        match find_emptied(&self.store.sources().entries) {
             Some(emptied) => short_hash(&format!("{first} {}", text(&emptied.identity))),
             None => first,
         }
@@ -44,9 +37,9 @@ impl Stream {
             return;
         }
         let mut entries = self.store.sources().entries;
-        entries.retain(|entry| entry.name != ENTRY_NAME);
+        entries.retain(|entry| entry.name != EMPTIED);
         // The store drops entries with the sequence 0.
-        entries.push(SourceEntry { name: ENTRY_NAME.to_vec(), seq: 1, identity: now.to_string().into_bytes() });
+        entries.push(SourceEntry { name: EMPTIED.to_vec(), seq: 1, identity: now.to_string().into_bytes() });
         self.store.set_sources(entries);
         self.sourcing.has_unsaved_identity = true;
     }

@@ -7,13 +7,14 @@ use jetstream_api::ApiError;
 use jetstream_api::api_subjects::AckSubject;
 use store::{Purge, StreamStore};
 
-use super::request::Start;
+use super::request::{Start, start_at};
 use super::upstream::Upstream;
-use super::{LastMessage, Sourcing, Stream, is_of_origin, rewind, start_at, stored_block};
+use super::{Sourcing, Stream, is_of_origin, stored_block};
 use crate::environment::StreamContext;
 use crate::input::Input;
 use crate::stream::in_flight::{InFlight, Outcome};
-use crate::stream::ingest::{Message, Place, Refused, store_error};
+use crate::stream::last_message::LastMessage;
+use crate::stream::message::{Message, Place, Refused, store_error};
 
 /// How far before its end a mirror looks for the message that it requests again. The origin also sends all messages after it.
 const REPEATED_MAX: u64 = 1024;
@@ -92,7 +93,7 @@ impl<'a> MirrorEnd<'a> {
     fn take_back_revoked(&mut self, revoked_from: &mut Option<u64>) -> Result<(), store::Error> {
         if let Some(first) = *revoked_from {
             self.store.truncate(first.saturating_sub(1))?;
-            rewind(self.last, self.store.state().last_seq);
+            self.last.advance(self.store.state().last_seq, b"");
             *revoked_from = None;
         }
         Ok(())

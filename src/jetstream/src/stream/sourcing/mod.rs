@@ -19,21 +19,23 @@ mod subscription_change;
 mod tests;
 mod upstream;
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 
 use clock::Moment;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, BATCH_PREFIX, EXPECTED_PREFIX};
 use jetstream_api::{ApiError, StreamConfig, StreamSource, StreamSourceInfo};
+
 use mirror::MirrorEnd;
 use positions::{Positions, Standing};
-use request::{Asker, Role, Start};
+use request::{Asker, Role};
+use subscription_change::SubscriptionChanges;
 use upstream::{Arrival, Ask, Upstream};
 
-use super::header_block::{self, text};
-use super::ingest::{Refused, store_error};
-use super::{LastMessage, Stream};
+use super::Stream;
+use super::message::{Refused, store_error};
 use crate::environment::StreamContext;
+use crate::header_block::{self, text};
 use crate::input::Input;
 
 pub(super) use request::reply_subject;
@@ -41,26 +43,6 @@ pub use subscription_change::{Listener, SubscriptionChange};
 
 /// A mirror that lacks fewer messages than this answers direct gets for its origin.
 const CAUGHT_UP_BELOW: u64 = 10;
-
-/// What the stream asks of whoever runs it.
-#[derive(Debug, Default)]
-pub(super) struct SubscriptionChanges {
-    queue: VecDeque<SubscriptionChange>,
-    listeners: u64,
-}
-
-impl SubscriptionChanges {
-    fn listen(&mut self, subject: String) -> Listener {
-        self.listeners += 1;
-        let listener = Listener(self.listeners);
-        self.queue.push_back(SubscriptionChange::Listen { listener, subject });
-        listener
-    }
-
-    fn stop_listening(&mut self, listener: Listener) {
-        self.queue.push_back(SubscriptionChange::StopListening { listener });
-    }
-}
 
 /// The streams that feed one stream.
 #[derive(Debug, Default)]
@@ -453,26 +435,11 @@ fn is_of_origin(name: &[u8]) -> bool {
         || name == headers::CLIENT_INFO.as_bytes()
 }
 
-/// Goes back to the last message before what was taken back.
-pub(super) fn rewind(last: &mut LastMessage, seq: u64) {
-    last.seq = seq;
-    last.msg_id.clear();
-}
-
 /// The header block as it is stored, with headers left out whose name `is_unwanted`.
 fn stored_block<'a>(block: &'a [u8], is_unwanted: impl Fn(&[u8]) -> bool) -> std::borrow::Cow<'a, [u8]> {
     if header_block::has_any(block, &is_unwanted) {
         header_block::without(block, is_unwanted).into()
     } else {
         block.into()
-    }
-}
-
-/// Where a message of a stream begins if there is no better place.
-fn start_at(seq: u64, time: Option<jetstream_api::time::WrittenTime>) -> Start {
-    match (seq, time) {
-        (1.., _) => Start::Seq(seq),
-        (0, Some(time)) => Start::Time(time.instant()),
-        (0, None) => Start::Beginning,
     }
 }

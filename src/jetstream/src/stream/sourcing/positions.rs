@@ -14,13 +14,16 @@ use jetstream_api::{StreamConfig, StreamSource};
 use store::{Filter, SOURCES_SINCE, StreamState, StreamStore, header_value, supersedes};
 use store_format::sources::{SourceEntry, Sources};
 
-use super::request::{Role, Start};
+use super::request::{Role, Start, start_at};
 use super::upstream::{Progress, Upstream};
-use super::{identity, start_at};
-use crate::stream::header_block::text;
+use crate::header_block::text;
 
 /// The positions of removed sources are forgotten when they take more bytes. Their messages may still show them.
 const REMOVED_BYTES_MAX: usize = 1 << 20;
+
+/// The name of the time at which the stream was emptied (see `identity.rs`) among the positions of sources.
+/// Their names contain spaces.
+pub(super) const EMPTIED: &[u8] = b"emptied";
 
 /// What is known of the position of a source.
 ///
@@ -95,7 +98,7 @@ impl<'a> Positions<'a> {
     /// The store can't be read; nothing has changed.
     pub(super) fn recover(&mut self, sourcing: &mut [Upstream], identity: &str) -> Result<(), store::Error> {
         let Sources { stamp, entries } = self.store.sources();
-        let (had_entries, emptied) = (!entries.is_empty(), identity::find_entry(&entries));
+        let (had_entries, emptied) = (!entries.is_empty(), find_emptied(&entries));
         let mut since = entries.iter().find(|entry| entry.name == SOURCES_SINCE).map(|entry| entry.seq);
         let of_sources = entries.into_iter().filter(|entry| entry.name.contains(&b' '));
         let mut known: BTreeMap<String, SourceEntry> =
@@ -199,7 +202,7 @@ impl<'a> Positions<'a> {
     /// Tells the store the identity of the origin; whether it had another one.
     pub(super) fn keep_origin(&mut self, upstream: &Upstream) -> bool {
         let kept = self.store.sources().entries;
-        let entries = Vec::from_iter(identity::find_entry(&kept).into_iter().chain(upstream.origin.entry()));
+        let entries = Vec::from_iter(find_emptied(&kept).into_iter().chain(upstream.origin.entry()));
         let is_new = kept != entries;
         if is_new {
             self.store.set_sources(entries);
@@ -241,6 +244,11 @@ fn guess(source: &StreamSource, state: &StreamState) -> Option<Timestamp> {
     };
     // A stream that begins at a later sequence has no last message.
     (is_later && state.last_seq > 0 && state.last_time != Timestamp::EPOCH).then_some(state.last_time)
+}
+
+/// Returns the entry that every new list of positions must keep.
+pub(super) fn find_emptied(entries: &[SourceEntry]) -> Option<SourceEntry> {
+    entries.iter().find(|entry| entry.name == EMPTIED).cloned()
 }
 
 #[cfg(test)]

@@ -249,6 +249,15 @@ pub(super) fn identity_wanted() -> Vec<u8> {
     format!("NATS/1.0\r\n{STREAM_IDENTITY}: \r\n\r\n").into_bytes()
 }
 
+/// Where a message of a stream begins if there is no better place.
+pub(super) fn start_at(seq: u64, time: Option<jetstream_api::time::WrittenTime>) -> Start {
+    match (seq, time) {
+        (1.., _) => Start::Seq(seq),
+        (0, Some(time)) => Start::Time(time.instant()),
+        (0, None) => Start::Beginning,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use jetstream_api::{ExternalStream, SubjectTransformConfig};

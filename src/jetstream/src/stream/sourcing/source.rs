@@ -6,13 +6,13 @@ use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::headers::{self, SourceHeader};
 
 use super::positions::Standing;
-use super::request::Start;
+use super::request::{Start, start_at};
 use super::upstream::Upstream;
-use super::{Stream, is_of_origin, start_at};
+use super::{Stream, is_of_origin};
 use crate::environment::StreamContext;
+use crate::header_block::{self, text};
 use crate::input::Input;
-use crate::stream::header_block::{self, text};
-use crate::stream::ingest::{Message, Place, Refused};
+use crate::stream::message::{Message, Place, Refused};
 
 impl Upstream {
     /// Where the consumer of a source is to start: behind what was taken, else where the configuration says.

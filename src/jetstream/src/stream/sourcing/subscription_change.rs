@@ -1,5 +1,7 @@
 //! [`SubscriptionChange`]: subscriptions that a stream asks its owner to add or remove.
 
+use std::collections::VecDeque;
+
 /// A subscription of a stream's own, on a subject that another stream sends to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Listener(pub(super) u64);
@@ -29,4 +31,24 @@ pub enum SubscriptionChange {
         /// The other stream.
         origin: String,
     },
+}
+
+/// What the stream asks of whoever runs it.
+#[derive(Debug, Default)]
+pub(super) struct SubscriptionChanges {
+    pub(super) queue: VecDeque<SubscriptionChange>,
+    listeners: u64,
+}
+
+impl SubscriptionChanges {
+    pub(super) fn listen(&mut self, subject: String) -> Listener {
+        self.listeners += 1;
+        let listener = Listener(self.listeners);
+        self.queue.push_back(SubscriptionChange::Listen { listener, subject });
+        listener
+    }
+
+    pub(super) fn stop_listening(&mut self, listener: Listener) {
+        self.queue.push_back(SubscriptionChange::StopListening { listener });
+    }
 }

@@ -7,21 +7,19 @@ use std::time::Duration;
 
 use clock::Moment;
 use jetstream_api::api_subjects::{AckSubject, FLOW_CONTROL_PREFIX};
-use jetstream_api::headers;
 use jetstream_api::response::{ConsumerCreated, decode_response};
-use jetstream_api::{AckPolicy, ApiError, ConsumerInfo, ErrorCode, Nanos, StreamSource, StreamSourceInfo};
+use jetstream_api::{AckPolicy, ApiError, ConsumerInfo, ErrorCode, Nanos, StreamSource, StreamSourceInfo, headers};
 use store::{Position, header_value};
 use store_format::sources::SourceEntry;
 use subject::SubjectTransform;
 
-use super::SubscriptionChanges;
 use super::origin::{self, Origin};
 use super::positions::Standing;
 use super::request::{self, Asker, Offer, Role, Start, Wanted};
-use super::subscription_change::Listener;
+use super::subscription_change::{Listener, SubscriptionChanges};
 use crate::environment::StreamContext;
+use crate::header_block::text;
 use crate::input::Input;
-use crate::stream::header_block::text;
 
 /// Requests of one upstream are at least so far apart.
 const REQUEST_PAUSE: Duration = Duration::from_secs(2);

@@ -5,75 +5,76 @@ use std::borrow::Cow;
 use jetstream_api::headers;
 use protocol::one_line;
 
-use super::in_flight::write_decimal;
-
 /// The line that every header block begins with.
 const VERSION: &[u8] = b"NATS/1.0";
 const LINE_END: &[u8] = b"\r\n";
 /// That line with its end.
-pub(super) const FIRST_LINE: &[u8] = b"NATS/1.0\r\n";
+pub(crate) const FIRST_LINE: &[u8] = b"NATS/1.0\r\n";
+
+/// The longest header block that a record holds.
+pub(crate) const HEADERS_LENGTH_MAX: usize = u16::MAX as usize;
 
 /// What a publisher expects of the stream.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Expected<'a> {
-    pub(super) stream: &'a [u8],
-    pub(super) last_msg_id: &'a [u8],
-    pub(super) last_seq: &'a [u8],
-    pub(super) last_subject_seq: &'a [u8],
-    pub(super) last_subject_seq_subject: &'a [u8],
+pub(crate) struct Expected<'a> {
+    pub(crate) stream: &'a [u8],
+    pub(crate) last_msg_id: &'a [u8],
+    pub(crate) last_seq: &'a [u8],
+    pub(crate) last_subject_seq: &'a [u8],
+    pub(crate) last_subject_seq_subject: &'a [u8],
 }
 
 impl Expected<'_> {
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         *self == Expected::default()
     }
 }
 
-/// What the schedule headers say; see [`super::schedule`].
+/// What the schedule headers say; see `stream/schedule.rs`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct ScheduleFields<'a> {
-    pub(super) pattern: &'a [u8],
+pub(crate) struct ScheduleFields<'a> {
+    pub(crate) pattern: &'a [u8],
     /// `None` if the header is not there, which is not the same as an empty one.
-    pub(super) time_zone: Option<&'a [u8]>,
-    pub(super) ttl: &'a [u8],
-    pub(super) rollup: &'a [u8],
-    pub(super) target: &'a [u8],
-    pub(super) source: &'a [u8],
-    pub(super) scheduler: &'a [u8],
-    pub(super) next: &'a [u8],
+    pub(crate) time_zone: Option<&'a [u8]>,
+    pub(crate) ttl: &'a [u8],
+    pub(crate) rollup: &'a [u8],
+    pub(crate) target: &'a [u8],
+    pub(crate) source: &'a [u8],
+    pub(crate) scheduler: &'a [u8],
+    pub(crate) next: &'a [u8],
 }
 
-/// What the batch headers say; see [`super::batch`].
+/// What the batch headers say; see `stream/batch.rs`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct BatchFields<'a> {
-    pub(super) id: &'a [u8],
-    pub(super) sequence: &'a [u8],
+pub(crate) struct BatchFields<'a> {
+    pub(crate) id: &'a [u8],
+    pub(crate) sequence: &'a [u8],
     /// `None` if the header is not there.
-    pub(super) commit: Option<&'a [u8]>,
+    pub(crate) commit: Option<&'a [u8]>,
 }
 
 /// The headers of a message that mean something to a stream; empty where there is none.
 ///
 /// Names are compared as they are written; the first of several counts, without the blanks before its value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Fields<'a> {
-    pub(super) expected: Expected<'a>,
-    pub(super) schedule: ScheduleFields<'a>,
-    pub(super) batch: BatchFields<'a>,
-    pub(super) msg_id: &'a [u8],
-    pub(super) rollup: &'a [u8],
-    pub(super) ttl: &'a [u8],
-    pub(super) increment: &'a [u8],
-    pub(super) source: &'a [u8],
-    pub(super) counter_sources: &'a [u8],
-    pub(super) required_level: &'a [u8],
+pub(crate) struct Fields<'a> {
+    pub(crate) expected: Expected<'a>,
+    pub(crate) schedule: ScheduleFields<'a>,
+    pub(crate) batch: BatchFields<'a>,
+    pub(crate) msg_id: &'a [u8],
+    pub(crate) rollup: &'a [u8],
+    pub(crate) ttl: &'a [u8],
+    pub(crate) increment: &'a [u8],
+    pub(crate) source: &'a [u8],
+    pub(crate) counter_sources: &'a [u8],
+    pub(crate) required_level: &'a [u8],
     /// Whether servers left a note about the client, which is not stored.
-    pub(super) has_client_info: bool,
+    pub(crate) has_client_info: bool,
 }
 
 impl<'a> Fields<'a> {
     /// Reads a header block.
-    pub(super) fn read(block: &'a [u8]) -> Self {
+    pub(crate) fn read(block: &'a [u8]) -> Self {
         let mut fields = Self::default();
         let mut rest = block;
         let mut is_first = true;
@@ -141,12 +142,12 @@ fn find_line_end(bytes: &[u8]) -> Option<usize> {
 }
 
 /// The text of a value; an empty one if it isn't text.
-pub(super) fn text(value: &[u8]) -> &str {
+pub(crate) fn text(value: &[u8]) -> &str {
     std::str::from_utf8(value).unwrap_or_default()
 }
 
 /// Takes a status (`NATS/1.0 503 …`) out of a block, which is nothing to store; a block of nothing else becomes empty.
-pub(super) fn without_status(block: &[u8]) -> Cow<'_, [u8]> {
+pub(crate) fn without_status(block: &[u8]) -> Cow<'_, [u8]> {
     let first_line = find_line_end(block).unwrap_or(0);
     if !block.starts_with(VERSION) || first_line <= VERSION.len() {
         return Cow::Borrowed(block);
@@ -159,13 +160,13 @@ pub(super) fn without_status(block: &[u8]) -> Cow<'_, [u8]> {
 }
 
 /// Whether a block has a header whose name `is_searched`.
-pub(super) fn has_any(block: &[u8], is_searched: impl Fn(&[u8]) -> bool) -> bool {
+pub(crate) fn has_any(block: &[u8], is_searched: impl Fn(&[u8]) -> bool) -> bool {
     let lines = block.split(|byte| *byte == b'\n').skip(1);
     lines.filter_map(|line| line.split(|byte| *byte == b':').next()).any(is_searched)
 }
 
 /// Takes every header out of a block whose name `is_unwanted`; empty if nothing is left.
-pub(super) fn without(block: &[u8], mut is_unwanted: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
+pub(crate) fn without(block: &[u8], mut is_unwanted: impl FnMut(&[u8]) -> bool) -> Vec<u8> {
     let mut kept = Vec::with_capacity(block.len());
     let mut rest = block;
     let mut lines = 0;
@@ -184,7 +185,7 @@ pub(super) fn without(block: &[u8], mut is_unwanted: impl FnMut(&[u8]) -> bool) 
 }
 
 /// Appends a header to a block, which it begins if there is none.
-pub(super) fn add(block: &mut Vec<u8>, name: &str, value: &[u8]) {
+pub(crate) fn add(block: &mut Vec<u8>, name: &str, value: &[u8]) {
     if block.len() > LINE_END.len() {
         block.truncate(block.len() - LINE_END.len());
     } else {
@@ -200,7 +201,7 @@ pub(super) fn add(block: &mut Vec<u8>, name: &str, value: &[u8]) {
 }
 
 /// Gives a header a value: where it stands already, or at the end.
-pub(super) fn set(block: &mut Vec<u8>, name: &str, value: &[u8]) {
+pub(crate) fn set(block: &mut Vec<u8>, name: &str, value: &[u8]) {
     let mut start = 0;
     while let Some(end) = find_line_end(block.get(start..).unwrap_or_default()) {
         let line = block.get(start..start + end).unwrap_or_default();
@@ -247,6 +248,11 @@ impl<'a> FieldWriter<'a> {
     pub(crate) fn end(self) {
         self.0.extend_from_slice(b"\r\n");
     }
+}
+
+/// Appends a number in decimal digits.
+pub(crate) fn write_decimal(bytes: &mut Vec<u8>, number: u64) {
+    bytes.extend_from_slice(itoa::Buffer::new().format(number).as_bytes());
 }
 
 #[cfg(test)]

@@ -1,0 +1,82 @@
+//! Messages that expire, and the delete markers that take their place.
+
+use std::collections::BTreeMap;
+
+use clock::Timestamp;
+use store::{Filter, StoredMessage, StreamStore};
+
+use super::Stream;
+use super::marker::{is_marker, marker_headers};
+use super::message::stored_bytes;
+use crate::environment::StreamContext;
+
+impl Stream {
+    /// Lets messages expire. The last one of a subject is replaced by a marker, where subjects get them.
+    pub(super) fn expire_messages(&mut self, context: &mut StreamContext<'_>) -> Result<(), store::Error> {
+        if self.publishing.markers.are_awaited(self.durable_seq, &self.in_flight) {
+            return Ok(());
+        }
+        if let Some(put_at) = self.publishing.markers.take_put_at() {
+            // Whatever had expired by then has its marker, or needs none.
+            self.store.expire(put_at)?;
+        }
+        let now = self.rounds.expiry_time(context.now);
+        if self.config.subject_delete_marker_ttl.is_zero() || !self.put_markers(now, context)? || self.rounds.are_held()
+        {
+            self.store.expire(now)?;
+        }
+        self.handle_removed(context);
+        Ok(())
+    }
+
+    /// Puts markers on subjects that are about to lose their last message; whether there were any. A full disk takes none:
+    /// messages go without them then.
+    fn put_markers(&mut self, now: Timestamp, context: &mut StreamContext<'_>) -> Result<bool, store::Error> {
+        if self.store.obstacle().is_some() {
+            return Ok(false);
+        }
+        let before = self.last.seq;
+        for (subject, expiring) in expiring(self.store.as_mut(), &mut self.loaded, now)? {
+            let is_left =
+                self.store.subject_totals(&Filter::new(&subject)).iter().any(|(_, msgs)| *msgs > expiring.msgs);
+            if !expiring.ends_with_marker && !is_left && self.in_flight.count_on(&subject) == 0 {
+                // Without room, the messages go without a marker: expiry is how a full account gets room again.
+                let _ = self.publish_internal((&subject, &marker_headers(&self.config), b""), expiring.bytes, context);
+            }
+        }
+        let has_put = self.last.seq > before;
+        // A store that holds rounds together removes the messages with their markers.
+        if has_put && !self.rounds.are_held() {
+            self.publishing.markers.record_put(self.last.seq, now);
+        }
+        Ok(has_put)
+    }
+}
+
+/// What expires on one subject.
+#[derive(Debug, Default)]
+struct Expiring {
+    msgs: u64,
+    bytes: u64,
+    /// Whether the last of it is a marker, which gets none of its own.
+    ends_with_marker: bool,
+}
+
+/// What expires by `now`, by subject.
+fn expiring(
+    store: &mut dyn StreamStore,
+    loaded: &mut StoredMessage,
+    now: Timestamp,
+) -> Result<BTreeMap<Vec<u8>, Expiring>, store::Error> {
+    let mut subjects = BTreeMap::<Vec<u8>, Expiring>::new();
+    for seq in store.expired(now)? {
+        if !store.load_seq_into(seq, loaded)? {
+            continue;
+        }
+        let expiring = subjects.entry(loaded.subject.clone()).or_default();
+        expiring.msgs += 1;
+        expiring.bytes += stored_bytes(&loaded.subject, &loaded.headers, &loaded.payload);
+        expiring.ends_with_marker = is_marker(&loaded.headers);
+    }
+    Ok(subjects)
+}
