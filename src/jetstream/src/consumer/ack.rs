@@ -3,17 +3,16 @@
 use std::time::Duration;
 
 use clock::{Moment, Timestamp};
-use jetstream_api::advisory::Event;
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::pull::AckKind;
 use store::{Delivery, Position, StoredMessage, header_value};
 
 use super::Consumer;
-use super::advisory::advisory_domain;
+use super::advisory::{Advisories, Attempt};
 use super::dying::Cause;
 use super::key_order::End;
 use super::settings::CHECK_DELAY;
-use super::stored_state::forget;
+use super::stored_state::{deliveries, forget};
 use super::upstream::Upstream;
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
@@ -24,6 +23,9 @@ const REASON_VANISHED: &str = "Unacknowledged message was deleted";
 /// Sent for the stream sequence 0, this has a consumer deliver all unacknowledged messages again, in order. MQTT sessions
 /// use it when their client returns; nats-server ignores it.
 pub const REDELIVER_ALL: &[u8] = b"-NAK all";
+
+/// How long a message waits for another attempt to make it a dying one.
+const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
 impl Consumer {
     /// Whether deliveries are to be acknowledged.
@@ -66,7 +68,7 @@ impl Consumer {
             return;
         }
         if matches!(kind, Some(AckKind::Ack | AckKind::Next(_))) {
-            self.record_ack_time(ack, now);
+            self.history.record_ack_time(ack, &*self.store, &self.settings, &self.clock, now);
         }
         match kind {
             Some(AckKind::Ack | AckKind::Term(_)) if self.store.state().is_dying(ack.stream_seq) => {
@@ -96,10 +98,12 @@ impl Consumer {
                 answer_now(reply, context);
             }
             Some(AckKind::Term(reason)) => {
-                let acked = self
-                    .begin_dying(ack.stream_seq, Cause::Term(reason))
-                    .unwrap_or_else(|| self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream));
-                self.advise_terminated(ack, String::from_utf8_lossy(reason).into_owned(), upstream, context);
+                let acked = match self.begin_dying(ack.stream_seq, Cause::Term(reason)) {
+                    Some(noted) => self.note(noted),
+                    None => self.acknowledge(ack.stream_seq, ack.consumer_seq, now, upstream),
+                };
+                let reason = String::from_utf8_lossy(reason).into_owned();
+                Advisories::new(&self.config.name, upstream).terminated(Attempt::of(ack), reason, context);
                 self.answer_when_durable(acked, reply, upstream);
             }
             None => answer_now(reply, context),
@@ -183,9 +187,11 @@ impl Consumer {
         // The delivery that counts is the first; 0 forgets only how often it was delivered.
         let consumer_seq = pending.map_or(0, |pending| pending.consumer_seq);
         let is_in_turn = pending.is_some() || Mistake::UndeliveredAcknowledged.is_on();
-        let ended = is_in_turn
-            .then_some(())
-            .and_then(|()| self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, End::Acknowledged, lent)));
+        let ended = if is_in_turn {
+            self.with_keys(upstream.store, |keys, lent| keys.end(stream_seq, End::Acknowledged, lent))
+        } else {
+            None
+        };
         if let (Some(Err(_)), Some(keys)) = (&ended, &mut self.keys) {
             // The stream can't be searched while it is repaired. The acknowledgement counts later, without a response.
             keys.end_later(stream_seq, End::Acknowledged);
@@ -201,11 +207,11 @@ impl Consumer {
     /// Whether a message that is there, and not out, is one that the consumer will never deliver: it was reset to a later start
     /// while the message was out.
     fn has_passed(&mut self, stream_seq: u64, upstream: &mut Upstream<'_>) -> bool {
-        let mut message = std::mem::take(&mut self.scratch.message);
+        let mut message = std::mem::take(&mut self.loaded);
         let is_there =
             upstream.asks_consumers() && upstream.store.load_seq_into(stream_seq, &mut message).unwrap_or(false);
         let has_passed = is_there && self.is_done_with(stream_seq, &message.subject);
-        self.scratch.message = message;
+        self.loaded = message;
         has_passed
     }
 
@@ -254,7 +260,7 @@ impl Consumer {
 
     /// Whether the message has been delivered again, or given up, since the delivery that a client responds to.
     fn is_superseded(&self, ack: &AckSubject<'_>) -> bool {
-        ack.delivered < self.deliveries(ack.stream_seq)
+        ack.delivered < deliveries(self.store.state(), ack.stream_seq)
     }
 
     /// Queues a refused message, at once or after a delay.
@@ -267,7 +273,7 @@ impl Consumer {
         context: &mut StreamContext<'_>,
     ) {
         let state = self.store.state();
-        let AckSubject { stream_seq, consumer_seq, delivered, .. } = *ack;
+        let AckSubject { stream_seq, consumer_seq, .. } = *ack;
         let is_in_range =
             consumer_seq > state.ack_floor.consumer_seq && consumer_seq <= state.delivered.consumer_seq + 1;
         let Some(pending) = state.pending.get(&stream_seq).copied().filter(|_| is_in_range) else { return };
@@ -276,9 +282,7 @@ impl Consumer {
             return;
         }
         let redelivered = state.redelivered.get(&stream_seq).copied().unwrap_or(0);
-        let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
-        let domain = advisory_domain(upstream);
-        self.advise(Event::Nak { stream, consumer, consumer_seq, stream_seq, deliveries: delivered, domain }, context);
+        Advisories::new(&self.config.name, upstream).nak(Attempt::of(ack), context);
         // The next message of the key, and the dead letter, wait neither for the delay nor for a pull request.
         if self.has_switches() && self.give_up_if_exceeded(stream_seq, upstream, context) {
             return;
@@ -291,7 +295,7 @@ impl Consumer {
         self.redelivery.remove(stream_seq);
         let at = self.clock.to_wall(now) - self.settings.wait_after(redelivered) + delay;
         self.record_delivery_time(stream_seq, pending.consumer_seq, at);
-        self.record_delay(stream_seq, now + delay);
+        self.history.record_delay(stream_seq, now + delay, self.store.state());
         self.redelivery.check_by(now + delay + CHECK_DELAY);
     }
 
@@ -299,13 +303,68 @@ impl Consumer {
     fn record_progress(&mut self, stream_seq: u64, now: Moment) {
         if let Some(pending) = self.store.state().pending.get(&stream_seq).copied() {
             self.record_delivery_time(stream_seq, pending.consumer_seq, self.clock.to_wall(now));
-            self.history.counted().last_progress = Some(self.clock.to_wall(now));
+            self.history.record_progress(self.clock.to_wall(now));
         }
     }
 
     fn record_delivery_time(&mut self, stream_seq: u64, consumer_seq: u64, at: Timestamp) {
         let noted = self.store.update_delivered(Delivery { consumer_seq, stream_seq, count: 1, at });
         self.note(noted);
+    }
+
+    /// Delivers a message no more if it was delivered as often as is allowed; whether that is so, or it is dying.
+    pub(super) fn give_up_if_exceeded(
+        &mut self,
+        seq: u64,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> bool {
+        if self.store.state().is_dying(seq) {
+            return true;
+        }
+        let deliveries = deliveries(self.store.state(), seq);
+        if self.settings.deliver_max.is_none_or(|max| deliveries < max) {
+            return false;
+        }
+        if let Some(pending) = self.store.state().pending.get(&seq).copied() {
+            match self.begin_dying(seq, Cause::MaxDeliver) {
+                Some(noted) => {
+                    if self.note(noted).is_none() {
+                        // Giving the message up now would lose its dead letter. It stays pending, and the next check tries again.
+                        self.redelivery.check_by(context.now.mono + FAILURE_PAUSE);
+                        return true;
+                    }
+                }
+                None => {
+                    self.history.record_given_up(context.now.wall);
+                    if let Some(keys) = &mut self.keys {
+                        keys.end_later(seq, End::GivenUp);
+                    } else {
+                        // One more than was made takes the message out of what is waited for, and keeps the count.
+                        let given_up = self.store.update_delivered(Delivery {
+                            consumer_seq: pending.consumer_seq,
+                            stream_seq: seq,
+                            count: deliveries + 1,
+                            at: pending.delivered_at,
+                        });
+                        self.note(given_up);
+                    }
+                }
+            }
+            context.environment.record(crate::Occurrence::Exhausted { consumer: &self.config.name, seq });
+            Advisories::new(&self.config.name, upstream).max_deliver(seq, deliveries, context);
+        }
+        true
+    }
+
+    /// Queues everything that is out, the oldest first: the receiver is another one.
+    pub(super) fn redeliver_all(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) {
+        let out: Vec<u64> = self.store.state().pending.keys().copied().collect();
+        for seq in out {
+            if !self.redelivery.contains(seq) && !self.give_up_if_exceeded(seq, upstream, context) {
+                self.redelivery.push(seq);
+            }
+        }
     }
 
     /// Ends the wait for a message that left the stream.
@@ -318,7 +377,7 @@ impl Consumer {
         let Some(pending) = self.store.state().pending.get(&stream_seq).copied() else { return };
         let now = self.read_time(context);
         self.activity.record_ack(now);
-        let delivered = self.deliveries(stream_seq);
+        let deliveries = deliveries(self.store.state(), stream_seq);
         self.redelivery.remove(stream_seq);
         self.dead_letters.iter_mut().for_each(|letters| letters.remove(stream_seq));
         if let Some(keys) = &mut self.keys {
@@ -327,33 +386,8 @@ impl Consumer {
             let forgotten = forget(&mut *self.store, &[stream_seq]);
             self.note(forgotten);
         }
-        let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
-        let event = Event::Terminated {
-            stream,
-            consumer,
-            consumer_seq: pending.consumer_seq,
-            stream_seq,
-            deliveries: delivered,
-            reason: REASON_VANISHED.to_owned(),
-            domain: advisory_domain(upstream),
-        };
-        self.advise(event, context);
-    }
-
-    fn advise_terminated(
-        &self,
-        ack: &AckSubject<'_>,
-        reason: String,
-        upstream: &Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) {
-        let AckSubject { consumer_seq, stream_seq, delivered: deliveries, .. } = *ack;
-        let (stream, consumer, domain) =
-            (upstream.name.to_owned(), self.config.name.clone(), advisory_domain(upstream));
-        self.advise(
-            Event::Terminated { stream, consumer, consumer_seq, stream_seq, deliveries, reason, domain },
-            context,
-        );
+        let attempt = Attempt { consumer_seq: pending.consumer_seq, stream_seq, deliveries };
+        Advisories::new(&self.config.name, upstream).terminated(attempt, REASON_VANISHED.to_owned(), context);
     }
 
     /// Reports how long an acknowledgement took, for the share of them that is wanted.
@@ -366,16 +400,8 @@ impl Consumer {
         if percent < 100 && context.rng.below(100) > percent {
             return;
         }
-        let event = Event::ConsumerAck {
-            stream: upstream.name.to_owned(),
-            consumer: self.config.name.clone(),
-            consumer_seq: ack.consumer_seq,
-            stream_seq: ack.stream_seq,
-            ack_time: self.clock.to_wall(now).nanos().saturating_sub(pending.delivered_at.nanos()),
-            deliveries: ack.delivered,
-            domain: advisory_domain(upstream),
-        };
-        self.advise(event, context);
+        let ack_time = self.clock.to_wall(now).nanos().saturating_sub(pending.delivered_at.nanos());
+        Advisories::new(&self.config.name, upstream).acknowledged(Attempt::of(ack), ack_time, context);
     }
 }
 

@@ -56,6 +56,16 @@ fn origin_nanos(now: Now) -> i64 {
     now.wall.nanos().saturating_sub(i64::try_from(now.mono.nanos()).unwrap_or(i64::MAX))
 }
 
+/// The earlier of two deadlines. Deadlines are compared after every input, and this takes a fraction of the instructions of
+/// `flatten` and `min`.
+#[inline]
+pub(super) fn earliest(one: Option<Moment>, other: Option<Moment>) -> Option<Moment> {
+    match (one, other) {
+        (Some(one), Some(other)) => Some(one.min(other)),
+        _ => one.or(other),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

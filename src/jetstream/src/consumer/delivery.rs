@@ -1,17 +1,15 @@
-//! The delivery loop: the next message, who gets it, and how it looks.
-
-use std::io::Write as _;
+//! The delivery loop: the next message, and who gets it.
 
 use clock::Moment;
 use jetstream_api::PriorityPolicy;
 use store::{Delivery, StoredMessage};
 
+use super::Consumer;
 use super::pending::Found;
 use super::pull::Next;
+use super::stored_state::deliveries;
 use super::upstream::Upstream;
-use super::{Consumer, status};
 use crate::environment::StreamContext;
-use crate::header_block::write_decimal;
 
 /// Whether a consumer is done.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -62,17 +60,17 @@ impl Consumer {
             Some(_) => self.tend_keys(budget.div_ceil(COUNTING_SHARE), now, upstream),
             None => Delivered::Idle,
         };
-        let round = self.activity.next_round();
+        self.pulls.start_round();
         let mut step = Step::Done;
         if !self.settings.is_pull {
-            self.record_interest(now, upstream, context);
+            self.check_interest(now, upstream, context);
         }
         for _ in 0..budget {
-            step = self.deliver_next(round, now, upstream, context);
+            step = self.deliver_next(now, upstream, context);
             if step != Step::Done {
                 break;
             }
-            let held_bytes = self.uncommitted.as_ref().map_or(0, |held| held.outputs.len_bytes());
+            let held_bytes = self.uncommitted.as_ref().map_or(0, |held| held.len_bytes());
             if context.outputs.len_bytes() + held_bytes > OUTPUTS_LEN_MAX {
                 return Delivered::More;
             }
@@ -89,53 +87,77 @@ impl Consumer {
             self.store.record_skipped(self.cursor.skipped_to());
         }
         if self.settings.is_pull {
-            let is_due = self.waiting.deadline().is_some_and(|at| at <= now);
+            let is_due = self.pulls.is_due(now);
             // A request that came during a count was not checked, and `max_ack_pending` may hide the end of the stream.
             let is_drained = || self.num_pending() == 0 && self.redelivery.len() == 0;
-            if is_due || (self.waiting.has_no_wait() && (step == Step::Blocked || is_drained())) {
+            if is_due || (self.pulls.waiting().has_no_wait() && (step == Step::Blocked || is_drained())) {
                 self.check_waiting(true, now, context);
             }
         }
         if scanned == Delivered::More { scanned } else { tended }
     }
 
-    fn deliver_next(
-        &mut self,
-        round: u64,
-        now: Moment,
-        upstream: &mut Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Step {
-        let is_open = if self.settings.is_pull { !self.waiting.is_empty() } else { self.push.is_open() };
-        if !is_open || self.is_paused(now) {
+    /// Sends no messages until [`Consumer::release`], so that the client that creates or changes the consumer receives
+    /// the response first. Returns whether a client may be waiting for messages; otherwise, this has no effect.
+    pub fn hold(&mut self, context: &mut StreamContext<'_>) -> bool {
+        let is_awaited = !self.settings.is_pull || !self.pulls.waiting().is_empty();
+        if is_awaited {
+            let now = self.read_time(context);
+            self.pacing.hold(now);
+        } else {
+            self.pacing.end_hold();
+        }
+        is_awaited
+    }
+
+    /// Ends the effect of [`Consumer::hold`]; [`Consumer::deliver`] is due.
+    pub fn release(&mut self) {
+        self.pacing.end_hold();
+    }
+
+    /// Checks whether a push consumer has a receiver that can take messages.
+    pub(super) fn check_interest(&mut self, now: Moment, upstream: &Upstream<'_>, context: &StreamContext<'_>) {
+        if self.settings.is_pull {
+            return;
+        }
+        self.push.check_interest(&self.config, upstream.name, context);
+        self.activity.record_interest(self.push.is_active(), self.push.is_watched(), now);
+        if self.push.is_congested(&self.config, context) {
+            self.pacing.wait_for_receiver(now);
+        }
+    }
+
+    fn deliver_next(&mut self, now: Moment, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) -> Step {
+        let is_open = if self.settings.is_pull { !self.pulls.waiting().is_empty() } else { self.push.is_open() };
+        if !is_open || self.pause.is_paused(now) {
             self.keys.iter_mut().for_each(|keys| keys.stop_searching());
             return Step::Blocked;
         }
-        if !self.is_clear(now) {
+        if !self.pacing.is_clear(now) {
             return Step::Later;
         }
-        let mut message = std::mem::take(&mut self.scratch.message);
+        let mut message = std::mem::take(&mut self.loaded);
         let step = match self.find_next(&mut message, upstream, context) {
             Ok(Found::Message { count })
                 if self.uncommitted.is_some()
                     || (count > 1 && self.keys.is_some() && upstream.store.holds_rounds_together()) =>
             {
                 self.send_after_commit(context, |consumer, context| {
-                    consumer.send_if_wanted(&message, count, round, now, upstream, context)
+                    consumer.send_if_wanted(&message, count, now, upstream, context)
                 })
             }
-            Ok(Found::Message { count }) => self.send_if_wanted(&message, count, round, now, upstream, context),
+            Ok(Found::Message { count }) => self.send_if_wanted(&message, count, now, upstream, context),
             Ok(Found::Gone) => Step::Done,
             Ok(Found::Ending) => Step::Yield,
             Ok(Found::Nothing) => Step::Blocked,
             Ok(Found::TooManyOut | Found::Uncounted | Found::Held) => Step::Later,
             Err(error) => {
                 self.failure.get_or_insert(error);
-                self.push.wait_after_failure(now);
+                self.pacing.wait_after_failure(now);
                 Step::Later
             }
         };
-        self.scratch.message = message;
+        self.loaded = message;
         step
     }
 
@@ -161,7 +183,7 @@ impl Consumer {
                 upstream.store.end_read_run();
             }
             if upstream.store.load_seq_into(seq, message)? {
-                return Ok(Found::Message { count: self.deliveries(seq) + 1 });
+                return Ok(Found::Message { count: deliveries(self.store.state(), seq) + 1 });
             }
             self.terminate_vanished(seq, upstream, context);
             return Ok(Found::Gone);
@@ -183,7 +205,6 @@ impl Consumer {
         &mut self,
         message: &StoredMessage,
         count: u64,
-        round: u64,
         now: Moment,
         upstream: &mut Upstream<'_>,
         context: &mut StreamContext<'_>,
@@ -194,16 +215,17 @@ impl Consumer {
         );
         debug_assert!(count > 1 || self.redelivery.len() == 0, "redeliveries come before new messages");
         let pending = self.num_pending().saturating_sub(u64::from(count == 1));
-        let consumer_seq = self.store.state().delivered.consumer_seq + 1;
-        self.render_ack_subject(message, count, consumer_seq, pending);
-        let size = self.size_of(message);
-        if !self.push.is_due(message, size, now, self.settings.replays_original) {
+        let state = self.store.state();
+        let consumer_seq = state.delivered.consumer_seq + 1;
+        self.renderer.render_ack_subject(message, count, consumer_seq, pending);
+        let size = self.renderer.size_of(message, self.settings.is_headers_only);
+        if !self.pacing.is_due(message, size, now, self.settings.replays_original) {
             return Step::Later;
         }
         if self.settings.is_pull {
             let counted = i64::try_from(size).unwrap_or(i64::MAX);
-            let next = Next { size: counted, left: pending + 1, round };
-            if !self.choose_request(next, now, upstream, context) {
+            let next = Next { size: counted, left: pending + 1, out: state.pending.len() as u64, consumer_seq };
+            if !self.pulls.choose(next, &self.config, &mut self.history, now, upstream, context) {
                 return Step::Blocked;
             }
         }
@@ -212,7 +234,16 @@ impl Consumer {
         if self.note(noted).is_none() {
             return Step::Later;
         }
-        self.send(message, context);
+        debug_assert!(
+            !self.settings.is_pull || !self.pulls.waiting().is_empty(),
+            "a pull consumer delivers only on request"
+        );
+        let to = match self.pulls.waiting().front() {
+            Some(request) if self.settings.is_pull => &request.reply,
+            Some(_) | None => self.config.deliver_subject.as_bytes(),
+        };
+        let pin_id = (self.settings.priority == PriorityPolicy::PinnedClient).then(|| self.pulls.pin().id());
+        self.renderer.send(to, message, self.settings.is_headers_only, pin_id, context.outputs);
         self.record_sent(message, count, size, now, upstream, context);
         Step::Done
     }
@@ -237,81 +268,48 @@ impl Consumer {
             None => self.cursor.record_delivered(message.seq),
         }
         if self.settings.expects_acks() {
-            self.watch_delivery(count - 1, now);
+            self.redelivery.watch(self.settings.wait_after(count - 1), now);
         } else {
             upstream.release(message.seq);
         }
         self.activity.record_delivered(now);
-        self.push.record_sent(message.timestamp, size, now);
+        self.pacing.record_sent(message.timestamp, size, now);
         if self.settings.is_pull {
-            let done = self.waiting.record_delivered(now, self.settings.priority);
-            if let Some(request) = done.filter(|request| request.bytes > 0) {
-                status::batch_completed(context.outputs, &request);
-            }
+            self.pulls.record_delivered(now, self.settings.priority, context.outputs);
         } else {
-            self.request_flow_control(upstream, context);
+            self.push.record_sent(size, now);
+            let is_full = self.settings.ack_policy == store::AckPolicy::FlowControl
+                && self.settings.ack_pending_max.is_some_and(|max| self.store.state().pending.len() >= max);
+            self.push.request_flow_control(is_full, &self.config, upstream, context);
         }
     }
 
-    /// `$JS.ACK.<stream>.<consumer>.<deliveries>.<stream sequence>.<consumer sequence>.<nanoseconds>.<pending>`.
-    fn render_ack_subject(&mut self, message: &StoredMessage, count: u64, consumer_seq: u64, pending: u64) {
-        let timestamp = u64::try_from(message.timestamp.nanos()).unwrap_or(0);
-        let subject = &mut self.scratch.ack_subject;
-        subject.truncate(self.scratch.ack_prefix_length);
-        write_decimal(subject, count);
-        for number in [message.seq, consumer_seq, timestamp, pending] {
-            subject.push(b'.');
-            write_decimal(subject, number);
-        }
-    }
-
-    /// What a message counts: subject, acknowledgement subject, headers and payload.
-    fn size_of(&self, message: &StoredMessage) -> usize {
-        let outside = message.subject.len() + self.scratch.ack_subject.len();
-        if !self.settings.is_headers_only {
-            return outside + message.headers.len() + message.payload.len();
-        }
-        let headers = if message.headers.is_empty() { NO_HEADERS.len() } else { message.headers.len() };
-        let digits = message.payload.len().checked_ilog10().unwrap_or(0) as usize + 1;
-        outside + headers + MESSAGE_SIZE.len() + digits + END_LINE.len()
-    }
-
-    /// Renders a message for its receiver.
-    fn send(&mut self, message: &StoredMessage, context: &mut StreamContext<'_>) {
-        debug_assert!(!self.settings.is_pull || !self.waiting.is_empty(), "a pull consumer delivers only on request");
-        let to = match self.waiting.front() {
-            Some(request) if self.settings.is_pull => &request.reply,
-            Some(_) | None => self.config.deliver_subject.as_bytes(),
+    /// Runs `send`, and holds its outputs back until the changes so far are committed.
+    fn send_after_commit<T>(
+        &mut self,
+        context: &mut StreamContext<'_>,
+        send: impl FnOnce(&mut Self, &mut StreamContext<'_>) -> T,
+    ) -> T {
+        let mut held = self.uncommitted.take().unwrap_or_default();
+        let before = self.store.state().delivered.consumer_seq;
+        let mut held_context = StreamContext {
+            now: context.now,
+            outputs: held.outputs(),
+            rng: context.rng,
+            environment: context.environment,
         };
-        let is_pinned = self.settings.priority == PriorityPolicy::PinnedClient;
-        let (is_headers_only, pin_id) = (self.settings.is_headers_only, self.pin.id());
-        context.outputs.send_to(to, &message.subject, &self.scratch.ack_subject, |body| {
-            let start = body.len();
-            if !is_headers_only && !is_pinned {
-                body.extend_from_slice(&message.headers);
-                body.extend_from_slice(&message.payload);
-                return message.headers.len();
-            }
-            let headers = message.headers.strip_suffix(END_LINE);
-            body.extend_from_slice(headers.unwrap_or(NO_HEADERS.strip_suffix(END_LINE).unwrap_or(NO_HEADERS)));
-            if is_headers_only {
-                write!(body, "{MESSAGE_SIZE}{}\r\n", message.payload.len()).expect("memory can be written to");
-            }
-            if is_pinned {
-                write!(body, "Nats-Pin-Id: {pin_id}\r\n").expect("memory can be written to");
-            }
-            body.extend_from_slice(END_LINE);
-            let header_length = body.len() - start;
-            if !is_headers_only {
-                body.extend_from_slice(&message.payload);
-            }
-            header_length
-        });
+        let sent = send(self, &mut held_context);
+        if self.store.state().delivered.consumer_seq != before {
+            held.wait_for(self.store.assigned());
+        }
+        held.release(self.store.durable(), context.outputs);
+        self.uncommitted = Some(held).filter(|held| !held.is_empty());
+        sent
+    }
+
+    /// Whether deliveries wait for their commit.
+    #[cfg(test)]
+    pub(crate) fn has_uncommitted(&self) -> bool {
+        self.uncommitted.is_some()
     }
 }
-
-/// A header block without headers.
-const NO_HEADERS: &[u8] = b"NATS/1.0\r\n\r\n";
-const END_LINE: &[u8] = b"\r\n";
-/// The header that tells how long a payload was that stayed behind.
-const MESSAGE_SIZE: &str = "Nats-Msg-Size: ";

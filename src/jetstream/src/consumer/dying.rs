@@ -1,4 +1,4 @@
-//! Dying messages: how a message becomes one, what its copy looks like, and which response of the target proves that it is stored.
+//! Dying messages: what the copy of one looks like, and which response of the target proves that it is stored.
 //!
 //! The copy has a subject of its own, and expects to be the first message on it. So a target stores it once, however often and
 //! however late it is sent. The original is acknowledged only after that.
@@ -8,20 +8,20 @@ use std::sync::Arc;
 use jetstream_api::api_subjects::API_PREFIX;
 use jetstream_api::request::MsgGetRequest;
 use jetstream_api::response::{MsgGot, decode_response};
-use jetstream_api::switches::{DEAD_LETTER_KEY, dead_letter};
-use jetstream_api::{ConsumerConfig, ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
-use store::{Position, StoredMessage, SwitchChange, header_value};
+use jetstream_api::switches::dead_letter;
+use jetstream_api::{ErrorCode, PubAck, PubAckResponse, headers, is_valid_name, json};
+use store::{StoredMessage, header_value};
+use store_format::consumer::ConsumerState;
 
+use super::stored_state::deliveries;
 use super::upstream::Upstream;
-use super::{Consumer, Delivered};
 use crate::environment::StreamContext;
 use crate::header_block::{FieldWriter, HEADERS_LENGTH_MAX};
 use crate::mistake::Mistake;
+use crate::outputs::Outputs;
 
 /// The longest text of a `+TERM` that a reason keeps.
 const TEXT_BYTES_MAX: usize = 256;
-/// Messages that one turn loads for their copies.
-const COPIES_PER_TURN: usize = 64;
 /// How often a message is copied. Without a limit, two consumers could pass it to each other for ever.
 const DEATHS_MAX: u64 = 10;
 
@@ -38,7 +38,7 @@ pub(super) enum Cause<'a> {
 }
 
 impl Cause<'_> {
-    fn reason(self) -> Arc<[u8]> {
+    pub(super) fn reason(self) -> Arc<[u8]> {
         let Self::Term(text) = self else { return b"max_deliver"[..].into() };
         let text = String::from_utf8_lossy(text.get(..TEXT_BYTES_MAX * 2).unwrap_or(text));
         let text = text.replace(char::is_control, " ");
@@ -49,197 +49,87 @@ impl Cause<'_> {
 
 /// What a response of the target says about a copy.
 #[derive(Debug, PartialEq, Eq)]
-enum Verdict {
+pub(super) enum Verdict {
     Stored,
     /// The target has a message on the subject, which may not be durable. A request to this subject fetches it only if it is.
     Unproven(String),
     Failed(String),
 }
 
-impl Consumer {
-    /// Makes a pending message a dying one, if the consumer has dead letters for this cause. Returns `None` if the message ends as
-    /// usual, and otherwise the position of the change, unless the store fails.
-    pub(super) fn begin_dying(&mut self, seq: u64, cause: Cause<'_>) -> Option<Option<Position>> {
-        let causes = self.dead_letters.as_ref()?.causes;
-        let is_selected = if matches!(cause, Cause::MaxDeliver) { causes.max_deliver } else { causes.term };
-        if !is_selected || !self.store.state().pending.contains_key(&seq) {
-            return None;
-        }
-        let noted = self.store.update_switches(SwitchChange::Dying { seq, reason: cause.reason() });
-        let position = self.note(noted);
-        if let Some((position, letters)) = position.zip(self.dead_letters.as_mut()) {
-            letters.add(seq, if Mistake::CopiesEarly.is_on() { Position::default() } else { position });
-            self.redelivery.remove(seq);
-        }
-        Some(position)
+/// Publishes the copy of a dying message. The response comes to `inbox`, followed by the consumer's name and two more tokens.
+///
+/// # Errors
+/// Why it cannot be sent, for the log.
+pub(super) fn send_copy(
+    message: &StoredMessage,
+    consumer: &str,
+    state: &ConsumerState,
+    inbox: &str,
+    is_local: bool,
+    upstream: &Upstream<'_>,
+    context: &mut StreamContext<'_>,
+) -> Result<(), String> {
+    let (subject, seq) = (copy_subject(message, consumer, upstream), message.seq);
+    let deaths = earlier_deaths(&message.headers);
+    if deaths >= DEATHS_MAX {
+        return Err(format!("message {seq} has been a dead letter {deaths} times, and is not copied again"));
     }
+    if !context.environment.is_reachable(subject.as_bytes()) {
+        return Err(format!("no stream listens on {}*", copy_prefix(consumer, upstream)));
+    }
+    let reason = state.switches.as_ref().and_then(|switches| switches.dying.get(&seq));
+    let reply = format!("{inbox}.{consumer}.{seq}.{PUBLISHED}");
+    let mut block = Vec::new();
+    let mut fields = FieldWriter::begin(&mut block, &original_headers(&message.headers));
+    fields.add_text(headers::MSG_ID, subject.as_bytes());
+    if !Mistake::IdOnly.is_on() {
+        fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
+    }
+    if is_local {
+        fields.add_text(dead_letter::LOCAL, b"true");
+    }
+    let domain = dead_letter::domain_name(upstream.domain.unwrap_or_default());
+    fields.add_text(dead_letter::DOMAIN, domain.as_bytes());
+    fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
+    fields.add_text(dead_letter::CONSUMER, consumer.as_bytes());
+    fields.add_text(dead_letter::SUBJECT, &message.subject);
+    fields.add_number(dead_letter::SEQUENCE, seq);
+    fields.add_text(dead_letter::TIME, message.timestamp.to_string().as_bytes());
+    fields.add_number(dead_letter::DELIVERIES, deliveries(state, seq));
+    fields.add_text(dead_letter::REASON, reason.map_or(&[], |reason| reason));
+    fields.add_number(dead_letter::COUNT, deaths + 1);
+    fields.end();
+    // A leafnode connection would be closed for it, at each attempt, and no client could publish it again.
+    let (len, payload_max) = (block.len() + message.payload.len(), context.environment.publish_limits().payload_max);
+    if len > payload_max {
+        return Err(format!("the copy of message {seq} has {len} bytes, and max_payload is {payload_max}"));
+    }
+    if block.len() > HEADERS_LENGTH_MAX {
+        return Err(format!("the copy of message {seq} has {} bytes of headers, more than 64 KiB", block.len()));
+    }
+    context.outputs.send(subject.as_bytes(), reply.as_bytes(), &block, &message.payload);
+    Ok(())
+}
 
-    /// Whether [`Consumer::send_dead_letters`] has something to do.
-    #[inline]
-    pub(crate) fn has_dead_letters_due(&self) -> bool {
-        self.dead_letters.as_ref().is_some_and(|letters| letters.next_due().is_some())
-    }
+pub(super) fn copy_prefix(consumer: &str, upstream: &Upstream<'_>) -> String {
+    format!("{}{}.{consumer}.", dead_letter::SUBJECT_PREFIX, upstream.name)
+}
 
-    /// Sends the copies that are due. Responses come to `inbox`, followed by the consumer's name and two more tokens.
-    pub(crate) fn send_dead_letters(
-        &mut self,
-        inbox: &str,
-        upstream: &mut Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Delivered {
-        let (now, mut message) = (self.read_time(context), StoredMessage::default());
-        let is_local = context.environment.has_stream_on(&format!("{}*", self.copy_prefix(upstream)));
-        for _ in 0..COPIES_PER_TURN {
-            let Some(seq) = self.dead_letters.as_ref().and_then(|letters| letters.next_due()) else { break };
-            let sent = match upstream.store.load_seq_into(seq, &mut message) {
-                Ok(true) if self.store.state().is_dying(seq) => {
-                    self.send_copy(&message, inbox, is_local, upstream, context)
-                }
-                Ok(_) => {
-                    self.dead_letters.iter_mut().for_each(|letters| letters.remove(seq));
-                    self.terminate_vanished(seq, upstream, context);
-                    return Delivered::More;
-                }
-                Err(error) => Err(format!("the message cannot be read: {error}")),
-            };
-            let Some(letters) = &mut self.dead_letters else { break };
-            match sent {
-                Ok(()) => letters.record_sent(seq, message.headers.len() + message.payload.len(), now),
-                Err(error) => letters.record_failure(seq, error, now),
-            }
-        }
-        self.warn_of_dead_letters(upstream, context);
-        if self.has_dead_letters_due() { Delivered::More } else { Delivered::Idle }
-    }
+/// The time tells the message from one with the same sequence in an earlier stream of this name.
+pub(super) fn copy_subject(message: &StoredMessage, consumer: &str, upstream: &Upstream<'_>) -> String {
+    format!("{}{}-{}", copy_prefix(consumer, upstream), message.seq, message.timestamp.nanos())
+}
 
-    fn send_copy(
-        &self,
-        message: &StoredMessage,
-        inbox: &str,
-        is_local: bool,
-        upstream: &Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), String> {
-        let (subject, seq) = (self.copy_subject(message, upstream), message.seq);
-        let deaths = earlier_deaths(&message.headers);
-        if deaths >= DEATHS_MAX {
-            return Err(format!("message {seq} has been a dead letter {deaths} times, and is not copied again"));
-        }
-        if !context.environment.is_reachable(subject.as_bytes()) {
-            return Err(format!("no stream listens on {}*", self.copy_prefix(upstream)));
-        }
-        let reason = self.store.state().switches.as_ref().and_then(|switches| switches.dying.get(&seq));
-        let reply = format!("{inbox}.{}.{seq}.{PUBLISHED}", self.config.name);
-        let mut block = Vec::new();
-        let mut fields = FieldWriter::begin(&mut block, &original_headers(&message.headers));
-        fields.add_text(headers::MSG_ID, subject.as_bytes());
-        if !Mistake::IdOnly.is_on() {
-            fields.add_number(headers::EXPECTED_LAST_SUBJECT_SEQUENCE, 0);
-        }
-        if is_local {
-            fields.add_text(dead_letter::LOCAL, b"true");
-        }
-        let domain = dead_letter::domain_name(upstream.domain.unwrap_or_default());
-        fields.add_text(dead_letter::DOMAIN, domain.as_bytes());
-        fields.add_text(dead_letter::STREAM, upstream.name.as_bytes());
-        fields.add_text(dead_letter::CONSUMER, self.config.name.as_bytes());
-        fields.add_text(dead_letter::SUBJECT, &message.subject);
-        fields.add_number(dead_letter::SEQUENCE, seq);
-        fields.add_text(dead_letter::TIME, message.timestamp.to_string().as_bytes());
-        fields.add_number(dead_letter::DELIVERIES, self.deliveries(seq));
-        fields.add_text(dead_letter::REASON, reason.map_or(&[], |reason| reason));
-        fields.add_number(dead_letter::COUNT, deaths + 1);
-        fields.end();
-        // A leafnode connection would be closed for it, at each attempt, and no client could publish it again.
-        let (len, payload_max) =
-            (block.len() + message.payload.len(), context.environment.publish_limits().payload_max);
-        if len > payload_max {
-            return Err(format!("the copy of message {seq} has {len} bytes, and max_payload is {payload_max}"));
-        }
-        if block.len() > HEADERS_LENGTH_MAX {
-            return Err(format!("the copy of message {seq} has {} bytes of headers, more than 64 KiB", block.len()));
-        }
-        context.outputs.send(subject.as_bytes(), reply.as_bytes(), &block, &message.payload);
-        Ok(())
-    }
+/// Asks the target, on the subject `get`, for its last message on the subject of a copy.
+pub(super) fn request_copy(get: &str, subject: String, seq: u64, inbox: &str, consumer: &str, outputs: &mut Outputs) {
+    let request = json::encode(&MsgGetRequest { last_by_subj: subject, ..MsgGetRequest::default() });
+    let reply = format!("{inbox}.{consumer}.{seq}.{FETCHED}");
+    outputs.request(get.as_bytes(), reply.as_bytes(), b"", &request);
+}
 
-    fn copy_prefix(&self, upstream: &Upstream<'_>) -> String {
-        format!("{}{}.{}.", dead_letter::SUBJECT_PREFIX, upstream.name, self.config.name)
-    }
-
-    /// The time tells the message from one with the same sequence in an earlier stream of this name.
-    fn copy_subject(&self, message: &StoredMessage, upstream: &Upstream<'_>) -> String {
-        format!("{}{}-{}", self.copy_prefix(upstream), message.seq, message.timestamp.nanos())
-    }
-
-    /// Takes a response of the target. `tokens` are the last two of its subject.
-    pub(crate) fn handle_copy_response(
-        &mut self,
-        (inbox, tokens): (&str, &str),
-        payload: &[u8],
-        upstream: &mut Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) {
-        let now = self.read_time(context);
-        let Some((Ok(seq), kind)) = tokens.split_once('.').map(|(seq, kind)| (seq.parse::<u64>(), kind)) else {
-            return;
-        };
-        // After its timeout, the copy is sent again.
-        if !self.store.state().is_dying(seq) || !self.dead_letters.as_ref().is_some_and(|it| it.is_in_flight(seq)) {
-            return;
-        }
-        let Ok(Some(message)) = upstream.store.load_seq(seq) else { return };
-        let subject = self.copy_subject(&message, upstream);
-        let verdict = match kind {
-            PUBLISHED => judge_publish(payload),
-            _ => Some(judge_get(payload, &subject)),
-        };
-        let failure = match verdict {
-            None => return,
-            Some(Verdict::Stored) => {
-                self.activity.record_ack(now);
-                self.history.counted().dead_letters.add(context.now.wall);
-                let ended = self.end_message(seq, upstream);
-                ended.is_none().then(|| "the copy is stored, but the consumer cannot note that".to_owned())
-            }
-            Some(Verdict::Unproven(get)) => {
-                let request = json::encode(&MsgGetRequest { last_by_subj: subject, ..MsgGetRequest::default() });
-                let reply = format!("{inbox}.{}.{seq}.{FETCHED}", self.config.name);
-                context.outputs.request(get.as_bytes(), reply.as_bytes(), b"", &request);
-                let bytes = message.headers.len() + message.payload.len();
-                return self.dead_letters.iter_mut().for_each(|letters| letters.record_sent(seq, bytes, now));
-            }
-            Some(Verdict::Failed(error)) => Some(error),
-        };
-        let Some(letters) = &mut self.dead_letters else { return };
-        match failure {
-            Some(error) => letters.record_failure(seq, error, now),
-            None => letters.remove(seq),
-        }
-        self.warn_of_dead_letters(upstream, context);
-    }
-
-    /// Logs if an update has switched dead letters off. The state must still have those that wait.
-    pub(super) fn log_switching_off(&self, old: &ConsumerConfig, upstream: &Upstream<'_>) {
-        if old.metadata.contains_key(DEAD_LETTER_KEY) && !self.config.metadata.contains_key(DEAD_LETTER_KEY) {
-            let (account, stream, consumer) = (upstream.account, upstream.name, &self.config.name);
-            let count = self.store.state().switches.as_ref().map_or(0, |switches| switches.dying.len());
-            tracing::warn!(
-                "JetStream consumer '{account} > {stream} > {consumer}' has its dead letters switched off ({count} waiting are given up)"
-            );
-        }
-    }
-
-    pub(super) fn warn_of_dead_letters(&mut self, upstream: &Upstream<'_>, context: &StreamContext<'_>) {
-        let Some(letters) = &mut self.dead_letters else { return };
-        if let Some(count) = letters.take_warning(context.now.mono) {
-            let (account, stream, consumer) = (upstream.account, upstream.name, &self.config.name);
-            let error = letters.last_error().escape_debug();
-            tracing::warn!(
-                "JetStream consumer '{account} > {stream} > {consumer}' cannot store its dead letters ({count} waiting): {error}"
-            );
-        }
-    }
+/// Reads a response whose subject ends with the token `kind`, about the copy on `subject`. `None` if it is not from a stream.
+pub(super) fn judge(kind: &str, payload: &[u8], subject: &str) -> Option<Verdict> {
+    if kind == PUBLISHED { judge_publish(payload) } else { Some(judge_get(payload, subject)) }
 }
 
 /// Returns how often a message has been a dead letter.

@@ -6,9 +6,12 @@ use std::time::Duration;
 use clock::{Moment, Timestamp};
 use jetstream_api::api_subjects::AckSubject;
 use jetstream_api::history::{ConsumerHistory, Tally};
+use store::ConsumerStore;
+use store_format::consumer::ConsumerState;
 
-use super::Consumer;
-use crate::environment::StreamContext;
+use super::consumer_clock::ConsumerClock;
+use super::settings::Settings;
+use super::stored_state::deliveries;
 
 /// A new consumer of a full stream misses the oldest messages until its clients have started. That is no loss.
 const START_TIME: Duration = Duration::from_secs(10);
@@ -35,7 +38,7 @@ struct Events {
     counted: ConsumerHistory,
     /// When the delays of NAKs end, by stream sequence.
     delays: BTreeMap<u64, Moment>,
-    /// The last delivery when a message was too large for a whole pull request.
+    /// The next delivery when a message was too large for a whole pull request.
     too_large_after: Option<u64>,
 }
 
@@ -45,7 +48,7 @@ impl History {
     }
 
     /// Returns the counts, to add an event.
-    pub(super) fn counted(&mut self) -> &mut ConsumerHistory {
+    fn counted(&mut self) -> &mut ConsumerHistory {
         &mut self.events.get_or_insert_default().counted
     }
 
@@ -72,41 +75,54 @@ impl History {
             events.counted.timeouts.add(now);
         }
     }
-}
 
-impl Consumer {
-    /// Notes a message that has left the stream without a request. Due before [`Consumer::handle_removed`].
-    pub(crate) fn record_removed(&mut self, seq: u64, subject: &[u8], now: Timestamp) {
-        let is_unread = || {
-            self.cursor.is_ahead(seq)
-                || self.keys.as_ref().is_some_and(|keys| {
-                    keys.is_unfinished(seq, subject) && !self.store.state().pending.contains_key(&seq)
-                })
-        };
-        let is_starting = || seq <= self.history.opened_at_seq && now.since(self.created) < START_TIME;
-        if (self.redelivery.contains(seq) || is_unread() && self.settings.matches(subject)) && !is_starting() {
-            self.history.counted().removed_unread.add(now);
+    /// Notes a message that has left the stream before a consumer that was `created` then could deliver it.
+    pub(super) fn record_removed_unread(&mut self, seq: u64, created: Timestamp, now: Timestamp) {
+        let is_starting = seq <= self.opened_at_seq && now.since(created) < START_TIME;
+        if !is_starting {
+            self.counted().removed_unread.add(now);
         }
     }
 
-    pub(super) fn record_delay(&mut self, seq: u64, due: Moment) {
-        let (delays, pending) = (&mut self.history.events.get_or_insert_default().delays, &self.store.state().pending);
+    pub(super) fn record_progress(&mut self, now: Timestamp) {
+        self.counted().last_progress = Some(now);
+    }
+
+    pub(super) fn record_given_up(&mut self, now: Timestamp) {
+        self.counted().given_up.add(now);
+    }
+
+    pub(super) fn record_dead_letter(&mut self, now: Timestamp) {
+        self.counted().dead_letters.add(now);
+    }
+
+    /// Notes a NAK whose delay ends at `due`.
+    pub(super) fn record_delay(&mut self, seq: u64, due: Moment, state: &ConsumerState) {
+        let delays = &mut self.events.get_or_insert_default().delays;
         delays.insert(seq, due);
-        if delays.len() > 2 * pending.len() + DELAYS_KEPT {
-            delays.retain(|seq, _| pending.contains_key(seq));
+        if delays.len() > 2 * state.pending.len() + DELAYS_KEPT {
+            delays.retain(|seq, _| state.pending.contains_key(seq));
         }
     }
 
     /// Notes whether an acknowledgement is late. Due before it takes effect.
-    pub(super) fn record_ack_time(&mut self, ack: &AckSubject<'_>, now: Moment) {
-        let Some(events) = &mut self.history.events else { return };
-        let (counted, state, wall) = (&mut events.counted, self.store.state(), self.clock.to_wall(now));
+    #[inline]
+    pub(super) fn record_ack_time(
+        &mut self,
+        ack: &AckSubject<'_>,
+        store: &dyn ConsumerStore,
+        settings: &Settings,
+        clock: &ConsumerClock,
+        now: Moment,
+    ) {
+        let Some(events) = &mut self.events else { return };
+        let (counted, state, wall) = (&mut events.counted, store.state(), clock.to_wall(now));
         counted.acks += u64::from(counted.late_acks.count > 0);
         // Without timeouts, it is a client that sends both a NAK and an acknowledgement.
         if counted.timeouts.age(wall).is_none() {
             return;
         }
-        let wait = self.settings.wait_after(ack.delivered.saturating_sub(1));
+        let wait = settings.wait_after(ack.delivered.saturating_sub(1));
         let redelivered = state.redelivered.get(&ack.stream_seq).copied().unwrap_or(0);
         let later_deliveries = u32::try_from((1 + redelivered).saturating_sub(ack.delivered)).unwrap_or(u32::MAX);
         let since_last = state.pending.get(&ack.stream_seq).map_or(Duration::ZERO, |it| wall.since(it.delivered_at));
@@ -124,24 +140,29 @@ impl Consumer {
         counted.slowest_ack = counted.slowest_ack.max(took.into());
     }
 
-    /// Returns its recent past. At `max_ack_pending`, this visits all pending messages.
-    pub fn history(&mut self, context: &StreamContext<'_>) -> ConsumerHistory {
-        let now = self.read_time(context);
-        let History { last_pull, pull_pauses, backlog_since, events, .. } = &self.history;
+    /// Returns the recent past. At `max_ack_pending`, this visits all pending messages.
+    pub(super) fn report(
+        &self,
+        state: &ConsumerState,
+        has_backlog: bool,
+        settings: &Settings,
+        clock: &ConsumerClock,
+        now: Moment,
+    ) -> ConsumerHistory {
+        let Self { last_pull, pull_pauses, backlog_since, events, .. } = self;
         let mut history = ConsumerHistory {
-            last_pull: last_pull.map(|at| self.clock.to_wall(at)),
+            last_pull: last_pull.map(|at| clock.to_wall(at)),
             pull_interval: Duration::from_secs(pull_pauses[0].min(pull_pauses[1]).into()).into(),
-            backlog_since: backlog_since.filter(|_| self.num_pending() > 0).map(|at| self.clock.to_wall(at)),
+            backlog_since: backlog_since.filter(|_| has_backlog).map(|at| clock.to_wall(at)),
             ..events.as_ref().map(|events| events.counted.clone()).unwrap_or_default()
         };
-        let state = self.store.state();
-        if self.settings.ack_pending_max.is_none_or(|max| state.pending.len() < max) {
+        if settings.ack_pending_max.is_none_or(|max| state.pending.len() < max) {
             return history;
         }
         for (seq, pending) in &state.pending {
             // A long delay moves the time of the delivery into the future, which a new leader sees too.
-            let delivered = self.clock.to_moment(pending.delivered_at);
-            let wait = || self.settings.wait_after(self.deliveries(*seq) - 1);
+            let delivered = clock.to_moment(pending.delivered_at);
+            let wait = || settings.wait_after(deliveries(state, *seq) - 1);
             let noted = events.as_ref().and_then(|events| events.delays.get(seq).copied());
             let Some(due) = noted.or_else(|| (delivered > now).then(|| delivered + wait())) else { continue };
             let left = due.since(now).into();

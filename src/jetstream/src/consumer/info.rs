@@ -1,9 +1,12 @@
 //! What a consumer reports.
 
+use jetstream_api::history::ConsumerHistory;
 use jetstream_api::pending::PendingMessage;
 use jetstream_api::{ConsumerInfo, Nanos, SequenceInfo};
 
 use super::Consumer;
+use super::push::is_bound;
+use super::stored_state::deliveries;
 use super::switches::INFO_STEPS;
 use super::upstream::Upstream;
 use crate::environment::StreamContext;
@@ -25,7 +28,7 @@ impl Consumer {
     ) -> Option<(PendingMessage, usize)> {
         let now = self.read_time(context);
         let (&stream_seq, pending) = self.store.state().pending.range(from..).next()?;
-        let deliveries = self.deliveries(stream_seq);
+        let deliveries = deliveries(self.store.state(), stream_seq);
         let wait = self.settings.wait_after(deliveries - 1);
         let due_in = match self.redelivery.contains(stream_seq) {
             true => Some(Nanos::ZERO),
@@ -65,25 +68,31 @@ impl Consumer {
             delivered: SequenceInfo {
                 consumer_seq: state.delivered.consumer_seq,
                 stream_seq: state.delivered.stream_seq,
-                last_active: at(self.activity.last_delivered).or(inherited.delivered),
+                last_active: at(self.activity.last_delivered()).or(inherited.delivered),
             },
             ack_floor: SequenceInfo {
                 consumer_seq: state.ack_floor.consumer_seq,
                 stream_seq: state.ack_floor.stream_seq,
-                last_active: at(self.activity.last_ack).or(inherited.acknowledged),
+                last_active: at(self.activity.last_ack()).or(inherited.acknowledged),
             },
             num_ack_pending: state.pending.len() as u64,
             num_redelivered: if has_redeliveries { state.redelivered.len() as u64 } else { 0 },
-            num_waiting: self.waiting.len() as u64,
+            num_waiting: self.pulls.waiting().len() as u64,
             num_pending: self.num_pending(),
             cluster: None,
-            push_bound: has_former_group || self.is_bound(context),
+            push_bound: has_former_group || is_bound(&self.config, context),
             paused: pause.is_paused,
             pause_remaining: pause.remaining,
             ts: Some(context.now.wall),
-            priority_groups: self.group_states(),
+            priority_groups: self.pulls.pin().group_states(&self.config.priority_groups),
             nats_rs: self.switches_info(upstream.store),
             history: None,
         }
+    }
+
+    /// Returns its recent past. At `max_ack_pending`, this visits all pending messages.
+    pub fn history(&mut self, context: &StreamContext<'_>) -> ConsumerHistory {
+        let now = self.read_time(context);
+        self.history.report(self.store.state(), self.num_pending() > 0, &self.settings, &self.clock, now)
     }
 }

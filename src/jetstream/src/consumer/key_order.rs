@@ -18,7 +18,7 @@ use store::{ConsumerStore, Filter, Position, Result, StoredMessage, StreamStore,
 use store_format::consumer::ConsumerState;
 
 use super::key::{filters_of, key_of};
-use super::pending::{Count, Cursor, Found};
+use super::pending::{Cursor, Found};
 use super::ready_heads::ReadyHeads;
 use super::settings::Settings;
 use super::upcoming::{Room, Upcoming};
@@ -254,7 +254,7 @@ impl KeyOrder {
         lent: &mut Lent<'_>,
         message: &mut StoredMessage,
     ) -> Result<bool> {
-        if self.opened_at.is_some() || lent.cursor.count != Count::Exact || heads(lent.store.state()).len() == 0 {
+        if self.opened_at.is_some() || !lent.cursor.is_counted() || heads(lent.store.state()).len() == 0 {
             return Ok(false);
         }
         let (mut work, work_max) = (0, steps.saturating_mul(STEP_WORK));

@@ -3,6 +3,11 @@
 //! Owns the state of one consumer: its cursor, its store, the requests that wait, and its deadlines. The stream is lent for
 //! each call ([`Upstream`]); what is to be sent goes into the turn's outputs.
 //!
+//! Each feature is a struct with private state that does not know the consumer: [`Cursor`], [`Pulls`], [`Push`], [`Pacing`],
+//! [`PauseTimer`], [`Redelivery`], [`Activity`], [`History`], [`Renderer`], [`AckReplies`], [`KeyOrder`], [`Uncommitted`] and
+//! [`DeadLetters`]. The methods of the consumer connect them, with a file for each kind of input: `delivery`, `ack`, `requests`,
+//! `timer`, `update` and `info`. `switches` has the steps that order by key and dead letters add.
+//!
 //! **Invariants:** what was delivered and not acknowledged stands in the store and nowhere else. `num_pending` is exact.
 //! Nothing is allocated per delivered message.
 
@@ -18,6 +23,7 @@ mod history;
 mod info;
 mod key;
 mod key_order;
+mod pacing;
 mod pause;
 mod pending;
 mod priority_group;
@@ -25,6 +31,8 @@ mod pull;
 mod push;
 mod ready_heads;
 mod redelivery;
+mod rendering;
+mod requests;
 mod seq_list;
 mod settings;
 mod status;
@@ -33,6 +41,7 @@ mod stored_state;
 mod switches;
 #[cfg(test)]
 mod tests;
+mod timer;
 mod uncommitted;
 mod upcoming;
 mod update;
@@ -40,47 +49,43 @@ mod upstream;
 mod waiting;
 
 use clock::{Moment, Timestamp};
+use jetstream_api::advisory::Action;
 use jetstream_api::{ApiError, ConsumerConfig, ErrorCode};
 use store::{ConsumerStore, StateWrite, StoredMessage, StreamStore, SyncOutcome, SyncRequest};
+use store_format::consumer::ConsumerState;
 
 use ack_replies::AckReplies;
 use activity::Activity;
+use advisory::Advisories;
 use consumer_clock::ConsumerClock;
 use dead_letters::DeadLetters;
 use history::History;
 use key_order::KeyOrder;
+use pacing::Pacing;
+use pause::PauseTimer;
 use pending::Cursor;
-use priority_group::Pin;
+use pull::Pulls;
 use push::Push;
 use redelivery::Redelivery;
+use rendering::Renderer;
 use settings::Settings;
 use uncommitted::Uncommitted;
-use waiting::Waiting;
 
 use crate::environment::StreamContext;
 use crate::mistake::Mistake;
 
 pub use ack::REDELIVER_ALL;
+pub use activity::Lifetime;
+pub(crate) use dead_letters::CopyResponse;
 pub use delivery::Delivered;
 #[cfg(test)]
 pub(crate) use key_order::SEARCHES;
 pub use pause::Pause;
-pub(crate) use pending::Count;
 pub use settings::consumer_store_config;
 pub use switches::switches_info;
 #[cfg(test)]
 pub(crate) use upcoming::LIST_BYTES_MAX;
 pub use upstream::{Upstream, ack_route};
-
-/// Whether a consumer stays.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[must_use]
-pub enum Lifetime {
-    /// It stays.
-    GoesOn,
-    /// It was unused for too long: the stream deletes it.
-    IsOver,
-}
 
 /// What a consumer is made of.
 #[derive(Debug)]
@@ -104,28 +109,22 @@ pub struct Consumer {
     dead_letters: Option<Box<DeadLetters>>,
     redelivery: Redelivery,
     uncommitted: Option<Box<Uncommitted>>,
-    waiting: Waiting,
-    pin: Pin,
+    pulls: Pulls,
     push: Push,
+    pacing: Pacing,
+    pause: PauseTimer,
     replies: AckReplies,
     activity: Activity,
     history: History,
     clock: ConsumerClock,
-    scratch: Scratch,
+    renderer: Renderer,
+    /// A message to load into.
+    loaded: StoredMessage,
     failure: Option<store::Error>,
     /// Whether messages may be out that the filters don't stand for, because they were delivered under other ones.
     may_have_strays: bool,
     /// Whether it has got another configuration that its stream has not noted yet.
     pub(crate) is_updated: bool,
-}
-
-/// Memory that is used again and again.
-#[derive(Debug)]
-struct Scratch {
-    message: StoredMessage,
-    /// The subject of the delivery's acknowledgement; the first bytes are the same for all.
-    ack_subject: Vec<u8>,
-    ack_prefix_length: usize,
 }
 
 impl Consumer {
@@ -159,10 +158,11 @@ impl Consumer {
             cursor
         };
         let mut consumer = Self {
-            push: Push::new(&config, now, upstream),
+            push: Push::new(&config, now),
+            pacing: Pacing::new(&config, now, upstream),
             activity: Activity::new(&settings, now, context.rng),
             history: History::new(upstream.store.state().last_seq),
-            scratch: Scratch::new(&upstream.address(&config.name, context)),
+            renderer: Renderer::new(&upstream.address(&config.name, context)),
             config,
             settings,
             // The files of another server may not tell. The cursor goes by the epoch then, so as to leave nothing out.
@@ -173,8 +173,9 @@ impl Consumer {
             dead_letters: None,
             redelivery: Redelivery::default(),
             uncommitted: None,
-            waiting: Waiting::default(),
-            pin: Pin::default(),
+            pulls: Pulls::default(),
+            pause: PauseTimer::default(),
+            loaded: StoredMessage::default(),
             replies: AckReplies::default(),
             clock,
             failure: None,
@@ -185,8 +186,8 @@ impl Consumer {
         // What became overdue while the server was away is there for the first who asks.
         consumer.redelivery.check_by(now);
         consumer.check_overdue(now, upstream, context);
-        consumer.record_pause(now);
-        consumer.record_interest(now, upstream, context);
+        consumer.pause.set(&consumer.config, &consumer.clock, now);
+        consumer.check_interest(now, upstream, context);
         Ok(consumer)
     }
 
@@ -194,23 +195,11 @@ impl Consumer {
     /// so that they are right after a restart.
     fn read_time(&mut self, context: &StreamContext<'_>) -> Moment {
         if let Some(nanos) = self.clock.follow_wall_clock(context.now) {
-            self.change_stored_times(nanos);
-            self.renew_pause(context.now.mono);
+            let shifted = stored_state::shift_times(&mut *self.store, nanos);
+            self.note(shifted);
+            self.pause.follow_wall_clock(&self.config, &self.clock, context.now.mono);
         }
         self.clock.read(context.now)
-    }
-
-    /// Changes the delivery times of pending messages.
-    fn change_stored_times(&mut self, nanos: i64) {
-        if self.store.state().pending.is_empty() {
-            return;
-        }
-        let mut state = self.store.state().clone();
-        for pending in state.pending.values_mut() {
-            pending.delivered_at = Timestamp::from_nanos(pending.delivered_at.nanos().saturating_add(nanos));
-        }
-        let changed = self.store.force_update(state);
-        self.note(changed);
     }
 
     pub fn name(&self) -> &str {
@@ -222,7 +211,7 @@ impl Consumer {
     }
 
     /// What was delivered and acknowledged.
-    pub(crate) fn store_state(&self) -> &store_format::consumer::ConsumerState {
+    pub(crate) fn store_state(&self) -> &ConsumerState {
         self.store.state()
     }
 
@@ -249,6 +238,19 @@ impl Consumer {
             self.cursor.record_stored(seq);
         }
         is_match
+    }
+
+    /// Notes a message that has left the stream without a request. Due before [`Consumer::handle_removed`].
+    pub(crate) fn record_removed(&mut self, seq: u64, subject: &[u8], now: Timestamp) {
+        let is_unread = || {
+            self.cursor.is_ahead(seq)
+                || self.keys.as_ref().is_some_and(|keys| {
+                    keys.is_unfinished(seq, subject) && !self.store.state().pending.contains_key(&seq)
+                })
+        };
+        if self.redelivery.contains(seq) || is_unread() && self.settings.matches(subject) {
+            self.history.record_removed_unread(seq, self.created, now);
+        }
     }
 
     /// Takes note of a message that left the stream. Whether it was waited for, so that another one may be delivered now.
@@ -354,7 +356,7 @@ impl Consumer {
     /// Frees the keys and the dead letters that have waited for a sync. Returns whether [`Consumer::deliver`] is due for them.
     #[inline]
     pub(crate) fn follow_durable(&mut self) -> bool {
-        let has_sent = self.uncommitted.take_if(|held| held.outputs.is_empty()).is_some();
+        let has_sent = self.uncommitted.take_if(|held| held.is_empty()).is_some();
         let has_freed = (self.keys.is_some() || self.dead_letters.is_some())
             && switches::free(self.keys.as_deref_mut(), self.dead_letters.as_deref_mut(), &*self.store);
         has_sent || has_freed
@@ -411,13 +413,23 @@ impl Consumer {
     pub(crate) fn count_now(&mut self, store: &mut dyn StreamStore, now: Moment) {
         let counted = self.cursor.count_now(&self.settings.filters, store);
         if self.note(counted).is_none() {
-            self.push.wait_after_failure(now);
+            self.pacing.wait_after_failure(now);
         }
     }
 
     /// The cursor, for the stream that counts its pending messages.
     pub(crate) fn cursor(&mut self) -> &mut Cursor {
         &mut self.cursor
+    }
+
+    /// The activity, for the stream that deletes the consumer in steps.
+    pub(crate) fn activity(&mut self) -> &mut Activity {
+        &mut self.activity
+    }
+
+    /// Whether its deletion has begun.
+    pub fn is_leaving(&self) -> bool {
+        self.activity.is_leaving()
     }
 
     /// See [`Cursor::tally`]; the message need not match.
@@ -435,8 +447,13 @@ impl Consumer {
 
     /// Notifies waiting clients that the consumer is deleted. Its state is deleted together with the stream.
     pub fn dismiss(&mut self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
-        self.announce(jetstream_api::advisory::Action::Delete, upstream, context);
+        self.announce(Action::Delete, upstream, context);
         self.end_requests(|rest| status::plain(context.outputs, rest.reply, "409 Consumer Deleted"));
+    }
+
+    /// Publishes the advisory that the consumer was created or deleted.
+    pub fn announce(&self, action: Action, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        Advisories::new(&self.config.name, upstream).action(action, context);
     }
 
     /// Keeps a failure for the log; the result if there is one. A refused change is no failure.
@@ -449,19 +466,6 @@ impl Consumer {
                 None
             }
         }
-    }
-
-    /// How often a message was delivered.
-    fn deliveries(&self, seq: u64) -> u64 {
-        1 + self.store.state().redelivered.get(&seq).copied().unwrap_or(0)
-    }
-}
-
-impl Scratch {
-    fn new(address: &str) -> Self {
-        let ack_subject = format!("{}{address}.", jetstream_api::api_subjects::ACK_PREFIX).into_bytes();
-        let ack_prefix_length = ack_subject.len();
-        Self { message: StoredMessage::default(), ack_subject, ack_prefix_length }
     }
 }
 

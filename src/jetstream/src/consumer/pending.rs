@@ -15,7 +15,7 @@ const QUICK_SUBJECTS_MAX: usize = 1024;
 /// takes it through `Queued` and perhaps `Scanning` to `Exact`. The consumer delivers nothing meanwhile, because each delivery
 /// names the number.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Count {
+enum Count {
     /// It is kept up to date.
     Exact,
     /// No client has needed it yet.
@@ -50,7 +50,7 @@ pub(crate) struct Cursor {
     skip: Option<SkipList>,
     num_pending: u64,
     /// `num_pending` means nothing unless this is [`Count::Exact`].
-    pub(crate) count: Count,
+    count: Count,
     /// A scan has found no match between `next_seq` and this sequence.
     search_from: u64,
     /// Whether there was nothing at the last look, and nothing was stored since.
@@ -166,6 +166,43 @@ impl Cursor {
     /// Whether a client waits for the count.
     pub(super) fn is_counting(&self) -> bool {
         !matches!(self.count, Count::Exact | Count::Unknown)
+    }
+
+    pub(crate) fn is_counted(&self) -> bool {
+        self.count == Count::Exact
+    }
+
+    /// Whether the count waits for its turn in the stream.
+    pub(crate) fn is_queued(&self) -> bool {
+        self.count == Count::Queued
+    }
+
+    /// Leaves the count to the stream, if a client has begun to wait for it. Returns whether the stream must queue it.
+    #[inline]
+    pub(crate) fn queue_count(&mut self) -> bool {
+        let is_wanted = self.count == Count::Wanted;
+        if is_wanted {
+            self.count = Count::Queued;
+        }
+        is_wanted
+    }
+
+    /// Joins a scan of the stream, if the count is queued. Returns whether it has.
+    pub(crate) fn join_scan(&mut self) -> bool {
+        let is_queued = self.is_queued();
+        if is_queued {
+            self.count = Count::Scanning { matches: 0, first_seq: None };
+        }
+        is_queued
+    }
+
+    /// Leaves a scan that was given up. Returns whether the stream must queue the count again.
+    pub(crate) fn leave_scan(&mut self) -> bool {
+        let is_scanning = matches!(self.count, Count::Scanning { .. });
+        if is_scanning {
+            self.count = Count::Queued;
+        }
+        is_scanning
     }
 
     /// Takes a matching message that a scan has read, or with a negative `change`, one that has left the stream since.

@@ -1,13 +1,12 @@
-//! The pin of a priority group: one client is served, the others stand by.
+//! [`Pin`]: the pin of a priority group: one client is served, the others stand by.
 //!
 //! Source: ADR-42, pull consumer priority groups.
 
 use clock::{Moment, Timestamp};
-use jetstream_api::advisory::{Event, UnpinReason};
-use jetstream_api::{ApiError, PriorityGroupState, PriorityPolicy, check_consumer_unpin};
+use jetstream_api::advisory::UnpinReason;
+use jetstream_api::{ConsumerConfig, PriorityGroupState, PriorityPolicy};
 
-use super::Consumer;
-use super::advisory::advisory_domain;
+use super::advisory::Advisories;
 use super::upstream::Upstream;
 use super::waiting::Request;
 use crate::environment::StreamContext;
@@ -26,7 +25,7 @@ pub(super) struct Pin {
 }
 
 impl Pin {
-    pub(super) fn is_set(&self) -> bool {
+    fn is_set(&self) -> bool {
         !self.id.is_empty()
     }
 
@@ -56,68 +55,47 @@ impl Pin {
     pub(super) fn deadline(&self) -> Option<Moment> {
         self.is_set().then_some(self.until)
     }
-}
 
-impl Consumer {
-    /// Pins the group to the client of the first request, unless somebody is pinned.
-    pub(super) fn pin_front(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
-        if self.settings.priority != PriorityPolicy::PinnedClient || self.pin.is_set() {
-            return;
-        }
-        let Some(request) = self.waiting.front_mut() else { return };
-        let Some(group) = request.group.as_mut().filter(|group| !group.group.is_empty()) else { return };
-        let id = context.rng.alphanumeric(PIN_ID_LENGTH);
-        group.id.clone_from(&id);
-        let group = group.group.clone();
-        let until = now + self.config.priority_timeout.to_duration();
-        self.pin = Pin { id: id.clone(), group: group.clone(), since: context.now.wall, until };
-        let (of, domain) = (self.of_consumer(upstream), advisory_domain(upstream));
-        self.advise(Event::ConsumerGroupPinned { of, domain, group, pinned_id: id }, context);
-    }
-
-    /// Takes the pin away; the next request gets it.
-    ///
-    /// # Errors
-    /// The group is none of the consumer's.
-    pub fn unpin(
+    /// Pins the group to the client of a request, unless a client is pinned.
+    pub(super) fn offer(
         &mut self,
-        group: &str,
-        upstream: &Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> Result<(), ApiError> {
-        check_consumer_unpin(&self.config, group)?;
-        self.end_pin(group.to_owned(), UnpinReason::Admin, upstream, context);
-        Ok(())
-    }
-
-    /// Ends a pin whose client was silent for too long.
-    pub(super) fn check_pin(&mut self, now: Moment, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
-        if self.pin.deadline().is_some_and(|until| until <= now) {
-            let group = self.pin.group.clone();
-            self.end_pin(group, UnpinReason::Timeout, upstream, context);
-        }
-    }
-
-    fn end_pin(
-        &mut self,
-        group: String,
-        reason: UnpinReason,
+        request: &mut Request,
+        config: &ConsumerConfig,
+        now: Moment,
         upstream: &Upstream<'_>,
         context: &mut StreamContext<'_>,
     ) {
-        self.pin = Pin::default();
-        let (of, domain) = (self.of_consumer(upstream), advisory_domain(upstream));
-        self.advise(Event::ConsumerGroupUnpinned { of, domain, group, reason }, context);
+        if self.is_set() {
+            return;
+        }
+        let Some(group) = request.group.as_mut().filter(|group| !group.group.is_empty()) else { return };
+        let id = context.rng.alphanumeric(PIN_ID_LENGTH);
+        group.id.clone_from(&id);
+        let until = now + config.priority_timeout.to_duration();
+        *self = Self { id: id.clone(), group: group.group.clone(), since: context.now.wall, until };
+        Advisories::new(&config.name, upstream).pinned(group.group.clone(), id, context);
+    }
+
+    /// Ends the pin on request; the next client gets it.
+    pub(super) fn remove(&mut self, group: &str, advisories: Advisories<'_>, context: &mut StreamContext<'_>) {
+        *self = Self::default();
+        advisories.unpinned(group.to_owned(), UnpinReason::Admin, context);
+    }
+
+    /// Ends a pin whose client was silent for too long.
+    pub(super) fn handle_deadline(&mut self, now: Moment, advisories: Advisories<'_>, context: &mut StreamContext<'_>) {
+        if self.deadline().is_some_and(|until| until <= now) {
+            advisories.unpinned(std::mem::take(self).group, UnpinReason::Timeout, context);
+        }
     }
 
     /// What the groups report; only the first has a state.
-    pub(super) fn group_states(&self) -> Vec<PriorityGroupState> {
-        let first = self.config.priority_groups.first();
-        let state = first.map(|group| PriorityGroupState {
+    pub(super) fn group_states(&self, groups: &[String]) -> Vec<PriorityGroupState> {
+        let Some(group) = groups.first() else { return Vec::new() };
+        vec![PriorityGroupState {
             group: group.clone(),
-            pinned_client_id: self.pin.id.clone(),
-            pinned_ts: self.pin.is_set().then_some(self.pin.since),
-        });
-        state.into_iter().collect()
+            pinned_client_id: self.id.clone(),
+            pinned_ts: self.is_set().then_some(self.since),
+        }]
     }
 }

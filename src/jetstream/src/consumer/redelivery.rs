@@ -1,25 +1,17 @@
-//! Redelivery: which messages were not acknowledged in time, or refused, and how often a message is delivered at most.
+//! [`Redelivery`]: which messages were not acknowledged in time, or refused.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use clock::Moment;
-use jetstream_api::advisory::Event;
-use store::Delivery;
+use store_format::consumer::ConsumerState;
 
-use super::Consumer;
-use super::advisory::advisory_domain;
-use super::dying::Cause;
-use super::key_order::End;
-use super::settings::CHECK_DELAY;
-use super::upstream::Upstream;
-use crate::environment::StreamContext;
+use super::consumer_clock::{ConsumerClock, earliest};
+use super::settings::{CHECK_DELAY, Settings};
+use super::stored_state::deliveries;
 
 /// A check walks over everything that is out; checks stay this far apart for each message that is.
 const CHECK_PAUSE_PER_MESSAGE: Duration = Duration::from_nanos(200);
-
-/// How long a message waits for another attempt to make it a dying one.
-const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
 /// Messages that are to be delivered again, in the order in which they became so.
 #[derive(Debug, Default)]
@@ -107,99 +99,46 @@ impl Redelivery {
     pub(super) fn deadline(&self) -> Option<Moment> {
         self.check_at
     }
-}
 
-impl Consumer {
-    /// Notes when the acknowledgement of a delivery is overdue.
-    pub(super) fn watch_delivery(&mut self, redelivered: u64, at: Moment) {
-        let wait = self.settings.wait_after(redelivered);
+    /// Notes a delivery whose acknowledgement may take `wait`; zero is for ever.
+    #[inline]
+    pub(super) fn watch(&mut self, wait: Duration, now: Moment) {
         if wait > Duration::ZERO {
-            self.redelivery.check_by(at + wait + CHECK_DELAY);
+            self.check_by(now + wait + CHECK_DELAY);
         }
     }
 
-    /// Queues every message whose acknowledgement is overdue, the oldest first.
-    pub(super) fn check_overdue(&mut self, now: Moment, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) {
-        if self.redelivery.check_at.is_none_or(|at| at > now) {
-            return;
+    /// If a check is due, returns the messages that have become overdue, the oldest first, and plans the next check. The caller
+    /// queues them or gives them up.
+    pub(super) fn take_overdue(
+        &mut self,
+        state: &ConsumerState,
+        settings: &Settings,
+        clock: &ConsumerClock,
+        now: Moment,
+    ) -> Vec<u64> {
+        let mut overdue = Vec::new();
+        if self.check_at.take_if(|at| *at <= now).is_none() {
+            return overdue;
         }
-        self.redelivery.check_at = None;
-        let (mut overdue, mut next) = (Vec::new(), None::<Moment>);
-        let state = self.store.state();
+        let mut next = None;
         for (seq, pending) in &state.pending {
-            let wait = self.settings.wait_after(state.redelivered.get(seq).copied().unwrap_or(0));
-            let due = self.clock.to_moment(pending.delivered_at + wait);
-            if self.redelivery.contains(*seq) || wait == Duration::ZERO || state.is_dying(*seq) {
+            let wait = settings.wait_after(deliveries(state, *seq) - 1);
+            if self.contains(*seq) || wait == Duration::ZERO || state.is_dying(*seq) {
                 continue;
             }
+            let due = clock.to_moment(pending.delivered_at + wait);
             if due <= now {
                 overdue.push(*seq);
             } else {
-                next = Some(next.map_or(due, |next| next.min(due)));
+                next = earliest(next, Some(due));
             }
         }
         if let Some(next) = next {
             let out = u32::try_from(state.pending.len()).unwrap_or(u32::MAX);
-            self.redelivery.check_by((next + CHECK_DELAY).max(now + CHECK_PAUSE_PER_MESSAGE * out));
+            self.check_by((next + CHECK_DELAY).max(now + CHECK_PAUSE_PER_MESSAGE * out));
         }
-        for seq in overdue {
-            self.history.record_overdue(seq, context.now.wall);
-            if !self.give_up_if_exceeded(seq, upstream, context) {
-                self.redelivery.push(seq);
-            }
-        }
-    }
-
-    /// Delivers a message no more if it was delivered as often as is allowed; whether that is so, or it is dying.
-    pub(super) fn give_up_if_exceeded(
-        &mut self,
-        seq: u64,
-        upstream: &mut Upstream<'_>,
-        context: &mut StreamContext<'_>,
-    ) -> bool {
-        if self.store.state().is_dying(seq) {
-            return true;
-        }
-        let deliveries = self.deliveries(seq);
-        if self.settings.deliver_max.is_none_or(|max| deliveries < max) {
-            return false;
-        }
-        if let Some(pending) = self.store.state().pending.get(&seq).copied() {
-            let dying = self.begin_dying(seq, Cause::MaxDeliver);
-            if dying.is_none() {
-                self.history.counted().given_up.add(context.now.wall);
-            }
-            match (dying, &mut self.keys) {
-                (Some(Some(_)), _) => {}
-                // The store has failed. The message stays, and the next check tries again.
-                (Some(None), _) => {
-                    self.redelivery.check_by(context.now.mono + FAILURE_PAUSE);
-                    return true;
-                }
-                (None, Some(keys)) => keys.end_later(seq, End::GivenUp),
-                (None, None) => {
-                    // One more than was made takes the message out of what is waited for, and keeps the count.
-                    let (consumer_seq, count, at) = (pending.consumer_seq, deliveries + 1, pending.delivered_at);
-                    let given_up = self.store.update_delivered(Delivery { consumer_seq, stream_seq: seq, count, at });
-                    self.note(given_up);
-                }
-            }
-            context.environment.record(crate::Occurrence::Exhausted { consumer: &self.config.name, seq });
-            let (stream, consumer) = (upstream.name.to_owned(), self.config.name.clone());
-            let domain = advisory_domain(upstream);
-            self.advise(Event::MaxDeliver { stream, consumer, stream_seq: seq, deliveries, domain }, context);
-        }
-        true
-    }
-
-    /// Queues everything that is out, the oldest first: the receiver is another one.
-    pub(super) fn redeliver_all(&mut self, upstream: &mut Upstream<'_>, context: &mut StreamContext<'_>) {
-        let out: Vec<u64> = self.store.state().pending.keys().copied().collect();
-        for seq in out {
-            if !self.redelivery.contains(seq) && !self.give_up_if_exceeded(seq, upstream, context) {
-                self.redelivery.push(seq);
-            }
-        }
+        overdue
     }
 }
 

@@ -1,5 +1,6 @@
 //! Changes of a consumer's stored state other than deliveries and acknowledgements: after a start, a purge or a clock jump.
 
+use clock::Timestamp;
 use jetstream_api::switches::{OrderBy, Switches};
 use jetstream_api::{ConsumerConfig, DeliverPolicy};
 use store::{ConsumerStore, StoredMessage, StreamStore};
@@ -160,4 +161,23 @@ pub(super) fn adapt_state(
         (!switches.is_empty()).then(|| Box::new(SwitchState { is_ordered, positions, ..SwitchState::default() }));
     store.force_update(adapted)?;
     Ok(switches)
+}
+
+/// Moves the delivery times of pending messages, after the wall clock was set by `nanos`.
+pub(super) fn shift_times(store: &mut dyn ConsumerStore, nanos: i64) -> store::Result<()> {
+    if store.state().pending.is_empty() {
+        return Ok(());
+    }
+    let mut state = store.state().clone();
+    for pending in state.pending.values_mut() {
+        pending.delivered_at = Timestamp::from_nanos(pending.delivered_at.nanos().saturating_add(nanos));
+    }
+    store.force_update(state)?;
+    Ok(())
+}
+
+/// How often a message was delivered.
+#[inline]
+pub(super) fn deliveries(state: &ConsumerState, seq: u64) -> u64 {
+    1 + state.redelivered.get(&seq).copied().unwrap_or(0)
 }

@@ -3,13 +3,15 @@
 use clock::Moment;
 use jetstream_api::ConsumerConfig;
 use jetstream_api::switches::{OldestKey, Switches, SwitchesInfo};
-use store::{ConsumerStore, StreamStore, SwitchChange};
+use store::{ConsumerStore, Position, StreamStore, SwitchChange};
 use store_format::consumer::ConsumerState;
 
-use super::dead_letters::DeadLetters;
+use super::dead_letters::{CopyResponse, DeadLetters};
+use super::dying::Cause;
 use super::key_order::{End, KeyOrder, Lent, SEARCH_WORK};
 use super::upstream::Upstream;
 use super::{Consumer, Delivered, key};
+use crate::environment::StreamContext;
 
 /// The steps of counting that a request for information waits for.
 pub(super) const INFO_STEPS: usize = 64;
@@ -58,7 +60,7 @@ impl Consumer {
             self.keys = Some(Box::new(KeyOrder::open(by, &mut Lent { store, stream, cursor, settings })?));
         }
         match (switches.dead_letter, &mut self.dead_letters) {
-            (Some(causes), Some(letters)) => letters.causes = causes,
+            (Some(causes), Some(letters)) => letters.set_causes(causes),
             (Some(causes), None) => {
                 let letters = self.dead_letters.insert(Box::new(DeadLetters::new(causes)));
                 dying.into_iter().for_each(|seq| letters.add(seq, self.store.assigned()));
@@ -104,25 +106,76 @@ impl Consumer {
         match self.note(tended) {
             Some(true) => return Delivered::More,
             Some(false) => {}
-            None => self.push.wait_after_failure(now),
+            None => self.pacing.wait_after_failure(now),
         }
         Delivered::Idle
     }
 
     /// Lets the scan of the keys run ahead of the deliveries, for some steps.
     pub(super) fn scan_ahead(&mut self, steps: usize, now: Moment, stream: &mut dyn StreamStore) -> Delivered {
-        if !self.is_clear(now) {
+        if !self.pacing.is_clear(now) {
             return Delivered::Idle;
         }
-        let mut message = std::mem::take(&mut self.scratch.message);
+        let mut message = std::mem::take(&mut self.loaded);
         let scanned = self.with_keys(stream, |keys, lent| keys.scan_ahead(steps, lent, &mut message));
-        self.scratch.message = message;
+        self.loaded = message;
         match self.note(scanned.unwrap_or(Ok(false))) {
             Some(true) => return Delivered::More,
             Some(false) => {}
-            None => self.push.wait_after_failure(now),
+            None => self.pacing.wait_after_failure(now),
         }
         Delivered::Idle
+    }
+
+    /// See [`DeadLetters::begin`]; also `None` without dead letters.
+    pub(super) fn begin_dying(&mut self, seq: u64, cause: Cause<'_>) -> Option<store::Result<Position>> {
+        let noted = self.dead_letters.as_mut()?.begin(seq, cause, &mut *self.store)?;
+        if noted.is_ok() {
+            self.redelivery.remove(seq);
+        }
+        Some(noted)
+    }
+
+    /// Whether [`Consumer::send_dead_letters`] has something to do.
+    #[inline]
+    pub(crate) fn has_dead_letters_due(&self) -> bool {
+        self.dead_letters.as_ref().is_some_and(|letters| letters.has_due())
+    }
+
+    /// Sends the copies that are due. Responses come to `inbox`, followed by the consumer's name and two more tokens.
+    pub(crate) fn send_dead_letters(
+        &mut self,
+        inbox: &str,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> Delivered {
+        let now = self.read_time(context);
+        let Some(letters) = &mut self.dead_letters else { return Delivered::Idle };
+        if let Some(gone) = letters.send_due(inbox, &self.config.name, self.store.state(), now, upstream, context) {
+            self.terminate_vanished(gone, upstream, context);
+            return Delivered::More;
+        }
+        if letters.has_due() { Delivered::More } else { Delivered::Idle }
+    }
+
+    /// Takes a response of the target, and acknowledges the message if its copy is stored.
+    pub(crate) fn handle_copy_response(
+        &mut self,
+        response: CopyResponse<'_>,
+        upstream: &mut Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) {
+        let now = self.read_time(context);
+        let Some(letters) = &mut self.dead_letters else { return };
+        let stored = letters.handle_response(response, &self.config.name, self.store.state(), now, upstream, context);
+        let Some(seq) = stored else { return };
+        self.activity.record_ack(now);
+        self.history.record_dead_letter(context.now.wall);
+        let is_acknowledged = self.end_message(seq, upstream).is_some();
+        if let Some(letters) = &mut self.dead_letters {
+            letters.finish(seq, is_acknowledged, now);
+            letters.warn_if_due(&self.config.name, upstream, context.now.mono);
+        }
     }
 
     /// Whether order by key or dead letters are in force.

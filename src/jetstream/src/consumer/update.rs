@@ -1,9 +1,12 @@
 //! Changes of a consumer from outside: another configuration, another start, a stream that lost messages.
 
+use clock::Timestamp;
 use jetstream_api::switches::Switches;
-use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, check_consumer_reset};
+use jetstream_api::{ApiError, ConsumerConfig, DeliverPolicy, ErrorCode, Nanos, check_consumer_reset};
 use store::Filter;
 
+use super::dead_letters::log_switching_off;
+use super::pause::Pause;
 use super::pending::Cursor;
 use super::settings::{Settings, consumer_store_config};
 use super::stored_state::{adapt_state, forget, raise_floor, vanished};
@@ -34,7 +37,7 @@ impl Consumer {
         let old = std::mem::replace(&mut self.config, config);
         self.settings = Settings::new(&self.config);
         self.is_updated = true;
-        self.log_switching_off(&old, upstream);
+        log_switching_off(&old, &self.config, self.store.state(), upstream);
         let switches = adapt_state(&mut *self.store, &self.config, context)?;
         if switches.order_by.is_some() && self.keys.is_none() {
             self.redelivery.clear();
@@ -44,20 +47,20 @@ impl Consumer {
         if old.deliver_subject != self.config.deliver_subject {
             self.redeliver_all(upstream, context);
             self.push.end_watch();
-            self.record_interest(now, upstream, context);
+            self.check_interest(now, upstream, context);
         }
         if old.ack_wait != self.config.ack_wait || old.backoff != self.config.backoff {
             self.redelivery.check_by(now);
         }
         if old.rate_limit_bps != self.config.rate_limit_bps {
-            self.push.set_rate(self.config.rate_limit_bps, now, upstream);
+            self.pacing.set_rate(self.config.rate_limit_bps, now, upstream);
         }
         if old.inactive_threshold != self.config.inactive_threshold {
             self.activity.set_threshold(&self.settings, now, context.rng);
         }
         if old.pause_until != self.config.pause_until {
-            self.record_pause(now);
-            self.advise_pause(upstream, context);
+            self.pause.set(&self.config, &self.clock, now);
+            self.pause.advise(&self.config, upstream, context);
         }
         if old.filters() != self.config.filters() {
             self.may_have_strays = true;
@@ -66,6 +69,41 @@ impl Consumer {
             self.with_keys(upstream.store, |keys, lent| keys.review(None, lent)).transpose()?;
         }
         Ok(())
+    }
+
+    /// Pauses the consumer, or lets it go on (`None`, or a time that has passed). `meta` is what the store keeps of the
+    /// configuration from now on. Durable on return.
+    pub fn pause(
+        &mut self,
+        until: Option<Timestamp>,
+        meta: &[u8],
+        upstream: &Upstream<'_>,
+        context: &mut StreamContext<'_>,
+    ) -> store::Result<Pause> {
+        let now = self.read_time(context);
+        let config = *self.store.config();
+        self.store.update_config(config, meta)?;
+        let until = until.map(Into::into);
+        if self.config.pause_until != until {
+            self.config.pause_until = until;
+            self.pause.set(&self.config, &self.clock, now);
+            self.pause.advise(&self.config, upstream, context);
+        }
+        Ok(self.pause_state(context.now.wall))
+    }
+
+    /// Tells that the consumer is paused, if it is: to be called when somebody has asked for it.
+    pub fn announce_pause(&self, upstream: &Upstream<'_>, context: &mut StreamContext<'_>) {
+        if self.pause.deadline().is_some() {
+            self.pause.advise(&self.config, upstream, context);
+        }
+    }
+
+    /// Whether the consumer is paused at a time.
+    pub fn pause_state(&self, wall: Timestamp) -> Pause {
+        let until = self.config.paused_until();
+        let left = until.filter(|until| *until > wall).map(|until| until.since(wall));
+        Pause { is_paused: left.is_some(), until, remaining: left.map(Nanos::from).unwrap_or_default() }
     }
 
     /// Starts again at a sequence, or behind the ack floor with 0. Everything that is out is forgotten. Returns where it
@@ -82,7 +120,8 @@ impl Consumer {
         self.store.reset(start - 1).map_err(|error| refusal(&error))?;
         self.redelivery.clear();
         self.push.reset();
-        (self.activity.last_delivered, self.activity.last_ack) = (None, None);
+        self.pacing.end_wait();
+        self.activity.reset();
         self.place_cursor(start, upstream).map_err(|error| refusal(&error))?;
         if self.has_switches() {
             (self.keys, self.dead_letters) = (None, None);
@@ -124,13 +163,13 @@ impl Consumer {
         // What vanishes counts as acknowledged.
         if waited && self.store.state().pending.is_empty() {
             let now = self.read_time(context);
-            self.activity.last_ack = Some(now);
+            self.activity.record_purged(now);
         }
     }
 
     fn forget_purged(&mut self, filter: &Filter, upstream: &mut Upstream<'_>) -> store::Result<()> {
         let first_seq = upstream.store.state().first_seq;
-        let gone = vanished(self.store.state(), upstream.store, &mut self.scratch.message, |_| ())?;
+        let gone = vanished(self.store.state(), upstream.store, &mut self.loaded, |_| ())?;
         gone.iter().for_each(|seq| self.redelivery.remove(*seq));
         self.dead_letters.iter_mut().for_each(|letters| letters.retain(|seq| gone.binary_search(&seq).is_err()));
         forget(&mut *self.store, &gone)?;
@@ -140,7 +179,7 @@ impl Consumer {
         let is_emptied = !filter.is_all()
             && !own.is_empty()
             && own.iter().all(|own| filter.matches(own.as_bytes()))
-            && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.scratch.message), Ok(false));
+            && matches!(upstream.store.load_next_into(filters, first_seq, &mut self.loaded), Ok(false));
         let needed_seq = if is_emptied { upstream.store.state().last_seq + 1 } else { first_seq };
         self.cursor.raise(needed_seq, filters, upstream.store)?;
         match self.with_keys(upstream.store, |keys, lent| keys.review(Some(filter), lent)) {

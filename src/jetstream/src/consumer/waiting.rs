@@ -77,8 +77,6 @@ pub(super) struct Waiting {
     bytes: usize,
     /// When the first may expire or want a heartbeat; not later than that.
     check_at: Option<Moment>,
-    /// The last time when requests without a listener were looked for because there was no room.
-    pub(super) swept_at: Option<Moment>,
 }
 
 impl Waiting {

@@ -12,7 +12,7 @@ use super::Stream;
 use super::consumer_set::{ConsumerCounts, ConsumerId, ConsumerSet};
 use super::dead_letters::CopyInbox;
 use super::pending_counts::PendingCounts;
-use crate::consumer::{Consumer, ConsumerParts, Count, Delivered, Lifetime, Upstream};
+use crate::consumer::{Consumer, ConsumerParts, Delivered, Lifetime, Upstream};
 use crate::environment::StreamContext;
 use crate::header_block::text;
 use crate::input::{Input, InputKind};
@@ -202,7 +202,7 @@ impl Stream {
         let Some(mut consumer) = self.consumers.set.remove(name) else { return Ok(false) };
         let deleted = self.lend(context, |_, upstream, context| consumer.delete(upstream, context));
         self.follow_removals();
-        self.release_unneeded(consumer.kept_from(), u64::MAX);
+        self.release_unneeded(consumer.activity().kept_from(), u64::MAX);
         self.handle_removed(context);
         deleted.map(|()| true)
     }
@@ -216,10 +216,10 @@ impl Stream {
         let is_long = consumers.decide_by_interest(&self.config) && self.store.state().msgs > RELEASE_STEP;
         let Some(id) = consumers.set.id(name).filter(|_| is_long) else { return false };
         let Some(consumer) = consumers.set.give_out(id) else { return false };
-        let from = consumer.kept_from();
-        consumer.set_leaving(from, now);
+        let from = consumer.activity().kept_from();
+        consumer.activity().set_leaving(from, now);
         let (next_seq, has_more) = self.release_unneeded(from, RELEASE_STEP);
-        self.consumers.set.give_out(id).into_iter().for_each(|consumer| consumer.set_leaving(next_seq, now));
+        self.consumers.set.give_out(id).into_iter().for_each(|consumer| consumer.activity().set_leaving(next_seq, now));
         self.handle_removed(context);
         has_more
     }
@@ -408,8 +408,7 @@ impl Stream {
             for id in set.take_ready() {
                 let Some(consumer) = set.give_out(id) else { continue };
                 let delivered = consumer.deliver(budget, upstream, context);
-                if consumer.cursor().count == Count::Wanted {
-                    consumer.cursor().count = Count::Queued;
+                if consumer.cursor().queue_count() {
                     counts.get_or_insert_default().push(id);
                 }
                 if consumer.has_dead_letters_due() {

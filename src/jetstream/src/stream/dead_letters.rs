@@ -8,7 +8,7 @@ use super::Stream;
 use super::consumer_set::ConsumerId;
 use super::message::Message;
 use super::sourcing::{Listener, reply_subject};
-use crate::consumer::Delivered;
+use crate::consumer::{CopyResponse, Delivered};
 use crate::environment::StreamContext;
 use crate::header_block::{text, without};
 use crate::input::Input;
@@ -59,7 +59,11 @@ impl CopyInbox {
         let prefix = subject.get(..inbox.prefix.len());
         if let Some((prefix, (name, tokens))) = prefix.zip(rest.and_then(|rest| rest.split_once('.'))) {
             stream.with_consumer(name, context, |consumer, upstream, context| {
-                consumer.handle_copy_response((prefix, tokens), input.payload, upstream, context);
+                consumer.handle_copy_response(
+                    CopyResponse { inbox: prefix, tokens, payload: input.payload },
+                    upstream,
+                    context,
+                );
             });
         }
         true

@@ -12,7 +12,6 @@ use subject::MatchResult;
 
 use super::consumer_set::{ConsumerId, ConsumerSet};
 use super::filter_index::FilterIndex;
-use crate::consumer::Count;
 
 /// The work of one turn. A message counts 1, and so does each KiB of it and each consumer that it matches.
 const STEP_WORK: usize = 1024;
@@ -30,7 +29,7 @@ const BYTES_PER_SUBJECT: u64 = 128;
 /// The consumers that wait for their counts.
 #[derive(Debug, Default)]
 pub(super) struct PendingCounts {
-    /// The longest waiting first. Entries whose consumers are no longer [`Count::Queued`] are ignored.
+    /// The longest waiting first. Entries whose consumers are no longer queued are ignored.
     queue: VecDeque<ConsumerId>,
     scan: Option<Scan>,
     /// Whether the last scan was given up. The store then counts for one consumer, so that frequent purges starve none.
@@ -52,7 +51,7 @@ struct Scan {
 }
 
 impl PendingCounts {
-    /// Takes a consumer whose count is now [`Count::Queued`].
+    /// Takes a consumer whose count is now queued.
     pub(super) fn push(&mut self, id: ConsumerId) {
         self.queue.push_back(id);
     }
@@ -68,10 +67,7 @@ impl PendingCounts {
     pub(super) fn interrupt(&mut self, set: &mut ConsumerSet) {
         for id in self.scan.take().into_iter().flat_map(|scan| scan.members).rev() {
             self.was_interrupted = true;
-            if let Some(cursor) = set.give_out(id).map(|consumer| consumer.cursor())
-                && matches!(cursor.count, Count::Scanning { .. })
-            {
-                cursor.count = Count::Queued;
+            if set.give_out(id).is_some_and(|consumer| consumer.cursor().leave_scan()) {
                 self.queue.push_front(id);
             }
         }
@@ -113,7 +109,7 @@ impl PendingCounts {
         let backlog = |from: u64| (durable_seq + 1).saturating_sub(from).min(state.msgs);
         let queued = |id| {
             let cursor = set.give_out(id)?.cursor();
-            (cursor.count == Count::Queued).then(|| (id, cursor.count_from()))
+            cursor.is_queued().then(|| (id, cursor.count_from()))
         };
         let waiting: Vec<(ConsumerId, u64)> = self.queue.drain(..).filter_map(queued).collect();
         let Some(shortest) = waiting.iter().map(|(_, from)| backlog(*from)).min() else { return };
@@ -138,8 +134,7 @@ impl PendingCounts {
         for (id, _) in near {
             let Some(consumer) = set.give_out(id) else { continue };
             // A consumer that was reset while it waited is in the queue twice.
-            if consumer.cursor().count == Count::Queued {
-                consumer.cursor().count = Count::Scanning { matches: 0, first_seq: None };
+            if consumer.cursor().join_scan() {
                 filters.insert(id, consumer.config().filters());
                 members.push(id);
             }

@@ -138,7 +138,7 @@ fn purges_in_every_turn_do_not_keep_a_consumer_from_its_count() {
             }
         });
         let set = &mut bench.stream.consumers.set;
-        let is_exact = |id: &_| set.give_out(*id).is_some_and(|it| it.cursor().count == crate::consumer::Count::Exact);
+        let is_exact = |id: &_| set.give_out(*id).is_some_and(|it| it.cursor().is_counted());
         counted.extend((1..=SHOPS).map(crate::stream::ConsumerId::from).filter(is_exact));
     }
     assert_eq!(counted.len() as u64, SHOPS);
